@@ -124,7 +124,7 @@ std::optional<Refused> check_write(const http::Request& request, bool takes_file
 }
 
 AccessRole anonymous_role_of(const server::Config& config) {
-    if (config.admin.reading_is_closed()) return AccessRole::kNobody;
+    if (config.admin.reads_need_credentials()) return AccessRole::kNobody;
     return config.requires_authentication() ? AccessRole::kMonitor : AccessRole::kReader;
 }
 
@@ -191,7 +191,7 @@ std::variant<Caller, Refused> Access::caller_of(const http::Request& request, Ac
         const bool operates = std::ranges::any_of(
             request.certificate, [&](const auto& subject) { return among(config_.operator_certificates, subject); });
         caller = named(operates ? AccessRole::kOperator : AccessRole::kReader, "x509:" + request.certificate.front());
-    } else if (!config_.has_credentials() && config_.reading_is_closed()) {
+    } else if (!config_.has_credentials() && config_.reads_need_credentials()) {
         return refused(
             403, "Forbidden",
             "this port answers only health checks, because other machines can reach it and no credentials "

@@ -203,7 +203,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
     }
 
     void start(std::uint16_t client_port) {
-        if (endpoint && config.requires_authentication() && !config.admin.reading_is_closed())
+        if (endpoint && config.requires_authentication() && !config.admin.reads_need_credentials())
             spdlog::info("admin: clients must authenticate, so HTTP shows nodes only to callers with credentials");
         const bool answers_members = config.admin.enabled && config.ensemble;  // also if its own port was in use
         if (!endpoint && !config.metrics.enabled && !answers_members) return;
@@ -227,7 +227,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
     }
 
     // RuntimeObserver
-    void add_figures(server::ServerFigures& figures) const override {
+    void add_stats(server::ServerStats& figures) const override {
         for (const auto& [port, https] : services.https) figures.certificates_expire[port] = https->expires();
     }
     void on_event(const core::Event& event, WallTime time) override {
@@ -269,7 +269,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
     std::optional<http::Server> endpoint;
     std::optional<http::Server> provider;
     std::optional<http::Server> secure_provider;
-    std::unique_ptr<server::LocalDoor> token_door;
+    std::unique_ptr<server::LocalListener> token_door;
     std::thread thread;
 };
 

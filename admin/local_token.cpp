@@ -66,12 +66,12 @@ server::Config with_local_token(server::Config config) {
     return config;
 }
 
-std::unique_ptr<server::LocalDoor> announce_local_token(boost::asio::io_context& io, const server::Config& config,
-                                                        ServerPorts ports) {
+std::unique_ptr<server::LocalListener> announce_local_token(boost::asio::io_context& io, const server::Config& config,
+                                                            ServerPorts ports) {
     if (!config.admin.local_token) return nullptr;
     const auto text = fmt::format("{} {}", ports.client, std::filesystem::absolute(config.data_dir).string());
-    auto door = server::LocalDoor::open(io, ops::local_token_socket(config.admin.address, ports.http),
-                                        [text](server::LocalLink link) { (void)link.send(text); });
+    auto door = server::LocalListener::open(io, ops::local_token_socket(config.admin.address, ports.http),
+                                            [text](server::LocalLink link) { (void)link.send(text); });
     if (door) return std::move(*door);
     spdlog::warn("admin: {}; zabctl needs the operator token in ZABD_TOKEN", door.error().where);
     return nullptr;

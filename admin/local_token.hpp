@@ -24,7 +24,8 @@ struct ServerPorts {
     std::uint16_t http = 0;
 };
 /// Answers zabctl. Destroy the result, which may be null, before the HTTP port closes.
-[[nodiscard]] std::unique_ptr<server::LocalDoor> announce_local_token(boost::asio::io_context& io,
-                                                                      const server::Config& config, ServerPorts ports);
+[[nodiscard]] std::unique_ptr<server::LocalListener> announce_local_token(boost::asio::io_context& io,
+                                                                          const server::Config& config,
+                                                                          ServerPorts ports);
 
 }  // namespace zabd::admin

@@ -27,7 +27,7 @@ boost::asio::awaitable<StateQuestion::Answer> answer_state(server::Queries& quer
         auto status = context.core().status();
         status.connections = status.connected_sessions;
         const auto health = context.health(server::QueryContext::kFileCheckInterval);
-        return StateQuestion::Answer{server::hlth_text(status, context.figures(), health)};
+        return StateQuestion::Answer{server::hlth_text(status, context.stats(), health)};
     };
     co_return co_await ask(queries, std::move(query));
 }

@@ -9,13 +9,11 @@ namespace zabd::admin {
 
 struct ServerReading {
     core::Status status;
-    server::ServerFigures figures;
+    server::ServerStats figures;
 };
 
 inline boost::asio::awaitable<ServerReading> state_of(Services& services) {
-    auto query = [](server::QueryContext& context) {
-        return ServerReading{context.core().status(), context.figures()};
-    };
+    auto query = [](server::QueryContext& context) { return ServerReading{context.core().status(), context.stats()}; };
     auto state = co_await ask(services.queries, std::move(query));
     server::count_descriptors(state.figures);
     co_return state;

@@ -20,7 +20,7 @@ namespace {
 
 // In names, arena 4096 stands for all arenas.
 
-std::uint64_t figure(const char* name) {
+std::uint64_t read_stat(const char* name) {
     std::size_t value = 0;
     auto size = sizeof value;
     (void)mallctl(name, &value, &size, nullptr, 0);
@@ -33,9 +33,9 @@ void set(const char* name, auto value) { (void)mallctl(name, nullptr, nullptr, &
 
 HeapSlack heap_slack() {
     set("epoch", std::uint64_t{1});  // refreshes the statistics
-    const auto active = figure("stats.active");
-    return {.free_page_bytes = figure("stats.arenas.4096.pdirty") * figure("arenas.page"),
-            .fragment_bytes = active - std::min(figure("stats.allocated"), active)};
+    const auto active = read_stat("stats.active");
+    return {.free_page_bytes = read_stat("stats.arenas.4096.pdirty") * read_stat("arenas.page"),
+            .fragment_bytes = active - std::min(read_stat("stats.allocated"), active)};
 }
 
 void release_free_memory() { (void)mallctl("arena.4096.purge", nullptr, nullptr, nullptr, 0); }

@@ -52,7 +52,7 @@ void ClientPorts::move(net::ClientServer& server) {
     for (auto& port : ports_) {
         if (!port.must_move()) continue;
         if (const auto moved = port.listen(server); !moved)
-            log_.warn(Recurring::kClientPortMove, "", [&] { return moved.error().where + ". Trying again"; });
+            log_.warn(LogTopic::kClientPortMove, "", [&] { return moved.error().where + ". Trying again"; });
     }
 }
 

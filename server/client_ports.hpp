@@ -6,7 +6,7 @@
 
 #include "net/connection.hpp"
 #include "server/config/listeners.hpp"
-#include "server/monitor/recurring_log.hpp"
+#include "server/monitor/rate_limited_log.hpp"
 
 #include <array>
 #include <optional>
@@ -16,7 +16,7 @@ namespace zabd::server {
 class ClientPorts {
 public:
     /// The references must outlive the object.
-    ClientPorts(const Config& config, RecurringLog& log) : config_(config), log_(log) {}
+    ClientPorts(const Config& config, RateLimitedLog& log) : config_(config), log_(log) {}
 
     /// `inherits_plain`: a hot restart has taken care of the plain port.
     Result<void> open(net::ClientServer& server, bool inherits_plain);
@@ -40,7 +40,7 @@ private:
     };
 
     const Config& config_;
-    RecurringLog& log_;
+    RateLimitedLog& log_;
     std::array<Port, 2> ports_{{{Listener::Kind::kClient}, {Listener::Kind::kSecureClient}}};
 };
 

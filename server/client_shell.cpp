@@ -35,30 +35,30 @@ void ClientShell::look_up(const LocalClient& client, core::TreeQuery query, bool
     parts_.feed.settle();
 }
 
-void ClientShell::carry_out(core::LookupAnswered& output) {
+void ClientShell::execute(core::LookupAnswered& output) {
     const auto waiting = lookups_.extract(output.connection);
     ZABD_ASSERT(!waiting.empty());
     waiting.mapped()(std::move(*output.answer));
 }
 
-void ClientShell::carry_out(core::CheckSaslToken& output) {
-    if (parts_.core->is_connected(output.connection)) parts_.security.carry_out(output);  // it may have just closed
+void ClientShell::execute(core::CheckSaslToken& output) {
+    if (parts_.core->is_connected(output.connection)) parts_.security.execute(output);  // it may have just closed
 }
 
-void ClientShell::add_figures(ServerFigures& figures) const {
-    figures.words_received = words_received_;
-    figures.words_sent = words_sent_;
-    figures.bytes_received = bytes_received_;
+void ClientShell::add_stats(ServerStats& stats) const {
+    stats.words_received = words_received_;
+    stats.words_sent = words_sent_;
+    stats.bytes_received = bytes_received_;
     const auto counts = server_->figures();
-    figures.connections_rejected = counts.rejected;
-    figures.connections_expired = counts.expired;
-    figures.connections_full = counts.full;
-    figures.tls_handshakes = counts.handshakes;
-    figures.plaintext_local = counts.plaintext_local;
-    figures.plaintext_remote = counts.plaintext_remote;
-    figures.io_threads = counts.io_threads;
-    figures.transfers_offloaded = counts.transfers_offloaded;
-    figures.io_uring = server_->uses_io_uring();
+    stats.connections_rejected = counts.rejected;
+    stats.connections_expired = counts.expired;
+    stats.connections_full = counts.full;
+    stats.tls_handshakes = counts.handshakes;
+    stats.plaintext_local = counts.plaintext_local;
+    stats.plaintext_remote = counts.plaintext_remote;
+    stats.io_threads = counts.io_threads;
+    stats.transfers_offloaded = counts.transfers_offloaded;
+    stats.io_uring = server_->uses_io_uring();
 }
 
 void ClientShell::on_open(ConnectionId connection, std::string_view address, std::uint16_t port) {
@@ -92,7 +92,7 @@ std::optional<std::size_t> ClientShell::word_argument_bytes(net::Word word) cons
 void ClientShell::on_word(ConnectionId connection, net::Word word, std::string_view argument) {
     ++words_received_;
     bytes_received_ += word.size() + argument.size();
-    parts_.carry_out_batch();
+    parts_.execute_batch();
     if (auto listing = parts_.words.listing(connection, word)) {
         listings_->add(connection, std::move(listing));
     } else {

@@ -15,7 +15,7 @@
 #include "server/monitor/event_log.hpp"
 #include "server/monitor/four_letter_words.hpp"
 #include "server/monitor/listings.hpp"
-#include "server/monitor/word_answers.hpp"
+#include "server/monitor/word_handler.hpp"
 #include "server/queries.hpp"
 #include "server/security_shell.hpp"
 
@@ -39,9 +39,9 @@ public:
         CoreFeed& feed;    // settles at the end of a turn
         SecurityShell& security;
         EventLog& event_log;
-        WordAnswers& words;
+        WordHandler& words;
         /// Carries out the core's outputs, and writes to no socket. So it may be called while a word is handled.
-        std::function<void()> carry_out_batch;
+        std::function<void()> execute_batch;
     };
     explicit ClientShell(Parts parts) : parts_(std::move(parts)) {}
 
@@ -56,15 +56,15 @@ public:
     void connect(const LocalClient& client, net::Descriptor socket);
     void look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler);
 
-    void carry_out(core::SendToClient& output) { server_->send(output.connection, parts_.core.bytes_of(output)); }
-    void carry_out(core::CloseClient& output) { server_->close_after_send(output.connection); }
-    void carry_out(core::PauseClient& output) { server_->set_reading(output.connection, !output.paused); }
-    void carry_out(core::AwaitSent& output) { server_->await_sent(output.connection); }
-    void carry_out(core::CheckSaslToken& output);
-    void carry_out(core::LookupAnswered& output);
+    void execute(core::SendToClient& output) { server_->send(output.connection, parts_.core.bytes_of(output)); }
+    void execute(core::CloseClient& output) { server_->close_after_send(output.connection); }
+    void execute(core::PauseClient& output) { server_->set_reading(output.connection, !output.paused); }
+    void execute(core::AwaitSent& output) { server_->await_sent(output.connection); }
+    void execute(core::CheckSaslToken& output);
+    void execute(core::LookupAnswered& output);
 
     /// Sets the figures of connections and words.
-    void add_figures(ServerFigures& figures) const;
+    void add_stats(ServerStats& stats) const;
     void reset_statistics() { words_received_ = words_sent_ = 0; }
 
 private:

@@ -19,7 +19,7 @@ public:
     /// A learner applies before its log has the transaction, and a backup must have what its clients have seen. The
     /// wait ends, because a member that lags leaves its role. On a full disk it ends before callers time out.
     Result<backup::Present> applied() override {
-        constexpr milliseconds kLookInterval{2};
+        constexpr milliseconds kPollInterval{2};
         const auto overdue_at = std::chrono::steady_clock::now() + std::chrono::seconds(3);
         for (std::optional<Zxid> seen;;) {
             const auto now = access_.ask([](QueryContext& context, StorageShell&) { return context.core().status(); });
@@ -28,7 +28,7 @@ public:
             if (now->zxid_logged >= *seen || (!now->serving && !now->partitioned)) break;
             if (std::chrono::steady_clock::now() > overdue_at && disk_is_full())
                 return failure(ErrorKind::kInUse, blocked_by_full_disk("log lacks the last writes"));
-            if (auto slept = access_.sleep(kLookInterval); !slept) return std::unexpected(slept.error());
+            if (auto slept = access_.sleep(kPollInterval); !slept) return std::unexpected(slept.error());
         }
         const auto server = static_cast<std::int32_t>(access_.self_);
         return access_.ask([server](QueryContext& context, StorageShell& storage) {
@@ -54,9 +54,9 @@ public:
         auto opened = access_.await<std::unique_ptr<storage::SnapshotSource>>(
             [&storage = access_.storage_](QueryContext&, const auto& answer) { storage.open_snapshot(answer); });
         if (!opened || *opened) return opened;
-        const auto damage =
-            access_.ask([](QueryContext&, StorageShell& storage) { return storage.checkpoint_damage(); });
-        if (damage && !damage->empty()) return failure(ErrorKind::kDamaged, *damage);
+        const auto corruption =
+            access_.ask([](QueryContext&, StorageShell& storage) { return storage.checkpoint_corruption(); });
+        if (corruption && !corruption->empty()) return failure(ErrorKind::kDamaged, *corruption);
         // The disk has no space for the first batch, so the log still has every transaction.
         if (access_.ask([](QueryContext&, StorageShell& storage) { return storage.log_has_all(); }).value_or(false))
             return initial_snapshot();
@@ -103,22 +103,22 @@ std::unique_ptr<backup::Source> DataAccess::source(std::uint64_t mebibytes_per_s
 }
 
 Result<void> DataAccess::await_checkpoint() {
-    constexpr milliseconds kLookInterval{20};
+    constexpr milliseconds kPollInterval{20};
     const auto reader = source(0);
     const auto present = reader->present();
     if (!present) return std::unexpected(present.error());
     for (bool first = true;; first = false) {
-        const auto figures = ask([first](QueryContext& context, StorageShell& storage) {
+        const auto stats = ask([first](QueryContext& context, StorageShell& storage) {
             if (first) {
                 context.give(core::FlushImages{});
                 storage.hurry_checkpoint(context.core().zxid_applied());
             }
-            return context.figures();
+            return context.stats();
         });
-        if (!figures) return std::unexpected(figures.error());
-        if (figures->zxid_checkpointed >= present->point.zxid) return {};
-        if (figures->disk_full) return failure(ErrorKind::kNoSpace, "the disk is full: use zabctl backup instead");
-        if (auto slept = sleep(kLookInterval); !slept) return slept;
+        if (!stats) return std::unexpected(stats.error());
+        if (stats->zxid_checkpointed >= present->point.zxid) return {};
+        if (stats->disk_full) return failure(ErrorKind::kNoSpace, "the disk is full: use zabctl backup instead");
+        if (auto slept = sleep(kPollInterval); !slept) return slept;
     }
 }
 

@@ -24,9 +24,9 @@ namespace {
 
 constexpr std::size_t kDescriptorsAtOnce = 200;  // the kernel takes 253
 constexpr std::uint64_t kTextBytesMax = std::uint64_t{4} << 30;
-constexpr int kLookForStopMs = 20;
-constexpr int kDoorBacklog = 16;
-constexpr std::chrono::milliseconds kExhaustedDoorPause{100};
+constexpr int kStopPollMs = 20;
+constexpr int kListenerBacklog = 16;
+constexpr std::chrono::milliseconds kAcceptRetryDelay{100};
 
 struct LocalAddress {
     sockaddr_un name{};
@@ -60,8 +60,8 @@ auto cannot_listen() {
 }
 
 /// Room for the descriptors that go with one byte.
-struct Parcel {
-    explicit Parcel(std::size_t descriptors) {
+struct DescriptorMessage {
+    explicit DescriptorMessage(std::size_t descriptors) {
         message.msg_iov = &part;
         message.msg_iovlen = 1;
         message.msg_control = control.data();
@@ -96,7 +96,7 @@ bool LocalLink::closed_by_peer() const {
     return ::poll(&hangup, 1, 0) == 1;
 }
 
-void LocalLink::limit_waiting(std::chrono::milliseconds time, std::function<bool()> stops) {
+void LocalLink::set_timeout(std::chrono::milliseconds time, std::function<bool()> stops) {
     deadline_ = std::chrono::steady_clock::now() + time;
     stops_ = std::move(stops);
 }
@@ -111,7 +111,7 @@ std::expected<std::size_t, LocalLink::Failure> LocalLink::when_ready(short event
         if (stops_ && stops_()) return std::unexpected(Failure::kStopped);
         if (std::chrono::steady_clock::now() >= deadline_) return std::unexpected(Failure::kTimedOut);
         pollfd ready{socket_.get(), event, 0};
-        ::poll(&ready, 1, kLookForStopMs);
+        ::poll(&ready, 1, kStopPollMs);
     }
 }
 
@@ -154,13 +154,13 @@ std::expected<std::string, LocalLink::Failure> LocalLink::receive_text() {
 LocalLink::Outcome LocalLink::send_descriptors(std::span<const int> descriptors) {
     while (!descriptors.empty()) {
         const auto some = descriptors.first(std::min(descriptors.size(), kDescriptorsAtOnce));
-        Parcel parcel(some.size());
-        auto* header = CMSG_FIRSTHDR(&parcel.message);
+        DescriptorMessage buffer(some.size());
+        auto* header = CMSG_FIRSTHDR(&buffer.message);
         header->cmsg_level = SOL_SOCKET;
         header->cmsg_type = SCM_RIGHTS;
         header->cmsg_len = CMSG_LEN(some.size_bytes());
         std::memcpy(CMSG_DATA(header), some.data(), some.size_bytes());
-        const auto sent = when_ready(POLLOUT, [&] { return ::sendmsg(socket_.get(), &parcel.message, MSG_NOSIGNAL); });
+        const auto sent = when_ready(POLLOUT, [&] { return ::sendmsg(socket_.get(), &buffer.message, MSG_NOSIGNAL); });
         if (!sent) return std::unexpected(sent.error());
         descriptors = descriptors.subspan(some.size());
     }
@@ -170,21 +170,21 @@ LocalLink::Outcome LocalLink::send_descriptors(std::span<const int> descriptors)
 std::expected<std::vector<net::Descriptor>, LocalLink::Failure> LocalLink::receive_descriptors(std::size_t count) {
     std::vector<net::Descriptor> descriptors;
     while (descriptors.size() < count) {
-        Parcel parcel(kDescriptorsAtOnce);
+        DescriptorMessage buffer(kDescriptorsAtOnce);
         const auto received =
-            when_ready(POLLIN, [&] { return ::recvmsg(socket_.get(), &parcel.message, MSG_CMSG_CLOEXEC); });
+            when_ready(POLLIN, [&] { return ::recvmsg(socket_.get(), &buffer.message, MSG_CMSG_CLOEXEC); });
         if (!received) return std::unexpected(received.error());
-        if (const auto* header = CMSG_FIRSTHDR(&parcel.message); header != nullptr && header->cmsg_type == SCM_RIGHTS) {
+        if (const auto* header = CMSG_FIRSTHDR(&buffer.message); header != nullptr && header->cmsg_type == SCM_RIGHTS) {
             std::vector<int> some((header->cmsg_len - CMSG_LEN(0)) / sizeof(int));
             std::memcpy(some.data(), CMSG_DATA(header), some.size() * sizeof(int));
             for (const auto descriptor : some) descriptors.emplace_back(descriptor);
         }
-        if ((parcel.message.msg_flags & MSG_CTRUNC) != 0) return std::unexpected(Failure::kOutOfDescriptors);
+        if ((buffer.message.msg_flags & MSG_CTRUNC) != 0) return std::unexpected(Failure::kOutOfDescriptors);
     }
     return descriptors;
 }
 
-struct LocalDoor::Impl : std::enable_shared_from_this<Impl> {
+struct LocalListener::Impl : std::enable_shared_from_this<Impl> {
     Impl(boost::asio::io_context& io, net::Descriptor listening, OnLink handler)
         : socket(io, listening.release()), pause(io), on_link(std::move(handler)) {}
 
@@ -199,7 +199,7 @@ struct LocalDoor::Impl : std::enable_shared_from_this<Impl> {
     void accept() {
         net::Descriptor link(::accept4(socket.native_handle(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
         if (!link.valid() && errno != EAGAIN) {
-            pause.expires_after(kExhaustedDoorPause);
+            pause.expires_after(kAcceptRetryDelay);
             return pause.async_wait(then_accept());
         }
         wait();
@@ -211,24 +211,26 @@ struct LocalDoor::Impl : std::enable_shared_from_this<Impl> {
     OnLink on_link;
 };
 
-Result<std::unique_ptr<LocalDoor>> LocalDoor::open(boost::asio::io_context& io, std::string_view purpose,
-                                                   const std::filesystem::path& data_dir, OnLink on_link) {
+Result<std::unique_ptr<LocalListener>> LocalListener::open(boost::asio::io_context& io, std::string_view purpose,
+                                                           const std::filesystem::path& data_dir, OnLink on_link) {
     const auto name = local_name(purpose, data_dir);
     if (!name) return cannot_listen();
     return open(io, *name, std::move(on_link));
 }
 
-Result<std::unique_ptr<LocalDoor>> LocalDoor::open(boost::asio::io_context& io, std::string_view name, OnLink on_link) {
+Result<std::unique_ptr<LocalListener>> LocalListener::open(boost::asio::io_context& io, std::string_view name,
+                                                           OnLink on_link) {
     const auto address = local_address(name);
     auto listening = local_socket();
-    if (::bind(listening.get(), address.generic(), address.size) != 0 || ::listen(listening.get(), kDoorBacklog) != 0)
+    if (::bind(listening.get(), address.generic(), address.size) != 0 ||
+        ::listen(listening.get(), kListenerBacklog) != 0)
         return cannot_listen();
     auto impl = std::make_shared<Impl>(io, std::move(listening), std::move(on_link));
     impl->wait();
-    return std::unique_ptr<LocalDoor>(new LocalDoor(std::move(impl)));
+    return std::unique_ptr<LocalListener>(new LocalListener(std::move(impl)));
 }
 
-LocalDoor::~LocalDoor() {
+LocalListener::~LocalListener() {
     boost::system::error_code ignored;
     impl_->socket.close(ignored);
 }

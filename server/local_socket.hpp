@@ -46,7 +46,7 @@ public:
     [[nodiscard]] bool closed_by_peer() const;
 
     /// For all following calls together. Until the first limit, no call waits.
-    void limit_waiting(std::chrono::milliseconds time, std::function<bool()> stops = {});
+    void set_timeout(std::chrono::milliseconds time, std::function<bool()> stops = {});
     Outcome send(std::string_view bytes);
     Outcome receive(std::span<char> into);
     /// With its length before it.
@@ -65,19 +65,20 @@ private:
 };
 
 /// Listens until it is destroyed. Everything runs on the thread of the io_context.
-class LocalDoor {
+class LocalListener {
 public:
     using OnLink = std::function<void(LocalLink)>;
 
-    static Result<std::unique_ptr<LocalDoor>> open(boost::asio::io_context& io, std::string_view purpose,
-                                                   const std::filesystem::path& data_dir, OnLink on_link);
+    static Result<std::unique_ptr<LocalListener>> open(boost::asio::io_context& io, std::string_view purpose,
+                                                       const std::filesystem::path& data_dir, OnLink on_link);
     /// For processes that do not know the directory. `name` is the whole name, of at most 100 bytes.
-    static Result<std::unique_ptr<LocalDoor>> open(boost::asio::io_context& io, std::string_view name, OnLink on_link);
-    ~LocalDoor();
+    static Result<std::unique_ptr<LocalListener>> open(boost::asio::io_context& io, std::string_view name,
+                                                       OnLink on_link);
+    ~LocalListener();
 
 private:
     struct Impl;
-    explicit LocalDoor(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
+    explicit LocalListener(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
     std::shared_ptr<Impl> impl_;
 };
 

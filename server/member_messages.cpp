@@ -43,7 +43,7 @@ bool MemberMessages::on_frame(ServerId peer, std::string_view frame) {
     } else if (piece->message.to == self_) {
         assemble(*std::move(piece));
     } else {
-        pass_on(peer, *piece, frame);
+        forward(peer, *piece, frame);
     }
     return true;
 }
@@ -77,7 +77,7 @@ void MemberMessages::send(wire::MemberMessage message, std::optional<ServerId> l
 }
 
 /// Only for the sender itself, so that no piece can go round in a circle.
-void MemberMessages::pass_on(ServerId peer, const wire::MessagePiece& piece, std::string_view frame) {
+void MemberMessages::forward(ServerId peer, const wire::MessagePiece& piece, std::string_view frame) {
     const auto& message = piece.message;
     if (message.from != peer) return;
     auto obstacle = obstacle_of(message.to);

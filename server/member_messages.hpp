@@ -47,7 +47,7 @@ public:
 private:
     /// Why the peer cannot be sent messages; empty: it can.
     [[nodiscard]] std::string_view obstacle_of(ServerId peer) const;
-    void pass_on(ServerId peer, const wire::MessagePiece& piece, std::string_view frame);
+    void forward(ServerId peer, const wire::MessagePiece& piece, std::string_view frame);
     void assemble(wire::MessagePiece piece);
     void ask_for_keys(ServerId peer);
     void exchange_keys(ServerId peer, const wire::MemberMessage& message);

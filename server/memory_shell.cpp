@@ -16,7 +16,7 @@ MemoryAccount measured_account(const MemoryLimit& limit) {
     return account;
 }
 
-MemoryShell::MemoryShell(const Config& config, CoreDriver& core, RecurringLog& log)
+MemoryShell::MemoryShell(const Config& config, CoreDriver& core, RateLimitedLog& log)
     : budget_(memory_budget(config, memory_limit())), account_(budget_.limit.bytes), core_(core), log_(log) {}
 
 /// Half of what is free of the tree's share, because the tree may grow while a batch is written.
@@ -59,14 +59,14 @@ void MemoryShell::measure_if_due(net::ClientServer& clients) {
                            .read_total = left.queue_bytes,
                            .write_total = account_.buffer_bytes_max(clients.queued_bytes_total())});
     if (left.free_bytes != 0) return;
-    log_.warn(Recurring::kOverMemory, "", [&] {
+    log_.warn(LogTopic::kOverMemory, "", [&] {
         return fmt::format("the process takes {} MiB of memory, and its limit is {} (from {}). The system may end it",
                            account_.usage().held_bytes >> 20, budget_.limit.bytes >> 20, budget_.limit.source);
     });
 }
 
 /// A slice takes about a millisecond, and up to five times as long under pressure, so that it outruns the writes.
-void MemoryShell::go_on() {
+void MemoryShell::compact_slice() {
     if (!compacting_) return;
     const DenseAllocation dense;
     core_.give(core::Compact{.nodes = 2000 + 80 * static_cast<std::size_t>(account_.pressure_percent())});

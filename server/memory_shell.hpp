@@ -8,7 +8,7 @@
 #include "server/config/budgets.hpp"
 #include "server/core_driver.hpp"
 #include "server/memory_account.hpp"
-#include "server/monitor/recurring_log.hpp"
+#include "server/monitor/rate_limited_log.hpp"
 
 #include <chrono>
 
@@ -20,7 +20,7 @@ namespace zabd::server {
 class MemoryShell {
 public:
     /// `core` and `log` outlive this.
-    MemoryShell(const Config& config, CoreDriver& core, RecurringLog& log);
+    MemoryShell(const Config& config, CoreDriver& core, RateLimitedLog& log);
 
     [[nodiscard]] const MemoryBudget& budget() const { return budget_; }
     [[nodiscard]] const MemoryAccount& account() const { return account_; }
@@ -34,9 +34,9 @@ public:
 
     /// Call it before each batch ends.
     void measure_if_due(net::ClientServer& clients);
-    /// A compaction is under way, and needs calls of go_on().
+    /// A compaction is under way, and needs calls of compact_slice().
     [[nodiscard]] bool has_work() const { return compacting_; }
-    void go_on();
+    void compact_slice();
     void on_compacted();
 
 private:
@@ -45,7 +45,7 @@ private:
     MemoryBudget budget_;
     MemoryAccount account_;
     CoreDriver& core_;
-    RecurringLog& log_;
+    RateLimitedLog& log_;
     std::chrono::steady_clock::time_point due_;
     pid_t other_process_ = 0;
     bool compacting_ = false;

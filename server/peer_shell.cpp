@@ -38,23 +38,23 @@ net::PeerLinksOptions links_options(const Ensemble& ensemble, net::PeerLinksOpti
     return options;
 }
 
-Recurring kind_of(net::PeerWarning::Kind kind) {
+LogTopic kind_of(net::PeerWarning::Kind kind) {
     switch (kind) {
         using enum net::PeerWarning::Kind;
-        case kUnreachable: return Recurring::kPeerUnreachable;
-        case kNotAServer: return Recurring::kPeerNotAServer;
-        case kNotConfigured: return Recurring::kPeerNotConfigured;
-        case kOurId: return Recurring::kPeerOurId;
-        case kCannotListen: return Recurring::kPeerPort;
+        case kUnreachable: return LogTopic::kPeerUnreachable;
+        case kNotAServer: return LogTopic::kPeerNotAServer;
+        case kNotConfigured: return LogTopic::kPeerNotConfigured;
+        case kOurId: return LogTopic::kPeerOurId;
+        case kCannotListen: return LogTopic::kPeerPort;
         case kHandshake: break;
     }
-    return Recurring::kPeerHandshake;
+    return LogTopic::kPeerHandshake;
 }
 
 }  // namespace
 
 PeerShell::PeerShell(boost::asio::io_context& io, const Ensemble& ensemble, const net::PeerLinksOptions& security,
-                     tls::TicketKeys* ticket_keys, CoreFeed& feed, StorageShell& storage, RecurringLog& log,
+                     tls::TicketKeys* ticket_keys, CoreFeed& feed, StorageShell& storage, RateLimitedLog& log,
                      MemberMessages::Deliver deliver)
     : io_(io),
       feed_(feed),
@@ -96,11 +96,11 @@ void PeerShell::flush() {
     if (links_) links_->flush();
 }
 
-void PeerShell::carry_out(const core::DialLeader& output) {
+void PeerShell::execute(const core::DialLeader& output) {
     if (links_) links_->dial_leader(output.leader);
 }
 
-void PeerShell::carry_out(const core::CloseLink& output) {
+void PeerShell::execute(const core::CloseLink& output) {
     if (!links_) return;
     if (!output.reason.empty())
         spdlog::info("closed link={}: {}", static_cast<std::uint64_t>(output.link), printable(output.reason));
@@ -113,13 +113,13 @@ void PeerShell::forget(LinkId link) {
     if (link == leader_link_) leader_link_ = LinkId::kNone;
 }
 
-void PeerShell::carry_out(const core::OpenSnapshot& output) {
+void PeerShell::execute(const core::OpenSnapshot& output) {
     if (!links_) return;
     snapshots_[output.link] = {};
     storage_.open_snapshot([this, link = output.link](auto source) { snapshot_opened(link, std::move(source)); });
 }
 
-void PeerShell::carry_out(const core::StreamSnapshot& output) {
+void PeerShell::execute(const core::StreamSnapshot& output) {
     const auto snapshot = snapshots_.find(output.link);
     if (snapshot == snapshots_.end()) return;  // the link was closed, which the core learns from PeerClosed
     ZABD_ASSERT(snapshot->second.source != nullptr);
@@ -179,15 +179,15 @@ bool PeerShell::backlog_is_full() {
 /// It is not the leader that is silent, so the core hears of the link meanwhile. But a disk that stays full or hangs
 /// must not keep the leader's snapshot and log for ever.
 void PeerShell::await_disk() {
-    constexpr milliseconds kLookInterval{5};
-    static constexpr std::chrono::seconds kExcusedMax{30};
+    constexpr milliseconds kPollInterval{5};
+    static constexpr std::chrono::seconds kBackpressureMax{30};
     const bool full = backlog_is_full();
     links_->hold_input(leader_link_, full);
     if (!full) return held_since_.reset();
-    hold_timer_.expires_after(kLookInterval);
+    hold_timer_.expires_after(kPollInterval);
     hold_timer_.async_wait([this](const boost::system::error_code& error) {
         if (error || !links_) return;
-        if (leader_link_ != LinkId::kNone && std::chrono::steady_clock::now() - *held_since_ < kExcusedMax) {
+        if (leader_link_ != LinkId::kNone && std::chrono::steady_clock::now() - *held_since_ < kBackpressureMax) {
             feed_.give(core::PeerBytes{leader_link_, ""});
             feed_.settle();
         }

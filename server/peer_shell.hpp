@@ -9,7 +9,7 @@
 #include "server/core_feed.hpp"
 #include "server/learner_backlog.hpp"
 #include "server/member_messages.hpp"
-#include "server/monitor/recurring_log.hpp"
+#include "server/monitor/rate_limited_log.hpp"
 #include "server/snapshot_reader.hpp"
 #include "server/storage_shell.hpp"
 
@@ -29,7 +29,7 @@ class PeerShell final : public net::PeerEvents {
 public:
     /// All arguments must outlive the object. `ticket_keys` are shared with the members; null: there are none.
     PeerShell(boost::asio::io_context& io, const Ensemble& ensemble, const net::PeerLinksOptions& security,
-              tls::TicketKeys* ticket_keys, CoreFeed& feed, StorageShell& storage, RecurringLog& log,
+              tls::TicketKeys* ticket_keys, CoreFeed& feed, StorageShell& storage, RateLimitedLog& log,
               MemberMessages::Deliver deliver);
 
     /// Listens on the quorum port and on the election port.
@@ -51,10 +51,10 @@ public:
     [[nodiscard]] std::string obstacle() const { return links_ ? links_->obstacle() : std::string(); }
     /// What lately kept this server from reaching others, in parentheses after a space; empty: nothing.
     [[nodiscard]] std::string obstacles() const;
-    void carry_out(const core::DialLeader& output);
-    void carry_out(const core::CloseLink& output);
-    void carry_out(const core::OpenSnapshot& output);
-    void carry_out(const core::StreamSnapshot& output);
+    void execute(const core::DialLeader& output);
+    void execute(const core::CloseLink& output);
+    void execute(const core::OpenSnapshot& output);
+    void execute(const core::StreamSnapshot& output);
 
 private:
     // net::PeerEvents
@@ -85,7 +85,7 @@ private:
     boost::asio::io_context& io_;
     CoreFeed& feed_;
     StorageShell& storage_;
-    RecurringLog& log_;
+    RateLimitedLog& log_;
     std::optional<net::PeerLinks> links_;  // empty after stop()
     MemberMessages messages_;
     std::map<LinkId, Snapshot> snapshots_;

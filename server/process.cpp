@@ -80,7 +80,7 @@ std::uint64_t cgroup_memory_limit(const std::filesystem::path& root) {
     });
 }
 
-std::uint64_t cgroup_processor_limit(const std::filesystem::path& root) {
+std::uint64_t cgroup_cpu_limit(const std::filesystem::path& root) {
     return lowest_limit(root, "cpu", [](const std::filesystem::path& group) {
         std::uint64_t quota = 0;
         std::uint64_t period = 0;
@@ -92,11 +92,11 @@ std::uint64_t cgroup_processor_limit(const std::filesystem::path& root) {
     });
 }
 
-unsigned processor_limit() {
+unsigned cpu_limit() {
     cpu_set_t allowed;
     const bool known = ::sched_getaffinity(0, sizeof allowed, &allowed) == 0;
-    const std::uint64_t processors = known ? CPU_COUNT(&allowed) : ::get_nprocs();
-    return static_cast<unsigned>(std::min(processors, cgroup_processor_limit("/")));
+    const std::uint64_t cpus = known ? CPU_COUNT(&allowed) : ::get_nprocs();
+    return static_cast<unsigned>(std::min(cpus, cgroup_cpu_limit("/")));
 }
 
 std::uint64_t resident_bytes() { return resident().all; }
@@ -149,15 +149,15 @@ void raise_descriptor_limit() {
     ::setrlimit(RLIMIT_NOFILE, &limit);  // on failure the limit stays as it is
 }
 
-void count_descriptors(ServerFigures& figures) {
+void count_descriptors(ServerStats& stats) {
     std::error_code error;
-    figures.descriptors_open = 0;
+    stats.descriptors_open = 0;
     for (std::filesystem::directory_iterator entry{"/proc/self/fd", error}, end; !error && entry != end;
          entry.increment(error)) {
-        ++figures.descriptors_open;
+        ++stats.descriptors_open;
     }
     rlimit limit{};
-    if (::getrlimit(RLIMIT_NOFILE, &limit) == 0) figures.descriptors_max = limit.rlim_cur;
+    if (::getrlimit(RLIMIT_NOFILE, &limit) == 0) stats.descriptors_max = limit.rlim_cur;
 }
 
 Environment environment() {

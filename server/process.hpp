@@ -21,9 +21,9 @@ void raise_descriptor_limit();
 /// The lowest of the machine's memory, the limits of the process's cgroups, and what ulimit -d and -v leave for use.
 [[nodiscard]] MemoryLimit memory_limit();
 /// The lowest CPU quota of these cgroups, in processors and rounded up.
-[[nodiscard]] std::uint64_t cgroup_processor_limit(const std::filesystem::path& root);
+[[nodiscard]] std::uint64_t cgroup_cpu_limit(const std::filesystem::path& root);
 /// How many processors the affinity mask and the cgroups allow; at least 1.
-[[nodiscard]] unsigned processor_limit();
+[[nodiscard]] unsigned cpu_limit();
 /// Memory of this process that is in RAM. 0: unknown.
 [[nodiscard]] std::uint64_t resident_bytes();
 /// The same without pages of files, which the kernel takes back when it needs them.
@@ -32,7 +32,7 @@ void raise_descriptor_limit();
 /// What the machine can give to programs without swapping. The highest number: unknown.
 [[nodiscard]] std::uint64_t available_bytes();
 /// Sets descriptors_open and descriptors_max. Too slow for every turn of the event loop: it lists all descriptors.
-void count_descriptors(ServerFigures& figures);
+void count_descriptors(ServerStats& stats);
 [[nodiscard]] Environment environment();
 
 }  // namespace zabd::server

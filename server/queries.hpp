@@ -23,7 +23,7 @@ class QueryContext {
 public:
     [[nodiscard]] virtual const core::Core& core() const = 0;
     /// Without the number of open descriptors, which takes long to count (process.hpp).
-    [[nodiscard]] virtual ServerFigures figures() const = 0;
+    [[nodiscard]] virtual ServerStats stats() const = 0;
     /// For callers that ask again and again.
     static constexpr Millis kFileCheckInterval{30'000};
     /// The whole record. If the files were checked more than `age_max` ago, a check begins (monitor/health_shell.hpp).

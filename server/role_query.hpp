@@ -18,15 +18,15 @@
 namespace zabd::server {
 
 /// `role` returns an empty text while the server does not serve. nullptr: there is no socket, and a warning says so.
-[[nodiscard]] std::unique_ptr<LocalDoor> answer_role_queries(boost::asio::io_context& io,
-                                                             const std::filesystem::path& data_dir,
-                                                             const std::vector<Flaw>& flaws,
-                                                             std::function<std::string()> role);
+[[nodiscard]] std::unique_ptr<LocalListener> answer_role_queries(boost::asio::io_context& io,
+                                                                 const std::filesystem::path& data_dir,
+                                                                 const std::vector<PortProblem>& problems,
+                                                                 std::function<std::string()> role);
 
 /// An error says why there is no role.
 Result<std::string> ask_role(const std::filesystem::path& data_dir);
 /// For a hot restart: the first of `flaws` that the running server has not started with. nullopt also if it does not say.
-[[nodiscard]] std::optional<Flaw> flaw_new_to_server(const std::filesystem::path& data_dir,
-                                                     const std::vector<Flaw>& flaws);
+[[nodiscard]] std::optional<PortProblem> first_new_problem(const std::filesystem::path& data_dir,
+                                                           const std::vector<PortProblem>& problems);
 
 }  // namespace zabd::server

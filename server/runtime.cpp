@@ -11,26 +11,26 @@
 #include "server/core_driver.hpp"
 #include "server/core_feed.hpp"
 #include "server/data_access.hpp"
-#include "server/members_shell.hpp"
+#include "server/hot_restart/shell.hpp"
+#include "server/maintenance/maintenance_shell.hpp"
+#include "server/maintenance/repairs.hpp"
+#include "server/maintenance/rollback_check.hpp"
 #include "server/memory_shell.hpp"
 #include "server/monitor/event_log.hpp"
+#include "server/monitor/formatting.hpp"
 #include "server/monitor/health_shell.hpp"
-#include "server/monitor/monitor.hpp"
-#include "server/monitor/recurring_log.hpp"
+#include "server/monitor/rate_limited_log.hpp"
 #include "server/monitor/server_log.hpp"
-#include "server/monitor/word_answers.hpp"
+#include "server/monitor/word_handler.hpp"
 #include "server/peer_shell.hpp"
 #include "server/process.hpp"
 #include "server/query_queue.hpp"
+#include "server/reconfig_shell.hpp"
 #include "server/reload_signals.hpp"
 #include "server/role_query.hpp"
 #include "server/security_shell.hpp"
 #include "server/shutdown.hpp"
 #include "server/storage_shell.hpp"
-#include "server/takeover/shell.hpp"
-#include "server/upkeep/archive_ends.hpp"
-#include "server/upkeep/repairs.hpp"
-#include "server/upkeep/upkeep_shell.hpp"
 #include "storage/reservation.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -66,23 +66,25 @@ public:
     Impl(const Config& config, std::shared_ptr<Repairs> repairs) : config_(config), repairs_(std::move(repairs)) {}
 
     Result<void> recover(std::optional<HotStart> hot);
-    Result<void> listen(takeover::Inheritance taken);
+    Result<void> listen(hot_restart::IncomingHandover taken);
     Result<void> run();
-    [[nodiscard]] std::optional<takeover::Succession> succession() { return std::exchange(succession_, {}); }
-    void set_surroundings(Surroundings surroundings) {
-        surroundings_ = std::move(surroundings);
-        words_.set_admin_port(surroundings_.admin_port);
-        health_.set_restart_check(surroundings_.check_restart);
+    [[nodiscard]] std::optional<hot_restart::OutgoingHandover> release_handover() {
+        return std::exchange(outgoing_, {});
+    }
+    void set_process_context(ProcessContext process) {
+        process_ = std::move(process);
+        words_.set_admin_port(process_.admin_port);
+        health_.set_restart_check(process_.check_restart);
     }
     void stop() {
         asio::post(io_, [this] { drain(); });
     }
-    [[nodiscard]] std::uint16_t port() const { return take_over_->client_port(); }
+    [[nodiscard]] std::uint16_t port() const { return hot_restart_->client_port(); }
     void set_observer(RuntimeObserver& observer) { observer_ = &observer; }
 
     [[nodiscard]] Queries& queries() { return queries_; }
     [[nodiscard]] DataAccess& data() { return data_; }
-    [[nodiscard]] bool is_stopped() const { return !shutdown_.reopens() && !succession_; }
+    [[nodiscard]] bool is_stopped() const { return !shutdown_.reopens() && !outgoing_; }
     Result<void> save_only_copy();
 
 private:
@@ -90,10 +92,10 @@ private:
     public:
         explicit Context(Impl& impl) : impl_(impl) {}
         [[nodiscard]] const core::Core& core() const override { return *impl_.core_; }
-        [[nodiscard]] ServerFigures figures() const override { return impl_.figures(); }
+        [[nodiscard]] ServerStats stats() const override { return impl_.stats(); }
         [[nodiscard]] wire::HealthRecord health(Millis age_max) const override {
             auto record = core().health(!impl_.config_.requires_authentication());
-            impl_.health_.complete(record, figures(), age_max);
+            impl_.health_.complete(record, stats(), age_max);
             impl_.warn_of_ports(record);
             return record;
         }
@@ -124,39 +126,41 @@ private:
     void settle() override;
     [[nodiscard]] Zxid log_needed() const override { return core_->log_needed(); }
 
-    void carry_out_batch();
-    void go_on_soon();
+    void execute_batch();
+    void schedule_deferred_work();
     void send_now();
     void update_time();
     void report_pressure();
     template <class Output>
-    void carry_out(Output& output);
-    void carry_out(core::LimitHit& output) { event_log_.write(output); }
-    void carry_out(core::SendToPeer& output) { peers_->send(output.link, core_.bytes_of(output)); }
-    void carry_out(core::SendElection& output) { peers_->send_election(output, core_.bytes_of(output)); }
-    void carry_out(core::DistrustData& output) {
+    void execute(Output& output);
+    void execute(core::LimitHit& output) { event_log_.write(output); }
+    void execute(core::SendToPeer& output) { peers_->send(output.link, core_.bytes_of(output)); }
+    void execute(core::SendElection& output) { peers_->send_election(output, core_.bytes_of(output)); }
+    void execute(core::DistrustData& output) {
         asio::post(io_, [this, verdict = output] {
             const bool fits_twice = core_->status().state_bytes <= memory_.budget().state / 2;
             if (reopen({})) repairs_->note(verdict, fits_twice);
         });
     }
-    void carry_out(core::AppendToLog& output);
-    void carry_out(core::Event& output);
-    void carry_out(core::MembersChanged& output);
-    void carry_out(core::CheckLine& output) { members_.carry_out(output); }
+    void execute(core::AppendToLog& output);
+    void execute(core::Event& output);
+    void execute(core::MembersChanged& output);
+    void execute(core::CheckLine& output) { reconfig_.execute(output); }
     void move_client_ports();
     void join_ensemble();
 
     void run_query(Queries::Query& query);
-    [[nodiscard]] takeover::TakeoverShell::Parts take_over_parts();
+    [[nodiscard]] hot_restart::HotRestartShell::Parts take_over_parts();
     void on_ready();
     void end_without_closing_clients();
     void start_ticking();
     void warn_of_own_name();
     void warn_of_ports(wire::HealthRecord& record);
     void reset_statistics(bool connections_only);
-    [[nodiscard]] ServerFigures figures() const;
-    [[nodiscard]] bool found_damage() const { return upkeep_->found_damage() || !storage_.checkpoint_damage().empty(); }
+    [[nodiscard]] ServerStats stats() const;
+    [[nodiscard]] bool found_corruption() const {
+        return maintenance_->found_corruption() || !storage_.checkpoint_corruption().empty();
+    }
     void drain();
     bool reopen(DataAccess::Work work);
     void close_once_drained();
@@ -166,35 +170,35 @@ private:
     std::shared_ptr<Repairs> repairs_;
     asio::io_context io_{1};
     CoreDriver core_;
-    int pressure_percent_ = 0;  // as the core was last told
-    bool goes_on_ = false;      // a GoOn is posted
+    int pressure_percent_ = 0;           // as the core was last told
+    bool deferred_work_posted_ = false;  // a GoOn is posted
     Context context_{*this};
     QueryQueue queries_{io_, [this] { return core_->is_whole(); }, [this](Queries::Query& query) { run_query(query); }};
-    WordAnswers words_{config_, context_, [this](bool connections_only) { reset_statistics(connections_only); }};
+    WordHandler words_{config_, context_, [this](bool connections_only) { reset_statistics(connections_only); }};
     RuntimeObserver* observer_ = nullptr;
-    RecurringLog recurring_;
+    RateLimitedLog warnings_;
     std::set<std::string> name_warnings_;  // that were logged
-    MemoryShell memory_{config_, core_, recurring_};
-    EventLog event_log_{recurring_, config_.ensemble.has_value()};
-    SecurityShell security_{io_, config_, *this, recurring_};
-    ClientShell clients_{{io_, config_, core_, *this, security_, event_log_, words_, [this] { carry_out_batch(); }}};
+    MemoryShell memory_{config_, core_, warnings_};
+    EventLog event_log_{warnings_, config_.ensemble.has_value()};
+    SecurityShell security_{io_, config_, *this, warnings_};
+    ClientShell clients_{{io_, config_, core_, *this, security_, event_log_, words_, [this] { execute_batch(); }}};
     StorageShell storage_{io_, config_, *this};
     std::optional<PeerShell> peers_;  // in an ensemble only
-    MembersShell members_{io_, config_, *this};
-    ClientPorts client_ports_{config_, recurring_};
+    ReconfigShell reconfig_{io_, config_, *this};
+    ClientPorts client_ports_{config_, warnings_};
     DataAccess data_{config_, queries_, storage_, [this](DataAccess::Work work) { return reopen(std::move(work)); }};
-    std::optional<UpkeepShell> upkeep_;
+    std::optional<MaintenanceShell> maintenance_;
     HealthShell health_{config_};
     Shutdown shutdown_;
     std::optional<storage::Reservation> reservation_;  // until save_only_copy() has succeeded
     storage::Metadata metadata_;                       // when the data were closed
     asio::signal_set signals_{io_, SIGINT, SIGTERM};
-    Surroundings surroundings_;
-    ServiceManager& service_manager_ = surroundings_.service_manager;
-    ReloadSignals reloads_{io_, service_manager_, config_.take_over_timeout};
-    std::unique_ptr<LocalDoor> role_door_;
-    std::optional<takeover::TakeoverShell> take_over_;
-    std::optional<takeover::Succession> succession_;
+    ProcessContext process_;
+    ServiceManager& service_manager_ = process_.service_manager;
+    ReloadSignals reloads_{io_, service_manager_, config_.hot_restart_timeout};
+    std::unique_ptr<LocalListener> role_listener_;
+    std::optional<hot_restart::HotRestartShell> hot_restart_;
+    std::optional<hot_restart::OutgoingHandover> outgoing_;
     Result<void> outcome_;
     asio::steady_timer tick_timer_{io_};
     Recovery recovery_;
@@ -204,7 +208,7 @@ private:
 
 // --- start -----------------------------------------------------------------------------------------------------------
 
-Result<void> Runtime::Impl::listen(takeover::Inheritance taken) {
+Result<void> Runtime::Impl::listen(hot_restart::IncomingHandover taken) {
     const auto descriptors = descriptor_budget(config_, descriptor_limit());
     if (descriptors.overcommitted)
         spdlog::warn(
@@ -213,23 +217,23 @@ Result<void> Runtime::Impl::listen(takeover::Inheritance taken) {
             descriptor_limit());
     dns::limit_queries(std::max<std::size_t>(descriptors.lookups, 1));
     auto options = net_options(config_);
-    options.io_threads = io_threads(config_, processor_limit());
+    options.io_threads = io_threads(config_, cpu_limit());
     options.descriptors_max = descriptors.clients;
     options.tls = security_.client_tls();
     if (auto* keys = security_.ticket_keys()) keys->merge(taken.handover.ticket_keys);
     clients_.open(options);
-    take_over_.emplace(take_over_parts());
+    hot_restart_.emplace(take_over_parts());
     const auto step = [this](const core::Input& input) { core_.restore(input); };
     const bool inherits = !taken.handover.listening.empty();
     if (inherits)
-        if (auto inherited = take_over_->inherit(std::move(taken), step); !inherited) return inherited;
+        if (auto inherited = hot_restart_->inherit(std::move(taken), step); !inherited) return inherited;
     if (auto opened = client_ports_.open(clients_.server(), inherits); !opened) return opened;
     return peers_ ? peers_->listen() : Result<void>();
 }
 
-takeover::TakeoverShell::Parts Runtime::Impl::take_over_parts() {
+hot_restart::HotRestartShell::Parts Runtime::Impl::take_over_parts() {
     const auto objection = [this]() -> std::string {
-        if (found_damage() && votes_alone(config_))
+        if (found_corruption() && votes_alone(config_))
             return "its files are damaged. Stop it, so that it writes them anew";
         return client_ports_.must_move() ? "it does not listen where its line says" : "";
     };
@@ -248,7 +252,7 @@ takeover::TakeoverShell::Parts Runtime::Impl::take_over_parts() {
             reloads_,
             service_manager_,
             objection,
-            [this] { return surroundings_.check_reopening(); },
+            [this] { return process_.check_reopening(); },
             [this] { on_ready(); },
             on_end};
 }
@@ -258,10 +262,10 @@ void Runtime::Impl::on_ready() {
         if (observer_) observer_->on_hangup();
     };
     reloads_.start(on_hangup, [this] {
-        const auto why = take_over_->why_irreplaceable();
-        return why.empty() ? surroundings_.on_restart() : failure(ErrorKind::kUnsupported, why);
+        const auto why = hot_restart_->why_unsupported();
+        return why.empty() ? process_.on_restart() : failure(ErrorKind::kUnsupported, why);
     });
-    surroundings_.on_ready();
+    process_.on_ready();
 }
 
 Result<void> Runtime::Impl::recover(std::optional<HotStart> hot) {
@@ -270,7 +274,7 @@ Result<void> Runtime::Impl::recover(std::optional<HotStart> hot) {
     const auto began = steady_clock::now();
     auto loaded = began;
     HardState hard_state;
-    std::optional<ArchiveEnds> archive;
+    std::optional<RollbackCheck> archive;
     if (!hot) archive.emplace(config_);
     const bool preloaded = hot && hot->preloaded;
     const auto on_record = [&](core::LogRecovered record) {
@@ -279,7 +283,7 @@ Result<void> Runtime::Impl::recover(std::optional<HotStart> hot) {
         // Pass the images to the checkpoint at once, which merges them: those of a long log would not fit into memory.
         std::erase_if(core_.outputs().items, [&](core::Output& output) {
             auto* put = std::get_if<core::PutCheckpoint>(&output);
-            if (put) storage_.carry_out(*put);
+            if (put) storage_.execute(*put);
             return put != nullptr;
         });
     };
@@ -292,7 +296,7 @@ Result<void> Runtime::Impl::recover(std::optional<HotStart> hot) {
         std::random_device device;
         options.timeline_seed = std::uniform_int_distribution<std::uint64_t>(1)(device);
         hard_state = recovered.hard_state;
-        if (archive) options.archived = archive->of(hard_state, recovered.zxid);
+        if (archive) options.archived = archive->archived_branches(hard_state, recovered.zxid);
         core_.open(options, std::move(recovered));
     };
     const auto& triggers = memory_.budget().checkpoint;
@@ -307,7 +311,7 @@ Result<void> Runtime::Impl::recover(std::optional<HotStart> hot) {
     if (archive)
         if (auto newest = archive->check_sole_voter(hard_state, core_->status().zxid_proposed); !newest) return newest;
     if (config_.ensemble) join_ensemble();
-    upkeep_.emplace(io_, config_, data_, *repairs_);
+    maintenance_.emplace(io_, config_, data_, *repairs_);
     storage_.set_spare_memory(memory_.spare_bytes());  // the changes of a preload may need it
     storage_.start();
     const auto status = core_->status();
@@ -319,14 +323,14 @@ Result<void> Runtime::Impl::recover(std::optional<HotStart> hot) {
 
 void Runtime::Impl::join_ensemble() {
     auto links = security_.for_peers();
-    links.incoming_max = descriptor_budget(config_, descriptor_limit()).strangers;
+    links.incoming_max = descriptor_budget(config_, descriptor_limit()).unidentified_peers;
     links.observer_port = config_.observer_master_port;
     if (config_.reconfig_enabled) {
         config_.set_members(core_->members().committed());
         links.admits_guests = true;
     }
-    security_.follow_own_line();
-    peers_.emplace(io_, *config_.ensemble, links, security_.ticket_keys(), *this, storage_, recurring_,
+    security_.update_member_hosts();
+    peers_.emplace(io_, *config_.ensemble, links, security_.ticket_keys(), *this, storage_, warnings_,
                    [this](wire::MemberMessage message) {
                        if (observer_) observer_->on_message(std::move(message));
                    });
@@ -338,8 +342,7 @@ void Runtime::Impl::warn_of_own_name() {
         if (name_warnings_.insert(warning).second) spdlog::warn("{}", warning);
     for (const auto& obstacle : {clients_.server().obstacle(), peers_ ? peers_->obstacle() : std::string()}) {
         if (obstacle.empty()) continue;
-        recurring_.warn(Recurring::kOwnName, "",
-                        [&] { return obstacle + ". This member joins when that has changed"; });
+        warnings_.warn(LogTopic::kOwnName, "", [&] { return obstacle + ". This member joins when that has changed"; });
     }
 }
 
@@ -359,7 +362,7 @@ void Runtime::Impl::start_ticking() {
     tick_timer_.async_wait([this](const error_code& error) {
         if (error) return;
         update_time();
-        service_manager_.alive();
+        service_manager_.ping_watchdog();
         if (storage_.watch().alarmed() && reopen({}))
             spdlog::error("{}. This server pauses to save its state: do not kill it. Find what changes its files",
                           storage_.watch().finding());
@@ -369,7 +372,7 @@ void Runtime::Impl::start_ticking() {
         storage_.on_tick();
         warn_of_own_name();
         move_client_ports();
-        recurring_.log_counts();
+        warnings_.log_counts();
         start_ticking();
     });
 }
@@ -386,7 +389,7 @@ void Runtime::Impl::settle() {
     memory_.measure_if_due(clients_.server());
     if (peers_) peers_->limit_backlog(memory_.account().left().queue_bytes);
     report_pressure();
-    carry_out_batch();
+    execute_batch();
     if (core_->wants_log_segment()) storage_.request_log_segment();
     const bool idle = core_->outstanding() <= 1;  // apart from a single request
     // A member of an ensemble never waits for its disk, because its peers expect messages meanwhile (hazard S-29).
@@ -396,25 +399,25 @@ void Runtime::Impl::settle() {
         if (const auto times = core_.stages().after_outputs(); times && observer_) observer_->on_stages(*times);
 }
 
-void Runtime::Impl::carry_out_batch() {
+void Runtime::Impl::execute_batch() {
     core_.end_inputs();
     for (auto& output : core_.outputs().items) {
-        std::visit([this](auto& one) { carry_out(one); }, output);
+        std::visit([this](auto& one) { execute(one); }, output);
     }
     if (const auto& audited = core_.outputs().audited; !audited.empty() && observer_) observer_->on_audited(audited);
     core_.end_batch();
     if (shutdown_.drain_begun()) asio::post(io_, [this] { close_once_drained(); });
-    take_over_->on_batch_end();
-    if (core_->has_work() || memory_.has_work()) go_on_soon();
+    hot_restart_->on_batch_end();
+    if (core_->has_work() || memory_.has_work()) schedule_deferred_work();
 }
 
 /// Sockets, timers and the disk's reports are served before a handler that is posted now.
-void Runtime::Impl::go_on_soon() {
-    if (std::exchange(goes_on_, true)) return;
+void Runtime::Impl::schedule_deferred_work() {
+    if (std::exchange(deferred_work_posted_, true)) return;
     asio::post(io_, [this] {
-        goes_on_ = false;
+        deferred_work_posted_ = false;
         give(core::GoOn{});
-        memory_.go_on();
+        memory_.compact_slice();
         settle();
     });
 }
@@ -428,18 +431,18 @@ void Runtime::Impl::send_now() {
 
 void Runtime::Impl::update_time() {
     settle();
-    give(core::FilesChecked{found_damage() && !storage_.watch().alarmed()});
+    give(core::FilesChecked{found_corruption() && !storage_.watch().alarmed()});
     settle();
 }
 
-void Runtime::Impl::carry_out(core::AppendToLog& output) {
+void Runtime::Impl::execute(core::AppendToLog& output) {
     proposals_.add(static_cast<std::int64_t>(output.txn.size()));
     if (core_.stages().measuring()) core_.stages().on_append(output);
     if (peers_) peers_->note_record(output);
-    storage_.carry_out(output);
+    storage_.execute(output);
 }
 
-void Runtime::Impl::carry_out(core::Event& output) {
+void Runtime::Impl::execute(core::Event& output) {
     if (output.kind == core::Event::Kind::kUnserved && peers_) output.detail += peers_->obstacles();
     event_log_.write(output, core_->zxid_applied());
     if (observer_) observer_->on_event(output, wall_now());
@@ -453,9 +456,9 @@ void Runtime::Impl::carry_out(core::Event& output) {
     role_since_ = steady_clock::now();
 }
 
-void Runtime::Impl::carry_out(core::MembersChanged&) {
-    if (!members_.follow(core_->members(), *peers_)) return;
-    security_.follow_own_line();
+void Runtime::Impl::execute(core::MembersChanged&) {
+    if (!reconfig_.follow(core_->members(), *peers_)) return;
+    security_.update_member_hosts();
     client_ports_.follow_config();
     // The plain port closes at the next tick, so that a client of it can get the reply to its reconfig.
     if (config_.has_plain_port) move_client_ports();
@@ -463,24 +466,25 @@ void Runtime::Impl::carry_out(core::MembersChanged&) {
 }
 
 void Runtime::Impl::move_client_ports() {
-    if (client_ports_.must_move() && !shutdown_.drain_begun() && !take_over_->arrives() && !take_over_->departs())
+    if (client_ports_.must_move() && !shutdown_.drain_begun() && !hot_restart_->is_receiving() &&
+        !hot_restart_->is_sending())
         client_ports_.move(clients_.server());
 }
 
 /// Outputs for the clients, the storage and the peers.
 template <class Output>
-void Runtime::Impl::carry_out(Output& output) {
-    if constexpr (requires { clients_.carry_out(output); }) {
-        clients_.carry_out(output);
-    } else if constexpr (requires { storage_.carry_out(output); }) {
-        storage_.carry_out(output);
+void Runtime::Impl::execute(Output& output) {
+    if constexpr (requires { clients_.execute(output); }) {
+        clients_.execute(output);
+    } else if constexpr (requires { storage_.execute(output); }) {
+        storage_.execute(output);
     } else {
-        peers_->carry_out(output);
+        peers_->execute(output);
     }
 }
 
 void Runtime::Impl::run_query(Queries::Query& query) {
-    carry_out_batch();  // so that the query sees the effect of everything before it
+    execute_batch();  // so that the query sees the effect of everything before it
     query(context_);
 }
 
@@ -494,36 +498,36 @@ void Runtime::Impl::reset_statistics(bool connections_only) {
     proposals_ = {};
 }
 
-ServerFigures Runtime::Impl::figures() const {
-    ServerFigures figures;
-    figures.recovery = recovery_;
-    figures.steps = core_.stages().steps();
-    figures.voters = core_->members().committed().membership.voters().size();
-    figures.learners = core_->inspect().learners();
-    figures.proposals = proposals_;
-    figures.limit_hits = event_log_.limit_hits();
-    figures.memory_bytes_max = memory_.budget().limit.bytes;
-    figures.memory_bytes = memory_.account().usage().held_bytes;
-    figures.memory_waste_bytes = memory_.account().usage().waste_bytes;
-    figures.longest_turn_cpu_us = core_.turns().longest_us();
-    figures.server_log_lines_dropped = log_lines_dropped();
-    figures.time_in_role = std::chrono::duration_cast<milliseconds>(steady_clock::now() - role_since_);
-    clients_.add_figures(figures);
-    upkeep_->add_figures(figures);
-    storage_.add_figures(figures);
-    security_.add_figures(figures);
-    if (observer_) observer_->add_figures(figures);
-    return figures;
+ServerStats Runtime::Impl::stats() const {
+    ServerStats stats;
+    stats.recovery = recovery_;
+    stats.steps = core_.stages().steps();
+    stats.voters = core_->members().committed().membership.voters().size();
+    stats.learners = core_->inspect().learners();
+    stats.proposals = proposals_;
+    stats.limit_hits = event_log_.limit_hits();
+    stats.memory_bytes_max = memory_.budget().limit.bytes;
+    stats.memory_bytes = memory_.account().usage().held_bytes;
+    stats.memory_waste_bytes = memory_.account().usage().waste_bytes;
+    stats.longest_turn_cpu_us = core_.turns().longest_us();
+    stats.server_log_lines_dropped = log_lines_dropped();
+    stats.time_in_role = std::chrono::duration_cast<milliseconds>(steady_clock::now() - role_since_);
+    clients_.add_stats(stats);
+    maintenance_->add_stats(stats);
+    storage_.add_stats(stats);
+    security_.add_stats(stats);
+    if (observer_) observer_->add_stats(stats);
+    return stats;
 }
 
 // --- end -------------------------------------------------------------------------------------------------------------
 
 Result<void> Runtime::Impl::run() {
-    role_door_ = answer_role_queries(io_, config_.data_dir, surroundings_.flaws, [this] {
+    role_listener_ = answer_role_queries(io_, config_.data_dir, process_.problems, [this] {
         const auto status = core_->status();
-        return status.serving && !take_over_->arrives() ? std::string(state_name(status.state)) : std::string();
+        return status.serving && !hot_restart_->is_receiving() ? std::string(state_name(status.state)) : std::string();
     });
-    take_over_->start();
+    hot_restart_->start();
     service_manager_.status(!config_.ensemble      ? "standalone"
                             : votes_alone(config_) ? "leading"
                                                    : "looking for a leader");
@@ -541,7 +545,7 @@ Result<void> Runtime::Impl::run() {
 }
 
 bool Runtime::Impl::reopen(DataAccess::Work work) {
-    if (!shutdown_.running() || take_over_->arrives()) return false;
+    if (!shutdown_.running() || hot_restart_->is_receiving()) return false;
     shutdown_.plan_reopening(std::move(work));
     drain();
     return true;
@@ -549,8 +553,8 @@ bool Runtime::Impl::reopen(DataAccess::Work work) {
 
 void Runtime::Impl::drain() {
     if (!shutdown_.begin_drain(steady_clock::now() + (config_.ensemble ? kMemberDrainMax : kDrainMax))) return;
-    take_over_->cancel();
-    if (take_over_->arrives()) return end_without_closing_clients();
+    hot_restart_->cancel();
+    if (hot_restart_->is_receiving()) return end_without_closing_clients();
     if (!shutdown_.reopens()) service_manager_.stopping();
     reloads_.kill_child();
     clients_.server().stop_accepting();
@@ -563,27 +567,28 @@ void Runtime::Impl::close_once_drained() {
                            (core_->status().serving && core_->unfinished() == core::Unfinished::kRequests);
     if (!shutdown_.end_drain(in_flight && !storage_.watch().alarmed(), steady_clock::now())) return;
     if (peers_) peers_->stop();  // the other members notice it at once, and elect a leader
-    clients_.server().shut_down([this] { upkeep_->finish_archive(core_->zxid_applied(), [this] { io_.stop(); }); });
+    clients_.server().shut_down(
+        [this] { maintenance_->finish_archive(core_->zxid_applied(), [this] { io_.stop(); }); });
 }
 
 void Runtime::Impl::finish() {
-    const ServiceManager::Patience patience(service_manager_);
-    take_over_->close_door();
-    role_door_.reset();
+    const ServiceManager::TimeoutExtension extension(service_manager_);
+    hot_restart_->stop_listening();
+    role_listener_.reset();
     data_.stop();
     settle();  // the last turn may not have ended, and a learner has applied what it has yet to append
     storage_.stop_log();
     for (; core_->has_work(); settle()) give(core::GoOn{});
     give(core::FlushImages{});
     settle();
-    succession_ = take_over_->finish();
-    if (const auto* keys = security_.ticket_keys(); keys && succession_)
-        succession_->handover.ticket_keys = keys->encoded();
+    outgoing_ = hot_restart_->finish();
+    if (const auto* keys = security_.ticket_keys(); keys && outgoing_)
+        outgoing_->handover.ticket_keys = keys->encoded();
     clients_.close();
     storage_.stop_checkpoint();
-    if (succession_ && take_over_->has_preload()) {
-        succession_->free_memory = [core = core_.retire(),
-                                    images = std::optional(storage_.checkpoint().take_unwritten())]() mutable {
+    if (outgoing_ && hot_restart_->has_preload()) {
+        outgoing_->free_memory = [core = core_.retire(),
+                                  images = std::optional(storage_.checkpoint().take_unwritten())]() mutable {
             images.reset();
             core->abandon();
         };
@@ -592,11 +597,11 @@ void Runtime::Impl::finish() {
     if (!shutdown_.has_work()) {
         if (const auto intact = storage_.watch().check(); !intact)
             repairs_->note(zab::Fault::kRemoved, intact.error().where);
-        if (found_damage()) repairs_->note(zab::Fault::kSuspect, "the data were damaged");
+        if (found_corruption()) repairs_->note(zab::Fault::kSuspect, "the data were damaged");
     }
     if (repairs_->pending() && repairs_->pending() != zab::Fault::kDistrusted) reservation_.emplace(config_.data_dir);
     metadata_ = storage_.metadata();
-    upkeep_->stop();
+    maintenance_->stop();
     health_.stop();
     spdlog::info("stopped zxid={}", hex(core_->status().zxid_applied));
     storage_.close();
@@ -605,10 +610,10 @@ void Runtime::Impl::finish() {
 }
 
 Result<void> Runtime::Impl::save_only_copy() {
-    const auto done = repairs_->carry_out(config_, Repairs::Memory{*core_, metadata_});
+    const auto done = repairs_->execute(config_, Repairs::Memory{*core_, metadata_});
     if (done) reservation_.reset();
     // The next runtime or process loads its tree without waiting for the end of this one, which may hang.
-    if (done && (shutdown_.reopens() || (succession_ && !succession_->free_memory))) core_.abandon();
+    if (done && (shutdown_.reopens() || (outgoing_ && !outgoing_->free_memory))) core_.abandon();
     // Memory that is distrusted is worth no wait: the next start tries again, and reports why not.
     return repairs_->pending() == zab::Fault::kDistrusted ? Result<void>() : done;
 }
@@ -638,15 +643,15 @@ Result<std::unique_ptr<Runtime>> Runtime::open(const Config& config, std::shared
         spdlog::warn("dropped the preload, so clients wait for a full start: {}", runtime.error().where);
     }
     for (bool first = true;; first = false) {
-        if (auto repaired = repairs->carry_out(config, {}); !repaired) return std::unexpected(repaired.error());
+        if (auto repaired = repairs->execute(config, {}); !repaired) return std::unexpected(repaired.error());
         auto runtime = attempt();
         if (runtime || !first || !repairs->pending()) return runtime;
     }
 }
 
-Result<void> Runtime::listen(takeover::Inheritance taken) { return impl_->listen(std::move(taken)); }
-std::optional<takeover::Succession> Runtime::succession() { return impl_->succession(); }
-void Runtime::set_surroundings(Surroundings surroundings) { impl_->set_surroundings(std::move(surroundings)); }
+Result<void> Runtime::listen(hot_restart::IncomingHandover taken) { return impl_->listen(std::move(taken)); }
+std::optional<hot_restart::OutgoingHandover> Runtime::release_handover() { return impl_->release_handover(); }
+void Runtime::set_process_context(ProcessContext process) { impl_->set_process_context(std::move(process)); }
 
 Queries& Runtime::queries() { return impl_->queries(); }
 DataAccess& Runtime::data() { return impl_->data(); }

@@ -7,19 +7,19 @@
 // Signals   SIGHUP opens log files anew (RuntimeObserver::on_hangup). SIGUSR2 begins a process that takes over.
 // End       SIGTERM, SIGINT or stop(). The server reads no more requests, makes those in flight durable and answers
 //           them, and closes the connections. Then it writes the rest of the log and a last checkpoint.
-// Restart   another process may take over the clients (takeover/protocol.hpp): the same, but the connections stay.
+// Restart   another process may take over the clients (hot_restart/protocol.hpp): the same, but the connections stay.
 // Errors    open() and listen() return them. Later errors stop the process if they endanger durability; any other
 //           error closes one connection.
 #pragma once
 
 #include "base/result.hpp"
 #include "server/config/config.hpp"
+#include "server/hot_restart/predecessor.hpp"
+#include "server/hot_restart/sender.hpp"
 #include "server/queries.hpp"
 #include "server/runtime_observer.hpp"
 #include "server/service_manager.hpp"
 #include "server/state_loader.hpp"
-#include "server/takeover/departure.hpp"
-#include "server/takeover/predecessor.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -42,7 +42,7 @@ public:
     ~Runtime();
 
     /// Call it once, before run(). `taken`: from the process whose place this one takes, or from an earlier runtime.
-    Result<void> listen(takeover::Inheritance taken = {});
+    Result<void> listen(hot_restart::IncomingHandover taken = {});
     /// The plain client port, or else the secure one.
     [[nodiscard]] std::uint16_t port() const;
 
@@ -53,10 +53,10 @@ public:
     void set_observer(RuntimeObserver& observer);
 
     /// What the runtime needs of the process around it. All but check_restart are called on the core thread.
-    struct Surroundings {
+    struct ProcessContext {
         ServiceManager service_manager{};
-        std::uint16_t admin_port = 0;  // of the HTTP endpoint; 0: there is none
-        std::vector<Flaw> flaws{};     // with which this process has started
+        std::uint16_t admin_port = 0;         // of the HTTP endpoint; 0: there is none
+        std::vector<PortProblem> problems{};  // with which this process has started
         /// The ports are this runtime's. After a take-over, it also serves.
         std::function<void()> on_ready = [] {};
         /// Whether another runtime could be opened with the same configuration, as far as its files show.
@@ -67,18 +67,18 @@ public:
         std::function<Result<pid_t>()> on_restart = [] { return failure(ErrorKind::kUnsupported, "it is no program"); };
     };
     /// Before run().
-    void set_surroundings(Surroundings surroundings);
+    void set_process_context(ProcessContext process);
 
     /// Serves clients until the server is stopped, or another process takes its place. Call it once. Afterwards the
     /// ports are closed and the data directory is free; only the destructor waits for threads that hang. An error: this
     /// process has failed to take over.
     Result<void> run();
-    /// After run(): carries out a repair for which memory may have the only copy. Errors: see upkeep/repairs.hpp.
+    /// After run(): carries out a repair for which memory may have the only copy. Errors: see maintenance/repairs.hpp.
     Result<void> save_only_copy();
     /// After run(). False: it ended for DataAccess::reopen(), so the server shall start again, or for a successor.
     [[nodiscard]] bool is_stopped() const;
     /// After run(), once: the process that asked, and what it shall get. nullopt: nobody did.
-    [[nodiscard]] std::optional<takeover::Succession> succession();
+    [[nodiscard]] std::optional<hot_restart::OutgoingHandover> release_handover();
     /// Call it from any thread, or from a signal handler of Asio.
     void stop();
 

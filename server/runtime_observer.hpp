@@ -11,7 +11,7 @@
 
 namespace zabd::server {
 
-struct ServerFigures;
+struct ServerStats;
 
 /// How long one write spent in each stage on this server. Taken of a sample of the writes.
 struct StageTimes {
@@ -32,7 +32,7 @@ public:
     /// Of the queue of those records: see core::Backpressure.
     [[nodiscard]] virtual int audit_pressure_percent() const = 0;
     /// Those of the HTTPS ports.
-    virtual void add_figures(ServerFigures& figures) const = 0;
+    virtual void add_stats(ServerStats& stats) const = 0;
     virtual void on_stages(const StageTimes& stages) = 0;
     /// Other members are committed.
     virtual void on_members(const zab::Configuration& members) = 0;

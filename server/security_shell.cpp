@@ -26,13 +26,13 @@ Result<void> check_sasl(const SaslConfig& sasl) {
     return sasl.members ? sasl::check(*sasl.members) : Result<void>{};
 }
 
-SecurityShell::SecurityShell(boost::asio::io_context& io, const Config& config, CoreFeed& feed, RecurringLog& log)
+SecurityShell::SecurityShell(boost::asio::io_context& io, const Config& config, CoreFeed& feed, RateLimitedLog& log)
     : config_(config), feed_(feed), log_(log), client_checks_(io), member_checks_(io), own_logins_(io) {}
 
 Result<void> SecurityShell::open() {
     const auto budget = descriptor_budget(config_, descriptor_limit());
     if (config_.serves_tls()) {
-        auto options = client_tls_options(config_, budget, processor_limit());
+        auto options = client_tls_options(config_, budget, cpu_limit());
         if (auto opened = open_endpoint(client_tls_, std::move(options)); !opened) return opened;
     }
     if (config_.has_quorum_tls())
@@ -40,7 +40,7 @@ Result<void> SecurityShell::open() {
     return check_sasl(config_.sasl);
 }
 
-void SecurityShell::follow_own_line() {
+void SecurityShell::update_member_hosts() {
     if (!quorum_tls_) return;
     auto purpose = quorum_purpose(config_);
     quorum_tls_->set_purpose(purpose);
@@ -59,12 +59,12 @@ net::PeerLinksOptions SecurityShell::for_peers() {
                     .accepts_plain = config_.quorum_port_unified},
             .sasl = {.login = sasl.own_login ? &*sasl.own_login : nullptr,
                      .check = sasl.members ? &*sasl.members : nullptr,
-                     .required = sasl.members_must_log_in,
+                     .required = sasl.members_must_authenticate,
                      .login_worker = &own_logins_,
                      .check_worker = &member_checks_}};
 }
 
-void SecurityShell::carry_out(core::CheckSaslToken& check) {
+void SecurityShell::execute(core::CheckSaslToken& check) {
     auto& login = logins_[check.connection];
     if (!login) login = sasl::server_exchange(*config_.sasl.clients);
     client_checks_.step(login, std::move(check.token),
@@ -80,7 +80,7 @@ void SecurityShell::on_step(ConnectionId connection, const std::string& address,
         const auto id = sasl::id_of(*step, config_.sasl.ids);
         feed_.give(core::SaslTokenChecked{connection, step->done ? kDone : kGoesOn, step->token, id});
     } else {
-        log_.warn(Recurring::kClientLogin, address, [&] {
+        log_.warn(LogTopic::kClientLogin, address, [&] {
             return "refused the SASL login of client address=" + address + ": " + printable(step.error().where);
         });
         feed_.give(core::SaslTokenChecked{connection, kFailed});
@@ -88,14 +88,14 @@ void SecurityShell::on_step(ConnectionId connection, const std::string& address,
     feed_.settle();
 }
 
-void SecurityShell::add_figures(ServerFigures& figures) const {
+void SecurityShell::add_stats(ServerStats& stats) const {
     if (client_tls_) {
-        figures.certificates_expire["client"] = client_tls_->expires();
+        stats.certificates_expire["client"] = client_tls_->expires();
         const auto handshakes = client_tls_->counts();
-        figures.tls_handshakes_full = handshakes.full;
-        figures.tls_handshakes_resumed = handshakes.resumed;
+        stats.tls_handshakes_full = handshakes.full;
+        stats.tls_handshakes_resumed = handshakes.resumed;
     }
-    if (quorum_tls_) figures.certificates_expire["quorum"] = quorum_tls_->expires();
+    if (quorum_tls_) stats.certificates_expire["quorum"] = quorum_tls_->expires();
 }
 
 }  // namespace zabd::server

@@ -9,7 +9,7 @@
 #include "server/config/config.hpp"
 #include "server/core_feed.hpp"
 #include "server/monitor/four_letter_words.hpp"
-#include "server/monitor/recurring_log.hpp"
+#include "server/monitor/rate_limited_log.hpp"
 #include "tls/endpoint.hpp"
 #include "tls/ticket_keys.hpp"
 
@@ -24,11 +24,11 @@ namespace zabd::server {
 class SecurityShell {
 public:
     /// All arguments must outlive the object.
-    SecurityShell(boost::asio::io_context& io, const Config& config, CoreFeed& feed, RecurringLog& log);
+    SecurityShell(boost::asio::io_context& io, const Config& config, CoreFeed& feed, RateLimitedLog& log);
 
     Result<void> open();
     /// Call it when the own server line may have changed: new certificates must name its hosts.
-    void follow_own_line();
+    void update_member_hosts();
 
     /// Null: no TLS for clients.
     [[nodiscard]] tls::Endpoint* client_tls() const { return client_tls_.get(); }
@@ -37,16 +37,16 @@ public:
     /// Options with nothing but TLS and SASL set.
     [[nodiscard]] net::PeerLinksOptions for_peers();
 
-    void carry_out(core::CheckSaslToken& check);
+    void execute(core::CheckSaslToken& check);
     void on_closed(ConnectionId connection) { logins_.erase(connection); }
-    void add_figures(ServerFigures& figures) const;
+    void add_stats(ServerStats& stats) const;
 
 private:
     void on_step(ConnectionId connection, const std::string& address, const Result<sasl::Step>& step);
 
     const Config& config_;
     CoreFeed& feed_;
-    RecurringLog& log_;
+    RateLimitedLog& log_;
     std::unique_ptr<tls::Endpoint> client_tls_;
     std::unique_ptr<tls::Endpoint> quorum_tls_;
     // Apart, so that neither a crowd of clients nor a silent KDC keeps members out.

@@ -22,8 +22,8 @@ using std::chrono::microseconds;
 using std::chrono::steady_clock;
 
 constexpr timeval kSendMax{.tv_sec = 0, .tv_usec = 200'000};
-constexpr std::chrono::seconds kPatienceAskedFor{60};
-constexpr std::chrono::seconds kPatienceRenewed{15};
+constexpr std::chrono::seconds kExtensionLength{60};
+constexpr std::chrono::seconds kExtensionInterval{15};
 
 std::string_view text_of(const char* value) { return value == nullptr ? std::string_view() : value; }
 
@@ -38,15 +38,15 @@ std::string control_groups_of(const std::string& process) {
 ServiceManager::ServiceManager(const GetEnvironment& environment) : socket_(text_of(environment("NOTIFY_SOCKET"))) {
     if (socket_.size() >= sizeof(sockaddr_un::sun_path)) socket_.clear();
     if (socket_.starts_with('@')) socket_.front() = '\0';  // an abstract socket: no file
-    deaf_ = socket_.empty() && text_of(environment("SYSTEMD_EXEC_PID")) == std::to_string(::getpid());
+    lacks_notify_socket_ = socket_.empty() && text_of(environment("SYSTEMD_EXEC_PID")) == std::to_string(::getpid());
     const auto process = text_of(environment("WATCHDOG_PID"));
     if (!process.empty() && process != std::to_string(::getpid())) return;  // meant for a parent of this one
     const auto* limit = environment("WATCHDOG_USEC");
-    if (limit != nullptr) alive_every_ = microseconds(std::strtoll(limit, nullptr, 10) / 2);  // as it recommends
+    if (limit != nullptr) watchdog_interval_ = microseconds(std::strtoll(limit, nullptr, 10) / 2);  // as it recommends
 }
 
-void ServiceManager::ready() const { pass_to(::getpid()); }
-void ServiceManager::pass_to(pid_t process) const { send(fmt::format("READY=1\nMAINPID={}", process)); }
+void ServiceManager::ready() const { set_main_process(::getpid()); }
+void ServiceManager::set_main_process(pid_t process) const { send(fmt::format("READY=1\nMAINPID={}", process)); }
 void ServiceManager::status(std::string_view text) const { send("STATUS=" + printable(text)); }
 void ServiceManager::stopping() const { send("STOPPING=1"); }
 
@@ -55,14 +55,14 @@ void ServiceManager::reloading() const {
     send(fmt::format("RELOADING=1\nMONOTONIC_USEC={}", now.count()));
 }
 
-void ServiceManager::alive() {
+void ServiceManager::ping_watchdog() {
     const auto now = steady_clock::now();
-    if (alive_every_.count() == 0 || now < alive_due_) return;
-    alive_due_ = now + alive_every_;
+    if (watchdog_interval_.count() == 0 || now < watchdog_due_) return;
+    watchdog_due_ = now + watchdog_interval_;
     send("WATCHDOG=1");
 }
 
-bool ServiceManager::would_follow(pid_t process) const {
+bool ServiceManager::tracks(pid_t process) const {
     return socket_.empty() || control_groups_of(std::to_string(process)) == control_groups_of("self");
 }
 
@@ -78,13 +78,13 @@ void ServiceManager::send(std::string_view message) const {
                                       reinterpret_cast<const sockaddr*>(&address), size));
 }
 
-ServiceManager::Patience::Patience(const ServiceManager& manager) {
+ServiceManager::TimeoutExtension::TimeoutExtension(const ServiceManager& manager) {
     if (manager.socket_.empty()) return;
     thread_ = std::jthread([this, &manager](const std::stop_token& end) {
         std::unique_lock lock(mutex_);
         do {
-            manager.send(fmt::format("EXTEND_TIMEOUT_USEC={}\nWATCHDOG=1", microseconds(kPatienceAskedFor).count()));
-        } while (!ending_.wait_for(lock, end, kPatienceRenewed, [&] { return end.stop_requested(); }));
+            manager.send(fmt::format("EXTEND_TIMEOUT_USEC={}\nWATCHDOG=1", microseconds(kExtensionLength).count()));
+        } while (!ending_.wait_for(lock, end, kExtensionInterval, [&] { return end.stop_requested(); }));
     });
 }
 

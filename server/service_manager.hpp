@@ -22,7 +22,7 @@ class ServiceManager {
 public:
     /// There is none.
     ServiceManager() = default;
-    /// `environment` has NOTIFY_SOCKET, and WATCHDOG_USEC with WATCHDOG_PID if the manager wants to hear alive().
+    /// `environment` has NOTIFY_SOCKET, and WATCHDOG_USEC with WATCHDOG_PID if the manager wants to hear ping_watchdog().
     explicit ServiceManager(const GetEnvironment& environment);
 
     /// This process serves clients. From now on it is the service's main process, whichever was it before.
@@ -33,19 +33,19 @@ public:
     void reloading() const;
     void stopping() const;
     /// The core thread does its work. Call it as often as you like; few calls send something.
-    void alive();
+    void ping_watchdog();
 
     /// True: the manager has begun this process, but does not hear it, so the service ends with it.
-    [[nodiscard]] bool is_deaf() const { return deaf_; }
+    [[nodiscard]] bool lacks_notify_socket() const { return lacks_notify_socket_; }
     /// Another process is the main one from now on. A manager may hear only the one that is so far.
-    void pass_to(pid_t process) const;
+    void set_main_process(pid_t process) const;
     /// False: the process is not one of the service's, so the manager would lose sight of a server that it runs.
-    [[nodiscard]] bool would_follow(pid_t process) const;
+    [[nodiscard]] bool tracks(pid_t process) const;
 
     /// While it exists, the manager waits: for a start that reads much data, or an end that writes much.
-    class Patience {
+    class TimeoutExtension {
     public:
-        explicit Patience(const ServiceManager& manager);
+        explicit TimeoutExtension(const ServiceManager& manager);
 
     private:
         std::mutex mutex_;
@@ -57,9 +57,9 @@ private:
     void send(std::string_view message) const;
 
     std::string socket_;  // as in sockaddr_un; empty: there is no manager
-    bool deaf_ = false;
-    std::chrono::microseconds alive_every_{0};
-    std::chrono::steady_clock::time_point alive_due_;
+    bool lacks_notify_socket_ = false;
+    std::chrono::microseconds watchdog_interval_{0};
+    std::chrono::steady_clock::time_point watchdog_due_;
 };
 
 }  // namespace zabd::server

@@ -3,9 +3,9 @@
 #include "base/assert.hpp"
 #include "base/text.hpp"
 #include "server/config/stored_members.hpp"
+#include "server/disk_full_retry.hpp"
+#include "server/maintenance/repairs.hpp"
 #include "server/process.hpp"
-#include "server/space_wait.hpp"
-#include "server/upkeep/repairs.hpp"
 #include "storage/log/sync_probe.hpp"
 
 #include <boost/asio/post.hpp>
@@ -127,7 +127,7 @@ void StorageShell::start_log_and_checkpoint() {
 
 // --- outputs ---------------------------------------------------------------------------------------------------------
 
-void StorageShell::carry_out(core::AppendToLog& output) {
+void StorageShell::execute(core::AppendToLog& output) {
     if (log_stopped_) return;  // as if the process had ended before: the record is never acknowledged
     if (installing_) return void(deferred_.emplace_back(std::move(output)));
     storage_.log->append(output.zxid, std::move(output.txn));
@@ -135,7 +135,7 @@ void StorageShell::carry_out(core::AppendToLog& output) {
     ++unflushed_;
 }
 
-void StorageShell::carry_out(core::PutCheckpoint& output) {
+void StorageShell::execute(core::PutCheckpoint& output) {
     if (installing_) return void(deferred_.emplace_back(std::move(output)));
     auto& checkpoint = storage_.checkpoint ? *storage_.checkpoint : *loading_;
     const bool hurried = std::exchange(zxid_put_, output.images.zxid) < zxid_hurried_;
@@ -149,14 +149,14 @@ void StorageShell::measure_pressure() {
     pressure_percent_ = progress_.checkpoint().out_of_space ? 0 : storage_.checkpoint->figures().pressure_percent;
 }
 
-void StorageShell::carry_out(core::TruncateLog& output) {
+void StorageShell::execute(core::TruncateLog& output) {
     if (log_stopped_) return;
     if (installing_) return void(deferred_.emplace_back(output));
     truncations_pending_.push_back(output.up_to);
     storage_.log->truncate(output.up_to);
 }
 
-void StorageShell::carry_out(core::ReadLog& output) {
+void StorageShell::execute(core::ReadLog& output) {
     auto done = [this, tag = output.tag](storage::Log::Records records) {
         asio::post(io_, [this, tag, records = std::move(records)]() mutable {
             if (watch().alarmed()) return;
@@ -168,7 +168,7 @@ void StorageShell::carry_out(core::ReadLog& output) {
     storage_.log->read(output.after, output.bytes_max, std::move(done));
 }
 
-void StorageShell::carry_out(core::SaveHardState& output) {
+void StorageShell::execute(core::SaveHardState& output) {
     if (installing_) return void(deferred_.emplace_back(output));
     static_cast<HardState&>(hard_state_) = output.state;
     storage_.hard_state->update(
@@ -214,13 +214,13 @@ void StorageShell::open_snapshot(OnSnapshot ready) {
 
 // --- installing ------------------------------------------------------------------------------------------------------
 
-void StorageShell::carry_out(core::PutInstall& output) {
+void StorageShell::execute(core::PutInstall& output) {
     if (output.begins) large_nodes_ = LargeNodes(config_.frame_bytes_max);
     large_nodes_.add(output.images);
     storage_.installer->put(std::move(output.images), output.begins);
 }
 
-void StorageShell::carry_out(core::FinishInstall& output) {
+void StorageShell::execute(core::FinishInstall& output) {
     ZABD_ASSERT(!installing_);
     installing_ = true;
     log_signal_.begin_source();  // ignore reports of the old log and checkpoint from now on
@@ -245,7 +245,7 @@ void StorageShell::on_installed(storage::Installed installed) {
     truncations_pending_.clear();
     truncations_reported_ = 0;
     start_log_and_checkpoint();
-    for (auto& output : std::exchange(deferred_, {})) std::visit([this](auto& one) { carry_out(one); }, output);
+    for (auto& output : std::exchange(deferred_, {})) std::visit([this](auto& one) { execute(one); }, output);
     flush_now(false);
     feed_.give(core::SnapshotInstalled{zxid});
     feed_.settle();
@@ -287,7 +287,7 @@ void StorageShell::on_checkpoint_progress(const storage::CheckpointProgress& pro
 
 /// Lets the log remove records that are in the checkpoint, except those that a learner still needs (hazard Z-22).
 void StorageShell::discard_log() {
-    const bool may_hold = !full_disk_.full() && log_figures_last_.size_bytes >> 20 < config_.backup.log_mebibytes_max;
+    const bool may_hold = !full_disk_.full() && log_stats_last_.size_bytes >> 20 < config_.backup.log_mebibytes_max;
     const auto zxid = std::min(
         {progress_.checkpoint().zxid_durable, feed_.log_needed(), may_hold ? log_holds_.lowest() : kZxidUnknown});
     if (log_stopped_ || installing_ || zxid <= zxid_discarded_) return;
@@ -335,7 +335,7 @@ void StorageShell::warn_of_log_or_checkpoint_space() const {
 void StorageShell::on_tick() {
     if (watch().alarmed()) return;
     const auto now = storage_.log->figures();
-    const auto before = std::exchange(log_figures_last_, now);
+    const auto before = std::exchange(log_stats_last_, now);
     if (!progress_.report()) feed_.give(core::LogReportsDelayed{});
     note_wait(FullDisk::Part::kHardState, "save its epochs and members", storage_.hard_state->lack_of_space());
     note_wait(FullDisk::Part::kInstall, "install its leader's snapshot", storage_.installer->lack_of_space());
@@ -344,7 +344,7 @@ void StorageShell::on_tick() {
     measure_pressure();
     warn_of_pressure();
     warn_of_slow_syncs(before, now);
-    warn_of_checkpoint_damage();
+    warn_of_checkpoint_corruption();
     log_rewrites(rewrites_logged_, storage_.checkpoint->figures().rewrites);
     if (now.reads_failed != before.reads_failed) spdlog::error("cannot read the log: {}", now.read_error);
 }
@@ -388,42 +388,42 @@ void StorageShell::warn_of_pressure() {
 void StorageShell::warn_of_checkpoint() {
     constexpr std::uint64_t kReaderLagMax = 10;
     const auto now = storage_.checkpoint->figures();
-    if (now.low_on_space && !checkpoint_figures_last_.low_on_space)
+    if (now.low_on_space && !checkpoint_stats_last_.low_on_space)
         spdlog::warn("the checkpoint's disk is nearly full: free some space. The checkpoint has size_bytes={}",
                      now.size_bytes);
-    if (now.reader_lag >= kReaderLagMax && checkpoint_figures_last_.reader_lag < kReaderLagMax)
+    if (now.reader_lag >= kReaderLagMax && checkpoint_stats_last_.reader_lag < kReaderLagMax)
         spdlog::warn(
             "a reader keeps the checkpoint's file growing: end it if it is a backup that hangs. batches_behind={}",
             now.reader_lag);
-    checkpoint_figures_last_ = now;
+    checkpoint_stats_last_ = now;
 }
 
-void StorageShell::warn_of_checkpoint_damage() {
-    if (checkpoint_damage().empty() || !checkpoint_figures_last_.damage.empty()) return;
-    checkpoint_figures_last_.damage = checkpoint_damage();
-    spdlog::error("{}. The checkpoint is not written any more, so the log grows. {}", checkpoint_damage(),
+void StorageShell::warn_of_checkpoint_corruption() {
+    if (checkpoint_corruption().empty() || !checkpoint_stats_last_.damage.empty()) return;
+    checkpoint_stats_last_.damage = checkpoint_corruption();
+    spdlog::error("{}. The checkpoint is not written any more, so the log grows. {}", checkpoint_corruption(),
                   advice_while_running(config_));
 }
 
-void StorageShell::add_figures(ServerFigures& figures) const {
+void StorageShell::add_stats(ServerStats& stats) const {
     const auto checkpoint = storage_.checkpoint->figures();
-    figures.checkpoint_bytes = checkpoint.size_bytes;
-    figures.checks.damaged = figures.checks.damaged || !checkpoint.damage.empty();
-    figures.checkpoint_write_ms = checkpoint.write_ms;
+    stats.checkpoint_bytes = checkpoint.size_bytes;
+    stats.checks.corrupt = stats.checks.corrupt || !checkpoint.damage.empty();
+    stats.checkpoint_write_ms = checkpoint.write_ms;
     const auto log = storage_.log->figures();
-    figures.log_bytes = log.size_bytes;
-    figures.syncs = log.syncs;
-    figures.sync_us_sum = log.sync_us_sum;
-    figures.sync_records = log.sync_records;
-    figures.sync_us_min = log.sync_us_min;
-    figures.sync_us_max = log.sync_us_max;
-    figures.sync_us_max_recent = log.sync_us_max_recent;
-    figures.sync_us_now = log.sync_us_now;
-    figures.slow_syncs = slow_syncs_;
-    figures.zxid_durable = progress_.log().zxid_durable;
-    figures.zxid_checkpointed = progress_.checkpoint().zxid_durable;
-    figures.checkpoint_at = checkpoint_at_;
-    figures.disk_full = full_disk_.full();
+    stats.log_bytes = log.size_bytes;
+    stats.syncs = log.syncs;
+    stats.sync_us_sum = log.sync_us_sum;
+    stats.sync_records = log.sync_records;
+    stats.sync_us_min = log.sync_us_min;
+    stats.sync_us_max = log.sync_us_max;
+    stats.sync_us_max_recent = log.sync_us_max_recent;
+    stats.sync_us_now = log.sync_us_now;
+    stats.slow_syncs = slow_syncs_;
+    stats.zxid_durable = progress_.log().zxid_durable;
+    stats.zxid_checkpointed = progress_.checkpoint().zxid_durable;
+    stats.checkpoint_at = checkpoint_at_;
+    stats.disk_full = full_disk_.full();
 }
 
 // --- end -------------------------------------------------------------------------------------------------------------

@@ -41,7 +41,7 @@ struct RecoveryCallbacks {
     /// Receives the state of the checkpoint, or that at HotStart::committed.
     std::function<void(core::Recovered)> on_state;
     /// Receives each record of the log after that state, in order. The core's PutCheckpoint outputs may be passed
-    /// to carry_out() at once.
+    /// to execute() at once.
     std::function<void(core::LogRecovered)> on_record;
 };
 
@@ -57,14 +57,14 @@ public:
     /// Starts the threads of the storage. From now on the core gets inputs from here.
     void start();
 
-    void carry_out(core::AppendToLog& output);
-    void carry_out(core::PutCheckpoint& output);
-    void carry_out(core::TruncateLog& output);
-    void carry_out(core::ReadLog& output);
-    void carry_out(core::SaveHardState& output);
-    void carry_out(core::PutInstall& output);
-    void carry_out(core::FinishInstall& output);
-    void carry_out(core::DropInstall&) { storage_.installer->drop(); }
+    void execute(core::AppendToLog& output);
+    void execute(core::PutCheckpoint& output);
+    void execute(core::TruncateLog& output);
+    void execute(core::ReadLog& output);
+    void execute(core::SaveHardState& output);
+    void execute(core::PutInstall& output);
+    void execute(core::FinishInstall& output);
+    void execute(core::DropInstall&) { storage_.installer->drop(); }
     [[nodiscard]] std::uint64_t install_queue_bytes() const { return storage_.installer->queued_bytes(); }
     [[nodiscard]] Zxid zxid_durable() const { return installing_ ? Zxid{} : progress_.log().zxid_durable; }
     /// How many appended records need a flush().
@@ -82,7 +82,7 @@ public:
     void read_log(Zxid after, std::size_t bytes_max, std::function<void(storage::Log::Records)> done) {
         if (!log_stopped_ && !installing_) storage_.log->read(after, bytes_max, std::move(done));
     }
-    [[nodiscard]] storage::Log::Figures log_figures() const { return storage_.log->figures(); }
+    [[nodiscard]] storage::Log::Figures log_stats() const { return storage_.log->figures(); }
     [[nodiscard]] Zxid log_begin() const { return log_begin_reported_; }
     /// From any thread. Holds do not count while the disk is full or the log is larger than the configuration allows.
     [[nodiscard]] LogHolds& log_holds() { return log_holds_; }
@@ -107,9 +107,9 @@ public:
     /// Call it about every tick. Logs warnings about the disk, and removes log segments that are no longer needed.
     void on_tick();
     /// Sets the figures of the log and of the checkpoint.
-    void add_figures(ServerFigures& figures) const;
+    void add_stats(ServerStats& stats) const;
     /// What a batch of the checkpoint has found. Empty: nothing.
-    [[nodiscard]] std::string checkpoint_damage() const { return storage_.checkpoint->figures().damage; }
+    [[nodiscard]] std::string checkpoint_corruption() const { return storage_.checkpoint->figures().damage; }
     /// Bytes that the start cut from the end of the log: written, but never acknowledged.
     [[nodiscard]] std::uint64_t torn_bytes() const { return storage_.log_found.torn_bytes; }
 
@@ -138,7 +138,7 @@ private:
     void measure_pressure();
     void warn_of_pressure();
     void warn_of_checkpoint();
-    void warn_of_checkpoint_damage();
+    void warn_of_checkpoint_corruption();
 
     boost::asio::io_context& io_;
     const Config& config_;
@@ -170,8 +170,8 @@ private:
     std::uint64_t slow_syncs_ = 0;    // ticks in which a slow sync ended
     std::int64_t checkpoint_at_ = 0;  // wall ms: when its last batch was written; 0: there is no checkpoint
 
-    storage::Log::Figures log_figures_last_;              // at the last tick
-    storage::CheckpointFigures checkpoint_figures_last_;  // after the last batch
+    storage::Log::Figures log_stats_last_;              // at the last tick
+    storage::CheckpointFigures checkpoint_stats_last_;  // after the last batch
     storage::RewriteFigures rewrites_logged_;
     LargeNodes large_nodes_{config_.frame_bytes_max};  // of the checkpoint or snapshot that is being loaded
     storage::Checkpoint* loading_ = nullptr;           // the checkpoint, while open() replays the log

@@ -4,8 +4,8 @@
 #include "backup/verify.hpp"
 #include "base/text.hpp"
 #include "zabd/command_line.hpp"
+#include "zabd/recovery_candidates.hpp"
 #include "zabd/serving.hpp"
-#include "zabd/survivors.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -47,7 +47,7 @@ struct VerifyCommand {
 struct RestoreCommand {
     backup::RestoreOptions options;
     std::vector<std::string> to, log_to;
-    std::optional<std::string> moment;
+    std::optional<std::string> target_text;
 
     void declare(CLI::App& app) {
         app.add_option("--from", options.from, "Directory of a backup or an archive, or one backup file")->required();
@@ -55,10 +55,10 @@ struct RestoreCommand {
                        "New dataDir, or one for each member. It must not exist yet, or hold nothing but myid")
             ->required();
         app.add_option("--log-to", log_to, "New dataLogDir, if that is set: one for each --to");
-        const auto set_moment = [this](const std::string& text) { moment = text; };
+        const auto set_target = [this](const std::string& text) { target_text = text; };
         auto* at = app.add_option_function<std::string>(
-            "--at", set_moment, "15:00, 2026-11-23T15:00:30, or 10m for ten minutes ago (default: the newest state)");
-        app.add_option_function<std::string>("--zxid", set_moment, "Last transaction to restore, such as 0x200000007")
+            "--at", set_target, "15:00, 2026-11-23T15:00:30, or 10m for ten minutes ago (default: the newest state)");
+        app.add_option_function<std::string>("--zxid", set_target, "Last transaction to restore, such as 0x200000007")
             ->check([](const std::string& text) { return text.starts_with("0x") ? "" : "a zxid begins with 0x"; })
             ->excludes(at);
         add_history_option(app, "--history", options.history, "The history to restore, if the archive has several");
@@ -68,7 +68,7 @@ struct RestoreCommand {
     }
 
     [[nodiscard]] int run() {
-        const auto target = moment ? backup::parse_target(*moment, backup::wall_clock()) : backup::Target{};
+        const auto target = target_text ? backup::parse_target(*target_text, backup::wall_clock()) : backup::Target{};
         if (!target) return fail(target.error(), kExitBadConfig);
         options.target = *target;
         if (target->time_ms) std::cerr << "the moment is " << target->text_with_zone() << '\n';
@@ -94,12 +94,12 @@ struct RecoverCommand {
     }
 
     [[nodiscard]] int run() const {
-        auto survivors = Survivors::find(members, to);
-        if (!survivors) return fail(survivors.error(), kExitNoData);
-        std::cout << survivors->plan() << (confirmed ? "" : "Type yes to go on: ") << std::flush;
+        auto candidates = RecoveryCandidates::find(members, to);
+        if (!candidates) return fail(candidates.error(), kExitNoData);
+        std::cout << candidates->plan() << (confirmed ? "" : "Type yes to go on: ") << std::flush;
         if (std::string answer; !confirmed && (!std::getline(std::cin, answer) || trimmed(answer, " \r") != "yes"))
             return std::cout << "nothing was changed\n", kExitUnexpected;
-        const auto report = survivors->recover();
+        const auto report = candidates->recover();
         if (!report) return fail(report.error(), kExitNoData);
         std::cout << *report;
         return kExitNormal;

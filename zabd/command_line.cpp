@@ -4,7 +4,7 @@
 #include "server/config/config_file.hpp"
 #include "server/config/effective_keys.hpp"
 #include "server/config/listeners.hpp"
-#include "server/takeover/script_user.hpp"
+#include "server/hot_restart/script_user.hpp"
 #include "server/version.hpp"
 #include "zabd/backup_commands.hpp"
 
@@ -108,7 +108,7 @@ server::ConfigReading config_of(Arguments& arguments, const server::GetEnvironme
     const auto scripts = arguments.run_scripts ? server::Scripts::kRun : server::Scripts::kRead;
     const bool serves = !arguments.check && !arguments.status;
     if ((arguments.take_over || !serves) && !arguments.file.empty())
-        if (auto become = server::takeover::become_script_user(arguments.file, arguments.overrides, scripts, serves);
+        if (auto become = server::hot_restart::become_script_user(arguments.file, arguments.overrides, scripts, serves);
             !become)
             return {std::unexpected(std::move(become.error())), {}};
     auto reading = arguments.file.empty()

@@ -2,10 +2,10 @@
 #include "server/config/listeners.hpp"
 #include "server/convert/export.hpp"
 #include "server/convert/import.hpp"
+#include "server/hot_restart/processes.hpp"
+#include "server/maintenance/stored_state.hpp"
 #include "server/monitor/server_log.hpp"
 #include "server/role_query.hpp"
-#include "server/takeover/processes.hpp"
-#include "server/upkeep/stored_state.hpp"
 #include "server/version.hpp"
 #include "zabd/command_line.hpp"
 #include "zabd/json_log.hpp"
@@ -31,7 +31,7 @@ using namespace zabd::program;
 /// How long the end of the process waits until somebody reads the last lines of the log.
 constexpr std::chrono::seconds kLogEndMax{3};
 /// The same for threads that hang.
-constexpr std::chrono::seconds kLeftoversEndMax{2};
+constexpr std::chrono::seconds kCleanupAtExitMax{2};
 
 int print_report(const auto& report) {
     if (report) return std::fputs(server::text_of(*report).c_str(), stdout), kExitNormal;
@@ -39,7 +39,7 @@ int print_report(const auto& report) {
 }
 
 /// Also takes a quarantine, a read-only disk, and damage that has lost nothing.
-Result<server::ExportReport> export_what_is_whole(const server::ExportOptions& options) {
+Result<server::ExportReport> export_with_salvage(const server::ExportOptions& options) {
     auto report = server::export_zookeeper(options);
     if (report || report.error().code == ErrorKind::kInUse || report.error().code == ErrorKind::kNoSpace) return report;
     const auto stored =
@@ -62,7 +62,7 @@ int print_check(const server::Config& config) {
     if (const auto mounted = check_mounts(config); !mounted) return fail(mounted.error(), kExitUnexpected);
     const auto check = check_start(config);
     for (const auto& obstacle : check.obstacles) spdlog::warn("a start now would report: {}", obstacle);
-    warn(check.flaws);
+    warn(check.problems);
     if (!check.data) return fail(check.data.error(), kExitNoData);
     if (!check.listening) return fail(check.listening.error(), kExitUnexpected);
     if (spdlog::should_log(spdlog::level::info)) std::fputs(listeners_text(current_config(config)).c_str(), stdout);
@@ -77,7 +77,7 @@ int print_status(const server::Config& config) {
     return kExitNormal;
 }
 
-int run(int argument_count, const char* const* arguments, Leftovers& leftovers) {
+int run(int argument_count, const char* const* arguments, BackgroundCleanup& cleanup) {
     std::vector<std::string> warnings;
     const auto command = parse_command_line(argument_count, arguments, std::getenv, &warnings);
     if (!command) return warn(warnings), fail(command.error(), kExitBadConfig);
@@ -86,14 +86,14 @@ int run(int argument_count, const char* const* arguments, Leftovers& leftovers) 
     if (const auto* import = std::get_if<server::ImportOptions>(&command->conversion))
         return print_report(server::import_zookeeper(*import));
     if (const auto* export_ = std::get_if<server::ExportOptions>(&command->conversion))
-        return print_report(export_what_is_whole(*export_));
+        return print_report(export_with_salvage(*export_));
     spdlog::set_level(spdlog::level::from_str(command->config.log_level));
     if (const auto& file = command->config.sasl.kerberos_file; !file.empty())
         ::setenv("KRB5_CONFIG", file.c_str(), 1);  // before there are threads
     if (command->check) return print_check(command->config);
     if (command->status) return print_status(command->config);
     const auto prepared =
-        command->take_over ? server::takeover::prepare_successor(command->config.data_dir) : Result<void>();
+        command->take_over ? server::hot_restart::prepare_successor(command->config.data_dir) : Result<void>();
     server::log_in_background();
     if (command->config.log_as_json) log_as_json();
     if (!prepared) return fail(prepared.error(), kExitUnexpected);
@@ -101,12 +101,12 @@ int run(int argument_count, const char* const* arguments, Leftovers& leftovers) 
                                  {arguments, arguments + argument_count},
                                  server::ServiceManager(std::getenv),
                                  command->reread};
-    return serve(command->config, options, leftovers);
+    return serve(command->config, options, cleanup);
 }
 
-int serve_or_fail(int argument_count, const char* const* arguments, Leftovers& leftovers) {
+int serve_or_fail(int argument_count, const char* const* arguments, BackgroundCleanup& cleanup) {
     try {
-        return run(argument_count, arguments, leftovers);
+        return run(argument_count, arguments, cleanup);
     } catch (const std::exception& exception) {
         return fail({ErrorKind::kIo, exception.what()}, kExitUnexpected);
     }
@@ -117,9 +117,9 @@ int serve_or_fail(int argument_count, const char* const* arguments, Leftovers& l
 int main(int argument_count, char** arguments) {
     std::signal(SIGPIPE, SIG_IGN);  // the server goes on if the reader of its output exits
     server::set_up_log();
-    Leftovers leftovers;
-    const int code = serve_or_fail(argument_count, arguments, leftovers);
-    const bool tidy = leftovers.await(kLeftoversEndMax);
+    BackgroundCleanup cleanup;
+    const int code = serve_or_fail(argument_count, arguments, cleanup);
+    const bool tidy = cleanup.await(kCleanupAtExitMax);
     if (!server::end_log(kLogEndMax) || !tidy) std::_Exit(code);
     return code;
 }

@@ -4,13 +4,13 @@
 #include "base/text.hpp"
 #include "server/allocator.hpp"
 #include "server/config/stored_members.hpp"
-#include "server/convert/adoption.hpp"
+#include "server/convert/in_place_migration.hpp"
+#include "server/disk_full_retry.hpp"
 #include "server/held_signals.hpp"
+#include "server/hot_restart/processes.hpp"
+#include "server/maintenance/repairs.hpp"
 #include "server/process.hpp"
 #include "server/runtime.hpp"
-#include "server/space_wait.hpp"
-#include "server/takeover/processes.hpp"
-#include "server/upkeep/repairs.hpp"
 #include "zabd/command_line.hpp"
 #include "zabd/start_check.hpp"
 
@@ -29,27 +29,27 @@
 namespace zabd::program {
 namespace {
 
-Result<void> adopt_zookeeper_data(const server::Config& config, const server::ServiceManager& service_manager) {
-    const server::ServiceManager::Patience patience(service_manager);
-    const server::AdoptionOptions options{config.data_dir, config.log_dir, !server::votes_alone(config)};
-    const auto adoption = server::check_adoption(options);
-    if (!adoption) return std::unexpected(adoption.error());
-    if (*adoption == server::Adoption::kEmptied) {
+Result<void> migrate_zookeeper_data(const server::Config& config, const server::ServiceManager& service_manager) {
+    const server::ServiceManager::TimeoutExtension extension(service_manager);
+    const server::MigrationOptions options{config.data_dir, config.log_dir, !server::votes_alone(config)};
+    const auto migration = server::check_migration(options);
+    if (!migration) return std::unexpected(migration.error());
+    if (*migration == server::Migration::kEmptied) {
         spdlog::warn(
             "this member starts empty: ZooKeeper's files were taken over before, and are old. To take them over again, "
             "remove zabd/ and {}",
             storage::kAdoptionFile);
     }
-    if (*adoption != server::Adoption::kDue) return {};
+    if (*migration != server::Migration::kDue) return {};
     if (client_port_is_used(config))
         return failure(ErrorKind::kInUse,
                        config.data_dir.string() +
                            ": ZooKeeper may still run on this directory, as the client port is in use. Stop it first");
 
-    const auto adopted = server::adopt(options);
-    if (!adopted) return std::unexpected(adopted.error());
-    if (!*adopted) return {};
-    const auto& report = **adopted;
+    const auto migrated = server::migrate_in_place(options);
+    if (!migrated) return std::unexpected(migrated.error());
+    if (!*migrated) return {};
+    const auto& report = **migrated;
     for (const auto& note : report.notes) spdlog::warn("{}", note);
     spdlog::info(
         "took over the data of ZooKeeper: zxid={} nodes={} sessions={}. Its files in version-2 stay as they are",
@@ -67,145 +67,146 @@ Result<void> check_restart(const server::Config& running, const server::Reread& 
     if (auto mounted = check_mounts(*config); !mounted) return mounted;
     const auto check = check_start(*config);
     if (!check.data) return check.data;
-    return check.flaws.empty() || !check.listening ? check.listening
-                                                   : failure(ErrorKind::kBadConfig, check.flaws.front());
+    return check.problems.empty() || !check.listening ? check.listening
+                                                      : failure(ErrorKind::kBadConfig, check.problems.front());
 } catch (const std::exception& exception) {
     return failure(ErrorKind::kIo, exception.what());
 }
 
 /// The runtimes that follow each other in this process.
-class Life {
+class ServerProcess {
 public:
-    Life(const server::Config& config, const ServingOptions& options, Leftovers& leftovers)
-        : config_(config), options_(options), leftovers_(leftovers) {}
+    ServerProcess(const server::Config& config, const ServingOptions& options, BackgroundCleanup& cleanup)
+        : config_(config), options_(options), cleanup_(cleanup) {}
 
     /// Returns the exit code.
-    int live();
+    int run_until_exit();
 
 private:
-    /// What follows a step. An exit code: the process ends. nullopt: a runtime serves with `inheritance_`.
+    /// What follows a step. An exit code: the process ends. nullopt: a runtime serves with `incoming_`.
     using End = std::optional<int>;
 
     End check_config();
     [[nodiscard]] Result<void> check_reopening() const;
     End take_over();
     End serve_once();
-    End run(server::Runtime& runtime, admin::Admin& admin, server::SpaceWait& wait);
-    Result<void> save_only_copy(server::Runtime& runtime, server::SpaceWait& wait);
-    void greet(std::uint16_t port, const admin::Admin& admin);
-    End hand_over(server::takeover::Succession succession);
+    End run(server::Runtime& runtime, admin::Admin& admin, server::DiskFullRetry& retry);
+    Result<void> save_only_copy(server::Runtime& runtime, server::DiskFullRetry& retry);
+    void print_greeting(std::uint16_t port, const admin::Admin& admin);
+    End hand_over(server::hot_restart::OutgoingHandover outgoing);
 
     const server::Config& config_;
     server::Config current_;  // with the stored members, as the last runtime began
-    std::vector<server::Flaw> flaws_;
+    std::vector<server::PortProblem> problems_;
     const ServingOptions& options_;
-    Leftovers& leftovers_;
+    BackgroundCleanup& cleanup_;
     server::HeldSignals signals_;
     const std::function<bool()> stops_ = [this] { return signals_.stop_requested(); };
     const std::shared_ptr<server::Repairs> repairs_ = std::make_shared<server::Repairs>();
-    server::takeover::Inheritance inheritance_;
+    server::hot_restart::IncomingHandover incoming_;
 };
 
-int Life::live() {
+int ServerProcess::run_until_exit() {
     if (const auto mounted = check_mounts(config_); !mounted) return fail(mounted.error(), kExitUnexpected);
     if (const auto end = check_config()) return *end;
     if (const auto end = options_.take_over ? take_over() : End()) return *end;
-    server::SpaceWait wait(config_, options_.service_manager);
-    const auto adopted = wait.repeat("take over the data of ZooKeeper",
-                                     [&] { return adopt_zookeeper_data(config_, options_.service_manager); });
-    if (wait.stopped()) return kExitNormal;
-    if (!adopted) return fail(adopted.error(), kExitNoData);
+    server::DiskFullRetry retry(config_, options_.service_manager);
+    const auto migrated = retry.run("take over the data of ZooKeeper",
+                                    [&] { return migrate_zookeeper_data(config_, options_.service_manager); });
+    if (retry.stopped()) return kExitNormal;
+    if (!migrated) return fail(migrated.error(), kExitNoData);
     while (!stops_())
         if (const auto end = serve_once()) return *end;
     return kExitNormal;
 }
 
-Life::End Life::check_config() {
+ServerProcess::End ServerProcess::check_config() {
     for (const auto& warning : config_.warnings) spdlog::warn("{}", warning);
-    auto flaws = check_ports(current_config(config_));
-    if (!flaws) return fail(flaws.error(), kExitUnexpected);
-    flaws_ = std::move(*flaws);
-    for (const auto& flaw : flaws_) spdlog::warn("{}", flaw.text);
+    auto problems = check_ports(current_config(config_));
+    if (!problems) return fail(problems.error(), kExitUnexpected);
+    problems_ = std::move(*problems);
+    for (const auto& problem : problems_) spdlog::warn("{}", problem.text);
     return std::nullopt;
 }
 
-Result<void> Life::check_reopening() const {
-    const auto flaws = check_ports(current_);
-    return flaws ? Result<void>() : std::unexpected(flaws.error());
+Result<void> ServerProcess::check_reopening() const {
+    const auto problems = check_ports(current_);
+    return problems ? Result<void>() : std::unexpected(problems.error());
 }
 
-Life::End Life::take_over() {
+ServerProcess::End ServerProcess::take_over() {
     // Before the running server closes anything: if a certificate is broken by now, it could not go on either.
     const auto check = check_start(config_, true);
     if (!check.data) return fail(check.data.error(), kExitNoData);
     if (!check.listening) return fail(check.listening.error(), kExitUnexpected);
-    const server::ServiceManager::Patience patience(options_.service_manager);
-    auto inheritance = server::takeover::Predecessor::ask(config_, stops_);
-    if (!inheritance) return fail(inheritance.error(), kExitUnexpected);
-    if (*inheritance) inheritance_ = std::move(**inheritance);
-    server::takeover::await_free_data(config_, stops_);
+    const server::ServiceManager::TimeoutExtension extension(options_.service_manager);
+    auto incoming = server::hot_restart::Predecessor::ask(config_, stops_);
+    if (!incoming) return fail(incoming.error(), kExitUnexpected);
+    if (*incoming) incoming_ = std::move(**incoming);
+    server::hot_restart::await_data_unlocked(config_, stops_);
     return stops_() ? End(kExitNormal) : std::nullopt;
 }
 
-Life::End Life::serve_once() {
-    constexpr std::chrono::milliseconds kLeftoversMax{1000};
-    std::optional<server::ServiceManager::Patience> patience(std::in_place, options_.service_manager);
+ServerProcess::End ServerProcess::serve_once() {
+    constexpr std::chrono::milliseconds kCleanupMax{1000};
+    std::optional<server::ServiceManager::TimeoutExtension> extension(std::in_place, options_.service_manager);
     Result<std::unique_ptr<server::Runtime>> runtime;
     const auto open = [&] {
         std::optional<server::HotStart> hot;
-        if (!inheritance_.handover.listening.empty())
-            hot = server::HotStart{inheritance_.handover.zxid, std::move(inheritance_.preloaded)};
+        if (!incoming_.handover.listening.empty())
+            hot = server::HotStart{incoming_.handover.zxid, std::move(incoming_.preloaded)};
         runtime = server::Runtime::open(config_, repairs_, std::move(hot));
         return runtime ? Result<void>() : std::unexpected(runtime.error());
     };
-    server::SpaceWait wait(config_, options_.service_manager);
+    server::DiskFullRetry retry(config_, options_.service_manager);
     // A predecessor goes on with its clients if this process ends, so they must not wait here.
-    const auto opened = inheritance_.predecessor ? open() : wait.repeat("open its data", open);
-    if (wait.stopped()) return kExitNormal;
+    const auto opened = incoming_.predecessor ? open() : retry.run("open its data", open);
+    if (retry.stopped()) return kExitNormal;
     if (!opened) return fail(opened.error(), kExitNoData);
     if (stops_()) (*runtime)->stop();  // the signal may have come before the runtime caught any
     current_ = current_config(config_);
     auto admin = admin::Admin::open(current_, (*runtime)->queries(), (*runtime)->data());
     if (!admin) return fail(admin.error(), kExitUnexpected);
-    if (const auto listening = (*runtime)->listen(std::exchange(inheritance_, {})); !listening)
+    if (const auto listening = (*runtime)->listen(std::exchange(incoming_, {})); !listening)
         return fail(listening.error(), kExitUnexpected);
-    patience.reset();
+    extension.reset();
 
-    const auto end = run(**runtime, **admin, wait);
-    auto succession = (*runtime)->succession();
-    leftovers_.add([admin = std::move(*admin), runtime = std::move(*runtime)]() mutable {
+    const auto end = run(**runtime, **admin, retry);
+    auto outgoing = (*runtime)->release_handover();
+    cleanup_.add([admin = std::move(*admin), runtime = std::move(*runtime)]() mutable {
         admin.reset();
         runtime.reset();
     });
     if (end) return end;
-    if (leftovers_.await(kLeftoversMax)) server::release_free_memory();
-    return succession ? hand_over(std::move(*succession)) : std::nullopt;
+    if (cleanup_.await(kCleanupMax)) server::release_free_memory();
+    return outgoing ? hand_over(std::move(*outgoing)) : std::nullopt;
 }
 
-Life::End Life::run(server::Runtime& runtime, admin::Admin& admin, server::SpaceWait& wait) {
+ServerProcess::End ServerProcess::run(server::Runtime& runtime, admin::Admin& admin, server::DiskFullRetry& retry) {
     const auto& service_manager = options_.service_manager;
     runtime.set_observer(admin.observer());
-    runtime.set_surroundings({.service_manager = service_manager,
-                              .admin_port = admin.port(),
-                              .flaws = flaws_,
-                              .on_ready = [&] { greet(runtime.port(), admin), service_manager.ready(); },
-                              .check_reopening = [this] { return check_reopening(); },
-                              .check_restart = std::bind_front(check_restart, config_, options_.reread),
-                              .on_restart = [this] { return server::takeover::begin_successor(options_.arguments); }});
+    runtime.set_process_context(
+        {.service_manager = service_manager,
+         .admin_port = admin.port(),
+         .problems = problems_,
+         .on_ready = [&] { print_greeting(runtime.port(), admin), service_manager.ready(); },
+         .check_reopening = [this] { return check_reopening(); },
+         .check_restart = std::bind_front(check_restart, config_, options_.reread),
+         .on_restart = [this] { return server::hot_restart::spawn_successor(options_.arguments); }});
     admin.start(runtime.port());
     const auto ran = runtime.run();
     admin.stop();
     if (!ran) return fail(ran.error(), kExitUnexpected);
-    const server::ServiceManager::Patience patience(service_manager);
-    const auto saved = save_only_copy(runtime, wait);
+    const server::ServiceManager::TimeoutExtension extension(service_manager);
+    const auto saved = save_only_copy(runtime, retry);
     if (!saved) return fail({ErrorKind::kDamaged, "the data stay damaged: " + saved.error().where}, kExitNoData);
     return runtime.is_stopped() ? End(kExitNormal) : std::nullopt;
 }
 
 /// The end of the process would lose the state. So only a refusal or a signal ends the attempts.
-Result<void> Life::save_only_copy(server::Runtime& runtime, server::SpaceWait& wait) {
+Result<void> ServerProcess::save_only_copy(server::Runtime& runtime, server::DiskFullRetry& retry) {
     for (std::string logged;;) {
-        auto saved = wait.repeat("write the only whole copy of its data", [&] { return runtime.save_only_copy(); });
+        auto saved = retry.run("write the only whole copy of its data", [&] { return runtime.save_only_copy(); });
         if (saved || saved.error().code == ErrorKind::kDamaged || runtime.is_stopped()) return saved;
         if (std::exchange(logged, saved.error().where) != saved.error().where)
             spdlog::error(
@@ -215,30 +216,30 @@ Result<void> Life::save_only_copy(server::Runtime& runtime, server::SpaceWait& w
     }
 }
 
-void Life::greet(std::uint16_t port, const admin::Admin& admin) {
+void ServerProcess::print_greeting(std::uint16_t port, const admin::Admin& admin) {
     for (const auto& note : loopback_notes(config_, admin.port(), admin.metrics_port())) spdlog::info("{}", note);
     const auto text = greeting(current_, port, {.url = admin.url(), .token_file = admin.token_file()});
     if (!config_.log_as_json)  // nobody may be reading
-        return leftovers_.add([text] { (void)!TEMP_FAILURE_RETRY(::write(STDOUT_FILENO, text.data(), text.size())); });
+        return cleanup_.add([text] { (void)!TEMP_FAILURE_RETRY(::write(STDOUT_FILENO, text.data(), text.size())); });
     std::istringstream lines(text);
     for (std::string line; std::getline(lines, line);) spdlog::info("{}", line);
 }
 
-Life::End Life::hand_over(server::takeover::Succession succession) {
-    auto& [successor, handover, free_memory] = succession;
+ServerProcess::End ServerProcess::hand_over(server::hot_restart::OutgoingHandover outgoing) {
+    auto& [successor, handover, free_memory] = outgoing;
     if (stops_()) return successor.refuse("it was told to stop"), kExitNormal;
-    const server::ServiceManager::Patience patience(options_.service_manager);
+    const server::ServiceManager::TimeoutExtension extension(options_.service_manager);
     options_.service_manager.status("another process takes over");
-    if (const auto replaced = successor.hand_over(handover, config_.take_over_timeout, stops_); !replaced) {
+    if (const auto replaced = successor.hand_over(handover, config_.hot_restart_timeout, stops_); !replaced) {
         if (stops_()) return spdlog::info("{}", replaced.error().where), kExitNormal;
         spdlog::error("this process goes on: {}", replaced.error().where);
         if (free_memory) free_memory();
-        server::takeover::await_free_data(config_, stops_);
-        inheritance_ = {std::move(handover)};
+        server::hot_restart::await_data_unlocked(config_, stops_);
+        incoming_ = {std::move(handover)};
         return std::nullopt;
     }
     handover = {};  // else a client that the successor disconnects would not notice
-    options_.service_manager.pass_to(successor.process());
+    options_.service_manager.set_main_process(successor.process());
     spdlog::info("another process has taken this server's place");
     if (stops_()) successor.stop();
     if (free_memory) free_memory();
@@ -252,10 +253,10 @@ int fail(const Error& error, int code) {
     return error.code == ErrorKind::kBadConfig ? kExitBadConfig : code;
 }
 
-int serve(const server::Config& config, const ServingOptions& options, Leftovers& leftovers) {
+int serve(const server::Config& config, const ServingOptions& options, BackgroundCleanup& cleanup) {
     server::raise_descriptor_limit();
     server::explain_failed_allocations();
-    return Life(config, options, leftovers).live();
+    return ServerProcess(config, options, cleanup).run_until_exit();
 }
 
 }  // namespace zabd::program

@@ -5,7 +5,7 @@
 #include "server/config/config.hpp"
 #include "server/config/config_file.hpp"
 #include "server/service_manager.hpp"
-#include "zabd/leftovers.hpp"
+#include "zabd/background_cleanup.hpp"
 
 #include <string>
 #include <vector>
@@ -23,6 +23,6 @@ struct ServingOptions {
 int fail(const Error& error, int code);
 
 /// Returns the exit code.
-int serve(const server::Config& config, const ServingOptions& options, Leftovers& leftovers);
+int serve(const server::Config& config, const ServingOptions& options, BackgroundCleanup& cleanup);
 
 }  // namespace zabd::program

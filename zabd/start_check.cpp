@@ -4,7 +4,7 @@
 #include "server/config/host_names.hpp"
 #include "server/config/listeners.hpp"
 #include "server/config/stored_members.hpp"
-#include "server/convert/adoption.hpp"
+#include "server/convert/in_place_migration.hpp"
 #include "server/role_query.hpp"
 #include "server/security_shell.hpp"
 #include "server/storage_shell.hpp"
@@ -22,16 +22,17 @@
 namespace zabd::program {
 namespace {
 
-Result<void> check_addresses(const server::Config& config, bool takes_over, StartCheck& check) {
+Result<void> check_addresses(const server::Config& config, bool is_hot_restart, StartCheck& check) {
     for (const auto& listener : listeners_of(config)) {
         if (!listener.why_closed.empty()) continue;
         const auto possible = net::check_listening(listener.address, listener.port);
         if (possible.error.empty()) continue;
         const auto text = std::string(listener.prefix) + possible.error;
-        if (!listener.required || possible.in_use || (possible.name_fails && listener.waits_for_name && !takes_over)) {
+        if (!listener.required || possible.in_use ||
+            (possible.name_fails && listener.waits_for_name && !is_hot_restart)) {
             check.obstacles.push_back(text);
-        } else if (listener.imposed && listener.is_for_clients() && !takes_over) {
-            check.flaws.push_back(text + ". Correct this member's line with reconfig");
+        } else if (listener.imposed && listener.is_for_clients() && !is_hot_restart) {
+            check.problems.push_back(text + ". Correct this member's line with reconfig");
         } else {
             return failure(ErrorKind::kIo, text);
         }
@@ -53,25 +54,25 @@ Result<void> check_audit_file(const server::AuditConfig& audit) {
     return {};
 }
 
-Result<void> check_listening(const server::Config& config, bool takes_over, StartCheck& check) {
-    const auto flaws = check_ports(config);
-    if (!flaws) return std::unexpected(flaws.error());
-    for (const auto& flaw : *flaws) check.flaws.push_back(flaw.text);
-    if (const auto flaw = takes_over ? server::flaw_new_to_server(config.data_dir, *flaws) : std::nullopt)
-        return failure(ErrorKind::kBadConfig, "the running server goes on: " + flaw->text);
-    return check_addresses(config, takes_over, check);
+Result<void> check_listening(const server::Config& config, bool is_hot_restart, StartCheck& check) {
+    const auto problems = check_ports(config);
+    if (!problems) return std::unexpected(problems.error());
+    for (const auto& problem : *problems) check.problems.push_back(problem.text);
+    if (const auto problem = is_hot_restart ? server::first_new_problem(config.data_dir, *problems) : std::nullopt)
+        return failure(ErrorKind::kBadConfig, "the running server goes on: " + problem->text);
+    return check_addresses(config, is_hot_restart, check);
 }
 
 Result<void> check_data(const server::Config& config, std::vector<std::string>& obstacles) {
     if (auto there = server::check_directories(config); !there) return there;
-    const auto adoption = server::check_adoption({config.data_dir, config.log_dir, !server::votes_alone(config)});
-    if (adoption == server::Adoption::kDue) {
+    const auto migration = server::check_migration({config.data_dir, config.log_dir, !server::votes_alone(config)});
+    if (migration == server::Migration::kDue) {
         obstacles.push_back(config.data_dir.string() +
                             ": holds files of Apache ZooKeeper (version-2), whose data zabd takes over");
         return {};
     }
     auto usable =
-        adoption ? storage::check_data_dir(config.data_dir, config.log_dir) : std::unexpected(adoption.error());
+        migration ? storage::check_data_dir(config.data_dir, config.log_dir) : std::unexpected(migration.error());
     if (!usable && usable.error().code != ErrorKind::kInUse) return usable;
     if (!usable) obstacles.push_back(std::move(usable.error().where));
     const auto members = storage::read_stored_members(storage::real_file_system(), config.data_dir / "zabd");
@@ -81,7 +82,7 @@ Result<void> check_data(const server::Config& config, std::vector<std::string>& 
 
 }  // namespace
 
-Result<std::vector<server::Flaw>> check_ports(const server::Config& config) {
+Result<std::vector<server::PortProblem>> check_ports(const server::Config& config) {
     if (auto usable = server::check_sasl(config.sasl); !usable) return std::unexpected(usable.error());
     return server::check_listeners(config);
 }
@@ -105,11 +106,11 @@ bool client_port_is_used(const server::Config& config) {
     });
 }
 
-StartCheck check_start(const server::Config& config, bool takes_over) {
+StartCheck check_start(const server::Config& config, bool is_hot_restart) {
     StartCheck check;
     check.data = check_data(config, check.obstacles);
-    check.listening = check_listening(current_config(config), takes_over, check);
-    if (check.listening && !takes_over) check.listening = check_audit_file(config.audit);
+    check.listening = check_listening(current_config(config), is_hot_restart, check);
+    if (check.listening && !is_hot_restart) check.listening = check_audit_file(config.audit);
     return check;
 }
 

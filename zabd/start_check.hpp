@@ -14,15 +14,15 @@ namespace zabd::program {
 
 struct StartCheck {
     std::vector<std::string> obstacles;  // temporary: another server is running, or data are not imported yet
-    std::vector<std::string> flaws;      // the server starts, but a port stays closed or fails its TLS handshakes
+    std::vector<std::string> problems;   // the server starts, but a port stays closed or fails its TLS handshakes
     Result<void> data;                   // the data directories. An error means exit code 3, or 2 for kBadConfig
     Result<void> listening;              // addresses and certificates. An error means exit code 1, or 2 for kBadConfig
 };
-/// `takes_over`: clients wait, so the server cannot wait for its own name. Flaws that the running server has not
+/// `is_hot_restart`: clients wait, so the server cannot wait for its own name. Flaws that the running server has not
 /// started with are errors then.
-[[nodiscard]] StartCheck check_start(const server::Config& config, bool takes_over = false);
+[[nodiscard]] StartCheck check_start(const server::Config& config, bool is_hot_restart = false);
 /// Part of that: the table of listeners with its certificates, and what logins need. Returns the flaws.
-Result<std::vector<server::Flaw>> check_ports(const server::Config& config);
+Result<std::vector<server::PortProblem>> check_ports(const server::Config& config);
 /// With the members of the data directory, if these are newer.
 [[nodiscard]] server::Config current_config(const server::Config& config);
 /// Comes first. An error means exit code 1, so that a service manager retries. A wait in this process might never end:

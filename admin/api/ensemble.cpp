@@ -11,7 +11,7 @@
 #include "ops/survey.hpp"
 #include "server/config/listeners.hpp"
 #include "server/config/server_list.hpp"
-#include "server/monitor/monitor.hpp"
+#include "server/monitor/formatting.hpp"
 #include "server/version.hpp"
 #include "zab/history.hpp"
 

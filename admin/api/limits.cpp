@@ -52,8 +52,7 @@ asio::awaitable<http::Response> read_limits(Services& services, Call call) {
     auto query = [who = call.caller.identities](server::QueryContext& context) {
         const auto inspector = context.core().inspect();
         const auto stored = inspector.node(znode::kLimitsPath, who);
-        return LimitsInForce{inspector.limit_rules(), std::string(stored.node.data.view()),
-                             context.figures().limit_hits};
+        return LimitsInForce{inspector.limit_rules(), std::string(stored.node.data.view()), context.stats().limit_hits};
     };
     const auto limits = co_await ask(services.queries, std::move(query));
     co_return json_reply(limits_answer(limits, services.config.limit_rules));

@@ -44,12 +44,12 @@ json disk_of(const server::Config& config) {
 }
 
 struct Stored {
-    server::ServerFigures figures;
+    server::ServerStats figures;
     core::Status status;
 };
 
 asio::awaitable<http::Response> storage(Services& services, Call) {
-    auto query = [](server::QueryContext& context) { return Stored{context.figures(), context.core().status()}; };
+    auto query = [](server::QueryContext& context) { return Stored{context.stats(), context.core().status()}; };
     const auto stored = co_await ask(services.queries, std::move(query));
     const auto& figures = stored.figures;
     const bool checkpointed = figures.zxid_checkpointed != Zxid{} && figures.checkpoint_at != 0;

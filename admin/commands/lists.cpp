@@ -1,7 +1,7 @@
 // Commands that list connections, sessions and watches.
 #include "admin/ask.hpp"
 #include "admin/commands/commands.hpp"
-#include "server/monitor/monitor.hpp"
+#include "server/monitor/formatting.hpp"
 
 #include <map>
 #include <optional>
@@ -46,13 +46,13 @@ CommandJson connection_json(const core::ConnectionStatus& connection, bool brief
 
 struct Connected {
     core::Status status;
-    server::ServerFigures figures;
+    server::ServerStats figures;
     std::optional<std::vector<core::ConnectionStatus>> connections;  // nullopt: too many
 };
 
 asio::awaitable<Connected> clients_of(Services& services) {
     auto query = [](server::QueryContext& context) {
-        Connected clients{context.core().status(), context.figures(), std::nullopt};
+        Connected clients{context.core().status(), context.stats(), std::nullopt};
         if (clients.status.connections <= kCommandItemsMax)
             clients.connections = context.core().inspect().connections();
         return clients;

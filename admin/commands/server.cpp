@@ -30,7 +30,7 @@ std::string client_address(const server::Config& config, ServerId id) {
     return client ? host_and_port(client->host, client->port) : std::string();
 }
 
-CommandJson monitor_json(const core::Status& status, const server::ServerFigures& figures) {
+CommandJson monitor_json(const core::Status& status, const server::ServerStats& figures) {
     CommandJson fields;
     for (const auto& figure : server::metrics_of(status, figures).flat())
         std::visit([&](const auto& value) { fields[figure.name] = value; }, figure.value);
@@ -79,7 +79,7 @@ std::string host_and_port(const std::string& host, std::uint16_t port) {
     return host.find(':') == std::string::npos ? fmt::format("{}:{}", host, port) : fmt::format("[{}]:{}", host, port);
 }
 
-CommandJson server_stats_json(const core::Status& status, const server::ServerFigures& figures) {
+CommandJson server_stats_json(const core::Status& status, const server::ServerStats& figures) {
     const auto monitor = monitor_json(status, figures);
     const auto replies = sizes(monitor, "client_response");
     CommandJson stats;

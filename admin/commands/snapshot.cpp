@@ -5,7 +5,7 @@
 #include "admin/commands/commands.hpp"
 #include "admin/data_jobs.hpp"
 #include "base/text.hpp"
-#include "server/upkeep/snapshot_commands.hpp"
+#include "server/maintenance/snapshot_commands.hpp"
 
 #include <spdlog/spdlog.h>
 

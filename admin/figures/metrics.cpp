@@ -33,8 +33,8 @@ server::Distribution histogram_of(const StageCounts& counts) {
     return times;
 }
 
-server::ScrapeFigures scrape_figures(const Services& services, core::NamespaceLoads namespaces) {
-    server::ScrapeFigures figures;
+server::ScrapeStats scrape_figures(const Services& services, core::NamespaceLoads namespaces) {
+    server::ScrapeStats figures;
     for (std::size_t stage = 0; stage < kStages.size(); ++stage)
         figures.stages.emplace_back(kStages[stage], histogram_of(services.stages.counts(stage)));
     figures.namespaces = std::move(namespaces);

@@ -37,7 +37,7 @@ Reading read(const server::QueryContext& context) {
     return {.taken = steady_clock::now(),
             .at = server::wall_now(),
             .status = context.core().status(),
-            .figures = context.figures(),
+            .figures = context.stats(),
             .loads = context.core().inspect().client_loads()};
 }
 
@@ -52,7 +52,7 @@ Sample sample_of(const Reading& before, const Reading& now) {
         return static_cast<double>(increase(from, to)) / seconds;
     };
     const auto delay = [](const core::Traffic& traffic) { return Delay{traffic.requests, traffic.latency_ms_sum}; };
-    const auto sync = [](const server::ServerFigures& figures) { return Delay{figures.syncs, figures.sync_us_sum}; };
+    const auto sync = [](const server::ServerStats& figures) { return Delay{figures.syncs, figures.sync_us_sum}; };
     Sample sample;
     sample.at = now.at;
     sample.state = is.state;

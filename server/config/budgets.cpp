@@ -43,7 +43,7 @@ constexpr std::size_t kDescriptorsPerNamedPort = 3;  // for further addresses
 std::size_t budget_threads(const Config& config, std::size_t limit, DescriptorBudget& budget) {
     budget.handshake_threads = static_cast<unsigned>(std::clamp<std::size_t>(limit / 128, 1, 64));
     // The spare ones are for members that join later.
-    budget.lookups = all_host_names(config).size() + (config.ensemble ? budget.strangers / 2 : 0);
+    budget.lookups = all_host_names(config).size() + (config.ensemble ? budget.unidentified_peers / 2 : 0);
     const auto& sasl = config.sasl;
     std::size_t threads = (sasl.clients ? 1 : 0) + (sasl.members ? 1 : 0) + (sasl.own_login ? 1 : 0);
     const auto add_tls = [&](const tls::Options& tls, std::size_t count) {
@@ -63,14 +63,16 @@ DescriptorBudget descriptor_budget(const Config& config, std::size_t limit) {
     const auto own = std::min<std::size_t>(64, limit / 2);
     // Half of it is for the admin port, and a quarter for what its handlers open: sessions, files, calls of members.
     const auto http = std::clamp<std::size_t>(limit / 8, 16, 1280);
-    DescriptorBudget budget{
-        .admin_port = http / 2, .metrics_port = http / 8, .strangers = std::clamp<std::size_t>(limit / 96, 8, 64)};
+    DescriptorBudget budget{.admin_port = http / 2,
+                            .metrics_port = http / 8,
+                            .unidentified_peers = std::clamp<std::size_t>(limit / 96, 8, 64)};
     auto others = own + (config.admin.enabled ? http / 4 * 3 : 0) + (config.metrics.enabled ? http / 4 : 0);
     if (config.ensemble) {
         // Each of the two ports is a stage. A handshake and a login are others, and take two descriptors.
         const std::size_t stages = 2 + (config.has_quorum_tls() ? 2 : 0) + (config.sasl.members ? 2 : 0);
-        others += stages * budget.strangers + 3 * config.ensemble->servers.size();
-        if (config.observer_master_port != 0) others += 2 * (budget.strangers + config.ensemble->servers.size());
+        others += stages * budget.unidentified_peers + 3 * config.ensemble->servers.size();
+        if (config.observer_master_port != 0)
+            others += 2 * (budget.unidentified_peers + config.ensemble->servers.size());
     }
     others += budget_threads(config, limit, budget) + listening_names(config).size() * kDescriptorsPerNamedPort;
     budget.clients = std::max(limit - std::min(others, limit), limit / 8);

@@ -32,13 +32,13 @@ struct MemoryBudget {
 
 /// What is not listed is left to the log, the checkpoint and the rest of the server.
 struct DescriptorBudget {
-    std::size_t clients = 0;         // with their TLS handshakes
-    std::size_t admin_port = 0;      // likewise
-    std::size_t metrics_port = 0;    // each of the two
-    std::size_t strangers = 0;       // connections at the members' ports in each stage before they are known
-    unsigned handshake_threads = 0;  // for clients' TLS, at most
-    std::size_t lookups = 0;         // names that are queried at a time
-    bool overcommitted = false;      // the limit is too low for the smallest shares
+    std::size_t clients = 0;             // with their TLS handshakes
+    std::size_t admin_port = 0;          // likewise
+    std::size_t metrics_port = 0;        // each of the two
+    std::size_t unidentified_peers = 0;  // connections at the members' ports in each stage before they are known
+    unsigned handshake_threads = 0;      // for clients' TLS, at most
+    std::size_t lookups = 0;             // names that are queried at a time
+    bool overcommitted = false;          // the limit is too low for the smallest shares
 };
 [[nodiscard]] DescriptorBudget descriptor_budget(const Config& config, std::size_t limit);
 

@@ -56,7 +56,7 @@ struct AdminConfig {
                needs_certificate;
     }
     /// Whether reading needs credentials: if readers have credentials, or if other machines can connect.
-    [[nodiscard]] bool reading_is_closed() const;
+    [[nodiscard]] bool reads_need_credentials() const;
 };
 
 /// A separate port for /metrics without credentials, like ZooKeeper's Prometheus provider.
@@ -75,7 +75,7 @@ struct SaslConfig {
     sasl::IdOptions ids;
     std::vector<std::string> super_users;
     std::optional<sasl::ServerOptions> members;  // nullopt: other members cannot log in
-    bool members_must_log_in = false;
+    bool members_must_authenticate = false;
     std::optional<sasl::ClientOptions> own_login;  // at other members
     std::string kerberos_file;                     // in place of /etc/krb5.conf
 };
@@ -114,7 +114,7 @@ struct Setting {
 };
 
 /// What lets a server start, but keeps one of its ports from working.
-struct Flaw {
+struct PortProblem {
     std::string id;  // the port and the kind of flaw. A hot restart compares these, also between releases
     std::string text;
 };
@@ -215,13 +215,13 @@ struct Config {
     AuditConfig audit;
     milliseconds slow_request{1000};  // a slower request is logged with the time of each stage; 0: none
 
-    milliseconds take_over_timeout{60'000};  // in which a process that takes over must come to serve
+    milliseconds hot_restart_timeout{60'000};  // in which a process that takes over must come to serve
 
     std::string log_level = "info";
     bool log_as_json = false;
-    std::vector<Setting> settings;      // all keys that have an effect
-    std::vector<std::string> warnings;  // to log after the log is set up
-    std::vector<Flaw> closed_ports;     // that the file names, but whose keys are incomplete
+    std::vector<Setting> settings;          // all keys that have an effect
+    std::vector<std::string> warnings;      // to log after the log is set up
+    std::vector<PortProblem> closed_ports;  // that the file names, but whose keys are incomplete
 
     [[nodiscard]] bool serves_tls() const { return client_tls_ready.value_or(secure_port || client_port_unified); }
     [[nodiscard]] bool serves_only_tls() const { return !has_plain_port; }

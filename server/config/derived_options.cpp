@@ -87,8 +87,8 @@ void share_memory(const MemoryBudget& budget, core::Options& options) {
 
 /// One processor is for the core, and one for the log, the checkpoint and the kernel's network stack. Six threads bring
 /// in about as much as the core can serve.
-std::size_t io_threads(const Config& config, unsigned processors) {
-    return config.io_threads.value_or(std::clamp(processors, 2U, 8U) - 2);
+std::size_t io_threads(const Config& config, unsigned cpus) {
+    return config.io_threads.value_or(std::clamp(cpus, 2U, 8U) - 2);
 }
 
 net::ServerOptions net_options(const Config& config) {
@@ -116,11 +116,11 @@ tls::EndpointOptions endpoint_options(const tls::Options& tls, std::uint32_t tic
     return {.tls = tls, .ticket_lifetime = std::chrono::seconds(ticket_seconds), .on_warning = log_warning};
 }
 
-tls::EndpointOptions client_tls_options(const Config& config, const DescriptorBudget& budget, unsigned processors) {
+tls::EndpointOptions client_tls_options(const Config& config, const DescriptorBudget& budget, unsigned cpus) {
     constexpr int kNiceness = 5;  // clients that are connected go before those that reconnect in crowds
     return {.tls = config.client_tls,
             .ticket_lifetime = std::chrono::seconds(config.tls_ticket_seconds),
-            .threads = std::min((processors + 1) / 2, budget.handshake_threads),
+            .threads = std::min((cpus + 1) / 2, budget.handshake_threads),
             .niceness = kNiceness,
             .on_warning = log_warning};
 }

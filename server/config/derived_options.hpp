@@ -12,10 +12,10 @@ namespace zabd::server {
 /// `start`: wall-clock time at which the server started.
 [[nodiscard]] core::Options core_options(const Config& config, WallTime start);
 void share_memory(const MemoryBudget& budget, core::Options& options);
-[[nodiscard]] std::size_t io_threads(const Config& config, unsigned processors);
+[[nodiscard]] std::size_t io_threads(const Config& config, unsigned cpus);
 [[nodiscard]] net::ServerOptions net_options(const Config& config);
 [[nodiscard]] tls::EndpointOptions client_tls_options(const Config& config, const DescriptorBudget& budget,
-                                                      unsigned processors);
+                                                      unsigned cpus);
 [[nodiscard]] tls::EndpointOptions endpoint_options(const tls::Options& tls, std::uint32_t ticket_seconds = 0);
 
 }  // namespace zabd::server

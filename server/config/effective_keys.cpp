@@ -164,7 +164,7 @@ constexpr Row kRows[] = {
     {"zabd.scrub.repair", show_part<&Config::backup, &BackupConfig::repairs>},
     {"zabd.slowRequestMs", show<&Config::slow_request>},
     {"zabd.logFormat", [](const Config& config) { return std::string(config.log_as_json ? "json" : "text"); }},
-    {"zabd.takeOverTimeoutMs", show<&Config::take_over_timeout>},
+    {"zabd.takeOverTimeoutMs", show<&Config::hot_restart_timeout>},
 };
 
 // Keys without a single value in Config. They are shown only if they are set, with their text.

@@ -90,7 +90,7 @@ Result<void> check_no_script_is_left_behind(const std::filesystem::path& file) {
         if (error || std::filesystem::exists(file.parent_path() / name, error)) continue;
         const std::array script{target.parent_path() / name};
         const auto flags = flags_by_reading(script, target, [](const char*) { return nullptr; });
-        if (flags && std::ranges::none_of(*flags, bears_on_zabd, &JvmFlag::text)) continue;
+        if (flags && std::ranges::none_of(*flags, affects_zabd, &JvmFlag::text)) continue;
         return failure(
             ErrorKind::kBadConfig,
             fmt::format("{} is a link, and {} beside its target may set ZooKeeper's flags. Link that too, or "
@@ -111,7 +111,7 @@ Result<void> check_plain(const JvmFlag& flag) {
     // A shell leaves quotes in a variable alone. systemd and the JVM remove them.
     const auto value = std::string_view(flag.text).substr(flag.text.find('=') + 1);
     const bool quoted = flag.text.find_first_of("\"'") == 0 || value.find_first_of("\"'") == 0;
-    if (quoted && bears_on_zabd(trimmed(flag.text, "\"'")))
+    if (quoted && affects_zabd(trimmed(flag.text, "\"'")))
         return refuse("has quotes that may or may not belong to it. Remove them, or set the key in zoo.cfg");
     return {};
 }
@@ -131,7 +131,7 @@ Result<Flags> read_jvm_flags(const std::filesystem::path& configuration, const G
                              Scripts scripts) {
     std::error_code ignored;
     const auto file = std::filesystem::absolute(configuration, ignored);
-    if (const auto whole = check_no_script_is_left_behind(file); !whole) return std::unexpected(whole.error());
+    if (const auto checked = check_no_script_is_left_behind(file); !checked) return std::unexpected(checked.error());
     const auto found = scripts_in(file.parent_path(), environment("ZABD_SCRIPTS_ARE_SOURCED") != nullptr);
     if (!found) return std::unexpected(found.error());
     const bool runs = !scripts_to_run(file, scripts).empty();

@@ -101,7 +101,7 @@ std::map<std::string, std::string> java_properties(const std::vector<Property>& 
     return all;
 }
 
-bool bears_on_zabd(std::string_view flag) {
+bool affects_zabd(std::string_view flag) {
     const auto name = name_and_value(flag).first;
     if (!name.starts_with(kPropertyPrefix)) return is_unprefixed_property(name) || names_file_of_flags(flag);
     const auto bare = std::string_view(name).substr(kPropertyPrefix.size());

@@ -37,7 +37,7 @@ struct ConfigLine {
                                                                  std::span<const JvmFlag> flags);
 
 /// Whether a flag of the JVM, such as "-Dzookeeper.skipACL=", can change what zabd does.
-[[nodiscard]] bool bears_on_zabd(std::string_view flag);
+[[nodiscard]] bool affects_zabd(std::string_view flag);
 [[nodiscard]] bool names_file_of_flags(std::string_view flag);
 
 }  // namespace zabd::server

@@ -246,7 +246,7 @@ constexpr ConfigKey kKeys[] = {
     {"zabd.scrub.repair", set_repairs},
     {"zabd.slowRequestMs", set_milliseconds<&Config::slow_request, 0, From::kParser>},
     {"zabd.logFormat", set_log_format},
-    {"zabd.takeOverTimeoutMs", set_milliseconds<&Config::take_over_timeout, 100, From::kParser>},
+    {"zabd.takeOverTimeoutMs", set_milliseconds<&Config::hot_restart_timeout, 100, From::kParser>},
 
     // Checked only: zabd works in one way.
     {"electionAlg", check_election},
@@ -401,7 +401,7 @@ constexpr std::string_view kAccessKeys[] = {
 };
 
 /// The edit distance: how many characters to change, insert or delete.
-std::size_t edits_between(std::string_view from, std::string_view to) {
+std::size_t edit_distance(std::string_view from, std::string_view to) {
     std::vector<std::size_t> row(to.size() + 1);
     std::iota(row.begin(), row.end(), std::size_t{0});
     for (std::size_t i = 0; i < from.size(); ++i) {
@@ -431,7 +431,7 @@ std::string_view similar_config_key(std::string_view name) {
     constexpr std::size_t kNameMin = 5;  // shorter names are similar to too many keys
     constexpr std::size_t kNameMax = 100;
     if (name.size() < kNameMin || name.size() > kNameMax) return {};
-    const auto edits = [&](const ConfigKey& key) { return edits_between(name, key.name); };
+    const auto edits = [&](const ConfigKey& key) { return edit_distance(name, key.name); };
     const auto nearest = std::ranges::min_element(kKeys, {}, edits);
     return edits(*nearest) <= kEditsMax ? nearest->name : std::string_view();
 }

@@ -91,7 +91,7 @@ KeyOutcome check_election(ConfigDraft&, std::string_view value) {
 
 // --- the ensemble ----------------------------------------------------------------------------------------------------
 
-Result<ServerId> read_own_number(const std::filesystem::path& data_dir) {
+Result<ServerId> read_myid(const std::filesystem::path& data_dir) {
     const auto file = data_dir / "myid";
     std::ifstream stream{file};
     std::string line;
@@ -115,7 +115,7 @@ bool is_ensemble(const ConfigDraft& draft) {
     const auto& servers = draft.ensemble.servers;
     if (servers.size() > 1) return true;
     if (draft.config.standalone_enabled || draft.init_limit == 0 || draft.sync_limit == 0) return false;
-    const auto self = read_own_number(draft.config.data_dir);
+    const auto self = read_myid(draft.config.data_dir);
     return self && (servers.contains(*self) || draft.config.reconfig_enabled);
 }
 
@@ -155,7 +155,7 @@ Result<void> check_servers(const std::string& name, ConfigDraft& draft) {
     }
     if (const auto valid = zab::membership_of({.servers = draft.ensemble.servers, .groups = {}, .weights = {}}); !valid)
         return failure(ErrorKind::kBadConfig, name + ": " + valid.error().where);
-    if (const auto why = why_members_stay_fixed(draft.ensemble, read_own_number(draft.config.data_dir));
+    if (const auto why = why_members_stay_fixed(draft.ensemble, read_myid(draft.config.data_dir));
         !why.empty() && std::exchange(draft.config.reconfig_enabled, false))
         draft.config.warnings.push_back(draft.place("reconfigEnabled", name) +
                                         ": reconfigEnabled=true has no effect: " + why);
@@ -216,7 +216,7 @@ Result<void> set_client_endpoints(const std::string& name, const ServerLine& lin
 }
 
 Result<void> form_ensemble(const std::string& name, ConfigDraft& draft) {
-    const auto self = read_own_number(draft.config.data_dir);
+    const auto self = read_myid(draft.config.data_dir);
     if (!self) return std::unexpected(self.error());
     const auto own = draft.ensemble.servers.find(*self);
     if (own == draft.ensemble.servers.end()) {

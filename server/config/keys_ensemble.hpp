@@ -23,7 +23,7 @@ KeyOutcome check_leader_serves(ConfigDraft& draft, std::string_view value);
 KeyOutcome check_election(ConfigDraft& draft, std::string_view value);
 
 /// Reads the first line of DIR/myid.
-Result<ServerId> read_own_number(const std::filesystem::path& data_dir);
+Result<ServerId> read_myid(const std::filesystem::path& data_dir);
 
 /// Call after all lines are read. Checks the server lines, and sets the ensemble and the client port and address. Reads
 /// myid in the data directory. `name` is the file's name in messages.

@@ -140,7 +140,7 @@ std::string complete_admin_tls(const std::string& name, ConfigDraft& draft) {
 
 }  // namespace
 
-bool AdminConfig::reading_is_closed() const {
+bool AdminConfig::reads_need_credentials() const {
     return !reader_token.empty() || !readers.empty() || needs_certificate || !is_loopback(address);
 }
 

@@ -28,7 +28,7 @@ public:
         for (const auto& [user, password] : draft_.sasl_passwords) clients.passwords[user] = password;
         if (!draft_.sasl_super_password.empty() && !clients.passwords.empty())
             clients.passwords["super"] = draft_.sasl_super_password;
-        if (knows_anybody(clients)) sasl_.clients = std::move(clients);
+        if (has_users(clients)) sasl_.clients = std::move(clients);
         sasl_.may_fail = flag("allowSaslFailedClients");
         sasl_.ids = {.removes_host = flag("kerberos.removeHostFromPrincipal"),
                      .removes_realm = flag("kerberos.removeRealmFromPrincipal")};
@@ -64,8 +64,8 @@ public:
         if (!members) return std::unexpected(members.error());
         sasl_.members = std::move(*members);
         sasl_.members->port = sasl::Port::kQuorum;
-        sasl_.members_must_log_in = is_true(kRequired);
-        if (!knows_anybody(*sasl_.members)) return needs_section(kEnabled, server);
+        sasl_.members_must_authenticate = is_true(kRequired);
+        if (!has_users(*sasl_.members)) return needs_section(kEnabled, server);
         if (!is_true(kLogsIn)) return {};
         const auto learner = draft_.value("quorum.auth.learner.saslLoginContext", "QuorumLearner");
         const auto section = jaas_[learner].expanded(draft_.java_properties);
@@ -77,9 +77,7 @@ public:
     }
 
 private:
-    static bool knows_anybody(const sasl::ServerOptions& server) {
-        return server.kerberos || !server.passwords.empty();
-    }
+    static bool has_users(const sasl::ServerOptions& server) { return server.kerberos || !server.passwords.empty(); }
     [[nodiscard]] bool flag(std::string_view key) const { return flag_of(draft_.value(key)).on; }
     [[nodiscard]] bool is_true(std::string_view key) const { return boolean(draft_.value(key)) == true; }
 

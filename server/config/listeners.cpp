@@ -31,7 +31,7 @@ void describe_access(const Config& config, Listener& listener) {
         case kObservers:
             listener.waits_for_name = true;
             return set(config.has_quorum_tls(), config.quorum_tls, config.quorum_port_unified,
-                       config.sasl.members_must_log_in);
+                       config.sasl.members_must_authenticate);
         case kSecureClient:
         case kClient:
             listener.waits_for_name = config.ensemble.has_value();
@@ -40,7 +40,7 @@ void describe_access(const Config& config, Listener& listener) {
         case kAdmin:
             listener.prefix = "admin: ";
             return set(admin.tls.has_value(), admin.tls.value_or(tls::Options{}), admin.plain_too,
-                       admin.reading_is_closed());
+                       admin.reads_need_credentials());
         case kSecureMetrics:
         case kMetrics:
             listener.prefix = "metricsProvider: ";
@@ -55,7 +55,7 @@ bool is_imposed(const Config& config, std::uint16_t port) {
     return std::ranges::count(named.all(), port, &core::Listener::port) != 0;
 }
 
-Result<void> add_tls_flaws(const Config& config, const Listener& listener, std::vector<Flaw>& flaws) {
+Result<void> add_tls_problems(const Config& config, const Listener& listener, std::vector<PortProblem>& problems) {
     using enum Listener::Kind;
     if (!listener.tls || listener.kind == kElection || listener.kind == kObservers) return {};  // as the quorum port
     const auto found =
@@ -63,8 +63,8 @@ Result<void> add_tls_flaws(const Config& config, const Listener& listener, std::
     if (!found) return failure(found.error().code, std::string(listener.prefix) + found.error().where);
     for (const auto& [kind, text] : *found) {
         auto id = fmt::format("{} TLS {}", listener.name(), static_cast<int>(kind));
-        if (std::ranges::count(flaws, id, &Flaw::id) == 0)
-            flaws.push_back({std::move(id), listener.name() + ": " + text});
+        if (std::ranges::count(problems, id, &PortProblem::id) == 0)
+            problems.push_back({std::move(id), listener.name() + ": " + text});
     }
     return {};
 }
@@ -145,29 +145,31 @@ std::string listeners_text(const Config& config) {
     return text;
 }
 
-Result<std::vector<Flaw>> check_listeners(const Config& config) {
-    auto flaws = config.closed_ports;
+Result<std::vector<PortProblem>> check_listeners(const Config& config) {
+    auto problems = config.closed_ports;
     for (const auto& listener : listeners_of(config)) {
         if (listener.why_closed.empty()) {
-            if (auto usable = add_tls_flaws(config, listener, flaws); !usable) return std::unexpected(usable.error());
+            if (auto usable = add_tls_problems(config, listener, problems); !usable)
+                return std::unexpected(usable.error());
         } else if (listener.required && !listener.imposed) {
             return failure(ErrorKind::kBadConfig, listener.why_closed);
         } else {
-            flaws.push_back({listener.name(), "a port stays closed: " + listener.why_closed});
+            problems.push_back({listener.name(), "a port stays closed: " + listener.why_closed});
         }
     }
     if (config.client_tls_ready == true)  // a start opens these stores even without a secure port
         if (auto usable = tls::check(config.client_tls); !usable) return std::unexpected(usable.error());
-    return flaws;
+    return problems;
 }
 
 Result<void> check_move(const Config& running, const Config& next) {
     const auto before = listening_addresses(running).all(), after = listening_addresses(next).all();
-    const auto known = check_listeners(running).value_or(std::vector<Flaw>());
-    const auto flaws = check_listeners(next);
-    if (!flaws) return std::unexpected(flaws.error());
-    for (const auto& flaw : *flaws)
-        if (std::ranges::count(known, flaw.text, &Flaw::text) == 0) return failure(ErrorKind::kBadConfig, flaw.text);
+    const auto known = check_listeners(running).value_or(std::vector<PortProblem>());
+    const auto problems = check_listeners(next);
+    if (!problems) return std::unexpected(problems.error());
+    for (const auto& problem : *problems)
+        if (std::ranges::count(known, problem.text, &PortProblem::text) == 0)
+            return failure(ErrorKind::kBadConfig, problem.text);
     for (const auto& listener : after)
         if (auto bound = check_binding(listener.kind, before, after); !bound) return bound;
     return {};

@@ -41,7 +41,7 @@ struct Listener : core::Listener {
 [[nodiscard]] std::string listeners_text(const Config& config);
 
 /// An error: the server cannot start.
-Result<std::vector<Flaw>> check_listeners(const Config& config);
+Result<std::vector<PortProblem>> check_listeners(const Config& config);
 /// Whether a server that runs with `running` can go on with `next`. Only what is new counts against that.
 Result<void> check_move(const Config& running, const Config& next);
 

@@ -91,7 +91,7 @@ std::shared_ptr<const RE2> pattern_of(const std::string& text) {
 }
 
 /// Takes a rule from the front of `rest`.
-Result<NameRule> take_name_rule(re2::StringPiece& rest) {
+Result<NameRule> consume_name_rule(re2::StringPiece& rest) {
     const auto refuse = [shown = printable(std::string_view(rest.data(), rest.size()))](std::string_view why) {
         return failure(ErrorKind::kBadConfig, fmt::format("has {}: {}", why, shown));
     };
@@ -125,7 +125,7 @@ Result<sasl::ShortName> parse_name_rules(std::string_view text) {
     text = trimmed(text, " \t\r\n");
     std::vector<NameRule> rules;
     for (re2::StringPiece rest(text.data(), text.size()); !rest.empty();) {
-        auto rule = take_name_rule(rest);
+        auto rule = consume_name_rule(rest);
         if (!rule) return std::unexpected(rule.error());
         rules.push_back(std::move(*rule));
     }

@@ -32,7 +32,7 @@ struct ScriptVariables::Word {
 
     [[nodiscard]] bool may_be_zookeepers() const {
         const bool name_is_open = text.empty() || text == "-" || (text.starts_with("-D") && !text.contains('='));
-        return may_split || (!doubt.empty() && name_is_open) || bears_on_zabd(text);
+        return may_split || (!doubt.empty() && name_is_open) || affects_zabd(text);
     }
     /// Other words, such as a path, may become a part of any flag.
     [[nodiscard]] bool is_for_the_jvm() const { return text.starts_with('-') && !may_be_zookeepers(); }

@@ -20,8 +20,8 @@ zab::ConfiguredMembers configured_members(const Config& config, const EnsembleLi
     }
     // A standalone server needs no myid. Without one it cannot be told from any other of several members.
     constexpr ServerId kStranger{kNoSessionByte};
-    const auto self = read_own_number(config.data_dir)
-                          .value_or(recorded.servers.size() == 1 ? recorded.servers.begin()->first : kStranger);
+    const auto self =
+        read_myid(config.data_dir).value_or(recorded.servers.size() == 1 ? recorded.servers.begin()->first : kStranger);
     return {self, zab::Membership({self})};
 }
 

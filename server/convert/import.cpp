@@ -53,9 +53,9 @@ private:
 
     Result<void> load_snapshot() {
         for (const auto& snapshot : found_.snapshots) {
-            const auto whole = storage::looks_complete(snapshot.path);
-            if (!whole) return std::unexpected(whole.error());
-            if (!*whole) {
+            const auto complete = storage::looks_complete(snapshot.path);
+            if (!complete) return std::unexpected(complete.error());
+            if (!*complete) {
                 note(snapshot.path.string() + ": skipped, because this snapshot is incomplete");
                 continue;
             }
@@ -63,9 +63,9 @@ private:
             if (loaded) return {};
             if (loaded.error().code != ErrorKind::kDamaged) return loaded;
             note(loaded.error().where + ". Using an older snapshot instead");
-            if (!damage_) damage_ = {snapshot.zxid, loaded.error()};
+            if (!corruption_) corruption_ = {snapshot.zxid, loaded.error()};
         }
-        if (damage_) return std::unexpected(damage_->second);
+        if (corruption_) return std::unexpected(corruption_->second);
         return begin_without_snapshot();
     }
 
@@ -80,7 +80,7 @@ private:
     }
 
     /// Between two epochs no log shows a gap, and a member may have got what lies there in a snapshot.
-    [[nodiscard]] bool log_alone_is_whole() const {
+    [[nodiscard]] bool log_alone_is_complete() const {
         return report_.transactions != 0 && state_->zxid().epoch() == found_.logs.front().zxid.epoch();
     }
 
@@ -181,11 +181,11 @@ private:
     }
 
     Result<void> check_end() {
-        if (report_.snapshot.empty() && !log_alone_is_whole()) return lacks_snapshot();
+        if (report_.snapshot.empty() && !log_alone_is_complete()) return lacks_snapshot();
         if (auto compared = compare(digest_last_); !compared) return compared;
         const auto last = state_->zxid();
-        if (damage_ && last < damage_->first) {
-            auto error = damage_->second;
+        if (corruption_ && last < corruption_->first) {
+            auto error = corruption_->second;
             error.where += fmt::format(". Without this snapshot, the data end at {}", hex(last));
             return std::unexpected(error);
         }
@@ -253,8 +253,8 @@ private:
     const ImportOptions& options_;
     storage::ZookeeperDirectory found_;
     std::unique_ptr<core::ImportedState> state_;
-    Zxid loaded_;                                   // of the snapshot
-    std::optional<std::pair<Zxid, Error>> damage_;  // of the newest damaged snapshot, with its zxid
+    Zxid loaded_;                                       // of the snapshot
+    std::optional<std::pair<Zxid, Error>> corruption_;  // of the newest damaged snapshot, with its zxid
     std::optional<storage::TreeDigest> digest_of_snapshot_;
     std::optional<storage::TreeDigest> digest_last_;  // the last one in the log
     bool digest_differed_ = false;

@@ -53,25 +53,25 @@ void log_event(const core::Event& event) {
 void EventLog::write(const core::Event& event, Zxid applied) {
     if (event.kind != core::Event::Kind::kSlowRequest || may_log_slow_request()) log_event(event);
     if (event.kind == core::Event::Kind::kReconfigRefused)
-        recurring_.warn(Recurring::kReconfigRefused, event.detail,
-                        [&] { return "refused a reconfig of session=" + hex(event.session) + ": " + event.detail; });
+        warnings_.warn(LogTopic::kReconfigRefused, event.detail,
+                       [&] { return "refused a reconfig of session=" + hex(event.session) + ": " + event.detail; });
     if (event.kind == core::Event::Kind::kPeerRefused)
-        recurring_.warn(Recurring::kPeerRefused, event.detail, [&] { return event.detail; });
+        warnings_.warn(LogTopic::kPeerRefused, event.detail, [&] { return event.detail; });
     if (const auto refusal = refusal_of(event))
-        recurring_.warn(*refusal, event.detail, [&] { return refusal_text(event, applied, member_); });
+        warnings_.warn(*refusal, event.detail, [&] { return refusal_text(event, applied, member_); });
 }
 
 void EventLog::write(const core::LimitHit& hit) {
     ++limit_hits_.at(static_cast<std::size_t>(hit.limit));
     // Without a detail, watch_memory closes the connection. That is no repeat of a refused watch.
     const auto key = std::string(name_of(hit.limit)) + (hit.detail.empty() ? " " : " of ") + hit.address;
-    recurring_.warn(Recurring::kClientLimit, key, [&] { return text_of(hit); });
+    warnings_.warn(LogTopic::kClientLimit, key, [&] { return text_of(hit); });
 }
 
 void EventLog::write(const net::Refusal& refusal, const Config& config) {
     if (refusal.reason == net::Refusal::Reason::kNotReading)
         ++limit_hits_.at(static_cast<std::size_t>(Limit::kNotReading));
-    recurring_.warn(kind_of(refusal), refusal.address, [&] { return text_of(refusal, net_options(config)); });
+    warnings_.warn(kind_of(refusal), refusal.address, [&] { return text_of(refusal, net_options(config)); });
 }
 
 bool EventLog::may_log_slow_request() {

@@ -2,13 +2,13 @@
 //
 // Threads   the core thread only.
 // Bounds    Slow requests are logged ten times a second at most: a hanging disk makes every request slow. Clients that
-//           are refused again and again are counted instead (recurring_log.hpp).
+//           are refused again and again are counted instead (rate_limited_log.hpp).
 #pragma once
 
 #include "core/core.hpp"
 #include "net/connection.hpp"
 #include "server/monitor/four_letter_words.hpp"
-#include "server/monitor/recurring_log.hpp"
+#include "server/monitor/rate_limited_log.hpp"
 
 #include <chrono>
 
@@ -17,7 +17,7 @@ namespace zabd::server {
 class EventLog {
 public:
     /// `member`: of an ensemble. `recurring` outlives this.
-    EventLog(RecurringLog& recurring, bool member) : recurring_(recurring), member_(member) {}
+    EventLog(RateLimitedLog& warnings, bool member) : warnings_(warnings), member_(member) {}
 
     /// `applied`: the last transaction in this server's tree.
     void write(const core::Event& event, Zxid applied);
@@ -28,7 +28,7 @@ public:
 private:
     [[nodiscard]] bool may_log_slow_request();
 
-    RecurringLog& recurring_;
+    RateLimitedLog& warnings_;
     bool member_;
     LimitHits limit_hits_{};
     std::chrono::steady_clock::time_point second_began_{};

@@ -3,8 +3,8 @@
 #include "base/host_port.hpp"
 #include "base/text.hpp"
 #include "server/config/word_names.hpp"
+#include "server/monitor/formatting.hpp"
 #include "server/monitor/metric_table.hpp"
-#include "server/monitor/monitor.hpp"
 #include "server/version.hpp"
 
 #include <fmt/format.h>
@@ -76,17 +76,17 @@ void add_version(Text& text, const core::Status& status) {
     if (status.state == core::ServerState::kReadOnly) text.add("READ-ONLY mode; serving only read-only clients\n");
 }
 
-void add_server(Text& text, const core::Status& status, const ServerFigures& figures) {
+void add_server(Text& text, const core::Status& status, const ServerStats& stats) {
     const auto& traffic = status.traffic;
     text.add("Latency min/avg/max: {}/{}/{}\n", traffic.latency_ms_min,
              decimal(average(traffic.latency_ms_sum, traffic.requests)), traffic.latency_ms_max);
-    text.add("Received: {}\nSent: {}\n", traffic.received + figures.words_received, traffic.sent + figures.words_sent);
+    text.add("Received: {}\nSent: {}\n", traffic.received + stats.words_received, traffic.sent + stats.words_sent);
     text.add("Connections: {}\nOutstanding: {}\n", status.connections, status.outstanding);
     text.add("Zxid: {}\nMode: {}\nNode count: {}\n", hex(status.zxid_applied), state_name(status.state),
              status.nodes + 1);
     if (status.state == core::ServerState::kLeading)
-        text.add("Proposal sizes last/min/max: {}/{}/{}\n", figures.proposals.last, figures.proposals.min,
-                 figures.proposals.max);
+        text.add("Proposal sizes last/min/max: {}/{}/{}\n", stats.proposals.last, stats.proposals.min,
+                 stats.proposals.max);
 }
 
 std::string ports_text(const std::vector<Endpoint>& endpoints) {
@@ -163,17 +163,17 @@ std::string admn_text(const AdminConfig& admin, std::uint16_t port) {
                        is_loopback(admin.address));
 }
 
-std::string srvr_text(const core::Status& status, const ServerFigures& figures, std::optional<ServerId> self) {
+std::string srvr_text(const core::Status& status, const ServerStats& stats, std::optional<ServerId> self) {
     Text text;
     add_version(text, status);
-    add_server(text, status, figures);
+    add_server(text, status, stats);
     if (self) text.add("Server id: {}\n", static_cast<int>(*self));
     return text.release();
 }
 
-std::string hlth_text(const core::Status& status, const ServerFigures& figures, const wire::HealthRecord& health) {
+std::string hlth_text(const core::Status& status, const ServerStats& stats, const wire::HealthRecord& health) {
     const auto self = health.voters.empty() ? std::nullopt : std::optional(health.id);
-    return (serving(status) ? srvr_text(status, figures, self) : not_serving_text()) + wire::health_lines(health);
+    return (serving(status) ? srvr_text(status, stats, self) : not_serving_text()) + wire::health_lines(health);
 }
 
 std::string ConnectionsText::lines(const std::vector<core::ConnectionStatus>& connections) const {
@@ -186,10 +186,10 @@ std::string ConnectionsText::lines(const std::vector<core::ConnectionStatus>& co
     return text.release();
 }
 
-ConnectionsText stat_text(const core::Status& status, const ServerFigures& figures, ConnectionId asker) {
+ConnectionsText stat_text(const core::Status& status, const ServerStats& stats, ConnectionId asker) {
     Text begin, end;
     add_version(begin, status);
-    add_server(end.add("\n"), status, figures);
+    add_server(end.add("\n"), status, stats);
     return {.begin = begin.add("Clients:\n").release(), .end = end.release(), .asker = asker};
 }
 
@@ -197,9 +197,9 @@ ConnectionsText cons_text(ConnectionId asker) {
     return {.begin = "", .end = "\n", .asker = asker, .with_sessions = true};
 }
 
-std::string mntr_text(const core::Status& status, const ServerFigures& figures) {
+std::string mntr_text(const core::Status& status, const ServerStats& stats) {
     Text text;
-    for (const auto& [name, value] : metrics_of(status, figures).flat()) {
+    for (const auto& [name, value] : metrics_of(status, stats).flat()) {
         text.add("zk_{}\t", name);
         if (const auto* real = std::get_if<double>(&value)) {
             text.add("{}\n", decimal(*real));
@@ -210,12 +210,12 @@ std::string mntr_text(const core::Status& status, const ServerFigures& figures) 
     return text.release();
 }
 
-std::string conf_text(const Config& config, const ServerFigures& figures) {
+std::string conf_text(const Config& config, const ServerStats& stats) {
     Text text;
     const int secure_port = config.secure_port ? *config.secure_port : -1;
     text.add("clientPort={}\nsecureClientPort={}\n", config.client_port, secure_port)
-        .add("dataDir={}\ndataDirSize={}\n", config.data_dir.string(), figures.checkpoint_bytes)
-        .add("dataLogDir={}\ndataLogSize={}\n", config.log_dir.string(), figures.log_bytes)
+        .add("dataDir={}\ndataDirSize={}\n", config.data_dir.string(), stats.checkpoint_bytes)
+        .add("dataLogDir={}\ndataLogSize={}\n", config.log_dir.string(), stats.log_bytes)
         .add("tickTime={}\nmaxClientCnxns={}\n", config.tick.count(), config.connections_per_address_max)
         .add("minSessionTimeout={}\n", config.session_timeout_min.count())
         .add("maxSessionTimeout={}\n", config.session_timeout_max.count())
@@ -240,8 +240,8 @@ std::string envi_text(const Environment& environment) {
     return text.release();
 }
 
-std::string dirs_text(const ServerFigures& figures) {
-    return fmt::format("datadir_size: {}\nlogdir_size: {}\n", figures.checkpoint_bytes, figures.log_bytes);
+std::string dirs_text(const ServerStats& stats) {
+    return fmt::format("datadir_size: {}\nlogdir_size: {}\n", stats.checkpoint_bytes, stats.log_bytes);
 }
 
 std::string dump_begin_text(const core::SessionsStatus& sessions) {

@@ -53,13 +53,13 @@ struct Recovery {
     std::uint64_t records = 0;   // read from the log
 };
 
-struct CheckFigures {
+struct IntegrityStats {
     std::uint64_t scrubs = 0;
-    bool damaged = false;
+    bool corrupt = false;
     std::uint64_t repairs = 0;
 };
 
-struct ArchiveFigures {
+struct ArchiveStats {
     std::int64_t lag_ms = 0;        // since the archive last had everything
     std::int64_t base_time_ms = 0;  // 0: there is no base yet
     std::uint64_t failures = 0;
@@ -69,7 +69,7 @@ struct ArchiveFigures {
 using LimitHits = std::array<std::uint64_t, kLimitNames.size()>;  // by Limit
 
 /// Figures of the process and its storage. Those of the replicated state are in core::Status.
-struct ServerFigures {
+struct ServerStats {
     std::uint64_t words_received = 0;  // since start or srst
     std::uint64_t words_sent = 0;
     std::uint64_t bytes_received = 0;        // from clients, since start
@@ -97,8 +97,8 @@ struct ServerFigures {
     Zxid zxid_checkpointed{};              // of the checkpoint on disk
     std::int64_t checkpoint_at = 0;        // wall ms: when it was written; 0: there is none
     bool disk_full = false;                // writes are refused when the log has no room left
-    std::optional<ArchiveFigures> archive{};
-    CheckFigures checks{};
+    std::optional<ArchiveStats> archive{};
+    IntegrityStats checks{};
     Recovery recovery{};
     StepTimes steps{};
     std::size_t voters = 1;
@@ -125,10 +125,10 @@ struct Environment {
 
 /// `self`: the id of a member of an ensemble. It makes a last line that ZooKeeper does not have, so that other members
 /// can tell who answers; the whitelist may forbid `conf`, which has the id too.
-[[nodiscard]] std::string srvr_text(const core::Status& status, const ServerFigures& figures,
+[[nodiscard]] std::string srvr_text(const core::Status& status, const ServerStats& stats,
                                     std::optional<ServerId> self = std::nullopt);
 /// zabd's own word: the answer to srvr, and the health record.
-[[nodiscard]] std::string hlth_text(const core::Status& status, const ServerFigures& figures,
+[[nodiscard]] std::string hlth_text(const core::Status& status, const ServerStats& stats,
                                     const wire::HealthRecord& health);
 /// An answer with a line for each connection.
 struct ConnectionsText {
@@ -140,19 +140,19 @@ struct ConnectionsText {
     bool with_sessions = false;
 
     [[nodiscard]] std::string lines(const std::vector<core::ConnectionStatus>& connections) const;
-    [[nodiscard]] std::string whole(const std::vector<core::ConnectionStatus>& all) const {
+    [[nodiscard]] std::string full_text(const std::vector<core::ConnectionStatus>& all) const {
         return begin + lines(all) + end;
     }
 };
-[[nodiscard]] ConnectionsText stat_text(const core::Status& status, const ServerFigures& figures, ConnectionId asker);
+[[nodiscard]] ConnectionsText stat_text(const core::Status& status, const ServerStats& stats, ConnectionId asker);
 [[nodiscard]] ConnectionsText cons_text(ConnectionId asker);
-[[nodiscard]] std::string mntr_text(const core::Status& status, const ServerFigures& figures);
+[[nodiscard]] std::string mntr_text(const core::Status& status, const ServerStats& stats);
 /// zabd's own word, by which zabctl finds the HTTP endpoint. `port`: where that listens; 0: it does not.
 [[nodiscard]] std::string admn_text(const AdminConfig& admin, std::uint16_t port);
 [[nodiscard]] std::string isro_text(const core::Status& status);
-[[nodiscard]] std::string conf_text(const Config& config, const ServerFigures& figures);
+[[nodiscard]] std::string conf_text(const Config& config, const ServerStats& stats);
 [[nodiscard]] std::string envi_text(const Environment& environment);
-[[nodiscard]] std::string dirs_text(const ServerFigures& figures);
+[[nodiscard]] std::string dirs_text(const ServerStats& stats);
 /// dump has three parts: this, the ephemerals as by_session_text(), and dump_end_text().
 [[nodiscard]] std::string dump_begin_text(const core::SessionsStatus& sessions);
 /// `sessionless_timeout`: how long a connection may stay open without a session.

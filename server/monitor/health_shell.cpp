@@ -13,10 +13,10 @@ namespace {
 
 using HealthWarnings = std::vector<wire::HealthRecord::Warning>;
 
-void warn_of_certificates(HealthWarnings& warnings, const ServerFigures& figures) {
+void warn_of_certificates(HealthWarnings& warnings, const ServerStats& stats) {
     constexpr std::chrono::days kNotice{14};
     const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
-    for (const auto& [port, end] : figures.certificates_expire) {
+    for (const auto& [port, end] : stats.certificates_expire) {
         if (end - now > kNotice) continue;
         const auto days = std::chrono::ceil<std::chrono::days>(end - now).count();
         const auto when = days <= 0   ? "has expired"
@@ -29,7 +29,7 @@ void warn_of_certificates(HealthWarnings& warnings, const ServerFigures& figures
 }
 
 /// The archive is stale once it has missed this many of its intervals: five minutes by default.
-void warn_of_archive(HealthWarnings& warnings, const ArchiveFigures& archive, Millis interval) {
+void warn_of_archive(HealthWarnings& warnings, const ArchiveStats& archive, Millis interval) {
     constexpr int kIntervalsMissed = 30;
     if (Millis(archive.lag_ms) <= std::min<Millis>(kIntervalsMissed * interval, interval + std::chrono::minutes(5)))
         return;
@@ -54,24 +54,24 @@ void warn_of_space(HealthWarnings& warnings, std::string_view key, const std::fi
 
 }  // namespace
 
-void HealthShell::complete(wire::HealthRecord& record, const ServerFigures& figures, Millis age_max) {
+void HealthShell::complete(wire::HealthRecord& record, const ServerStats& stats, Millis age_max) {
     collect_check();
     const bool fresh = files_ && std::chrono::steady_clock::now() - files_->checked_at <= age_max;
-    if (!fresh && !running_.valid() && restart_check_) begin_check(figures);
+    if (!fresh && !running_.valid() && restart_check_) begin_check(stats);
     record.checking = running_.valid();
 
     auto& warnings = record.warnings;
-    warn_of_certificates(warnings, figures);
-    if (figures.archive) warn_of_archive(warnings, *figures.archive, config_.backup.log_interval);
-    if (figures.checks.damaged)
+    warn_of_certificates(warnings, stats);
+    if (stats.archive) warn_of_archive(warnings, *stats.archive, config_.backup.log_interval);
+    if (stats.checks.corrupt)
         warnings.push_back({wire::WarningKind::kDamage, "its files are damaged. See its log before you stop it"});
     if (files_) warnings.insert(warnings.end(), files_->warnings.begin(), files_->warnings.end());
 }
 
 /// A rewrite of the checkpoint needs its size once more, and the log allocates a segment ahead.
-void HealthShell::begin_check(const ServerFigures& figures) {
+void HealthShell::begin_check(const ServerStats& stats) {
     const auto check = [could_restart = restart_check_, data = config_.data_dir, log = config_.log_dir,
-                        data_bytes = figures.checkpoint_bytes, log_bytes = 2 * config_.log_segment_bytes] {
+                        data_bytes = stats.checkpoint_bytes, log_bytes = 2 * config_.log_segment_bytes] {
         Files files;
         warn_of_space(files.warnings, "dataDir", data, data_bytes + (data == log ? log_bytes : 0));
         if (data != log) warn_of_space(files.warnings, "dataLogDir", log, log_bytes);

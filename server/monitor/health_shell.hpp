@@ -30,7 +30,7 @@ public:
 
     void set_restart_check(RestartCheck check) { restart_check_ = std::move(check); }
     /// Begins a check of the files if the last one is older than `age_max`.
-    void complete(wire::HealthRecord& record, const ServerFigures& figures, Millis age_max);
+    void complete(wire::HealthRecord& record, const ServerStats& stats, Millis age_max);
     /// Before the data directory is closed, whose lock a check tries. It does not wait long for one that hangs.
     void stop();
 
@@ -41,7 +41,7 @@ private:
         std::string restart_error{};  // for the log only, because it names files
     };
 
-    void begin_check(const ServerFigures& figures);
+    void begin_check(const ServerStats& stats);
     void collect_check();
 
     const Config& config_;

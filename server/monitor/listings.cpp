@@ -71,7 +71,7 @@ Listing connection_listing(ConnectionsText form) {
 Listing listing_for(std::string_view word, ConnectionId asker, const QueryContext& server, const Config& config) {
     if (const auto status = server.core().status(); status.connections > kConnectionsPerSlice) {
         if (word == "cons") return connection_listing(cons_text(asker));
-        if (word == "stat") return connection_listing(stat_text(status, server.figures(), asker));
+        if (word == "stat") return connection_listing(stat_text(status, server.stats(), asker));
     }
     if (word == "dump") return dump_listing(config.first_frame_timeout);
     if (word == "wchc") return by_session_listing();
@@ -80,23 +80,23 @@ Listing listing_for(std::string_view word, ConnectionId asker, const QueryContex
 
 void Listings::add(ConnectionId connection, Listing listing) {
     open_.emplace_back(connection, std::move(listing));
-    go_on_after(milliseconds{0});
+    schedule_slice(milliseconds{0});
 }
 
-void Listings::go_on_after(milliseconds pause) {
+void Listings::schedule_slice(milliseconds pause) {
     timer_.expires_after(pause);
     timer_.async_wait([this](const boost::system::error_code& cancelled) {
-        if (!cancelled) go_on();
+        if (!cancelled) send_slice();
     });
 }
 
-void Listings::go_on() {
+void Listings::send_slice() {
     std::erase_if(open_, [&](const auto& one) { return !server_.is_open(one.first); });
     if (open_.empty()) return;
     const auto next =
         std::ranges::find_if(open_, [&](const auto& one) { return server_.queued_bytes(one.first) < kUnsentBytesMax; });
     if (next == open_.end() || !core_->is_whole() || core_.send_buffers().room() < kUnsentBytesMax)
-        return go_on_after(milliseconds{5});
+        return schedule_slice(milliseconds{5});
     auto [connection, listing] = std::move(*next);
     open_.erase(next);
     core_.turns().on_batch_begin(std::chrono::steady_clock::now());  // a slice is a turn of its own
@@ -104,7 +104,7 @@ void Listings::go_on() {
     const bool more = listing(core_->inspect(), text);
     server_.send(connection, text);
     more ? void(open_.emplace_back(connection, std::move(listing))) : server_.close_after_send(connection);
-    go_on_after(milliseconds{0});
+    schedule_slice(milliseconds{0});
 }
 
 }  // namespace zabd::server

@@ -37,8 +37,8 @@ public:
     void add(ConnectionId connection, Listing listing);
 
 private:
-    void go_on_after(milliseconds pause);
-    void go_on();
+    void schedule_slice(milliseconds pause);
+    void send_slice();
 
     CoreDriver& core_;
     net::ClientServer& server_;

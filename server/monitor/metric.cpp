@@ -1,24 +1,24 @@
 #include "server/monitor/metric.hpp"
 
-#include "server/monitor/monitor.hpp"
+#include "server/monitor/formatting.hpp"
 
 #include <cmath>
 
 namespace zabd::server {
 namespace {
 
-void flatten_single(std::string_view metric, const Metric::Series& series, std::vector<Figure>& out) {
+void flatten_single(std::string_view metric, const Metric::Series& series, std::vector<FlatMetric>& out) {
     constexpr std::string_view kTotal = "_total";
     if (metric.ends_with(kTotal)) metric.remove_suffix(kTotal.size());
-    auto& figure = out.emplace_back();
-    figure.name = metric;
-    for (const auto& [label, value] : series.labels) figure.name.append("_").append(value);
-    if (const auto* text = std::get_if<std::string>(&series.value)) return void(figure.value = *text);
-    std::visit([&](auto number) { figure.value = number; }, std::get<MetricValue>(series.value).held);
-    if (auto* fraction = std::get_if<double>(&figure.value)) *fraction = std::round(*fraction * 1e4) / 1e4;
+    auto& line = out.emplace_back();
+    line.name = metric;
+    for (const auto& [label, value] : series.labels) line.name.append("_").append(value);
+    if (const auto* text = std::get_if<std::string>(&series.value)) return void(line.value = *text);
+    std::visit([&](auto number) { line.value = number; }, std::get<MetricValue>(series.value).held);
+    if (auto* fraction = std::get_if<double>(&line.value)) *fraction = std::round(*fraction * 1e4) / 1e4;
 }
 
-void flatten_summary(std::string_view metric, const Metric::Series& series, std::vector<Figure>& out) {
+void flatten_summary(std::string_view metric, const Metric::Series& series, std::vector<FlatMetric>& out) {
     std::string name;
     for (const auto& [label, value] : series.labels) name.append(value).append("_");
     name += metric;
@@ -68,16 +68,16 @@ Metric& Metrics::family(std::string_view name, Metric::Type type, std::string_vi
     return all_.emplace_back(Metric{name, help, type});
 }
 
-std::vector<Figure> Metrics::flat() const {
-    std::vector<Figure> figures;
+std::vector<FlatMetric> Metrics::flat() const {
+    std::vector<FlatMetric> lines;
     for (const bool summaries : {false, true}) {
         const auto flatten = summaries ? flatten_summary : flatten_single;
         for (const auto& metric : all_) {
             if (!metric.in_flat || (metric.type >= Metric::Type::kSummary) != summaries) continue;
-            for (const auto& series : metric.series) flatten(metric.name, series, figures);
+            for (const auto& series : metric.series) flatten(metric.name, series, lines);
         }
     }
-    return figures;
+    return lines;
 }
 
 }  // namespace zabd::server

@@ -55,7 +55,7 @@ struct Metric {
 };
 
 /// A line of mntr, without the prefix "zk_". Fractions have at most four decimals.
-struct Figure {
+struct FlatMetric {
     std::string name;
     std::variant<std::int64_t, std::uint64_t, double, std::string> value;
 };
@@ -73,7 +73,7 @@ public:
     Metric& family(std::string_view name, Metric::Type type, std::string_view help);
 
     [[nodiscard]] const std::vector<Metric>& all() const { return all_; }
-    [[nodiscard]] std::vector<Figure> flat() const;
+    [[nodiscard]] std::vector<FlatMetric> flat() const;
 
 private:
     std::vector<Metric> all_;

@@ -1,7 +1,7 @@
 #include "server/monitor/metric_table.hpp"
 
 #include "base/text.hpp"
-#include "server/monitor/monitor.hpp"
+#include "server/monitor/formatting.hpp"
 #include "server/version.hpp"
 
 #include <algorithm>
@@ -67,15 +67,14 @@ void identity(Metrics& out, const Status& status) {
         states.add({{"state", std::string(state_name(state))}}, state == status.state);
 }
 
-void basics(Metrics& out, const Status& status, const ServerFigures& figures) {
+void basics(Metrics& out, const Status& status, const ServerStats& stats) {
     const auto& traffic = status.traffic;
     out.gauge("avg_latency", average(traffic.latency_ms_sum, traffic.requests),
               "Average time to answer a request, in ms");
     out.gauge("max_latency", traffic.latency_ms_max, "Longest time to answer a request, in ms");
     out.gauge("min_latency", traffic.latency_ms_min, "Shortest time to answer a request, in ms");
-    out.gauge("packets_received", traffic.received + figures.words_received,
-              "Packets from clients since start or srst");
-    out.gauge("packets_sent", traffic.sent + figures.words_sent, "Packets to clients since start or srst");
+    out.gauge("packets_received", traffic.received + stats.words_received, "Packets from clients since start or srst");
+    out.gauge("packets_sent", traffic.sent + stats.words_sent, "Packets to clients since start or srst");
     out.gauge("num_alive_connections", status.connections, "Connections of clients");
     out.gauge("outstanding_requests", status.outstanding, "Requests received and not yet answered");
     out.gauge("uptime", status.uptime.count(), "Time since the server started, in ms");
@@ -86,26 +85,26 @@ void basics(Metrics& out, const Status& status, const ServerFigures& figures) {
     out.gauge("global_sessions", status.sessions, "Sessions of the ensemble");
     out.gauge("local_sessions", status.local_sessions,
               "Sessions opened in read-only mode, which no other server knows");
-    out.gauge("open_file_descriptor_count", figures.descriptors_open, "Open file descriptors");
-    out.gauge("max_file_descriptor_count", figures.descriptors_max, "Limit of open file descriptors");
-    out.gauge("connection_drop_probability", figures.connections_full ? 1.0 : 0.0,
+    out.gauge("open_file_descriptor_count", stats.descriptors_open, "Open file descriptors");
+    out.gauge("max_file_descriptor_count", stats.descriptors_max, "Limit of open file descriptors");
+    out.gauge("connection_drop_probability", stats.connections_full ? 1.0 : 0.0,
               "1 while maxCnxns or the file descriptors allow no further connection");
     out.gauge("last_client_response_size", status.reply_bytes_last, "Bytes of the last reply, -1 before the first");
     out.gauge("max_client_response_size", status.reply_bytes_max, "Bytes of the longest reply, -1 before the first");
     out.gauge("min_client_response_size", status.reply_bytes_min, "Bytes of the shortest reply, -1 before the first");
-    out.gauge("outstanding_tls_handshake", figures.tls_handshakes, "TLS handshakes in progress with clients");
+    out.gauge("outstanding_tls_handshake", stats.tls_handshakes, "TLS handshakes in progress with clients");
     out.gauge("auth_failed_count", status.auth_failures, "Failed authentication attempts");
-    out.gauge("non_mtls_remote_conn_count", figures.plaintext_remote,
+    out.gauge("non_mtls_remote_conn_count", stats.plaintext_remote,
               "Connections without TLS since the start, except from loopback");
-    out.gauge("non_mtls_local_conn_count", figures.plaintext_local,
+    out.gauge("non_mtls_local_conn_count", stats.plaintext_local,
               "Connections without TLS since the start, from loopback");
     out.counter("stale_sessions_expired", status.sessions_expired, "Sessions that expired");
-    out.counter("connection_rejected", figures.connections_rejected, "Connections refused because of a limit");
+    out.counter("connection_rejected", stats.connections_rejected, "Connections refused because of a limit");
 }
 
-void member(Metrics& out, const Status& status, const ServerFigures& figures) {
+void member(Metrics& out, const Status& status, const ServerStats& stats) {
     out.text("peer_state", peer_state(status));
-    out.gauge("quorum_size", figures.voters, "Voters of the ensemble");
+    out.gauge("quorum_size", stats.voters, "Voters of the ensemble");
     out.gauge("epoch", status.epoch, "zabd_epoch").only_flat();
     out.gauge("last_election_time", status.election_last.count(), "zabd_last_election_seconds, in ms").only_flat();
     out.counter("zabd_digests_compared_total", status.digests_compared,
@@ -115,9 +114,9 @@ void member(Metrics& out, const Status& status, const ServerFigures& figures) {
     if (status.leader) out.gauge("leader_id", static_cast<int>(*status.leader), "Server id of the leader");
 }
 
-void leader(Metrics& out, const Status& status, const ServerFigures& figures) {
+void leader(Metrics& out, const Status& status, const ServerStats& stats) {
     using core::LearnerView;
-    const auto& learners = figures.learners;
+    const auto& learners = stats.learners;
     const auto has_no_vote = [](const LearnerView& one) { return one.up_to_date && !one.observer && !one.votes; };
     out.gauge("learners", learners.size(), "Leader: connected followers and observers, in sync or not");
     out.gauge("followers", std::ranges::count(learners, false, &LearnerView::observer),
@@ -127,10 +126,10 @@ void leader(Metrics& out, const Status& status, const ServerFigures& figures) {
               "Leader: followers in sync that do not vote");
     out.gauge("synced_observers", status.observers_synced, "Leader: observers in sync");
     out.gauge("pending_syncs", status.syncs_pending, "Leader: sync requests not answered yet");
-    out.gauge("leader_uptime", figures.time_in_role.count(), "Leader: time since the server became leader, in ms");
-    out.gauge("last_proposal_size", figures.proposals.last, "Bytes of the last proposal, -1 before the first");
-    out.gauge("min_proposal_size", figures.proposals.min, "Bytes of the shortest proposal, -1 before the first");
-    out.gauge("max_proposal_size", figures.proposals.max, "Bytes of the longest proposal, -1 before the first");
+    out.gauge("leader_uptime", stats.time_in_role.count(), "Leader: time since the server became leader, in ms");
+    out.gauge("last_proposal_size", stats.proposals.last, "Bytes of the last proposal, -1 before the first");
+    out.gauge("min_proposal_size", stats.proposals.min, "Bytes of the shortest proposal, -1 before the first");
+    out.gauge("max_proposal_size", stats.proposals.max, "Bytes of the longest proposal, -1 before the first");
     const auto by_follower = [&](std::string_view name, Summary LearnerView::* values, std::string_view help) {
         auto& metric = out.family(name, kSummary, help);
         for (const auto& one : learners)
@@ -168,13 +167,13 @@ void replication(Metrics& out, const core::Counters& counters) {
         .add({}, with_quantiles(queues.age_durable, queues.ages_durable));
 }
 
-void clients(Metrics& out, const core::Counters& counters, const ServerFigures& figures) {
+void clients(Metrics& out, const core::Counters& counters, const ServerStats& stats) {
     out.counter("connection_request_count", counters.connect_requests, "Connections that requested a session");
     out.counter("connection_revalidate_count", counters.reconnects, "Connections that resumed a session");
     out.counter("connection_drop_count", counters.connections_dropped, "Connections that ended before their session");
-    out.counter("sessionless_connections_expired", figures.connections_expired,
+    out.counter("sessionless_connections_expired", stats.connections_expired,
                 "Connections closed because they requested no session in time");
-    out.counter("bytes_received_count", figures.bytes_received, "Bytes received from clients");
+    out.counter("bytes_received_count", stats.bytes_received, "Bytes received from clients");
     out.counter("response_bytes", counters.reply_bytes, "Bytes of replies to clients");
     out.counter("ensemble_auth_success", counters.ensemble_right, "Clients that named this ensemble");
     out.counter("ensemble_auth_fail", counters.ensemble_wrong, "Clients that named another ensemble");
@@ -208,13 +207,13 @@ void preparing(Metrics& out, const core::QueueFigures& queues, const StepTimes& 
 }
 
 /// Its SyncRequestProcessor is the log.
-void logging(Metrics& out, const core::QueueFigures& queues, const ServerFigures& figures) {
-    const Summary syncs{figures.syncs, figures.sync_us_sum, figures.sync_us_min, figures.sync_us_max};
+void logging(Metrics& out, const core::QueueFigures& queues, const ServerStats& stats) {
+    const Summary syncs{stats.syncs, stats.sync_us_sum, stats.sync_us_min, stats.sync_us_max};
     out.summary("fsynctime", syncs, "Duration of an fsync of the log, in ms", kThousand);
     out.summary("zabd_log_sync_seconds", syncs, "Duration of an fsync of the log", kMillion).only_prometheus();
     out.counter("sync_processor_request_queued", queues.logged, "Transactions given to the log");
     out.summary("sync_processor_queue_size", queues.log_queue, "Transactions in the log's queue when an fsync ends");
-    out.summary("sync_processor_batch_size", figures.sync_records, "Transactions in one fsync");
+    out.summary("sync_processor_batch_size", stats.sync_records, "Transactions in one fsync");
     out.summary("sync_processor_queue_flush_time_ms", queues.log_wait,
                 "Sampled: time from giving a transaction to the log until it is durable");
 }
@@ -242,9 +241,9 @@ void applying(Metrics& out, const core::QueueFigures& queues, const StepTimes& s
     out.summary("read_final_proc_time_ms", steps.read, "Sampled: time to execute and answer a read", kMillion);
 }
 
-void snapshots(Metrics& out, const ServerFigures& figures) {
-    const auto& [checkpoint, log, records] = figures.recovery;
-    out.summary("snapshottime", figures.checkpoint_write_ms, "Working time to write a batch of the checkpoint");
+void snapshots(Metrics& out, const ServerStats& stats) {
+    const auto& [checkpoint, log, records] = stats.recovery;
+    out.summary("snapshottime", stats.checkpoint_write_ms, "Working time to write a batch of the checkpoint");
     out.summary("dbinittime", once((checkpoint + log).count()), "Time to read the checkpoint and the log at the start");
     out.summary("startup_snap_load_time", once(checkpoint.count()), "Time to read the checkpoint at the start");
     out.summary("startup_txns_load_time", once(log.count()), "Time to read the log at the start");
@@ -253,7 +252,7 @@ void snapshots(Metrics& out, const ServerFigures& figures) {
 
 // --- zabd's own ------------------------------------------------------------------------------------------------------
 
-void service(Metrics& out, const Status& status, const ServerFigures& figures) {
+void service(Metrics& out, const Status& status, const ServerStats& stats) {
     const auto& traffic = status.traffic;
     out.gauge("zabd_serving", status.serving, "1 if the server serves client requests");
     out.gauge("zabd_lag_seconds", seconds_of_ms(status.lag.count()),
@@ -269,25 +268,25 @@ void service(Metrics& out, const Status& status, const ServerFigures& figures) {
                 kThousand)
         .only_prometheus();
     out.counter("zabd_writes_refused_total", status.writes_refused, "Writes refused because the disk was full");
-    out.gauge("zabd_io_threads", figures.io_threads, "Threads that read and write the sockets of clients");
-    out.counter("zabd_io_thread_transfers_total", figures.transfers_offloaded,
+    out.gauge("zabd_io_threads", stats.io_threads, "Threads that read and write the sockets of clients");
+    out.counter("zabd_io_thread_transfers_total", stats.transfers_offloaded,
                 "Times that an I/O thread has read or written a socket");
-    out.gauge("zabd_io_uring", figures.io_uring, "1 if io_uring serves the sockets of clients");
-    out.counter("zabd_server_log_lines_dropped_total", figures.server_log_lines_dropped,
+    out.gauge("zabd_io_uring", stats.io_uring, "1 if io_uring serves the sockets of clients");
+    out.counter("zabd_server_log_lines_dropped_total", stats.server_log_lines_dropped,
                 "Lines of the server's own log that were dropped because nobody read standard error");
-    out.counter("zabd_tls_full_handshakes_total", figures.tls_handshakes_full, "Full TLS handshakes with clients");
-    out.counter("zabd_tls_resumed_handshakes_total", figures.tls_handshakes_resumed,
+    out.counter("zabd_tls_full_handshakes_total", stats.tls_handshakes_full, "Full TLS handshakes with clients");
+    out.counter("zabd_tls_resumed_handshakes_total", stats.tls_handshakes_resumed,
                 "TLS handshakes with clients that resumed a session by a ticket");
     auto& ends =
         out.family("zabd_certificate_expiry_timestamp_seconds", kGauge, "Time when the certificate in use expires");
-    for (const auto& [port, end] : figures.certificates_expire)
+    for (const auto& [port, end] : stats.certificates_expire)
         ends.add({{"port", port}}, end.time_since_epoch().count());
 }
 
-void limits(Metrics& out, const Status& status, const ServerFigures& figures) {
-    out.gauge("zabd_memory_max_bytes", figures.memory_bytes_max, "The memory limit that this server goes by");
-    out.gauge("zabd_memory_used_bytes", figures.memory_bytes, "Anonymous memory, which counts against that limit");
-    out.gauge("zabd_memory_fragmented_bytes", figures.memory_waste_bytes, "Unused memory between objects in use");
+void limits(Metrics& out, const Status& status, const ServerStats& stats) {
+    out.gauge("zabd_memory_max_bytes", stats.memory_bytes_max, "The memory limit that this server goes by");
+    out.gauge("zabd_memory_used_bytes", stats.memory_bytes, "Anonymous memory, which counts against that limit");
+    out.gauge("zabd_memory_fragmented_bytes", stats.memory_waste_bytes, "Unused memory between objects in use");
     out.gauge("zabd_tree_memory_bytes", status.state_bytes, "Memory of tree, ACLs and sessions, by estimate");
     out.gauge("zabd_tree_memory_max_bytes", status.state_bytes_max,
               "What the smallest voter has for them. Beyond it, writes that grow the tree are refused");
@@ -296,39 +295,39 @@ void limits(Metrics& out, const Status& status, const ServerFigures& figures) {
               "Of the fullest sequence counter, in steps of 0.01. At 1, sequential creates under its node are refused")
         .only_prometheus();
     out.gauge("zabd_sequence_counter_used_percent", status.sequence_used_percent, "The same").only_flat();
-    out.gauge("zabd_longest_turn_seconds", seconds_of_us(figures.longest_turn_cpu_us),
+    out.gauge("zabd_longest_turn_seconds", seconds_of_us(stats.longest_turn_cpu_us),
               "Most processor time that one piece of work has kept all clients waiting, since the start or srst")
         .only_prometheus();
-    out.gauge("zabd_longest_turn_cpu_us", figures.longest_turn_cpu_us, "The same").only_flat();
+    out.gauge("zabd_longest_turn_cpu_us", stats.longest_turn_cpu_us, "The same").only_flat();
     auto& hits = out.family("zabd_limit_hits_total", kCounter, "Times that a client has run into each limit");
     for (std::size_t limit = 0; limit < kLimitNames.size(); ++limit)
-        hits.add({{"limit", std::string(kLimitNames.at(limit))}}, figures.limit_hits.at(limit));
+        hits.add({{"limit", std::string(kLimitNames.at(limit))}}, stats.limit_hits.at(limit));
 }
 
-void stored_data(Metrics& out, const Status& status, const ServerFigures& figures) {
-    out.gauge("zabd_log_sync_max_seconds", seconds_of_us(figures.sync_us_max), "Longest fsync of the log since start");
-    out.gauge("zabd_log_sync_running_seconds", seconds_of_us(figures.sync_us_now),
+void stored_data(Metrics& out, const Status& status, const ServerStats& stats) {
+    out.gauge("zabd_log_sync_max_seconds", seconds_of_us(stats.sync_us_max), "Longest fsync of the log since start");
+    out.gauge("zabd_log_sync_running_seconds", seconds_of_us(stats.sync_us_now),
               "Duration so far of the running fsync of the log, 0 if there is none");
-    out.counter("zabd_log_slow_syncs_total", figures.slow_syncs, "Warnings about a slow fsync of the log");
-    out.gauge("zabd_log_bytes", figures.log_bytes, "Size of all log segments");
-    out.gauge("zabd_checkpoint_bytes", figures.checkpoint_bytes, "Size of the checkpoint");
-    out.gauge("zabd_checkpoint_written_timestamp_seconds", seconds_of_ms(figures.checkpoint_at),
+    out.counter("zabd_log_slow_syncs_total", stats.slow_syncs, "Warnings about a slow fsync of the log");
+    out.gauge("zabd_log_bytes", stats.log_bytes, "Size of all log segments");
+    out.gauge("zabd_checkpoint_bytes", stats.checkpoint_bytes, "Size of the checkpoint");
+    out.gauge("zabd_checkpoint_written_timestamp_seconds", seconds_of_ms(stats.checkpoint_at),
               "Time when the checkpoint was written, 0 if there is none");
-    out.gauge("zabd_disk_full", figures.disk_full, "1 if the disk of the log or of the checkpoint is full");
-    out.counter("zabd_scrubs_total", figures.checks.scrubs, "Times that the scrubber has read log and checkpoint");
-    out.gauge("zabd_data_damaged", figures.checks.damaged, "1 if the scrubber found damage the last time");
+    out.gauge("zabd_disk_full", stats.disk_full, "1 if the disk of the log or of the checkpoint is full");
+    out.counter("zabd_scrubs_total", stats.checks.scrubs, "Times that the scrubber has read log and checkpoint");
+    out.gauge("zabd_data_damaged", stats.checks.corrupt, "1 if the scrubber found damage the last time");
     out.gauge("zabd_members_agreeing", status.members_agreeing, "Other members with this server's digest");
     out.gauge("zabd_members_differing", status.members_differing, "Other members with another digest at the same zxid");
-    out.counter("zabd_repairs_total", figures.checks.repairs,
+    out.counter("zabd_repairs_total", stats.checks.repairs,
                 "Times that this member has put its data aside while it ran");
 }
 
-void archive(Metrics& out, const ArchiveFigures& figures) {
-    out.gauge("zabd_archive_lag_seconds", seconds_of_ms(figures.lag_ms), "Time since the archive last had everything");
-    out.gauge("zabd_archive_base_timestamp_seconds", seconds_of_ms(figures.base_time_ms),
+void archive(Metrics& out, const ArchiveStats& stats) {
+    out.gauge("zabd_archive_lag_seconds", seconds_of_ms(stats.lag_ms), "Time since the archive last had everything");
+    out.gauge("zabd_archive_base_timestamp_seconds", seconds_of_ms(stats.base_time_ms),
               "Time of the archive's newest base, 0 if there is none");
-    out.counter("zabd_archive_failures_total", figures.failures, "Failed attempts to archive");
-    out.counter("zabd_archive_gaps_total", figures.gaps, "Times that the archive could not go on where it ended");
+    out.counter("zabd_archive_failures_total", stats.failures, "Failed attempts to archive");
+    out.counter("zabd_archive_gaps_total", stats.gaps, "Times that the archive could not go on where it ended");
 }
 
 void health(Metrics& out, const wire::HealthRecord& record) {
@@ -341,7 +340,7 @@ void health(Metrics& out, const wire::HealthRecord& record) {
         warnings.add({{"kind", std::string(name)}}, std::ranges::count(record.warnings, name, name_of));
 }
 
-void scraped(Metrics& out, const ScrapeFigures& scrape, const ServerFigures& figures) {
+void scraped(Metrics& out, const ScrapeStats& scrape, const ServerStats& stats) {
     auto& stages = out.family("zabd_stage_seconds", kHistogram, "Time that a sample of the writes spent in each stage");
     for (const auto& [stage, times] : scrape.stages) stages.add({{"stage", std::string(stage)}}, times);
     auto& reads = out.family("read_per_namespace", kSummary, "Bytes that clients read here, by child of the root");
@@ -359,34 +358,34 @@ void scraped(Metrics& out, const ScrapeFigures& scrape, const ServerFigures& fig
     }
     out.counter("process_cpu_seconds_total", scrape.cpu_seconds, "Processor time used");
     out.gauge("process_resident_memory_bytes", scrape.resident_bytes, "Memory in use");
-    out.gauge("process_open_fds", figures.descriptors_open, "Open file descriptors");
-    out.gauge("process_max_fds", figures.descriptors_max, "Limit of open file descriptors");
+    out.gauge("process_open_fds", stats.descriptors_open, "Open file descriptors");
+    out.gauge("process_max_fds", stats.descriptors_max, "Limit of open file descriptors");
 }
 
 }  // namespace
 }  // namespace rows
 
 /// The rows up to those of the leader must fit into the 4096 bytes of mntr that collectd reads.
-Metrics metrics_of(const core::Status& status, const ServerFigures& figures, const ScrapeFigures* scrape) {
+Metrics metrics_of(const core::Status& status, const ServerStats& stats, const ScrapeStats* scrape) {
     Metrics out;
     const auto& counters = status.counters;
     rows::identity(out, status);
-    rows::basics(out, status, figures);
-    if (status.state != core::ServerState::kStandalone) rows::member(out, status, figures);
-    if (status.state == core::ServerState::kLeading) rows::leader(out, status, figures);
+    rows::basics(out, status, stats);
+    if (status.state != core::ServerState::kStandalone) rows::member(out, status, stats);
+    if (status.state == core::ServerState::kLeading) rows::leader(out, status, stats);
     rows::replication(out, counters);
-    rows::clients(out, counters, figures);
+    rows::clients(out, counters, stats);
     rows::watches(out, counters);
-    rows::preparing(out, counters.queues, figures.steps);
-    rows::logging(out, counters.queues, figures);
-    rows::applying(out, counters.queues, figures.steps);
-    rows::snapshots(out, figures);
-    rows::service(out, status, figures);
-    rows::limits(out, status, figures);
-    rows::stored_data(out, status, figures);
-    if (figures.archive) rows::archive(out, *figures.archive);
+    rows::preparing(out, counters.queues, stats.steps);
+    rows::logging(out, counters.queues, stats);
+    rows::applying(out, counters.queues, stats.steps);
+    rows::snapshots(out, stats);
+    rows::service(out, status, stats);
+    rows::limits(out, status, stats);
+    rows::stored_data(out, status, stats);
+    if (stats.archive) rows::archive(out, *stats.archive);
     if (scrape) rows::health(out, scrape->health);
-    if (scrape) rows::scraped(out, *scrape, figures);
+    if (scrape) rows::scraped(out, *scrape, stats);
     return out;
 }
 

@@ -21,7 +21,7 @@
 namespace zabd::server {
 
 /// What is read only for /metrics: the HTTP endpoint owns it, or the core thread must not wait for it.
-struct ScrapeFigures {
+struct ScrapeStats {
     std::vector<std::pair<std::string_view, Distribution>> stages;
     core::NamespaceLoads namespaces;
     std::uint64_t audit_records = 0;
@@ -32,7 +32,7 @@ struct ScrapeFigures {
     wire::HealthRecord health;
 };
 
-[[nodiscard]] Metrics metrics_of(const core::Status& status, const ServerFigures& figures,
-                                 const ScrapeFigures* scrape = nullptr);
+[[nodiscard]] Metrics metrics_of(const core::Status& status, const ServerStats& stats,
+                                 const ScrapeStats* scrape = nullptr);
 
 }  // namespace zabd::server

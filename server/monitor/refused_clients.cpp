@@ -89,14 +89,14 @@ std::string text_of(const core::LimitHit& hit) {
                        hex(hit.session), consequence_of(hit.limit, printable(hit.detail)));
 }
 
-Recurring kind_of(const net::Refusal& refusal) {
+LogTopic kind_of(const net::Refusal& refusal) {
     switch (refusal.reason) {
         using enum net::Refusal::Reason;
         case kAddressFull:
-        case kFull: return Recurring::kClientOverLimit;
-        case kNotReading: return Recurring::kClientNotReading;
-        case kTooLong: return Recurring::kClientRequestTooLong;
-        default: return Recurring::kClientProtocol;
+        case kFull: return LogTopic::kClientOverLimit;
+        case kNotReading: return LogTopic::kClientNotReading;
+        case kTooLong: return LogTopic::kClientRequestTooLong;
+        default: return LogTopic::kClientProtocol;
     }
 }
 
@@ -105,14 +105,14 @@ std::string text_of(const net::Refusal& refusal, const net::ServerOptions& limit
     return fmt::format("{} client address={}: {}", did, printable(refusal.address), reason_text(refusal, limits));
 }
 
-std::optional<Recurring> refusal_of(const core::Event& event) {
+std::optional<LogTopic> refusal_of(const core::Event& event) {
     switch (event.kind) {
         using enum core::Event::Kind;
-        case kPasswordRefused: return Recurring::kClientPassword;
-        case kClientAhead: return Recurring::kClientAhead;
-        case kTooManyLogins: return Recurring::kClientLoginLimit;
+        case kPasswordRefused: return LogTopic::kClientPassword;
+        case kClientAhead: return LogTopic::kClientAhead;
+        case kTooManyLogins: return LogTopic::kClientLoginLimit;
         case kOtherEnsemble:
-        case kAuthenticationRefused: return Recurring::kClientAuthentication;
+        case kAuthenticationRefused: return LogTopic::kClientAuthentication;
         default: return std::nullopt;
     }
 }

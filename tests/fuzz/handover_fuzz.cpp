@@ -1,6 +1,6 @@
 // Any bytes as what a running server hands over: refused, or read as something that is written and read as the same.
 #include "base/assert.hpp"
-#include "server/takeover/handover.hpp"
+#include "server/hot_restart/handover.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -8,7 +8,7 @@
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace zabd;
-    using namespace zabd::server::takeover;
+    using namespace zabd::server::hot_restart;
     const auto decode = [](std::string_view bytes) {
         return decode_handover(bytes, std::vector<net::Descriptor>(std::min(handed_descriptors(bytes), bytes.size())));
     };

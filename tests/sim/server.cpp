@@ -489,7 +489,7 @@ void Server::carry_out(core::PutCheckpoint& output) {
     }
 }
 
-/// As server/upkeep/repairs.cpp does.
+/// As server/maintenance/repairs.cpp does.
 void Server::carry_out(core::DistrustData& output) {
     stage_.trace.event("server {} distrusts its data: {}", number(id()), Message{output.why});
     if (!set_back_) violated("I-DUR", fmt::format("server {} puts sound data aside: {}", number(id()), output.why));

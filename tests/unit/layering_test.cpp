@@ -52,12 +52,12 @@ const std::map<std::string, Folder> kFolders{
      {.pure = false,
       .may_include = {"base", "wire", "znode", "core", "storage", "storage/disk", "storage/checkpoint",
                       "storage/zookeeper", "server/config"}}},
-    {"server/takeover",
+    {"server/hot_restart",
      {.pure = false, .may_include = {"base", "wire", "core", "storage", "net", "server/config", "server"}}},
     {"server",
      {.pure = false,
       .may_include = {"base", "wire", "core", "storage", "storage/log", "storage/checkpoint", "net", "server/config",
-                      "server/convert", "server/takeover", "storage/disk", "backup", "tls", "sasl", "zab", "dns"}}},
+                      "server/convert", "server/hot_restart", "storage/disk", "backup", "tls", "sasl", "zab", "dns"}}},
     {"client", {.pure = false, .may_include = {"base", "wire", "dns", "tls", "sasl"}}},
     {"recipes", {.pure = false, .may_include = {"base", "client"}}},
     {"simple", {.pure = false, .may_include = {"client", "recipes"}}},
@@ -77,7 +77,7 @@ const std::map<std::string, Folder> kFolders{
                       "admin", "backup", "wire", "ops", "ops/past", "ops/scaling", "ops/subtree", "tls"}}},
     {"zabd",
      {.pure = false,
-      .may_include = {"base", "storage", "net", "server", "server/config", "server/convert", "server/takeover",
+      .may_include = {"base", "storage", "net", "server", "server/config", "server/convert", "server/hot_restart",
                       "backup", "admin/http", "admin", "tls", "wire", "zab"}}},
     {"zabctl",
      {.pure = false,
@@ -87,8 +87,8 @@ const std::map<std::string, Folder> kFolders{
 
 /// Rooms divide a folder by subject, and are no layers: they are under the rules of their folder.
 const std::set<std::string> kRooms{
-    "core/clients",   "core/ensemble", "core/inspect", "server/monitor", "server/upkeep",   "admin/audit",
-    "admin/commands", "admin/figures", "admin/locks",  "admin/page",     "zabctl/commands", "zabctl/job",
+    "core/clients",   "core/ensemble", "core/inspect", "server/monitor", "server/maintenance", "admin/audit",
+    "admin/commands", "admin/figures", "admin/locks",  "admin/page",     "zabctl/commands",    "zabctl/job",
     "zabctl/shell",   "zab/election",  "zab/leader",   "zab/learner",
 };
 

@@ -80,7 +80,7 @@ TEST_CASE("every limit of a cgroup and its ancestors counts", "[server][budgets]
 }
 
 TEST_CASE("a CPU quota is found in both versions of cgroups, and rounded up", "[server][budgets]") {
-    const auto [groups, processors] = GENERATE(table<std::string, std::uint64_t>(
+    const auto [groups, cpus] = GENERATE(table<std::string, std::uint64_t>(
         {{"0::/a/b", 3}, {"0::/", UINT64_MAX}, {"3:cpu,cpuacct:/a", 1}, {"3:cpu,cpuacct:/", UINT64_MAX}}));
     const storage::TemporaryDirectory root;
     for (const auto& [name, content] :
@@ -94,15 +94,15 @@ TEST_CASE("a CPU quota is found in both versions of cgroups, and rounded up", "[
         std::filesystem::create_directories((root.path() / name).parent_path());
         std::ofstream(root.path() / name) << content << '\n';
     }
-    CHECK(cgroup_processor_limit(root.path()) == processors);
+    CHECK(cgroup_cpu_limit(root.path()) == cpus);
 }
 
 TEST_CASE("I/O threads follow the processors, unless the operator sets them", "[server][budgets]") {
-    const auto [processors, threads] = GENERATE(table<unsigned, std::size_t>({{1, 0}, {2, 0}, {4, 2}, {64, 6}}));
+    const auto [cpus, threads] = GENERATE(table<unsigned, std::size_t>({{1, 0}, {2, 0}, {4, 2}, {64, 6}}));
     Config config;
-    CHECK(io_threads(config, processors) == threads);
+    CHECK(io_threads(config, cpus) == threads);
     config.io_threads = 3;
-    CHECK(io_threads(config, processors) == 3);
+    CHECK(io_threads(config, cpus) == 3);
 }
 
 TEST_CASE("what the operator has set wins over what was found", "[server][budgets]") {
@@ -123,7 +123,8 @@ TEST_CASE("clients, HTTP and strangers together leave descriptors for the storag
         Ensemble{.self = ServerId{1}, .servers = {}, .membership = zab::Membership({ServerId{1}}), .config_text = ""});
     const auto budget = descriptor_budget(config, limit);
     const auto threads = 4 + 3 * budget.lookups;
-    CHECK(budget.clients + threads + budget.admin_port + 2 * budget.metrics_port + 4 * budget.strangers + 64 <= limit);
+    CHECK(budget.clients + threads + budget.admin_port + 2 * budget.metrics_port + 4 * budget.unidentified_peers + 64 <=
+          limit);
     CHECK(budget.clients + threads >= limit / 2);
     CHECK(threads <= limit / 16);
     CHECK_FALSE(budget.overcommitted);

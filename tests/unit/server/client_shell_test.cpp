@@ -14,7 +14,7 @@ struct MuteRuntime final : CoreFeed, QueryContext {
     void settle() override { driver.end_batch(); }
     [[nodiscard]] Zxid log_needed() const override { return {}; }
     [[nodiscard]] const core::Core& core() const override { return *driver; }
-    [[nodiscard]] ServerFigures figures() const override { return {}; }
+    [[nodiscard]] ServerStats stats() const override { return {}; }
     [[nodiscard]] wire::HealthRecord health(Millis) const override { return {}; }
     void reset_statistics(bool) override {}
     void send(wire::MemberMessage) override {}
@@ -32,29 +32,29 @@ TEST_CASE("a word ends the batch, and a reset of the statistics keeps the count 
     config.words = {"*"};
     MuteRuntime runtime;
     runtime.driver.open({}, {});
-    RecurringLog recurring;
-    EventLog event_log(recurring, false);
-    SecurityShell security(io, config, runtime, recurring);
+    RateLimitedLog warnings;
+    EventLog event_log(warnings, false);
+    SecurityShell security(io, config, runtime, warnings);
     int batches = 0;
-    WordAnswers words(config, runtime, [](bool) {});
+    WordHandler words(config, runtime, [](bool) {});
     ClientShell shell({io, config, runtime.driver, runtime, security, event_log, words, [&] { ++batches; }});
     shell.open({});
     REQUIRE(shell.server().listen("127.0.0.1", 0));
-    const auto figures = [&] {
-        ServerFigures now;
-        shell.add_figures(now);
+    const auto stats = [&] {
+        ServerStats now;
+        shell.add_stats(now);
         return now;
     };
 
     boost::asio::ip::tcp::socket client(io);
     client.connect({boost::asio::ip::address_v4::loopback(), shell.server().port()});
     client.write_some(boost::asio::buffer("ruok", 4));
-    while (figures().words_sent == 0) io.run_one();
+    while (stats().words_sent == 0) io.run_one();
     CHECK(batches == 1);
-    CHECK(figures().words_received == 1);
+    CHECK(stats().words_received == 1);
     shell.reset_statistics();
-    CHECK(figures().words_received == 0);
-    CHECK(figures().bytes_received == 4);
+    CHECK(stats().words_received == 0);
+    CHECK(stats().bytes_received == 4);
 }
 
 }  // namespace zabd::server

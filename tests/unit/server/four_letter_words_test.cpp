@@ -162,7 +162,7 @@ TEST_CASE("average latencies have one to four decimals", "[server][words]") {
 }
 
 TEST_CASE("stat lists the clients, the asking one among them", "[server][words]") {
-    const auto text = stat_text(busy(), {.words_received = 1}, ConnectionId{2}).whole(two_connections());
+    const auto text = stat_text(busy(), {.words_received = 1}, ConnectionId{2}).full_text(two_connections());
     CHECK(text.starts_with(kVersionLine + "Clients:\n"
                                           " /127.0.0.1:36672[1](queued=2,recved=49,sent=48)\n"
                                           " /[::1]:41934[0](queued=0,recved=1,sent=0)\n"
@@ -173,7 +173,7 @@ TEST_CASE("stat lists the clients, the asking one among them", "[server][words]"
 }
 
 TEST_CASE("cons", "[server][words]") {
-    CHECK(cons_text(ConnectionId{2}).whole(two_connections()) ==
+    CHECK(cons_text(ConnectionId{2}).full_text(two_connections()) ==
           " /127.0.0.1:36672[1](queued=2,recved=49,sent=48,sid=0x1000016a9190012,lop=CREA,est=1795329120426,to=10000,"
           "lcxid=0x30,lzxid=0xad,lresp=1605722,llat=1,minlat=0,avglat=1,maxlat=5)\n"
           " /[::1]:41934[0](queued=0,recved=1,sent=0)\n"
@@ -184,21 +184,21 @@ TEST_CASE("cons leaves out the last xid of a session that has had none", "[serve
     auto connections = two_connections();
     connections[0].last_xid = -1;
     connections[0].last_op = wire::OpCode::kCreateSession;
-    CHECK(cons_text(ConnectionId{2}).whole(connections).find("lop=SESS,est=1795329120426,to=10000,lzxid=0xad") !=
+    CHECK(cons_text(ConnectionId{2}).full_text(connections).find("lop=SESS,est=1795329120426,to=10000,lzxid=0xad") !=
           std::string::npos);
 }
 
 TEST_CASE("mntr", "[server][words]") {
-    const ServerFigures figures{.words_received = 1,
-                                .words_sent = 0,
-                                .connections_rejected = 3,
-                                .syncs = 4,
-                                .sync_us_sum = 5000,
-                                .sync_us_min = 1000,
-                                .sync_us_max = 2999,
-                                .descriptors_open = 12,
-                                .descriptors_max = 1024};
-    CHECK(mntr_text(busy(), figures)
+    const ServerStats stats{.words_received = 1,
+                            .words_sent = 0,
+                            .connections_rejected = 3,
+                            .syncs = 4,
+                            .sync_us_sum = 5000,
+                            .sync_us_min = 1000,
+                            .sync_us_max = 2999,
+                            .descriptors_open = 12,
+                            .descriptors_max = 1024};
+    CHECK(mntr_text(busy(), stats)
               .starts_with("zk_version\t" + zookeeper_version_text() + "\nzk_zabd_version\t" +
                            std::string(zabd_version()) +
                            "\n"
@@ -231,7 +231,7 @@ TEST_CASE("mntr", "[server][words]") {
                            "zk_non_mtls_local_conn_count\t0\n"
                            "zk_stale_sessions_expired\t4\n"
                            "zk_connection_rejected\t3\n"));
-    CHECK(mntr_text(busy(), figures)
+    CHECK(mntr_text(busy(), stats)
               .contains("zk_avg_fsynctime\t1.25\nzk_min_fsynctime\t1\nzk_max_fsynctime\t2\n"
                         "zk_cnt_fsynctime\t4\nzk_sum_fsynctime\t5\n"));
 }
@@ -266,20 +266,20 @@ TEST_CASE("mntr tells of the ensemble within the 4096 bytes that collectd reads"
         "zk_last_proposal_size\t8\n"
         "zk_min_proposal_size\t2\n"
         "zk_max_proposal_size\t9\n";
-    const ServerFigures figures{.voters = 3,
-                                .learners = {{.up_to_date = true, .votes = true},
-                                             {.up_to_date = true, .votes = true},
-                                             {.votes = true},
-                                             {.up_to_date = true},
-                                             {.observer = true, .up_to_date = true}},
-                                .proposals = {.last = 8, .min = 2, .max = 9},
-                                .time_in_role = 90ms};
-    CHECK(mntr_text(status, figures).substr(0, 4096).contains(member + leader));
+    const ServerStats stats{.voters = 3,
+                            .learners = {{.up_to_date = true, .votes = true},
+                                         {.up_to_date = true, .votes = true},
+                                         {.votes = true},
+                                         {.up_to_date = true},
+                                         {.observer = true, .up_to_date = true}},
+                            .proposals = {.last = 8, .min = 2, .max = 9},
+                            .time_in_role = 90ms};
+    CHECK(mntr_text(status, stats).substr(0, 4096).contains(member + leader));
     status.state = core::ServerState::kFollowing;
-    CHECK(mntr_text(status, figures).find("zk_peer_state\tfollowing - broadcast\n") != std::string::npos);
-    CHECK(mntr_text(status, figures).find("synced_followers") == std::string::npos);
+    CHECK(mntr_text(status, stats).find("zk_peer_state\tfollowing - broadcast\n") != std::string::npos);
+    CHECK(mntr_text(status, stats).find("synced_followers") == std::string::npos);
     status.serving = false;
-    CHECK(mntr_text(status, figures).contains("zk_peer_state\tfollowing - synchronization\n"));
+    CHECK(mntr_text(status, stats).contains("zk_peer_state\tfollowing - synchronization\n"));
 }
 
 TEST_CASE("mntr has ZooKeeper's counters, and its summaries in five parts", "[server][words]") {
@@ -290,11 +290,11 @@ TEST_CASE("mntr has ZooKeeper's counters, and its summaries in five parts", "[se
     status.counters.reconnects = 6;
     for (const auto took : {200u, 100u, 101u}) status.counters.election.add(took);
     status.counters.watches_fired[1].add(7);
-    ServerFigures figures;
-    figures.bytes_received = 12;
-    figures.checkpoint_write_ms.add(40);
-    figures.recovery = {.checkpoint = 30ms, .log = 5ms, .records = 9};
-    const auto text = mntr_text(status, figures);
+    ServerStats stats;
+    stats.bytes_received = 12;
+    stats.checkpoint_write_ms.add(40);
+    stats.recovery = {.checkpoint = 30ms, .log = 5ms, .records = 9};
+    const auto text = mntr_text(status, stats);
     const auto line = GENERATE(values<std::string>({
         "zk_looking_count\t3\n",
         "zk_diff_count\t4\n",

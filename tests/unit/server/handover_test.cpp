@@ -1,4 +1,4 @@
-#include "server/takeover/handover.hpp"
+#include "server/hot_restart/handover.hpp"
 
 #include "tests/catch.hpp"
 
@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-namespace zabd::server::takeover {
+namespace zabd::server::hot_restart {
 namespace {
 
 net::Descriptor any_file() { return net::Descriptor(::open("/dev/null", O_RDONLY | O_CLOEXEC)); }
@@ -49,7 +49,7 @@ std::string format_1() {
     return bytes;
 }
 
-TEST_CASE("format 1 of a handover is written and read as ever", "[server][takeover]") {
+TEST_CASE("format 1 of a handover is written and read as ever", "[server][hot_restart]") {
     CHECK(encoded_handover(example()) == format_1());
     REQUIRE(handed_descriptors(format_1()) == 2);
     const auto read = decode_handover(format_1(), files(2));
@@ -61,7 +61,7 @@ TEST_CASE("format 1 of a handover is written and read as ever", "[server][takeov
     CHECK(encoded_handover(*read) == format_1());
 }
 
-TEST_CASE("the recorded epochs follow format 1, where 0.2.0 does not look", "[server][takeover]") {
+TEST_CASE("the recorded epochs follow format 1, where 0.2.0 does not look", "[server][hot_restart]") {
     auto handover = example();
     handover.recorded = {3, 5};
     const auto bytes = encoded_handover(handover);
@@ -70,7 +70,7 @@ TEST_CASE("the recorded epochs follow format 1, where 0.2.0 does not look", "[se
     CHECK(decode_handover(format_1(), files(2))->recorded == wire::RecordedEpochs{});
 }
 
-TEST_CASE("more listening sockets are announced where 0.3.0 does not look", "[server][takeover]") {
+TEST_CASE("more listening sockets are announced where 0.3.0 does not look", "[server][hot_restart]") {
     auto handover = example();
     handover.recorded = GENERATE(wire::RecordedEpochs{}, wire::RecordedEpochs{3, 5});
     const auto with_one = encoded_handover(handover);
@@ -83,7 +83,7 @@ TEST_CASE("more listening sockets are announced where 0.3.0 does not look", "[se
     CHECK(read.recorded == handover.recorded);
 }
 
-TEST_CASE("ticket keys are handed over where 0.3.0 does not look", "[server][takeover]") {
+TEST_CASE("ticket keys are handed over where 0.3.0 does not look", "[server][hot_restart]") {
     auto handover = example();
     handover.ticket_keys = "keys";
     const auto bytes = encoded_handover(handover);
@@ -94,7 +94,7 @@ TEST_CASE("ticket keys are handed over where 0.3.0 does not look", "[server][tak
     CHECK(read.recorded == wire::RecordedEpochs{});
 }
 
-TEST_CASE("a handover that is cut off, or of a later format, is an error", "[server][takeover]") {
+TEST_CASE("a handover that is cut off, or of a later format, is an error", "[server][hot_restart]") {
     const auto whole = format_1();
     for (std::size_t size = 0; size < whole.size(); ++size)
         CHECK_FALSE(decode_handover(whole.substr(0, size), files(2)));
@@ -109,4 +109,4 @@ TEST_CASE("a handover that is cut off, or of a later format, is an error", "[ser
 }
 
 }  // namespace
-}  // namespace zabd::server::takeover
+}  // namespace zabd::server::hot_restart

@@ -117,7 +117,7 @@ TEST_CASE("keys for seeing into a server", "[server][config]") {
         {"zabd.slowRequestMs=5",
          [](auto& got) { return got.slow_request == 5ms && core_options(got, WallTime{}).slow_request == 5ms; }},
         {"DigestAuthenticationProvider.superDigest=super:xyz",
-         [](auto& got) { return got.admin.operators == Strings{"super:xyz"} && !got.admin.reading_is_closed(); }},
+         [](auto& got) { return got.admin.operators == Strings{"super:xyz"} && !got.admin.reads_need_credentials(); }},
         {"metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider",
          [](auto& got) { return got.metrics.enabled && got.metrics.port == 7000 && got.metrics.address.empty(); }},
     }));
@@ -197,7 +197,7 @@ TEST_CASE("a superDigest lets nobody read from other machines, which is worth a 
     const auto config =
         parsed_keys("admin.serverAddress=0.0.0.0\nzabd.admin.tlsCertificate=/c\nzabd.admin.tlsKey=/k\n" +
                     ("DigestAuthenticationProvider.superDigest=super:" + kHash));
-    CHECK(config.admin.reading_is_closed());
+    CHECK(config.admin.reads_need_credentials());
     CHECK(config.warnings ==
           Strings{"zoo.cfg: admin.serverAddress=0.0.0.0 accepts connections from other machines, so reading needs "
                   "credentials too. Set zabd.admin.readerToken for programs that read /metrics and /commands"});

@@ -1,6 +1,6 @@
 #include "server/storage_shell.hpp"
 
-#include "server/upkeep/repairs.hpp"
+#include "server/maintenance/repairs.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 #include "tests/waiting.hpp"
@@ -40,7 +40,7 @@ public:
         if (member && !opened && opened.error().code == ErrorKind::kDamaged) {  // as Runtime::open() does
             Repairs repairs;
             repairs.note(zab::Fault::kCorrupt, opened.error().where);
-            REQUIRE(repairs.carry_out(config_, {}));
+            REQUIRE(repairs.execute(config_, {}));
             opened = open();
         }
         INFO((opened ? "" : opened.error().where));
@@ -61,11 +61,11 @@ public:
 
     void append(Zxid zxid) {
         core::AppendToLog output{zxid, text("txn")};
-        shell.carry_out(output);
+        shell.execute(output);
     }
     template <class Output>
-    void carry_out(Output output) {
-        shell.carry_out(output);
+    void execute(Output output) {
+        shell.execute(output);
     }
     template <class Condition>
     void run_until(const Condition& holds) {
@@ -150,11 +150,11 @@ TEST_CASE("a truncation is told, and the log goes on behind it", "[server][stora
         Disk disk{directory.path(), true};
         for (const std::uint64_t n : {1, 2, 3}) disk.append(Zxid{n});
         disk.run_until([&] { return disk.durable == Zxid{3}; });
-        disk.carry_out(core::TruncateLog{Zxid{1}});
+        disk.execute(core::TruncateLog{Zxid{1}});
         disk.append(Zxid::of(1, 1));
         disk.run_until([&] { return disk.durable == Zxid::of(1, 1); });
         CHECK(disk.truncated == std::vector<Zxid>{Zxid{1}});
-        disk.carry_out(core::ReadLog{.tag = 7, .after = Zxid{}, .bytes_max = 1000});
+        disk.execute(core::ReadLog{.tag = 7, .after = Zxid{}, .bytes_max = 1000});
         disk.run_until([&] { return !disk.read.empty(); });
         CHECK(disk.read[0].tag == 7);
         REQUIRE(disk.read[0].records.size() == 2);
@@ -171,8 +171,8 @@ TEST_CASE("hard states are saved in order", "[server][storage_shell]") {
         Disk disk{directory.path(), true};
         disk.append(Zxid{1});
         disk.run_until([&] { return disk.durable == Zxid{1}; });
-        disk.carry_out(core::SaveHardState{{.accepted_epoch = 1}});
-        disk.carry_out(core::SaveHardState{last});
+        disk.execute(core::SaveHardState{{.accepted_epoch = 1}});
+        disk.execute(core::SaveHardState{last});
         disk.run_until([&] { return disk.states_saved == 2; });
     }
     CHECK(Disk{directory.path(), true}.recovered->hard_state == last);
@@ -186,10 +186,10 @@ TEST_CASE("an installed snapshot takes the place of all there was, and what came
         Disk disk{directory.path(), true};
         disk.append(Zxid{1});
         disk.run_until([&] { return disk.durable == Zxid{1}; });
-        disk.carry_out(core::PutInstall{.begins = true, .images = images_of_one_node(at)});
-        disk.carry_out(core::FinishInstall{at});
+        disk.execute(core::PutInstall{.begins = true, .images = images_of_one_node(at)});
+        disk.execute(core::FinishInstall{at});
         disk.append(Zxid::of(2, 6));
-        disk.carry_out(core::SaveHardState{{.accepted_epoch = 2, .current_epoch = 2, .has_history = true}});
+        disk.execute(core::SaveHardState{{.accepted_epoch = 2, .current_epoch = 2, .has_history = true}});
         CHECK(disk.states_saved == 0);
         disk.run_until([&] { return disk.installed && disk.durable == Zxid::of(2, 6) && disk.states_saved == 1; });
         CHECK(*disk.installed == at);
@@ -206,7 +206,7 @@ TEST_CASE("a member whose log is damaged begins anew, without a history", "[serv
     {
         Disk disk{directory.path(), true};
         disk.append(Zxid{1});
-        disk.carry_out(core::SaveHardState{{.accepted_epoch = 4, .current_epoch = 4, .has_history = true}});
+        disk.execute(core::SaveHardState{{.accepted_epoch = 4, .current_epoch = 4, .has_history = true}});
         disk.run_until([&] { return disk.durable == Zxid{1} && disk.states_saved == 1; });
     }
     for (const auto& file : std::filesystem::directory_iterator{directory.path() / "data/zabd/log"})
@@ -223,7 +223,7 @@ TEST_CASE("a hot start applies what is committed, and the next checkpoint has th
     {
         Disk disk(directory.path(), true);
         for (const auto zxid : {Zxid::of(1, 1), Zxid::of(2, 1), Zxid::of(3, 1), Zxid::of(3, 2)})
-            disk.carry_out(core::AppendToLog{zxid, session_opened_at(zxid).txn});
+            disk.execute(core::AppendToLog{zxid, session_opened_at(zxid).txn});
     }
     CHECK(Disk(directory.path(), true, Zxid::of(1, 1)).records.size() == 3);
     for (const auto committed : {Zxid::of(3, 1), Zxid{}}) {

@@ -1,0 +1,135 @@
+#include "server/convert/in_place_migration.hpp"
+
+#include "server/convert/zookeeper_process.hpp"
+#include "storage/data_dir.hpp"
+#include "storage/disk/crc32c.hpp"
+#include "storage/disk/file.hpp"
+#include "storage/stray_files.hpp"
+#include "storage/zookeeper/content.hpp"
+#include "storage/zookeeper/directory.hpp"
+
+#include <fmt/format.h>
+
+#include <set>
+
+namespace zabd::server {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::string_view kMigrationTitle = "zabd/ continues these files of ZooKeeper:\n";
+
+bool is_there(const fs::path& path) {
+    std::error_code ignored;
+    return fs::exists(path, ignored);
+}
+
+Result<std::uint32_t> checksum_of_file(const fs::path& path) {
+    const auto content = storage::ZookeeperContent::open(path);
+    if (!content) return std::unexpected(content.error());
+    for (std::uint32_t checksum = 0;;) {
+        const auto piece = (*content)->next();
+        if (!piece) return std::unexpected(piece.error());
+        if (piece->empty()) return checksum;
+        checksum = storage::crc32c(*piece, checksum);
+    }
+}
+
+/// The names of snapshots and logs, and the checksum of the last log. Sizes would not do, because logs are allocated
+/// ahead, nor times, which a copy changes.
+Result<std::vector<std::string>> zookeeper_files(const MigrationOptions& options) {
+    std::vector<std::string> lines;
+    for (const auto& root : std::set{options.data_dir, options.log_dir}) {
+        if (!storage::holds_data(root / storage::kZookeeperVersion)) continue;
+        const auto found = storage::list_zookeeper_directory(root, {});
+        if (!found) return std::unexpected(found.error());
+        for (const auto& files : {found->snapshots, found->logs})
+            for (const auto& file : files) lines.push_back(file.path.filename());
+        if (found->logs.empty()) continue;
+        const auto checksum = checksum_of_file(found->logs.back().path);
+        if (!checksum) return std::unexpected(checksum.error());
+        lines.push_back(fmt::format("{} crc32c={:08x}", lines.back(), *checksum));
+    }
+    return lines;
+}
+
+Result<std::string> read_migration_record(const fs::path& path) {
+    const auto file = storage::real_file_system().open_to_read(path);
+    if (!file) return std::unexpected(file.error());
+    return storage::read_whole(**file);
+}
+
+std::unexpected<Error> two_states(const MigrationOptions& options, std::string_view why) {
+    return failure(ErrorKind::kUnsupported,
+                   fmt::format("{}: has data of both ZooKeeper and zabd, and {}. Nothing was changed. Move zabd/ away "
+                               "to go on with ZooKeeper's data, or version-2 to go on with zabd's",
+                               options.data_dir.string(), why));
+}
+
+}  // namespace
+
+Result<Migration> check_migration(const MigrationOptions& options) {
+    // ZooKeeper 3.4 has an empty version-2 until its first write.
+    const bool may_run = is_there(options.data_dir / storage::kZookeeperVersion) ||
+                         is_there(options.log_dir / storage::kZookeeperVersion);
+    if (const auto process = may_run ? zookeeper_process(options.data_dir, options.log_dir) : std::nullopt) {
+        return failure(ErrorKind::kInUse,
+                       fmt::format("{}: ZooKeeper still runs on this directory, as process {}. Stop it first",
+                                   options.data_dir.string(), *process));
+    }
+    if (!storage::holds_data(options.data_dir / storage::kZookeeperVersion) &&
+        !storage::holds_data(options.log_dir / storage::kZookeeperVersion)) {
+        // An unfinished record is completed. Otherwise a version-2 that returns would replace what is written from now on.
+        return read_migration_record(options.data_dir / storage::kAdoptionFile) == "" ? Migration::kDue
+                                                                                      : Migration::kNone;
+    }
+    const bool has_own = is_there(options.data_dir / "zabd/format") || is_there(options.data_dir / "zabd/hard-state");
+    if (!is_there(options.data_dir / storage::kAdoptionFile)) {
+        if (has_own) return two_states(options, "it is not known which are newer");
+        return Migration::kDue;
+    }
+    const auto record = read_migration_record(options.data_dir / storage::kAdoptionFile);
+    if (!record) return std::unexpected(record.error());
+    if (record->empty()) return Migration::kDue;
+    const auto files = zookeeper_files(options);
+    if (!files) return std::unexpected(files.error());
+    for (const auto& line : *files) {
+        if (record->contains("\n" + line + "\n")) continue;
+        if (!has_own) return Migration::kDue;
+        return two_states(options, "ZooKeeper has written " + line.substr(0, line.find(' ')) + " since zabd took over");
+    }
+    if (has_own) return Migration::kNone;
+    if (options.member) return Migration::kEmptied;
+    return failure(ErrorKind::kUnsupported,
+                   fmt::format("{}: zabd/ is missing, and ZooKeeper's files lack all that was written since zabd took "
+                               "over. Put zabd/ back, or remove {} to take them over again",
+                               options.data_dir.string(), storage::kAdoptionFile));
+}
+
+Result<std::optional<ImportReport>> migrate_in_place(const MigrationOptions& options) {
+    const auto files = zookeeper_files(options);
+    if (!files) return std::unexpected(files.error());
+    const auto record = [&](std::string_view text) {
+        return storage::replace_file(storage::real_file_system(), options.data_dir / storage::kAdoptionFile, text);
+    };
+    const auto open_target = [&]() -> Result<std::unique_ptr<storage::NewDirectory>> {
+        if (auto begun = record(""); !begun) return std::unexpected(begun.error());
+        return storage::NewDirectory::replace(options.data_dir, options.log_dir);
+    };
+    std::optional<ImportReport> report;
+    if (!files->empty()) {
+        auto imported = import_zookeeper(
+            {.from = options.data_dir, .log_from = options.log_dir, .to = options.data_dir}, open_target);
+        if (!imported) return std::unexpected(imported.error());
+        report = std::move(*imported);
+    }
+    if (const auto now = zookeeper_files(options); !now || *now != *files)
+        return failure(
+            ErrorKind::kInUse,
+            options.data_dir.string() + ": ZooKeeper still runs on this directory: its files change. Stop it first");
+    if (auto done = record(fmt::format("{}{}\n", kMigrationTitle, fmt::join(*files, "\n"))); !done)
+        return std::unexpected(done.error());
+    return report;
+}
+
+}  // namespace zabd::server

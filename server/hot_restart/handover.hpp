@@ -1,0 +1,44 @@
+// What a server gives to the process that takes its place: the listening sockets and its clients, each with its
+// connection, session and watches. The clients notice nothing.
+//
+// Format    the descriptors go beside the bytes, in this order: the first listening socket, then each client's. The bytes
+//           are records in ZooKeeper's encoding behind a version. Every later version of zabd must read format 1
+//           (tests/unit/server/handover_test.cpp). In later formats a text with the first release that reads it follows
+//           the version, for the messages of earlier ones.
+// Sockets   If there are more listening sockets, their number follows, where 0.3.0 does not look. They are sent
+//           on request (protocol.hpp), so decode_handover() leaves their descriptors invalid.
+#pragma once
+
+#include "base/ids.hpp"
+#include "base/result.hpp"
+#include "core/clients/client_image.hpp"
+#include "net/connection.hpp"
+#include "net/descriptor.hpp"
+#include "wire/quorum.hpp"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace zabd::server::hot_restart {
+
+struct HandedClient {
+    net::ConnectionImage connection;
+    core::ClientImage client;
+};
+
+struct Handover {
+    net::ListeningSockets listening;
+    Zxid zxid;  // the last transaction whose events the clients have got
+    std::vector<HandedClient> clients;
+    wire::RecordedEpochs recorded{};  // after the clients. 0.2.0 neither writes nor reads them
+    std::string ticket_keys{};        // secret (tls/ticket_keys.hpp). Last, where 0.3.0 does not look
+};
+
+[[nodiscard]] std::string encoded_handover(const Handover& handover);
+/// How many descriptors belong to these bytes. 0: they are no handover that this version knows.
+[[nodiscard]] std::size_t handed_descriptors(std::string_view bytes);
+Result<Handover> decode_handover(std::string_view bytes, std::vector<net::Descriptor> descriptors);
+[[nodiscard]] std::vector<int> descriptors_of(const Handover& handover);
+
+}  // namespace zabd::server::hot_restart

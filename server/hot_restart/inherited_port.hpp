@@ -1,0 +1,41 @@
+// The plain client port of a process that takes over: what listens is what its own configuration says.
+//
+// Where the predecessor listened too, its socket stays, and no client that connects meanwhile is refused. For other
+// addresses new sockets are opened. The predecessor's sockets are not harmed before claim(), unless the secure
+// port needs their number. Either way the predecessor can go on.
+#pragma once
+
+#include "base/result.hpp"
+#include "net/listening_sockets.hpp"
+#include "server/config/config.hpp"
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace zabd::server::hot_restart {
+
+class InheritedPort {
+public:
+    /// `config` must outlive the object. Looks up a host name.
+    static Result<InheritedPort> open(const Config& config, net::ListeningSockets inherited);
+
+    /// 0: there is no plain port.
+    [[nodiscard]] std::uint16_t number() const { return number_; }
+    /// Whether a connection of the predecessor may stay: it could have been made now, if to another port number.
+    [[nodiscard]] bool admits(const net::Descriptor& connection) const;
+    /// The sockets to listen with. Call it once. After an error the predecessor's sockets still listen.
+    Result<net::ListeningSockets> claim();
+
+private:
+    explicit InheritedPort(const Config& config) : config_(&config) {}
+    Result<void> open_missing();
+
+    const Config* config_;
+    std::vector<std::string> addresses_;  // in numbers
+    std::uint16_t number_ = 0;
+    net::ListeningSockets listening_;    // one for each address. Before open_missing(), some have another port number
+    net::ListeningSockets conflicting_;  // the predecessor's with the right number but another address
+};
+
+}  // namespace zabd::server::hot_restart

@@ -1,0 +1,47 @@
+// The running server of a take-over (protocol.hpp), as the new process sees it.
+//
+// Trust     The clients' identities come from it. So it must run as this process's user, and hold the data directory.
+#pragma once
+
+#include "base/result.hpp"
+#include "server/config/config.hpp"
+#include "server/hot_restart/handover.hpp"
+#include "server/local_socket.hpp"
+#include "server/state_loader.hpp"
+
+#include <functional>
+#include <optional>
+
+namespace zabd::server::hot_restart {
+
+struct IncomingHandover;
+
+class Predecessor {
+public:
+    /// Preloads if it may, and blocks until the running server has closed its data and sent its clients. nullopt: there
+    /// is nothing to take over, so this process starts as any other, unless `stops` has returned true. After an error
+    /// the running server goes on.
+    static Result<std::optional<IncomingHandover>> ask(const Config& config, const std::function<bool()>& stops);
+
+    [[nodiscard]] bool has_ended() const { return link_.closed_by_peer(); }
+    /// This process serves the clients from now on.
+    void confirm();
+
+private:
+    explicit Predecessor(LocalLink link) : link_(std::move(link)) {}
+    static Result<std::optional<IncomingHandover>> ask_for_clients(const Config& config,
+                                                                   const std::function<bool()>& stops);
+
+    LocalLink link_;
+};
+
+struct IncomingHandover {
+    Handover handover;
+    std::optional<Predecessor> predecessor{};  // nullopt: the handover is this process's own, or empty
+    std::unique_ptr<PreloadedState> preloaded{};
+};
+
+/// A process that has just ended, or one that looks at the lock, may hold it for a moment.
+void await_data_unlocked(const Config& config, const std::function<bool()>& stops);
+
+}  // namespace zabd::server::hot_restart

@@ -1,0 +1,46 @@
+// How a new process takes the place of a running server, and what they say to each other.
+//
+//   new      connects to kPreloadSocket of the running server of the same data directory (Predecessor)
+//   running  refuses; or denies a preload; or holds its checkpoint and grants one (PreloadLease). It goes on serving
+//   new      reads checkpoint and log (storage/preload.hpp). Either side ends the preload by closing that connection
+//   new      connects to kSocket, which is the request for the clients
+//   running  refuses; or finishes its requests, closes its data (Departure), and sends its clients (Successor)
+//   new      opens the data and joins its ensemble, but leaves the clients' sockets alone (Arrival)
+//   new      confirms when it serves, and goes on with the sockets. The old process ends
+//
+// Failure   Until the confirmation the old process keeps all sockets. If the new one ends, the old one opens its data
+//           again and goes on. If the old one ends, the new one serves, with the clients if it has got them all.
+// Deadlines Each process kills the other one when that takes too long, because it may hold the data directory. That
+//           loses nothing which was acknowledged.
+// Formats   The old process may have to open what the new one has written, until the confirmation.
+// Versions  All this is the same since 0.2.0, which confirms as soon as it has opened its data. Only the preload
+//           and kMoreSockets are new in 0.4.0.
+#pragma once
+
+#include "server/config/config.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <string_view>
+
+namespace zabd::server::hot_restart {
+
+inline constexpr std::string_view kSocket = "zabd";  // see local_socket.hpp
+inline constexpr std::string_view kPreloadSocket = "zabd-preload";
+
+// A message is one of these bytes, and what the comment names.
+inline constexpr char kRefused = 'n';         // a text: why
+inline constexpr char kHandover = 'h';        // a text and descriptors (handover.hpp)
+inline constexpr char kConfirmed = 'y';       // nothing
+inline constexpr char kPreloadGranted = 'p';  // an empty text. kPreloadDenied or kRefused may follow
+inline constexpr char kPreloadDenied = 'd';   // a text: why
+/// From the new process, if the handover announces more listening sockets. The answer is their descriptors.
+inline constexpr char kMoreSockets = 'l';
+
+/// For each step of the running server: writing its checkpoint, answering its requests, closing its data.
+[[nodiscard]] inline milliseconds step_timeout(const Config& config) {
+    return std::min(config.hot_restart_timeout, milliseconds{10'000});
+}
+inline constexpr int kSteps = 3;
+
+}  // namespace zabd::server::hot_restart

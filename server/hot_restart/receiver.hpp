@@ -1,0 +1,44 @@
+// The new process's steps in a take-over (protocol.hpp), from its open data up to the confirmation.
+//
+// The core gets the clients at once, so that their watches see every transaction. But their sockets are neither read
+// nor written until this server serves. If it never does, the predecessor can go on as if nothing had happened.
+//
+// Deadline  a member has initLimit ticks to join.
+// Threads   the core thread only.
+#pragma once
+
+#include "base/result.hpp"
+#include "net/connection.hpp"
+#include "server/config/config.hpp"
+#include "server/hot_restart/inherited_port.hpp"
+#include "server/hot_restart/predecessor.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+
+namespace zabd::server::hot_restart {
+
+class HotRestartReceiver {
+public:
+    /// The references must outlive the object. Takes the listening sockets out of `handover`, and those clients that
+    /// `config` does not admit: they are disconnected when the predecessor ends.
+    static Result<HotRestartReceiver> begin(Predecessor predecessor, Handover& handover, const Config& config,
+                                            net::ClientServer& server);
+
+    [[nodiscard]] std::uint16_t port() const { return port_.number(); }
+    /// Call it whenever something has happened, as long as it returns false. True: this process has taken over, and has
+    /// called `on_ready` just before. After an error it must end without touching the clients.
+    Result<bool> advance(bool serves, const std::function<void()>& on_ready);
+
+private:
+    HotRestartReceiver(Predecessor predecessor, InheritedPort port, const Config& config, net::ClientServer& server);
+
+    Predecessor predecessor_;
+    InheritedPort port_;
+    net::ClientServer* server_;
+    milliseconds timeout_;
+    std::chrono::steady_clock::time_point deadline_;
+};
+
+}  // namespace zabd::server::hot_restart

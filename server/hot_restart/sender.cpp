@@ -1,0 +1,82 @@
+#include "server/hot_restart/sender.hpp"
+
+#include "base/assert.hpp"
+#include "server/config/listeners.hpp"
+#include "server/hot_restart/protocol.hpp"
+#include "server/memory_shell.hpp"
+#include "server/process.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace zabd::server::hot_restart {
+
+using std::chrono::steady_clock;
+
+constexpr milliseconds kSlowClientsWaitMax{200};  // all other clients wait meanwhile
+
+HotRestartSender::HotRestartSender(Successor successor, bool preloaded, const Config& config, const core::Core& core,
+                                   net::ClientServer& server)
+    : successor_(std::move(successor)),
+      config_(config),
+      core_(core),
+      server_(server),
+      preloaded_(preloaded),
+      zxid_awaited_(preloaded ? core.status().zxid_proposed : core.zxid_applied()),
+      deadline_(steady_clock::now() + step_timeout(config)) {}
+
+HotRestartSender::State HotRestartSender::advance(Zxid checkpointed, const std::string& objection) {
+    if (successor_.has_ended()) return refuse("the new process has ended");
+    if (!objection.empty()) return refuse(objection);
+    if (listening_.empty()) {
+        if ((preloaded_ ? core_.zxid_applied() : checkpointed) < zxid_awaited_) {
+            if (steady_clock::now() < deadline_) return State::kWaiting;
+            return refuse(preloaded_ ? "requests stay in flight" : "its checkpoint is not written in time");
+        }
+        if (listening_ = server_.pause(); listening_.empty()) return refuse("it has no descriptor left");
+        deadline_ = steady_clock::now() + step_timeout(config_);
+        slow_clients_until_ = steady_clock::now() + kSlowClientsWaitMax;
+    }
+    const auto unfinished = server_.has_io_in_flight() ? core::Unfinished::kRequests : core_.unfinished();
+    if (unfinished == core::Unfinished::kNothing) return State::kDrained;
+    if (unfinished == core::Unfinished::kSlowClients && steady_clock::now() >= slow_clients_until_)
+        return State::kDrained;
+    return steady_clock::now() < deadline_ ? State::kWaiting : refuse("requests stay in flight");
+}
+
+HotRestartSender::State HotRestartSender::refuse(const std::string& why) {
+    spdlog::warn("this process goes on: {}", why);
+    successor_.refuse(why);
+    if (listening_.empty()) return State::kDeclined;
+    server_.resume(std::exchange(listening_, {}));
+    if (const auto secure = listener_to_open(config_, Listener::Kind::kSecureClient))
+        if (auto opened = server_.listen_secure(secure->address, secure->port); !opened)
+            spdlog::error("{}", opened.error().where);
+    return State::kDeclined;
+}
+
+/// Each process has the clients twice, as images and as bytes. Those that do not fit must connect again.
+OutgoingHandover HotRestartSender::collect() && {
+    ZABD_ASSERT(!listening_.empty());
+    Handover handover{std::move(listening_), core_.zxid_applied(), {}, core_.bequest().recorded};
+    const auto connections = server_.connections();
+    auto budget_bytes =
+        std::max(measured_account(memory_budget(config_, memory_limit()).limit).left().free_bytes / 4, kMiB);
+    for (const auto id : connections) {
+        auto client = core_.inspect().image_of(id);
+        if (!client) continue;
+        auto bytes = server_.queued_bytes(id);
+        for (const auto& watch : client->watches) bytes += sizeof watch + watch.path.size();
+        auto connection = bytes <= budget_bytes ? server_.take_image(id) : std::nullopt;
+        if (!connection) continue;
+        budget_bytes -= bytes;
+        handover.clients.push_back({std::move(*connection), std::move(*client)});
+    }
+    if (const auto others = connections.size() - handover.clients.size(); others != 0)
+        spdlog::info("clients={} cannot be handed over, and have to connect again", others);
+    return {std::move(successor_), std::move(handover)};
+}
+
+}  // namespace zabd::server::hot_restart

@@ -1,0 +1,64 @@
+// The running server's steps in a take-over (protocol.hpp), up to the moment at which it closes its data.
+//
+// Steps     1. It writes its checkpoint while it still serves. That shortens the pause, and shows that the disk works.
+//              After a preload it waits instead until it has applied all that the successor may have read in the log.
+//           2. It reads no more requests, and answers those in flight. Clients for which requests or events
+//              still wait after a moment have to reconnect.
+//           After either step it can still refuse, and then serves as before.
+// Threads   the core thread only.
+#pragma once
+
+#include "core/core.hpp"
+#include "net/connection.hpp"
+#include "server/config/config.hpp"
+#include "server/hot_restart/successor.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <string>
+
+namespace zabd::server::hot_restart {
+
+struct OutgoingHandover {
+    Successor successor;
+    Handover handover;
+    /// After a preload there is room for both trees, so clients need not wait while this process frees its own. Call
+    /// this before the process loads it again. Empty: it is freed.
+    std::move_only_function<void()> free_memory{};
+};
+
+class HotRestartSender {
+public:
+    enum class State : std::uint8_t { kWaiting, kDeclined, kDrained };
+
+    /// The references must outlive the object. Unless the successor has `preloaded`, the caller has asked for a
+    /// checkpoint of all that is applied.
+    HotRestartSender(Successor successor, bool preloaded, const Config& config, const core::Core& core,
+                     net::ClientServer& server);
+
+    /// Call it whenever something has happened, as long as it returns kWaiting. `checkpointed`: how far the checkpoint
+    /// has come. `objection`: why the server cannot be replaced now; empty: it can.
+    State advance(Zxid checkpointed, const std::string& objection);
+    /// The second step has begun.
+    [[nodiscard]] bool has_paused() const { return !listening_.empty(); }
+    /// In place of all further calls: the server stops.
+    void cancel() { successor_.refuse("it was told to stop"); }
+    /// After kDrained, when the log is closed. The ClientServer must then only be destroyed.
+    [[nodiscard]] OutgoingHandover collect() &&;
+
+private:
+    State refuse(const std::string& why);
+
+    Successor successor_;
+    const Config& config_;
+    const core::Core& core_;
+    net::ClientServer& server_;
+    bool preloaded_;
+    Zxid zxid_awaited_;                               // in the first step
+    net::ListeningSockets listening_;                 // empty before the second step
+    std::chrono::steady_clock::time_point deadline_;  // of the step
+    std::chrono::steady_clock::time_point slow_clients_until_;
+};
+
+}  // namespace zabd::server::hot_restart

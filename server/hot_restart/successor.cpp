@@ -1,0 +1,69 @@
+#include "server/hot_restart/successor.hpp"
+
+#include "base/assert.hpp"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <span>
+#include <utility>
+#include <vector>
+
+namespace zabd::server::hot_restart {
+
+std::string Successor::objection() const {
+    if (peer_.user != ::geteuid())
+        return fmt::format("it runs with uid={}, and so must the process that takes over", ::geteuid());
+    if (peer_.process == 0) return "it is in another PID namespace, and could not end the new process if that hung";
+    return {};
+}
+
+void Successor::send_message(char kind, const std::string& text) {
+    if (link_.send({&kind, 1})) (void)link_.send_text(text);
+}
+
+Result<void> Successor::hand_over(Handover& handover, std::chrono::milliseconds timeout, std::function<bool()> stops) {
+    using enum LocalLink::Failure;
+    constexpr std::chrono::seconds kEndMax{5};
+    link_.set_timeout(timeout, std::move(stops));
+    auto outcome = send(handover);
+    if (outcome) outcome = await_confirmation(handover);
+    if (outcome) return {};
+    if (outcome.error() == kClosed) return failure(ErrorKind::kIo, "the new process has ended before it served");
+
+    signal(SIGKILL);
+    // If it has confirmed at the last moment, nobody knows what it has read from the clients or sent to them.
+    link_.set_timeout(kEndMax);
+    if (await_confirmation(handover)) handover.clients.clear();
+    if (outcome.error() == kStopped) return failure(ErrorKind::kIo, "told to stop: killed the new process");
+    if (outcome.error() == kOutOfDescriptors)
+        return failure(ErrorKind::kIo, "the limit of open files is too low to send the clients' connections");
+    return failure(
+        ErrorKind::kIo,
+        fmt::format("the new process did not serve within zabd.takeOverTimeoutMs={}: killed it", timeout.count()));
+}
+
+LocalLink::Outcome Successor::send(const Handover& handover) {
+    auto sent = link_.send({&kHandover, 1});
+    if (sent) sent = link_.send_text(encoded_handover(handover));
+    return sent ? link_.send_descriptors(descriptors_of(handover)) : sent;
+}
+
+LocalLink::Outcome Successor::await_confirmation(const Handover& handover) {
+    char answer = 0;
+    while (answer != kConfirmed) {
+        if (auto received = link_.receive({&answer, 1}); !received) return received;
+        if (answer != kMoreSockets) continue;
+        std::vector<int> more;
+        for (const auto& socket : std::span(handover.listening).subspan(1)) more.push_back(socket.get());
+        if (auto sent = link_.send_descriptors(more); !sent) return sent;
+    }
+    return {};
+}
+
+void Successor::signal(int number) const {
+    ZABD_ASSERT(peer_.process > 0);  // 0 would mean this process's own group
+    ::kill(peer_.process, number);
+}
+
+}  // namespace zabd::server::hot_restart

@@ -1,0 +1,52 @@
+#include "server/maintenance/maintenance_shell.hpp"
+
+#include "base/text.hpp"
+
+#include <boost/asio/post.hpp>
+#include <spdlog/spdlog.h>
+
+#include <utility>
+
+namespace zabd::server {
+
+MaintenanceShell::MaintenanceShell(boost::asio::io_context& io, const Config& config, DataAccess& data,
+                                   Repairs& repairs)
+    : repairs_(repairs), archive_deadline_(io) {
+    if (config.backup.archives()) {
+        archive_.emplace(config, data);
+        data.set_archive([this](DataAccess::Archived done) { archive_->archive_now(std::move(done)); });
+    }
+    scrubber_.emplace(config, data, repairs.release_diverged_state());
+}
+
+void MaintenanceShell::finish_archive(Zxid applied, std::function<void()> done) {
+    if (!archive_) return done();
+    const auto why = std::make_shared<std::string>(fmt::format("it did not finish in {} s", kArchiveAtStopMax.count()));
+    archive_deadline_.expires_after(kArchiveAtStopMax);
+    archive_deadline_.async_wait([this, applied, why, done = std::move(done)](const boost::system::error_code&) {
+        if (const auto archived = archive_->zxid(); archived.value_or(Zxid{}) < applied)
+            spdlog::error(
+                "the archive lacks the transactions {}up to zxid={}: {}. They are in this server's data: keep those",
+                archived ? "after zxid=" + hex(*archived) + " " : "", hex(applied), *why);
+        done();
+    });
+    archive_->archive_now([this, why](const Result<Zxid>& outcome) {
+        boost::asio::post(archive_deadline_.get_executor(), [this, why, outcome] {
+            if (!outcome) *why = outcome.error().where;
+            archive_deadline_.cancel();
+        });
+    });
+}
+
+void MaintenanceShell::add_stats(ServerStats& stats) const {
+    if (archive_) stats.archive = archive_->stats();
+    if (scrubber_) stats.checks = {.scrubs = scrubber_->passes(), .corrupt = found_corruption()};
+    stats.checks.repairs = repairs_.count();
+}
+
+void MaintenanceShell::stop() {
+    if (archive_ && !archive_->stop()) spdlog::warn("the archive does not answer: going on without waiting for it");
+    scrubber_.reset();
+}
+
+}  // namespace zabd::server

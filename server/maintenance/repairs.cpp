@@ -1,0 +1,116 @@
+#include "server/maintenance/repairs.hpp"
+
+#include "base/text.hpp"
+#include "server/config/stored_members.hpp"
+#include "server/maintenance/stored_state.hpp"
+#include "storage/disk/quiet.hpp"
+
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+namespace zabd::server {
+namespace {
+
+std::string advice_for(const zab::Findings& found, const Config& config) {
+    if (found.fault == zab::Fault::kDistrusted && !found.may_discard)
+        return "It must not vote, and zabd.scrub.repair=false: start it with an empty directory";
+    if (!found.votes_alone) {
+        return "If a majority of the other members has its data, move zabd/ out of this member's dataDir and "
+               "dataLogDir, and start it again. Do not restore a backup on it alone. If no majority has, see zabd "
+               "recover";
+    }
+    const auto member = config.file.empty() ? config.data_dir : std::filesystem::path(config.file);
+    return fmt::format("`zabd recover --members {}` shows what is whole, and can save it. Or restore a backup",
+                       member.string());
+}
+
+}  // namespace
+
+void Repairs::note(zab::Fault fault, std::string why) {
+    if (fault_) return;
+    fault_ = fault;
+    why_ = std::move(why);
+    if (!why_.ends_with('?')) why_ += '.';
+}
+
+void Repairs::note(const core::DistrustData& verdict, bool fits_twice) {
+    using enum core::DistrustData::Cause;
+    note(zab::Fault::kDistrusted, verdict.why);
+    if (verdict.cause != kStaleDirectory) last_at_ = instant_of(std::chrono::steady_clock::now());
+    tree_diverged_ = verdict.cause == kDigestMismatch && fits_twice;
+}
+
+Result<void> Repairs::execute(const Config& config, const std::optional<Memory>& memory) {
+    if (!fault_) return {};
+    if (std::exchange(tree_diverged_, false))
+        diverged_state_ = read_stored_state({config.data_dir, config.log_dir}).value_or(StoredState{}).state;
+    // A job that is still at work would take the new files too.
+    if (fault_ == zab::Fault::kRemoved) storage::await_quiet({config.data_dir / "zabd", config.log_dir / "zabd"});
+    auto done = memory ? from_memory(config, *memory) : from_files(config);
+    if (done) fault_.reset();
+    return done;
+}
+
+Result<void> Repairs::from_files(const Config& config) {
+    const storage::DataPlace place{config.data_dir, config.log_dir};
+    const auto metadata = storage::read_metadata(place).value_or(std::nullopt);
+    const bool alone = votes_alone(config, metadata ? metadata->hard_state.members : "");
+    const auto stored = alone ? read_stored_state(place).value_or(StoredState{}) : StoredState{};  // it takes long
+    const bool intact = stored.has_history() && stored.fits_format && stored.losses.empty();
+    return act_on(
+        {.copy = intact ? zab::IntactCopy::kInFiles : zab::IntactCopy::kNone,
+         .votes_alone = alone,
+         .knows_hard_state = metadata.has_value()},
+        config, metadata.value_or(storage::Metadata{}),
+        {[&](const auto& visit) { stored.state->for_each_images(visit); }, intact ? stored.state->zxid() : Zxid{}, {}});
+}
+
+Result<void> Repairs::from_memory(const Config& config, const Memory& memory) {
+    const auto& core = memory.core;
+    const bool alone = votes_alone(config);
+    auto tail = core.unapplied_records();
+    if (!tail && alone && core.status().serving) tail.emplace();  // it has acknowledged only what it has applied
+    return act_on({.copy = tail ? zab::IntactCopy::kInMemory : zab::IntactCopy::kNone, .votes_alone = alone}, config,
+                  memory.metadata,
+                  {[&](const auto& visit) { core.for_each_images(visit); }, core.zxid_applied(),
+                   tail ? std::span<const LogRecord>(*tail) : std::span<const LogRecord>()});
+}
+
+Result<void> Repairs::act_on(zab::Findings found, const Config& config, storage::Metadata metadata,
+                             const storage::IntactHistory& history) {
+    using enum zab::Repair;
+    found.fault = *fault_;
+    found.may_discard = config.backup.repairs;
+    const auto repair = zab::repair_for(found);
+    if (repair == kLeave) return {};
+    if (repair == kRefuse)
+        return failure(ErrorKind::kDamaged, why_ + " Nothing was changed. " + advice_for(found, config));
+    const auto former = storage::replace_generation({config.data_dir, config.log_dir}, std::move(metadata),
+                                                    repair == kRewrite ? std::optional(history) : std::nullopt);
+    if (!former)
+        return failure(former.error().code == ErrorKind::kDamaged ? ErrorKind::kIo : former.error().code,
+                       former.error().where);
+    if (found.fault != zab::Fault::kCorrupt) ++count_;
+    if (repair == kRefetch) {
+        spdlog::error("{}{} Moved log and checkpoint to {}; the leader will send new ones",
+                      found.fault == zab::Fault::kCorrupt ? "the data are damaged: " : "", why_, former->string());
+    } else if (found.copy == zab::IntactCopy::kInFiles) {
+        spdlog::error(
+            "the data were damaged: {} That part was not needed: the state at zxid={} is written anew. Check the "
+            "disk. The former files are in {}",
+            why_, hex(history.zxid), former->string());
+    } else {
+        spdlog::warn(
+            "{} The state at zxid={} is written anew from memory, with proposals={}. Any former files are in {}", why_,
+            hex(history.zxid), history.tail.size(), former->string());
+    }
+    return {};
+}
+
+std::string advice_while_running(const Config& config) {
+    if (!votes_alone(config)) return "This member needs the state of the others";
+    return "The tree in memory is whole, and an orderly stop writes it beside the damaged files. Save it with "
+           "zabctl export in case the disk fails at that, and restart the server";
+}
+
+}  // namespace zabd::server

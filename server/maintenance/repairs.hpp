@@ -1,0 +1,60 @@
+// Collects what a server has found wrong with its data, and carries out what zab/repair.hpp decides. The runtimes that
+// follow each other in a process share one.
+//
+// Errors    ErrorKind::kDamaged is a refusal, with the advice for this server's role. After any error the fault stays
+//           pending, and the call may be repeated.
+#pragma once
+
+#include "core/core.hpp"
+#include "core/imported_state.hpp"
+#include "server/config/config.hpp"
+#include "storage/repair.hpp"
+#include "zab/repair.hpp"
+
+namespace zabd::server {
+
+class Repairs {
+public:
+    /// Of a server that has closed its data.
+    struct Memory {
+        const core::Core& core;
+        storage::Metadata metadata;
+    };
+
+    /// A fault that is pending stays.
+    void note(zab::Fault fault, std::string why);
+    /// `fits_twice`: there is memory to keep an odd tree beside the leader's.
+    void note(const core::DistrustData& verdict, bool fits_twice);
+    /// The data must not be opened before execute() has succeeded.
+    [[nodiscard]] std::optional<zab::Fault> pending() const { return fault_; }
+    /// While the data are closed.
+    Result<void> execute(const Config& config, const std::optional<Memory>& memory);
+
+    /// Of the faults that a running server has found.
+    [[nodiscard]] std::uint64_t count() const { return count_; }
+    /// For core::Options::repaired_at.
+    [[nodiscard]] std::optional<Instant> last_at() const { return last_at_; }
+    /// What this member had when its tree differed from the majority's. nullptr: it did not, or was too large.
+    [[nodiscard]] std::shared_ptr<const core::ImportedState> release_diverged_state() {
+        return std::move(diverged_state_);
+    }
+
+private:
+    Result<void> from_files(const Config& config);
+    Result<void> from_memory(const Config& config, const Memory& memory);
+    /// `found` lacks what is the same for both. `history` is its intact copy, if it has one.
+    Result<void> act_on(zab::Findings found, const Config& config, storage::Metadata metadata,
+                        const storage::IntactHistory& history);
+
+    std::optional<zab::Fault> fault_;
+    std::string why_;
+    std::uint64_t count_ = 0;
+    std::optional<Instant> last_at_;
+    bool tree_diverged_ = false;
+    std::shared_ptr<const core::ImportedState> diverged_state_;
+};
+
+/// For damage that a running server has found. On the core thread, which may change the members in `config`.
+[[nodiscard]] std::string advice_while_running(const Config& config);
+
+}  // namespace zabd::server

@@ -1,0 +1,76 @@
+#include "server/maintenance/rollback_check.hpp"
+
+#include "backup/archiver.hpp"
+#include "backup/catalog.hpp"
+#include "backup/forks.hpp"
+#include "server/config/stored_members.hpp"
+#include "server/maintenance/archive_thread.hpp"
+#include "zab/branches.hpp"
+#include "zab/ensemble_id.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <thread>
+
+namespace zabd::server {
+namespace {
+
+constexpr std::chrono::seconds kArchiveWaitMax{2};
+
+bool was_written_alone(const backup::FileTimelines::value_type& file) {
+    const auto& [name, timelines] = file;
+    const auto writer = std::ranges::find(timelines, zab::writer_of(timelines, name.zxid), &Timeline::id);
+    return writer != timelines.end() && writer->alone;
+}
+
+}  // namespace
+
+RollbackCheck::RollbackCheck(const Config& config)
+    : config_(config), deadline_(std::chrono::steady_clock::now() + kArchiveWaitMax) {
+    if (config.backup.archive_directory.empty()) return;
+    std::packaged_task<std::shared_ptr<const backup::Catalog>()> task([directory = config.backup.archive_directory] {
+        auto catalog = backup::Catalog::open(storage::real_file_system(), directory);
+        return catalog ? std::make_shared<const backup::Catalog>(std::move(*catalog)) : nullptr;
+    });
+    reading_ = task.get_future();
+    std::thread(std::move(task)).detach();
+}
+
+void RollbackCheck::await_catalog() {
+    auto reading = std::move(reading_);
+    if (!reading.valid()) return;
+    if (reading.wait_until(deadline_) == std::future_status::ready) {
+        catalog_ = reading.get();
+    } else {
+        spdlog::warn("{}: could not be read within {} s, so this start does not check for rolled-back data",
+                     config_.backup.archive_directory.string(), kArchiveWaitMax.count());
+    }
+}
+
+std::vector<Branch> RollbackCheck::archived_branches(const HardState& state, Zxid last) {
+    const auto history = zab::lineage_of(state, last).id;
+    if (!config_.backup.archives() || history == HistoryId::kNone) return {};
+    await_catalog();
+    auto files = catalog_ ? catalog_->headers_read(history) : backup::FileTimelines();
+    const auto position = backup::Archiver::read_position(storage::real_file_system(), archive_position_file(config_));
+    if (position && position->history == history) files.try_emplace(position->file, position->timelines);
+    // A member that was started alone must not keep the healthy majority from serving.
+    if (!votes_alone(config_, state.members)) std::erase_if(files, was_written_alone);
+    std::vector<Branch> ends;
+    for (auto& branch : backup::branches_in(files)) ends.push_back(std::move(branch.end));
+    return ends;
+}
+
+Result<void> RollbackCheck::check_sole_voter(const HardState& state, Zxid last) {
+    if (!votes_alone(config_, state.members)) return {};
+    const auto why =
+        zab::why_behind_archive(backup::committed_branch(state.timelines, last), archived_branches(state, last));
+    if (why.empty()) return {};
+    return failure(ErrorKind::kUnsupported,
+                   config_.data_dir.string() + ": " + why +
+                       ". So it is an old copy, or has lost the end of its log. Use zabd restore to get the archive's "
+                       "state, or zabd recover to go on with this one as a new history");
+}
+
+}  // namespace zabd::server

@@ -1,0 +1,112 @@
+#include "server/maintenance/scrubber.hpp"
+
+#include "backup/file_stream.hpp"
+#include "server/maintenance/diverged_nodes.hpp"
+#include "server/maintenance/repairs.hpp"
+#include "server/storage_shell.hpp"
+#include "storage/disk/file.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include <cerrno>
+#include <system_error>
+
+namespace zabd::server {
+namespace {
+
+/// So that the disk is read, and not the page cache. Not lock.mdb: closing it would release LMDB's locks.
+void drop_cached_pages(const std::filesystem::path& root) {
+    std::error_code error;
+    for (std::filesystem::recursive_directory_iterator entry(root / "zabd", error), end; !error && entry != end;
+         entry.increment(error)) {
+        if (entry->path().extension() != ".log" && entry->path().filename() != "data.mdb") continue;
+        if (const auto file = storage::real_file_system().open_to_read(entry->path())) (*file)->drop_cache();
+    }
+}
+
+Result<void> scrub_checkpoint(backup::Source& source) {
+    const auto checkpoint = source.checkpoint();
+    if (!checkpoint) return std::unexpected(checkpoint.error());
+    for (;;) {
+        std::string bytes;
+        const auto more = (*checkpoint)->next(bytes, backup::FileStream::kPieceBytes);
+        if (!more) return std::unexpected(more.error());
+        if (auto paced = source.pace(bytes.size()); !paced || !*more) return paced;
+    }
+}
+
+/// A block that the disk cannot read counts. A lack of memory or descriptors does not.
+bool found_corruption(const Result<void>& outcome) {
+    return !outcome && (outcome.error().code == ErrorKind::kDamaged ||
+                        outcome.error().where.contains(std::generic_category().message(EIO)));
+}
+
+}  // namespace
+
+Scrubber::Scrubber(const Config& config, DataAccess& access, std::shared_ptr<const core::ImportedState> diverged_state)
+    : config_(config), access_(access), diverged_state_(std::move(diverged_state)), thread_([this] { run(); }) {}
+
+Scrubber::~Scrubber() {
+    access_.stop();
+    thread_.join();
+}
+
+std::string Scrubber::corruption() const {
+    const std::lock_guard lock(mutex_);
+    return corruption_;
+}
+
+void Scrubber::run() {
+    if (const auto diverged = std::move(diverged_state_)) log_diverged_nodes(*diverged, access_);
+    const auto interval = config_.backup.scrub_interval;
+    while (interval.count() != 0 && access_.sleep(interval)) {
+        const auto first = read_all();
+        report(found_corruption(first) ? read_all() : first);
+    }
+}
+
+void Scrubber::report(const Result<void>& outcome) {
+    if (found_corruption(outcome)) {
+        const auto advice =
+            access_.ask([&config = config_](QueryContext&, StorageShell&) { return advice_while_running(config); });
+        spdlog::error("the scrubber found damage: {}. {}", outcome.error().where, advice.value_or(""));
+    } else if (!outcome) {
+        if (outcome.error().code != ErrorKind::kInUse)
+            spdlog::warn("the scrubber cannot read: {}", outcome.error().where);
+        return;
+    }
+    const std::lock_guard lock(mutex_);
+    corruption_ = outcome ? "" : outcome.error().where;
+    ++passes_;
+}
+
+Result<void> Scrubber::read_all() {
+    const auto source = access_.source(config_.backup.scrub_mebibytes_per_second);
+    source->keep_log_after(kZxidUnknown);  // what is discarded need not be checked
+    for (const auto& root : {config_.data_dir, config_.log_dir}) drop_cached_pages(root);
+    if (auto read = scrub_checkpoint(*source); !read) return read;
+    return read_log(*source);
+}
+
+Result<void> Scrubber::read_log(backup::Source& source) {
+    const auto stats = [](QueryContext&, StorageShell& storage) { return storage.log_stats(); };
+    const auto before = access_.ask(stats);
+    if (!before) return std::unexpected(before.error());
+    const auto present = source.present();
+    if (!present) return std::unexpected(present.error());
+    for (auto zxid = present->log_begin; zxid < present->point.zxid;) {
+        const auto records = source.read_log(zxid);
+        if (!records) break;  // damaged, or the log is written and discarded faster than it is read here
+        zxid = records->back().zxid;
+        std::size_t bytes = 0;
+        for (const auto& record : *records) bytes += record.txn.size();
+        if (auto paced = source.pace(bytes); !paced) return paced;
+    }
+    const auto after = access_.ask(stats);
+    if (!after) return std::unexpected(after.error());
+    if (after->reads_failed == before->reads_failed) return {};
+    return failure(after->reads_damaged > before->reads_damaged ? ErrorKind::kDamaged : ErrorKind::kIo,
+                   after->read_error);
+}
+
+}  // namespace zabd::server

@@ -1,0 +1,173 @@
+#include "server/maintenance/snapshot_commands.hpp"
+
+#include "backup/new_history.hpp"
+#include "backup/zookeeper_snapshot.hpp"
+#include "base/text.hpp"
+#include "server/allocator.hpp"
+#include "server/process.hpp"
+#include "wire/ensemble_key.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include <future>
+#include <numeric>
+
+namespace zabd::server {
+namespace {
+
+constexpr std::chrono::seconds kAnswerMax{5};
+
+/// A file that is removed at the end of the scope.
+struct TemporarySnapshot {
+    explicit TemporarySnapshot(const Config& config) : path(config.data_dir / "snapshot.unfinished") {}
+    ~TemporarySnapshot() { (void)storage::real_file_system().remove(path); }
+    TemporarySnapshot(const TemporarySnapshot&) = delete;
+    TemporarySnapshot& operator=(const TemporarySnapshot&) = delete;
+
+    std::filesystem::path path;
+};
+
+Result<std::unique_ptr<core::ImportedState>> state_of_snapshot(const SnapshotUpload& upload, std::uint64_t bytes_max) {
+    auto state = backup::load_zookeeper_snapshot(upload.path(), bytes_max);
+    release_free_memory();
+    if (state || state.error().code != ErrorKind::kDamaged) return state;
+    return failure(ErrorKind::kBadConfig,
+                   "the body is not a whole, uncompressed snapshot of ZooKeeper: " + state.error().where);
+}
+
+std::filesystem::path restore_note(const Config& config) { return config.data_dir / "zabd" / "restored"; }
+
+/// Notes that this member has had its restore command for the ensemble. False: it had it before.
+Result<bool> note_restore(const Config& config, std::uint64_t ensemble) {
+    auto& files = storage::real_file_system();
+    const auto path = restore_note(config);
+    const auto file = files.open_to_read(path);
+    if (file && storage::read_whole(**file).value_or("") == hex(ensemble)) return false;
+    if (auto noted = storage::replace_file(files, path, hex(ensemble)); !noted) return std::unexpected(noted.error());
+    return true;
+}
+
+/// An empty member joins those that were restored before it. Its own command must then not begin yet another history.
+Result<bool> has_joined_restored(const Config& config, const HardState& own, const core::ImportedState& state) {
+    const auto epoch = own.lineage.restored() ? own.lineage.first.epoch()
+                                              : own.current_epoch - own.current_epoch % backup::kEpochStep;  // by 0.2.0
+    const auto ensemble = backup::ensemble_of(state, epoch);
+    if (!config.ensemble || wire::ensemble_number(own.secret) != ensemble) return false;
+    return note_restore(config, ensemble);
+}
+
+Result<void> replace_data(const Config& config, const backup::NewHistory& history) {
+    const auto directory = storage::NewDirectory::replace(config.data_dir, config.log_dir);
+    if (!directory) return std::unexpected(directory.error());
+    (*directory)->keep_members();
+    const auto ensemble = history.marks().ensemble;
+    const bool joined_meanwhile = (*directory)->ensemble() == ensemble;
+    if (auto written = joined_meanwhile ? Result<void>() : history.write(**directory); !written) return written;
+    spdlog::warn("restored a snapshot, and {}", history.text());
+    if (const auto warning = history.warning(); !warning.empty()) spdlog::warn("{}", warning);
+    if (const auto& aside = (*directory)->quarantine(); !aside.empty())
+        spdlog::info("the former data are in {}", aside.string());
+    if (auto noted = note_restore(config, ensemble.value_or(0)); !noted) return std::unexpected(noted.error());
+    return {};
+}
+
+/// Carries out a job while the server has its data closed.
+using WhenClosed = std::function<Result<void>(const std::function<Result<void>()>& job)>;
+
+/// Waits until the thread that runs the server has closed the data and done the job. See RestoredSnapshot for `pause`.
+Result<void> close_and_do(DataAccess& access, const std::function<Result<void>()>& job, std::promise<void>& pause) {
+    auto done = std::make_shared<std::promise<Result<void>>>();
+    auto outcome = done->get_future();
+    const auto begun = access.reopen([&job, done, answered = pause.get_future().share()] {
+        done->set_value(job());
+        answered.wait_for(kAnswerMax);
+    });
+    done.reset();
+    auto result = begun ? outcome.get() : begun;
+    if (!result) spdlog::error("cannot restore a snapshot: {}", result.error().where);
+    return result;
+}
+
+Result<void> restore_state(const Config& config, const HardState& own, core::ImportedState& state,
+                           const WhenClosed& when_closed) {
+    const auto joined = has_joined_restored(config, own, state);
+    if (!joined) return std::unexpected(joined.error());
+    if (*joined) return spdlog::info("this member has the snapshot already, from its leader"), Result<void>();
+
+    auto wishes = backup::wishes_now();
+    wishes.epoch_replaced = own.current_epoch;
+    wishes.replaced_differs = config.ensemble.has_value();
+    const auto history = backup::NewHistory::begin(state, wishes);
+    if (!history) return std::unexpected(history.error());
+    return when_closed([&] { return replace_data(config, *history); });
+}
+
+}  // namespace
+
+Result<TakenSnapshot> take_snapshot(const Config& config, DataAccess& access) {
+    if (auto written = access.await_checkpoint(); !written) return std::unexpected(written.error());
+    const TemporarySnapshot temporary(config);
+    const auto zxid =
+        backup::write_zookeeper_snapshot(*access.source(config.backup.mebibytes_per_second), temporary.path);
+    if (!zxid) return std::unexpected(zxid.error());
+    auto file = storage::real_file_system().open_to_read(temporary.path);
+    if (!file) return std::unexpected(file.error());
+    const auto bytes = (*file)->size();
+    if (!bytes) return std::unexpected(bytes.error());
+    return TakenSnapshot{*zxid, *bytes, std::move(*file)};
+}
+
+Result<void> SnapshotUpload::append(std::string_view bytes) {
+    if (!file_) {
+        auto file = storage::real_file_system().create(path_, true);
+        if (!file) return std::unexpected(file.error());
+        file_ = std::move(*file);
+    }
+    return file_->write_at(std::exchange(size_, size_ + bytes.size()), bytes);
+}
+
+void SnapshotUpload::discard() {
+    if (std::exchange(file_, nullptr)) (void)storage::real_file_system().remove(path_);
+}
+
+RestoredSnapshot restore_snapshot(const Config& config, DataAccess& access, SnapshotUpload& upload) {
+    const auto budget = memory_budget(config, memory_limit());
+    const auto used =
+        access.ask([](QueryContext& context, StorageShell&) { return context.core().status().state_bytes; });
+    if (!used) return {std::unexpected(used.error())};
+    auto state = state_of_snapshot(upload, budget.state - std::min(*used, budget.state));
+    if (!state) return {std::unexpected(state.error())};
+    const auto own = access.hard_state();
+    if (!own) return {std::unexpected(own.error())};
+
+    Zxid zxid;
+    const auto restore = [&](const WhenClosed& when_closed) {
+        upload.discard();
+        zxid = (*state)->zxid();
+        auto restored = restore_state(config, *own, **state, when_closed);
+        state->reset();  // the server is about to load it again
+        release_free_memory();
+        return restored;
+    };
+    const auto load_and_restore = [&]() -> Result<void> {
+        // A tree somewhat above its share still serves reads and deletes.
+        state = state_of_snapshot(upload, std::midpoint(budget.state, budget.limit.bytes));
+        if (!state) return std::unexpected(state.error());
+        if (!*state) return failure(ErrorKind::kBadConfig, "the snapshot does not fit into this server's memory limit");
+        return restore([](const auto& job) { return job(); });
+    };
+    const auto pause = std::make_shared<std::promise<void>>();
+    const WhenClosed when_closed = [&](const auto& job) { return close_and_do(access, job, *pause); };
+    const auto done = *state ? restore(when_closed) : when_closed(load_and_restore);
+    if (!done) return {std::unexpected(done.error()), pause};
+    return {zxid, pause};
+}
+
+std::optional<milliseconds> time_since_restore(const Config& config) {
+    std::error_code error;
+    const auto written = std::filesystem::last_write_time(restore_note(config), error);
+    if (error) return std::nullopt;
+    return std::chrono::abs(std::chrono::duration_cast<milliseconds>(std::chrono::file_clock::now() - written));
+}
+
+}  // namespace zabd::server

@@ -1,0 +1,138 @@
+#include "server/maintenance/stored_state.hpp"
+
+#include "backup/file_reader.hpp"
+#include "base/text.hpp"
+#include "server/restore.hpp"
+#include "storage/checkpoint/salvage.hpp"
+#include "storage/log/salvage.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace zabd::server {
+namespace {
+
+constexpr std::size_t kLostNamesMax = 20;
+
+/// What is left of a checkpoint, as a state.
+class SalvagedCheckpoint {
+public:
+    Result<void> read(const std::filesystem::path& directory) {
+        auto visitor = restorer_.visitor();
+        visitor.on_node = [this, add = visitor.on_node](const NodeRecord& node, Bytes data) -> Result<void> {
+            if (add(node, std::move(data))) {
+                ++nodes_;
+            } else if (orphans_.size() < kLostNamesMax) {
+                orphans_.push_back(printable(node.name));
+            }
+            return {};
+        };
+        auto remains = storage::salvage_checkpoint(directory, visitor);
+        if (!remains) return std::unexpected(remains.error());
+        remains_ = std::move(*remains);
+        if (intact() || restorer_.tree().find("/zookeeper/config") != nullptr) return {};
+        return failure(ErrorKind::kDamaged, directory.string() + ": the checkpoint has lost the top of its tree");
+    }
+
+    [[nodiscard]] const std::optional<storage::CheckpointMeta>& meta() const { return remains_.meta; }
+    [[nodiscard]] Zxid zxid() const { return meta() ? meta()->zxid : Zxid{}; }
+    [[nodiscard]] bool intact() const {
+        return remains_.whole && (!meta() || meta()->digest == restorer_.tree().digest());
+    }
+
+    [[nodiscard]] std::vector<std::string> losses() const {
+        if (intact()) return {};
+        std::vector<std::string> losses;
+        if (const auto missing = meta()->node_count - nodes_; missing != 0) {
+            losses.push_back(fmt::format("{} of {} nodes of the checkpoint are lost", missing, meta()->node_count));
+            if (!orphans_.empty())
+                losses.back() += fmt::format(". These have lost their parent or ACL: {}", fmt::join(orphans_, " "));
+        }
+        const auto& tree = restorer_.tree();
+        tree.for_each_in_subtree(*tree.find("/"), [&](const znode::Node& node) {
+            if (std::ranges::binary_search(remains_.without_data, tree.record_of(node).id))
+                losses.push_back("the data of " + printable(tree.path_of(node)) + " are lost, unless it was set later");
+        });
+        if (losses.empty()) losses.emplace_back("records of the checkpoint are lost or outdated; it is unknown which");
+        return losses;
+    }
+
+    Result<core::Recovered> finish() {
+        const auto found = meta().value_or(storage::CheckpointMeta{});
+        return restorer_.finish({.zxid = found.zxid,
+                                 .digest = restorer_.tree().digest(),
+                                 .next_node = found.next_node,
+                                 .highest_session = found.highest_session,
+                                 .present = meta().has_value()});
+    }
+
+private:
+    Restorer restorer_;
+    storage::CheckpointRemains remains_;
+    std::uint64_t nodes_ = 0;
+    std::vector<std::string> orphans_;
+};
+
+Result<void> replay(const storage::LogRemains& log, core::ImportedState& state) {
+    return log.replay(state.zxid(), [&](const storage::RecordView& record) -> Result<void> {
+        const auto transaction = backup::Transaction::of(record.txn);
+        if (transaction && state.replay(transaction->header, transaction->body)) return {};
+        return failure(ErrorKind::kUnsupported,
+                       "cannot decode transaction " + hex(record.zxid) + ": was it written by a newer version?");
+    });
+}
+
+/// Empty: the log has lost nothing after `reached`.
+std::string loss_of_log(const storage::LogRemains& log, Zxid reached) {
+    if (log.last() > reached)
+        return fmt::format("the writes after zxid={} are lost: the log is damaged there, and goes on to zxid={}",
+                           hex(reached), hex(log.last()));
+    if (log.last() == reached && log.end_is_there()) return {};
+    return "the end of the log is missing: if there were writes after zxid=" + hex(reached) + ", they are lost";
+}
+
+}  // namespace
+
+bool StoredState::has_history() const {
+    if (!state) return false;
+    if (!hard_state) return state->zxid() != Zxid{};
+    // A standalone server has promised no epoch, and serves before it has saved that it has a history.
+    const bool kept = hard_state->has_history || (hard_state->accepted_epoch == 0 && state->zxid() != Zxid{});
+    return kept && state->zxid() >= hard_state->fuzzy_until;
+}
+
+Result<StoredState> read_stored_state(const storage::DataPlace& place) {
+    const auto found = storage::find_remains(place);
+    if (!found) return std::unexpected(found.error());
+    if (!*found) return StoredState{};
+    const auto& remains = **found;
+    auto checkpoint = std::make_unique<SalvagedCheckpoint>();
+    const auto read = checkpoint->read(remains.checkpoint);
+    if (!read && read.error().code != ErrorKind::kDamaged) return std::unexpected(read.error());
+    const auto stated = checkpoint->meta() ? std::optional(checkpoint->meta()->identity) : std::nullopt;
+    const auto log = storage::LogRemains::read(storage::real_file_system(), remains.log, stated);
+    if (!log) return std::unexpected(log.error());
+
+    if (!read || !checkpoint->intact()) {
+        const auto from_zero = log->reach({});
+        const bool log_has_all = from_zero != Zxid{} && (!read || from_zero >= log->reach(checkpoint->zxid()));
+        if (log_has_all) checkpoint = std::make_unique<SalvagedCheckpoint>();
+        if (!log_has_all && !read) return std::unexpected(read.error());
+    }
+    StoredState stored{.state = std::make_unique<core::ImportedState>(),
+                       .hard_state = remains.hard_state,
+                       .checkpointed = checkpoint->zxid(),
+                       .fits_format = remains.identity && remains.identity == log->identity(),
+                       .tree_intact = checkpoint->intact(),
+                       .losses = checkpoint->losses()};
+    auto recovered = checkpoint->finish();
+    if (!recovered) return std::unexpected(recovered.error());
+    stored.state->load(std::move(recovered->state), std::move(recovered->sessions), recovered->zxid);
+    stored.state->limit_zookeeper_passwords(remains.hard_state.value_or(HardState{}).mixed_until);
+    if (auto replayed = replay(*log, *stored.state); !replayed) return std::unexpected(replayed.error());
+    if (auto loss = loss_of_log(*log, stored.state->zxid()); !loss.empty()) stored.losses.push_back(std::move(loss));
+    return stored;
+}
+
+}  // namespace zabd::server
