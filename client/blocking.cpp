@@ -1,7 +1,7 @@
 #include "client/blocking.hpp"
 
 #include "client/client_thread.hpp"
-#include "client/next_event.hpp"
+#include "client/watch.hpp"
 
 #include <chrono>
 

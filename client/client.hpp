@@ -42,7 +42,6 @@
 
 #include "client/counters.hpp"
 #include "client/error.hpp"
-#include "client/failure.hpp"
 #include "client/multi.hpp"
 #include "client/options.hpp"
 #include "client/request_maker.hpp"

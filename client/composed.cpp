@@ -5,6 +5,7 @@
 #include "client/random_id.hpp"
 #include "client/request_description.hpp"
 #include "client/typed_call.hpp"
+#include "wire/hidden_digests.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
@@ -236,6 +237,21 @@ asio::awaitable<void> make_path(std::shared_ptr<Engine> engine, std::string path
         if (error && error != Errc::kNodeExists) fail(*engine, asked, error);
         if (end == whole.size()) co_return;
         end = std::min(whole.find('/', end + 1), whole.size());
+    }
+}
+
+boost::asio::awaitable<void> recreate_node(Handle client, std::string path) {
+    try {
+        const auto node = co_await client.get_nullable(path);
+        const auto access = co_await client.get_acl(path);
+        if (wire::hides_digests(access.acl)) throw failure_at("read the ACL of " + path, Errc::kNoAuth);
+        Multi replacement;
+        replacement.remove(path, node.stat.version);
+        replacement.create(path, node.data.value_or(""), {.acl = &access.acl, .null_data = !node.data});
+        co_await client.multi(replacement);
+    } catch (const boost::system::system_error& failure) {
+        const auto error = failure.code();
+        if (error != Errc::kNoNode && error != Errc::kNotEmpty && error != Errc::kBadVersion) throw;
     }
 }
 

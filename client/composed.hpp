@@ -22,4 +22,9 @@ boost::asio::awaitable<Twins> protected_twins(std::shared_ptr<Engine> engine, co
 /// Client::ensure_path().
 boost::asio::awaitable<void> make_path(std::shared_ptr<Engine> engine, std::string path, CreateMode mode, AclList acl);
 
+/// Resets the sequence counter of a node.
+/// Replaces a node without children by a persistent one with its data and ACL, in one transaction. Does nothing if
+/// another client changes the node first. Throws kNoAuth also if the server hides a part of the ACL.
+boost::asio::awaitable<void> recreate_node(Handle client, std::string path);
+
 }  // namespace zabd::client

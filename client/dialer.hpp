@@ -8,9 +8,9 @@
 
 #include "client/connection_report.hpp"
 #include "client/hosts.hpp"
-#include "client/login.hpp"
 #include "client/options.hpp"
 #include "client/protocol.hpp"
+#include "client/sasl_login.hpp"
 #include "client/security.hpp"
 
 #include <boost/asio/any_io_executor.hpp>

@@ -6,11 +6,18 @@
 #include "client/error.hpp"
 
 #include <boost/asio/associated_executor.hpp>
+#include <boost/asio/deferred.hpp>
 #include <boost/asio/error.hpp>
+#include <boost/asio/experimental/parallel_group.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/this_coro.hpp>
+#include <boost/system/system_error.hpp>
 
 #include <utility>
 
 namespace zabd::client {
+
+namespace asio = boost::asio;
 
 void EventQueue::on_event(const Event& event) {
     std::unique_lock lock(mutex_);
@@ -142,6 +149,18 @@ Watch::executor_type Watch::get_executor() const { return queue_->executor(); }
 void Watch::start_next(const std::shared_ptr<EventQueue>& queue, Handler handler) {
     ZABD_ASSERT(queue != nullptr);
     queue->wait(std::move(handler));
+}
+
+asio::awaitable<std::optional<Event>> next_until(Watch& watch, std::chrono::steady_clock::time_point deadline) {
+    if (auto event = watch.poll()) co_return event;
+    if (deadline == std::chrono::steady_clock::time_point::max()) co_return co_await watch.next();
+    asio::steady_timer timer(co_await asio::this_coro::executor, deadline);
+    auto first = asio::experimental::make_parallel_group(watch.next(asio::deferred), timer.async_wait(asio::deferred));
+    auto [order, error, event, timer_error] =
+        co_await first.async_wait(asio::experimental::wait_for_one(), asio::use_awaitable);
+    if (!error) co_return std::move(event);  // even if the timer fired too: the event has left the queue
+    if (!timer_error) co_return std::nullopt;
+    throw boost::system::system_error(error);
 }
 
 }  // namespace zabd::client

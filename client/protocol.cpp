@@ -2,7 +2,7 @@
 
 #include "base/assert.hpp"
 #include "client/error.hpp"
-#include "client/request_frame.hpp"
+#include "client/request_maker.hpp"
 #include "wire/connect.hpp"
 #include "wire/jute.hpp"
 #include "wire/requests.hpp"

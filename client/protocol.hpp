@@ -19,7 +19,6 @@
 #include "client/event_router.hpp"
 #include "client/heartbeat.hpp"
 #include "client/known_session.hpp"
-#include "client/login.hpp"
 #include "client/options.hpp"
 #include "client/request_maker.hpp"
 #include "client/request_queue.hpp"

@@ -2,7 +2,6 @@
 
 #include "client/error.hpp"
 #include "client/event_queue.hpp"
-#include "client/request_frame.hpp"
 #include "wire/czxid_conditions.hpp"
 #include "wire/jute.hpp"
 

@@ -3,8 +3,10 @@
 // Errors    Invalid arguments (a relative path, a ttl for a mode without one) set Request::error.
 #pragma once
 
+#include "base/ids.hpp"
 #include "client/multi.hpp"
 #include "client/types.hpp"
+#include "wire/requests.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -34,13 +36,16 @@ struct Request {
     std::weak_ptr<EventSink> watch{};  // registered for events when the reply arrives
 };
 
-/// A change of the ensemble's members: either `joining` and `leaving`, or the complete new list in `members`.
-struct Reconfig {
-    std::string joining{};  // "server.4=host:2888:3888:participant;2181", separated by commas
-    std::string leaving{};  // "3,5"
-    std::string members{};
-    std::int64_t version = -1;  // the expected version (a zxid) of the current configuration; -1: any
-};
+/// Encodes a request, without the length prefix.
+/// Header and body. With `xid` 0, Protocol fills in the xid when the request is queued.
+template <class... Records>
+[[nodiscard]] std::string frame_of(Xid xid, wire::OpCode op, const Records&... body) {
+    std::string frame;
+    wire::Encoder out(frame);
+    wire::encode(out, wire::RequestHeader{xid, op});
+    (wire::encode(out, body), ...);
+    return frame;
+}
 
 /// The opcode that creates a node of this mode; kError if `ttl` is set and the mode has no TTL.
 wire::OpCode create_op(CreateMode mode, Millis ttl);

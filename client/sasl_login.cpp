@@ -1,7 +1,7 @@
 #include "client/sasl_login.hpp"
 
 #include "base/assert.hpp"
-#include "client/request_frame.hpp"
+#include "client/request_maker.hpp"
 #include "sasl/exchange.hpp"
 #include "wire/jute.hpp"
 #include "wire/requests.hpp"

@@ -5,13 +5,23 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "client/login.hpp"
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
+namespace zabd::sasl {
+class Exchange;
+}
+
 namespace zabd::client {
+
+/// A SASL login that is ready to be sent.
+struct Login {
+    std::shared_ptr<sasl::Exchange> exchange{};  // after its first step; null: the client does not log in
+    std::string first_token{};
+};
 
 class SaslLogin {
 public:

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "client/login.hpp"
 #include "client/options.hpp"
+#include "client/sasl_login.hpp"
 
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/ip/tcp.hpp>

@@ -6,7 +6,6 @@
 #include "client/completion.hpp"
 #include "client/engine.hpp"
 #include "client/error.hpp"
-#include "client/failure.hpp"
 #include "client/request_description.hpp"
 
 #include <boost/asio/any_completion_handler.hpp>

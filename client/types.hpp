@@ -70,6 +70,14 @@ struct VersionOptions {
     std::optional<Zxid> czxid{};
 };
 
+/// A change of the ensemble's members: either `joining` and `leaving`, or the complete new list in `members`.
+struct Reconfig {
+    std::string joining{};  // "server.4=host:2888:3888:participant;2181", separated by commas
+    std::string leaving{};  // "3,5"
+    std::string members{};
+    std::int64_t version = -1;  // the expected version (a zxid) of the current configuration; -1: any
+};
+
 struct NodeData {
     std::string data;  // empty if the node's data is null
     Stat stat;

@@ -19,9 +19,11 @@
 #include <boost/asio/any_completion_handler.hpp>
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/async_result.hpp>
+#include <boost/asio/awaitable.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <boost/system/error_code.hpp>
 
+#include <chrono>
 #include <memory>
 #include <optional>
 #include <string>
@@ -68,5 +70,9 @@ private:
 
     std::shared_ptr<EventQueue> queue_;
 };
+
+/// Waits for the next event of a watch, with a deadline.
+/// nullopt if the deadline passes first; no event is lost then. time_point::max(): no deadline.
+boost::asio::awaitable<std::optional<Event>> next_until(Watch& watch, std::chrono::steady_clock::time_point deadline);
 
 }  // namespace zabd::client

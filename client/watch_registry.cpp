@@ -1,6 +1,6 @@
 #include "client/watch_registry.hpp"
 
-#include "client/request_frame.hpp"
+#include "client/request_maker.hpp"
 #include "wire/requests.hpp"
 
 #include <algorithm>

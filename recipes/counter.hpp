@@ -4,7 +4,7 @@
 //     const auto change = co_await visits.add(1);
 //     std::cout << "the visitor number " << change.after;
 //
-// Layout    A persistent node at `path` with the number as its data (number_form.hpp), as for Curator's
+// Layout    A persistent node at `path` with the number as its data (NumberForm), as for Curator's
 //           DistributedAtomicLong (the default), SharedCount and DistributedAtomicInteger, or kazoo's Counter.
 // Promises  If add() returns, the addition was applied exactly once. The result has the values before and after it. A
 //           Counter is a SharedValue and has its other promises too (shared_value.hpp).
@@ -16,16 +16,29 @@
 #pragma once
 
 #include "client/client.hpp"
-#include "recipes/number_form.hpp"
 #include "recipes/shared_value.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
+#include <string_view>
 
 namespace zabd::recipes {
+
+/// How the number is encoded as the data of a node.
+enum class NumberForm : std::uint8_t {
+    kLong,  // 8 bytes, big-endian
+    kInt,   // 4 bytes, big-endian: from -2147483648 to 2147483647
+    kText,  // decimal text, as kazoo's, but only whole numbers
+};
+
+/// nullopt: the number does not fit into this form.
+[[nodiscard]] std::optional<std::string> encode_number(NumberForm form, std::int64_t number);
+/// Empty data are 0. nullopt: the data have another form.
+[[nodiscard]] std::optional<std::int64_t> decode_number(NumberForm form, std::string_view data);
 
 struct CounterOptions {
     NumberForm form = NumberForm::kLong;

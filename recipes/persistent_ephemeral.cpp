@@ -2,7 +2,6 @@
 
 #include "recipes/attempts.hpp"
 #include "recipes/paths.hpp"
-#include "recipes/signal.hpp"
 #include "recipes/waiting.hpp"
 
 #include <boost/asio/co_spawn.hpp>

@@ -35,8 +35,8 @@
 #pragma once
 
 #include "client/client.hpp"
-#include "recipes/queue_claim.hpp"
 #include "recipes/queue_entries.hpp"
+#include "recipes/queue_lock.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -79,6 +79,31 @@ struct QueueOptions {
     QueueForm form = QueueForm::kPlain;
     std::string lock_path{};  // where claims have their nodes; empty: the queue's path with "-locks" appended
     client::AclList acl{};    // of the nodes that it creates; empty: open to everybody
+};
+
+/// A claimed entry of a queue. No other consumer gets it until the claim is given back or its session expires. The
+/// destructor gives the entry back, in the background.
+///
+/// done() deletes the entry and the claim in one transaction. It returns false if the claim had ended because its
+/// session expired: another consumer may have got the entry, or may still get it. If a reply is lost, the client finds
+/// out what happened, so the caller gets no error if the connection comes back in time.
+class QueueClaim {
+public:
+    QueueClaim(const client::Handle& client, std::string entry_path, Messages messages, QueueLock lock);
+
+    [[nodiscard]] const Messages& messages() const { return messages_; }
+    [[nodiscard]] const std::string& entry_path() const { return entry_path_; }
+
+    /// Deletes the entry, because it is processed. False: the claim had ended before, see above.
+    boost::asio::awaitable<bool> done();
+    /// Ends the claim without deleting the entry, so that any consumer can claim it again.
+    boost::asio::awaitable<void> give_back();
+
+private:
+    client::Handle client_;
+    std::string entry_path_;
+    Messages messages_;
+    QueueLock lock_;
 };
 
 class QueueConsumer {

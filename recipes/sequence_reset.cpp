@@ -1,6 +1,6 @@
 #include "recipes/sequence_reset.hpp"
 
-#include "client/recreate.hpp"
+#include "client/composed.hpp"
 #include "recipes/attempts.hpp"
 #include "recipes/paths.hpp"
 

@@ -2,7 +2,6 @@
 
 #include "recipes/attempts.hpp"
 #include "recipes/paths.hpp"
-#include "recipes/signal.hpp"
 #include "recipes/tree_mirror.hpp"
 #include "recipes/waiting.hpp"
 

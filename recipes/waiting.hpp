@@ -8,9 +8,12 @@
 
 #include "client/as_value.hpp"
 #include "client/client.hpp"
-#include "client/next_event.hpp"
+#include "client/watch.hpp"
 
+#include <boost/asio/any_io_executor.hpp>
+#include <boost/asio/as_tuple.hpp>
 #include <boost/asio/awaitable.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <boost/system/error_code.hpp>
 
@@ -84,6 +87,23 @@ boost::asio::awaitable<T> value_of(boost::asio::awaitable<std::optional<T>> wait
     auto result = co_await std::move(wait);
     co_return *std::move(result);
 }
+
+/// A condition variable for the coroutines of one thread. Check the condition; while it does not hold, wait and check
+/// again. notify() wakes only coroutines that are waiting at that moment: it is not remembered.
+class Signal {
+public:
+    explicit Signal(const boost::asio::any_io_executor& executor)
+        : timer_(executor, std::chrono::steady_clock::time_point::max()) {}
+
+    /// Returns at the next notify(), or when the caller is cancelled.
+    boost::asio::awaitable<void> wait() {
+        co_await timer_.async_wait(boost::asio::as_tuple(boost::asio::use_awaitable));
+    }
+    void notify() { timer_.cancel(); }
+
+private:
+    boost::asio::steady_timer timer_;  // never expires
+};
 
 // For programs that give their own requests a deadline.
 

@@ -6,7 +6,7 @@
 #include "admin/reply.hpp"
 #include "admin/waiting_room.hpp"
 #include "base/number.hpp"
-#include "client/next_event.hpp"
+#include "client/watch.hpp"
 #include "recipes/lock_algorithm.hpp"
 #include "znode/path.hpp"
 

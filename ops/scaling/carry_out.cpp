@@ -2,7 +2,7 @@
 
 #include "base/text.hpp"
 #include "client/as_value.hpp"
-#include "client/failure.hpp"
+#include "client/error.hpp"
 #include "ops/probe.hpp"
 #include "ops/survey.hpp"
 

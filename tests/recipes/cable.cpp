@@ -1,7 +1,7 @@
 #include "tests/recipes/cable.hpp"
 
 #include "client/hosts.hpp"
-#include "client/request_frame.hpp"
+#include "client/request_maker.hpp"
 #include "tests/recipes/support.hpp"
 #include "wire/frame.hpp"
 

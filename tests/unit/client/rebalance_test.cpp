@@ -1,5 +1,4 @@
-#include "client/rebalance.hpp"
-
+#include "client/host_rotation.hpp"
 #include "tests/catch.hpp"
 
 #include <map>

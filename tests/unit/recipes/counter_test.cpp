@@ -1,4 +1,4 @@
-#include "recipes/number_form.hpp"
+#include "recipes/counter.hpp"
 
 #include "tests/catch.hpp"
 
