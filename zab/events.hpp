@@ -242,6 +242,10 @@ struct DistrustData {
     std::string why;
 };
 
+/// The snapshot was written while transactions were being applied: it is a consistent state only together with the
+/// transactions that follow it up to NEWLEADER.
+inline constexpr std::string_view kFuzzySnapshot = "zabd fuzzy";
+
 /// Leader: open a checkpoint for this learner. Answered by SnapshotOpened; then SNAP and StreamSnapshot follow.
 struct OpenSnapshot {
     LinkId link{};

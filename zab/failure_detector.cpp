@@ -4,6 +4,7 @@
 #include "zab/membership.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace zabd::zab {
@@ -112,6 +113,76 @@ bool FailureDetector::poll_support(std::vector<ServerId> servers, Outputs& out) 
         notify(std::move(servers), {.asks = true}, out);
     }
     return support_.due(replica_.uptime());
+}
+
+void WinnerSupport::on(Instant now, const ElectionMessage& message) {
+    const auto& received = message.notification;
+    const bool decided = received.state == wire::PeerState::kFollowing || received.state == wire::PeerState::kLeading;
+    last_messages_[message.from] = {now, received.zabd.has_value(), decided, received.leader, received.round};
+}
+
+void WinnerSupport::begin(Instant now, ServerId winner, std::int64_t round) {
+    ZABD_ASSERT(now >= begun_at_);
+    winner_ = winner;
+    round_ = round;
+    begun_at_ = now;
+    ask_at_ = now + kPollInterval;
+}
+
+bool WinnerSupport::asks(Instant now) {
+    if (now < ask_at_) return false;
+    ask_at_ = now + kPollInterval;
+    return true;
+}
+
+std::set<ServerId> WinnerSupport::supporters(Instant now) const {
+    std::set<ServerId> found;
+    for (const auto& [server, received] : last_messages_) {
+        const bool counts = received.zabd ? received.decided && now - received.at <= timeout_
+                                          : received.decided || received.round == round_;
+        if (counts && server_id(received.leader) == winner_) found.insert(server);
+    }
+    return found;
+}
+
+bool WinnerSupport::is_zabd(ServerId server) const {
+    const auto found = last_messages_.find(server);
+    return found != last_messages_.end() && found->second.zabd;
+}
+
+void PreVote::on(Instant now, const ElectionMessage& message) {
+    if (!membership_.votes(message.from)) return;
+    const auto& received = message.notification;
+    const bool settled = received.state == wire::PeerState::kFollowing || received.state == wire::PeerState::kLeading;
+    const bool misses = received.zabd && received.zabd->misses_leader;
+    answers_[message.from] = {now, settled ? server_id(received.leader) : std::nullopt, misses};
+}
+
+bool PreVote::asks(Instant now) {
+    if (now < ask_at_) return false;
+    ask_at_ = now + kPollInterval;
+    return true;
+}
+
+bool PreVote::by_quorum(Instant now, ServerId leader) const {
+    const bool outage = unreachable_at_ && now - *unreachable_at_ <= 2 * kFresh;
+    const bool missing_counts = leader != self_ && !outage;
+    std::set<ServerId> without{self_};
+    for (const auto& [voter, answer] : answers_)
+        if (now - answer.at <= kFresh && (answer.follows != leader || (answer.misses && missing_counts)))
+            without.insert(voter);
+    return membership_.has_quorum(without);
+}
+
+Millis PreVote::quorum_reachable_for(Instant now) {
+    std::set<ServerId> reachable{self_};
+    for (const auto& [voter, answer] : answers_)
+        if (now - answer.at <= kFresh) reachable.insert(voter);
+    if (!reach_) reach_ = {now, now};
+    if (membership_.has_quorum(reachable)) return now - reach_->answered_since;
+    if (now - reach_->asked_since > kFresh) unreachable_at_ = now;
+    reach_->answered_since = now;
+    return Millis(0);
 }
 
 }  // namespace zabd::zab

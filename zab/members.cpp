@@ -1,9 +1,10 @@
 #include "zab/members.hpp"
 
 #include "base/assert.hpp"
-#include "zab/members_check.hpp"
+#include "zab/configuration.hpp"
 #include "zab/participant.hpp"
 
+#include <set>
 #include <utility>
 
 namespace zabd::zab {
@@ -130,6 +131,27 @@ void Members::propose(std::optional<Configuration> members, bool logged) {
     logged_ = logged;
     joint_ = proposed_ ? Membership::joint(committed_.membership, proposed_->membership) : committed_.membership;
     ++revision_;
+}
+
+wire::EnsembleLines recorded_members(std::string_view stored) {
+    return wire::readable_server_lines(stored.substr(0, stored.find(kBeforeAnnounced)));
+}
+
+MembersConflict members_conflict(const wire::EnsembleLines& recorded, const ConfiguredMembers& configured) {
+    using enum MembersConflict;
+    const auto former = quorums_of(recorded);
+    if (!former) return kNone;
+    const auto& [self, membership, dynamic] = configured;
+    if (recorded.version != Zxid{}) {
+        if (!dynamic) return membership.has_quorums_of(*former) ? kNone : kReconfigIgnored;
+        return dynamic->version == recorded.version && *dynamic != recorded ? kVersionReused : kNone;  // the newer win
+    }
+    // An observer commits nothing, and a single server leaves nobody behind.
+    if (!membership.votes(self) || recorded.servers.size() == 1) return kNone;
+    std::set<ServerId> left_out;
+    for (const auto voter : former->voters())
+        if (!membership.may_lead(voter)) left_out.insert(voter);
+    return former->has_quorum(left_out) ? kQuorumLeftOut : kNone;
 }
 
 }  // namespace zabd::zab

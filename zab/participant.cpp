@@ -1,6 +1,7 @@
 #include "zab/participant.hpp"
 
 #include "base/assert.hpp"
+#include "base/time.hpp"
 #include "wire/ensemble_key.hpp"
 #include "zab/consistency_check.hpp"
 #include "zab/election/voter.hpp"
@@ -10,15 +11,40 @@
 #include "zab/learner/learner.hpp"
 #include "zab/learner/promise.hpp"
 #include "zab/replica.hpp"
-#include "zab/unserved_report.hpp"
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
+#include <string>
 #include <utility>
 
 namespace zabd::zab {
 
 namespace {
+
+/// When to say why clients are not served: some seconds after it began, and then ever more rarely.
+class UnservedReport {
+public:
+    static constexpr Millis kFirst{5000};
+    static constexpr Millis kMax{600'000};
+
+    /// True at most once for each time that a report is due.
+    [[nodiscard]] bool due(Instant now, bool serving) {
+        if (serving) {
+            *this = {};
+            return false;
+        }
+        if (!at_) at_ = now + kFirst;
+        if (now < *at_) return false;
+        pause_ = std::min(pause_ * 2, kMax);
+        at_ = now + pause_;
+        return true;
+    }
+
+private:
+    std::optional<Instant> at_;
+    Millis pause_ = kFirst;
+};
 
 /// A server without learners needs no records in memory for them.
 Options without_window(Options options) {

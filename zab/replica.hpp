@@ -31,6 +31,9 @@ namespace zabd::zab {
 
 using Outputs = std::vector<Output>;
 
+/// "12 s", for messages.
+[[nodiscard]] inline std::string seconds_text(Millis time) { return std::to_string(time.count() / 1000) + " s"; }
+
 class Replica {
 public:
     Replica(const Options& options, const Recovered& recovered);

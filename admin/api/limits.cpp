@@ -8,7 +8,7 @@
 #include "client/as_value.hpp"
 #include "client/client.hpp"
 #include "core/inspect/inspect.hpp"
-#include "znode/limit_lines.hpp"
+#include "znode/limit_rules.hpp"
 #include "znode/path.hpp"
 
 #include <nlohmann/json.hpp>

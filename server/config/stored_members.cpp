@@ -2,7 +2,6 @@
 
 #include "server/config/keys_ensemble.hpp"
 #include "zab/members.hpp"
-#include "zab/members_check.hpp"
 
 #include <fmt/format.h>
 

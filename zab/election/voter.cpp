@@ -3,7 +3,6 @@
 #include "base/assert.hpp"
 #include "wire/server_lines.hpp"
 #include "zab/ensemble_id.hpp"
-#include "zab/unserved_report.hpp"
 
 #include <utility>
 

@@ -5,7 +5,6 @@
 #include "wire/ensemble_key.hpp"
 #include "zab/membership.hpp"
 #include "zab/participant.hpp"
-#include "zab/unserved_report.hpp"
 
 #include <cstdint>
 #include <utility>

@@ -2,9 +2,9 @@
 
 #include "base/assert.hpp"
 #include "base/text.hpp"
+#include "zab/events.hpp"
 #include "zab/leader/sync_plan.hpp"
 #include "zab/membership.hpp"
-#include "zab/snapshot_note.hpp"
 
 #include <utility>
 

@@ -2,7 +2,7 @@
 
 #include "base/assert.hpp"
 #include "wire/jute.hpp"
-#include "zab/alive.hpp"
+#include "zab/heartbeats.hpp"
 
 #include <algorithm>
 

@@ -10,7 +10,6 @@
 #include "base/bytes.hpp"
 #include "base/time.hpp"
 #include "wire/quorum.hpp"
-#include "zab/contact.hpp"
 #include "zab/heartbeats.hpp"
 #include "zab/replica.hpp"
 

@@ -1,7 +1,7 @@
 #include "zab/leader/learners.hpp"
 
 #include "base/assert.hpp"
-#include "zab/alive.hpp"
+#include "zab/heartbeats.hpp"
 
 #include <algorithm>
 #include <functional>

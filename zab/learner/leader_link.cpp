@@ -2,8 +2,8 @@
 
 #include "base/assert.hpp"
 #include "wire/jute.hpp"
-#include "zab/alive.hpp"
 #include "zab/events.hpp"
+#include "zab/heartbeats.hpp"
 #include "zab/membership.hpp"
 
 #include <algorithm>

@@ -3,7 +3,6 @@
 #include "base/assert.hpp"
 #include "base/text.hpp"
 #include "zab/membership.hpp"
-#include "zab/unserved_report.hpp"
 
 #include <cstdint>
 #include <utility>

@@ -6,8 +6,8 @@
 #include "wire/jute.hpp"
 #include "wire/txns.hpp"
 #include "zab/configuration.hpp"
+#include "zab/events.hpp"
 #include "zab/membership.hpp"
-#include "zab/snapshot_note.hpp"
 
 #include <algorithm>
 #include <string>

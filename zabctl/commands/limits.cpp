@@ -1,6 +1,6 @@
 #include "client/as_value.hpp"
 #include "zabctl/command.hpp"
-#include "znode/limit_lines.hpp"
+#include "znode/limit_rules.hpp"
 #include "znode/path.hpp"
 
 #include <fmt/format.h>

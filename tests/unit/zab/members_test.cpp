@@ -3,7 +3,6 @@
 #include "tests/catch.hpp"
 #include "wire/server_lines.hpp"
 #include "zab/configuration.hpp"
-#include "zab/members_check.hpp"
 #include "zab/participant.hpp"
 
 #include <set>
