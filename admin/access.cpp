@@ -107,9 +107,9 @@ Caller token_holder(AccessRole role, const std::string& name) {
 }
 
 /// Refuses writes without the headers that protect against requests of other sites.
-std::optional<Refused> check_write(const http::Request& request, bool takes_file) {
+std::optional<Refused> check_write(const http::Request& request, bool accepts_file) {
     // As ZooKeeper's users send it. No form can have this type, so no page of another site can send it unasked.
-    if (takes_file && equal_but_for_case("application/octet-stream", request.header("content-type")))
+    if (accepts_file && equal_but_for_case("application/octet-stream", request.header("content-type")))
         return std::nullopt;
     if (!has_script_header(request)) {
         return refused(403, "Forbidden", "requests other than GET need the header X-Zabd-Request: 1");
@@ -130,7 +130,7 @@ AccessRole anonymous_role_of(const server::Config& config) {
 
 }  // namespace
 
-void Access::follow(const server::Config& config) { anonymous_role_ = anonymous_role_of(config); }
+void Access::update_config(const server::Config& config) { anonymous_role_ = anonymous_role_of(config); }
 
 Access::Access(const server::Config& config)
     : config_(config.admin),
@@ -182,7 +182,7 @@ std::optional<Refused> Access::check_site(const http::Request& request, bool is_
 }
 
 std::variant<Caller, Refused> Access::caller_of(const http::Request& request, AccessRole needs, Instant now,
-                                                bool takes_file) {
+                                                bool accepts_file) {
     if (needs == AccessRole::kNobody) return named(AccessRole::kNobody, "anonymous");
     auto caller = named(anonymous_role_, "anonymous");
     const auto authorization = request.header("authorization");
@@ -226,7 +226,7 @@ std::variant<Caller, Refused> Access::caller_of(const http::Request& request, Ac
     if (caller.role < needs)
         return refused(403, "Forbidden", "this needs the role operator; the caller has the role reader");
     if (!is_read(request)) {
-        if (auto refusal = check_write(request, takes_file)) return std::move(*refusal);
+        if (auto refusal = check_write(request, accepts_file)) return std::move(*refusal);
     }
     add_connection_identities(caller, request);
     return caller;

@@ -45,16 +45,16 @@ public:
 
     explicit Access(const server::Config& config);
     /// After a reconfig, which may have closed the last port for anonymous clients.
-    void follow(const server::Config& config);
+    void update_config(const server::Config& config);
 
     [[nodiscard]] const TrustedProxies& proxies() const { return proxies_; }
     /// Refuses requests with a foreign Host header, and requests made by another site's page. nullopt: accepted.
     /// `is_public`: any Origin may ask, as for the scripts of the page.
     [[nodiscard]] std::optional<Refused> check_site(const http::Request& request, bool is_public = false) const;
     /// Call after check_site(). Returns the authenticated caller if it has the role `needs`. AccessRole::kNobody: everybody
-    /// is accepted, as an anonymous caller without a role. `takes_file`: the body need not be JSON.
+    /// is accepted, as an anonymous caller without a role. `accepts_file`: the body need not be JSON.
     [[nodiscard]] std::variant<Caller, Refused> caller_of(const http::Request& request, AccessRole needs, Instant now,
-                                                          bool takes_file = false);
+                                                          bool accepts_file = false);
 
 private:
     struct Failures {

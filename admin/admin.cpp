@@ -4,17 +4,17 @@
 #include "admin/audit/audit_log.hpp"
 #include "admin/caller_sessions.hpp"
 #include "admin/dispatch.hpp"
-#include "admin/figures/metrics.hpp"
-#include "admin/figures/role_changes.hpp"
-#include "admin/figures/sampler.hpp"
-#include "admin/figures/slow_requests.hpp"
-#include "admin/figures/stages.hpp"
 #include "admin/http/http.hpp"
 #include "admin/local_token.hpp"
+#include "admin/long_poll_limiter.hpp"
 #include "admin/member_queries.hpp"
+#include "admin/metrics/prometheus.hpp"
+#include "admin/metrics/role_changes.hpp"
+#include "admin/metrics/sampler.hpp"
+#include "admin/metrics/slow_requests.hpp"
+#include "admin/metrics/stages.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
-#include "admin/waiting_room.hpp"
 #include "base/host_port.hpp"
 #include "base/text.hpp"
 #include "server/config/budgets.hpp"
@@ -86,9 +86,9 @@ struct Admin::Impl final : public server::RuntimeObserver {
         : config(given),
           audit(std::move(audit_log)),
           sessions(io, config, queries, admin_options(config).connections_max * 5 / 8),
-          figures_file(config.data_dir / "zabd" / "figures", disk_jobs),
+          history_file(config.data_dir / "zabd" / "figures", disk_jobs),
           slow_requests(config.data_dir / "zabd" / "slow-requests", disk_jobs),
-          sampler(io, queries, figures_file, stages),
+          sampler(io, queries, history_file, stages),
           member_queries(io, queries, config),
           services{io,      config,       queries,       data,   sessions, waiting_locks, waiting_reads,
                    sampler, role_changes, slow_requests, stages, *audit,   member_queries},
@@ -113,7 +113,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
         add_member_routes(router, services);
         add_limit_routes(router, services);
         add_key_routes(router, services);
-        add_running_routes(router, services);
+        add_server_info_routes(router, services);
         add_top_routes(router, services);
         add_load_routes(router, services);
         add_slow_request_routes(router, services);
@@ -183,7 +183,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
     void run() {
         ::pthread_setname_np(::pthread_self(), "zabd-admin");
         while (!io.stopped()) run_some([this] { io.run(); });
-        token_door.reset();
+        token_listener.reset();
         if (endpoint) endpoint->stop();
         if (provider) provider->stop();
         if (secure_provider) secure_provider->stop();
@@ -211,7 +211,8 @@ struct Admin::Impl final : public server::RuntimeObserver {
             slow_requests.open();
             sampler.start();
         });
-        if (endpoint) token_door = announce_local_token(io, config, {.client = client_port, .http = endpoint->port()});
+        if (endpoint)
+            token_listener = announce_local_token(io, config, {.client = client_port, .http = endpoint->port()});
         // Blocks signals in the new thread: the main thread waits for them.
         sigset_t all, before;
         ::sigfillset(&all);
@@ -240,7 +241,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
     void on_members(const zab::Configuration& members) override {
         asio::post(io, [this, members] {
             config.set_members(members);
-            access.follow(config);
+            access.update_config(config);
         });
     }
     void on_message(wire::MemberMessage message) override { member_queries.receive(std::move(message)); }
@@ -254,9 +255,9 @@ struct Admin::Impl final : public server::RuntimeObserver {
     asio::io_context io{1};
     std::optional<asio::executor_work_guard<asio::io_context::executor_type>> work{asio::make_work_guard(io)};
     CallerSessions sessions;  // has more places than waiting_locks, whose requests keep one
-    WaitingRoom waiting_locks{admin_options(config).connections_max / 2};
-    WaitingRoom waiting_reads{admin_options(config).connections_max / 4};
-    FiguresFile figures_file;
+    LongPollLimiter waiting_locks{admin_options(config).connections_max / 2};
+    LongPollLimiter waiting_reads{admin_options(config).connections_max / 4};
+    HistoryFile history_file;
     SlowRequests slow_requests;
     DiskJobs disk_jobs;
     Sampler sampler;
@@ -269,7 +270,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
     std::optional<http::Server> endpoint;
     std::optional<http::Server> provider;
     std::optional<http::Server> secure_provider;
-    std::unique_ptr<server::LocalListener> token_door;
+    std::unique_ptr<server::LocalListener> token_listener;
     std::thread thread;
 };
 

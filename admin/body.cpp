@@ -63,8 +63,8 @@ std::size_t parsed_bytes(std::string_view text) {
     return 2 * text.size() + values * kValueBytes;
 }
 
-std::optional<std::size_t> count_in(const http::Request& request, std::string_view name, std::size_t missing,
-                                    std::size_t max) {
+std::optional<std::size_t> count_parameter(const http::Request& request, std::string_view name, std::size_t missing,
+                                           std::size_t max) {
     const auto text = request.parameter(name);
     if (!text) return missing;
     const auto number = parse_number<std::size_t>(*text).value_or(0);

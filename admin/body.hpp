@@ -30,8 +30,8 @@ inline constexpr std::int64_t kPageMax = 1000;
 inline constexpr const char* kBadCursor = "invalid cursor: use the value of next from the previous page";
 
 /// A parameter from 1 to `max`; larger numbers give `max`, and without the parameter it is `missing`. nullopt: invalid.
-[[nodiscard]] std::optional<std::size_t> count_in(const http::Request& request, std::string_view name,
-                                                  std::size_t missing, std::size_t max);
+[[nodiscard]] std::optional<std::size_t> count_parameter(const http::Request& request, std::string_view name,
+                                                         std::size_t missing, std::size_t max);
 
 /// About the memory that the JSON text takes when it is parsed and read. Many small values take far more than their text.
 [[nodiscard]] std::size_t parsed_bytes(std::string_view text);

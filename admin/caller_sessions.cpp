@@ -25,7 +25,7 @@ using Clock = std::chrono::steady_clock;
 
 constexpr const char* kSecretHeader = "x-zabd-session";
 
-[[noreturn]] void fail_unserved(std::string_view why) { throw RequestFailed{error_reply(503, "NotServing", why)}; }
+[[noreturn]] void fail_not_serving(std::string_view why) { throw RequestFailed{error_reply(503, "NotServing", why)}; }
 
 int socket_to_core(server::Queries& queries, const Caller& caller) {
     std::array<int, 2> ends{};
@@ -42,25 +42,25 @@ void require_admitted(const std::error_code& first_result) {
     if (first_result == client::Errc::kSessionClosedRequireAuth || first_result == client::Errc::kAuthFailed)
         throw RequestFailed{error_reply(wire::ErrorCode::kSessionClosedRequireAuth, "")};
     if (first_result)
-        fail_unserved("the server did not admit the session: it has lost its quorum, or a limit is reached");
+        fail_not_serving("the server did not admit the session: it has lost its quorum, or a limit is reached");
 }
 
 /// The client ends before the turn does.
-struct SessionVisit {
-    std::shared_ptr<void> turn;
+struct Attachment {
+    std::shared_ptr<void> slot;
     CallerClient client;
 };
 
 }  // namespace
 
-struct CallerSessions::Turns {
+struct CallerSessions::Slots {
     [[nodiscard]] bool is_free(SessionId id, const std::string& address) const {
         std::size_t own = 0;
         for (const auto& [session, from] : taken) {
             if (session == id && (id != SessionId::kNone || from == address)) return false;
             own += from == address ? 1 : 0;
         }
-        return taken.size() < kVisitsMax && own < kVisitsMax / 2;
+        return taken.size() < kAttachedMax && own < kAttachedMax / 2;
     }
 
     std::multimap<SessionId, std::string> taken;  // with the caller's address
@@ -74,7 +74,7 @@ CallerSessions::CallerSessions(asio::io_context& io, const server::Config& confi
       executor_(io.get_executor()),
       shared_max_(shared_max),
       idle_timer_(io),
-      turns_(std::make_shared<Turns>(Turns{.taken = {}, .freed = asio::steady_timer(io)})) {
+      slots_(std::make_shared<Slots>(Slots{.taken = {}, .freed = asio::steady_timer(io)})) {
     close_idle_later();
 }
 
@@ -87,7 +87,7 @@ void CallerSessions::stop() {
 asio::awaitable<core::Status> CallerSessions::require_serving() const {
     auto query = [](server::QueryContext& context) { return context.core().status(); };
     auto status = co_await ask(queries_, query);
-    if (!status.serving) fail_unserved("this server has no quorum: try another member");
+    if (!status.serving) fail_not_serving("this server has no quorum: try another member");
     co_return status;
 }
 
@@ -107,7 +107,7 @@ asio::awaitable<CallerClient> CallerSessions::shared(const Caller& caller) {
     if (!shared_.contains(caller.identities)) {
         // On a full disk, the reserve for sessions is for clients that can still read.
         if (!status.has_room_for_writes) throw RequestFailed{error_reply(wire::ErrorCode::kSystemError, "")};
-        make_room();
+        evict_if_full();
         shared_.emplace(caller.identities, std::make_shared<Shared>(Shared{connect(caller, {})}));
     }
     const auto session = shared_.at(caller.identities);
@@ -121,11 +121,11 @@ asio::awaitable<CallerClient> CallerSessions::shared(const Caller& caller) {
     co_return client;
 }
 
-void CallerSessions::make_room() {
+void CallerSessions::evict_if_full() {
     if (shared_.size() < shared_max_) return;
     const auto need = [](const auto& entry) { return std::pair(entry.second->client.use_count(), entry.second->used); };
     const auto spare = std::ranges::min_element(shared_, {}, need);
-    if (spare->second->client.use_count() > 1) fail_unserved("too many different callers write at once: try again");
+    if (spare->second->client.use_count() > 1) fail_not_serving("too many different callers write at once: try again");
     shared_.erase(spare);
 }
 
@@ -141,7 +141,7 @@ void CallerSessions::close_idle_later() {
 }
 
 asio::awaitable<CallerClient> CallerSessions::named_or_shared(const Call& call) {
-    return names_session(call.request) ? visit(call) : shared(call.caller);
+    return names_session(call.request) ? attach(call) : shared(call.caller);
 }
 
 asio::awaitable<CallerClient> CallerSessions::shared_only(const Call& call) {
@@ -154,8 +154,8 @@ asio::awaitable<CallerClient> CallerSessions::shared_only(const Call& call) {
 
 asio::awaitable<CallerClient> CallerSessions::open(const Call& call, client::Millis timeout) {
     co_await require_serving();
-    const auto turn = co_await take_turn(SessionId::kNone, call.caller.address);
-    co_await require_room_for(call.caller.address);
+    const auto slot = co_await acquire_slot(SessionId::kNone, call.caller.address);
+    co_await check_session_limit(call.caller.address);
     timeout = std::min(std::max(timeout, config_.session_timeout_min), config_.session_timeout_max);
     auto client = connect(call.caller, {.session_timeout = timeout, .renew_session = false});
     const auto [error] = co_await client->sync("/", kAsValue);
@@ -164,25 +164,25 @@ asio::awaitable<CallerClient> CallerSessions::open(const Call& call, client::Mil
     co_return client;
 }
 
-asio::awaitable<CallerClient> CallerSessions::try_visit(const Call& call, SessionSecret secret) {
+asio::awaitable<CallerClient> CallerSessions::try_attach(const Call& call, SessionSecret secret) {
     co_await require_serving();
-    const auto visit = std::make_shared<SessionVisit>();
-    visit->turn = co_await take_turn(secret.session.id, call.caller.address);
+    const auto attachment = std::make_shared<Attachment>();
+    attachment->slot = co_await acquire_slot(secret.session.id, call.caller.address);
     // The caller may have repeated the request elsewhere long ago, and gone on.
-    if (call.request.hung_up()) fail_unserved("the caller has closed its connection; nothing was done");
+    if (call.request.hung_up()) fail_not_serving("the caller has closed its connection; nothing was done");
     const auto timeout = std::min(std::max(secret.timeout, config_.session_timeout_min), config_.session_timeout_max);
-    visit->client =
+    attachment->client =
         connect(call.caller, {.session_timeout = timeout, .session = secret.session, .renew_session = false});
-    static_cast<void>(visit->client->session());  // from now on its destructor leaves the session open
-    const auto [error] = co_await visit->client->connected(kOperationMax, kAsValue);
+    static_cast<void>(attachment->client->session());  // from now on its destructor leaves the session open
+    const auto [error] = co_await attachment->client->connected(kOperationMax, kAsValue);
     if (error == client::Errc::kSessionExpired) co_return nullptr;
-    if (error) fail_unserved("this server did not confirm the session in time: try another member");
-    co_return CallerClient(visit, visit->client.get());
+    if (error) fail_not_serving("this server did not confirm the session in time: try another member");
+    co_return CallerClient(attachment, attachment->client.get());
 }
 
-asio::awaitable<CallerClient> CallerSessions::visit(const Call& call) {
+asio::awaitable<CallerClient> CallerSessions::attach(const Call& call) {
     const auto secret = require_session(call.request);
-    auto client = co_await try_visit(call, secret);
+    auto client = co_await try_attach(call, secret);
     if (!client) throw RequestFailed{session_ended_reply()};
     co_return client;
 }
@@ -191,7 +191,7 @@ asio::awaitable<CallerClient> CallerSessions::visit(const Call& call) {
 asio::awaitable<bool> CallerSessions::close(const Call& call, SessionSecret secret) {
     constexpr int kAttemptsMax = 8;
     for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
-        const auto client = co_await try_visit(call, secret);
+        const auto client = co_await try_attach(call, secret);
         if (!client) co_return attempt != 0;
         co_await client->close(kAsValue);
         const bool open = co_await is_open(secret.session.id);
@@ -201,30 +201,30 @@ asio::awaitable<bool> CallerSessions::close(const Call& call, SessionSecret secr
         error_reply(504, "Timeout", "the session is still open: its client resumed it after every attempt")};
 }
 
-asio::awaitable<std::shared_ptr<void>> CallerSessions::take_turn(SessionId id, std::string address) {
+asio::awaitable<std::shared_ptr<void>> CallerSessions::acquire_slot(SessionId id, std::string address) {
     const auto deadline = Clock::now() + kOperationMax;
-    while (!turns_->is_free(id, address)) {
-        if (Clock::now() >= deadline) fail_unserved("too many requests of sessions are under way: try again");
-        if (turns_->freed.expiry() <= Clock::now()) turns_->freed.expires_after(kOperationMax / 10);
-        co_await turns_->freed.async_wait(kAsValue);
+    while (!slots_->is_free(id, address)) {
+        if (Clock::now() >= deadline) fail_not_serving("too many requests of sessions are under way: try again");
+        if (slots_->freed.expiry() <= Clock::now()) slots_->freed.expires_after(kOperationMax / 10);
+        co_await slots_->freed.async_wait(kAsValue);
     }
-    const auto turn = turns_->taken.emplace(id, address);
-    co_return std::shared_ptr<void>(this, [weak = std::weak_ptr(turns_), turn](void*) {
-        const auto turns = weak.lock();
-        if (!turns) return;
-        turns->taken.erase(turn);
-        turns->freed.cancel();
+    const auto slot = slots_->taken.emplace(id, address);
+    co_return std::shared_ptr<void>(this, [weak = std::weak_ptr(slots_), slot](void*) {
+        const auto slots = weak.lock();
+        if (!slots) return;
+        slots->taken.erase(slot);
+        slots->freed.cancel();
     });
 }
 
-asio::awaitable<void> CallerSessions::require_room_for(std::string address) {
+asio::awaitable<void> CallerSessions::check_session_limit(std::string address) {
     const auto max = config_.connections_per_address_max;
-    const auto has_room = [&] {
+    const auto within_limit = [&] {
         const auto count = std::ranges::count_if(opened_, [&](const auto& entry) { return entry.second == address; });
-        return opened_.size() + turns_->taken.count(SessionId::kNone) <= kOpenedMax &&
+        return opened_.size() + slots_->taken.count(SessionId::kNone) <= kOpenedMax &&
                (max == 0 || std::cmp_less(count, max));
     };
-    if (has_room()) co_return;
+    if (within_limit()) co_return;
     auto query = [opened = opened_](server::QueryContext& context) mutable {
         std::erase_if(opened,
                       [&](const auto& entry) { return context.core().inspect().session(entry.first).has_value(); });
@@ -232,7 +232,7 @@ asio::awaitable<void> CallerSessions::require_room_for(std::string address) {
     };
     const auto ended = co_await ask(queries_, std::move(query));
     for (const auto& entry : ended) opened_.erase(entry.first);
-    if (has_room()) co_return;
+    if (within_limit()) co_return;
     const auto why = fmt::format(
         "this server opens at most {} sessions over HTTP, and maxClientCnxns={} for one address", kOpenedMax, max);
     throw RequestFailed{error_reply(503, "TooManySessions", why)};

@@ -7,7 +7,7 @@
 //           only its owner keeps it alive, and no member keeps anything that another one would need.
 // Turns     A session has one connection, so its visits here take turns, and nothing waits for long in one. A visit at
 //           another member takes the connection away, and a write in flight then fails with kConnectionLoss.
-// Bounds    kVisitsMax visits at a time, and half as many from one address, which a limit may slow down. Others wait for
+// Bounds    kAttachedMax visits at a time, and half as many from one address, which a limit may slow down. Others wait for
 //           kOperationMax. This process has opened at most kOpenedMax owned sessions, and maxClientCnxns for one address.
 // Errors    A function that cannot return a connected client throws RequestFailed. Nothing was written then.
 // Threads   Used on the admin thread only. Arguments must outlive the coroutines.
@@ -40,7 +40,7 @@ using CallerClient = std::shared_ptr<client::Client>;
 class CallerSessions {
 public:
     static constexpr std::size_t kOpenedMax = 1000;
-    static constexpr std::size_t kVisitsMax = 32;
+    static constexpr std::size_t kAttachedMax = 32;
     static constexpr std::chrono::seconds kIdleMax{60};
     static constexpr std::chrono::milliseconds kOperationMax{5000};  // for each operation, and to connect
 
@@ -52,7 +52,7 @@ public:
     /// Opens an owned session.
     [[nodiscard]] boost::asio::awaitable<CallerClient> open(const Call& call, client::Millis timeout);
     /// Visits the session that the request names, which renews it. Throws BadRequest if it names none.
-    [[nodiscard]] boost::asio::awaitable<CallerClient> visit(const Call& call);
+    [[nodiscard]] boost::asio::awaitable<CallerClient> attach(const Call& call);
     [[nodiscard]] boost::asio::awaitable<CallerClient> named_or_shared(const Call& call);
     /// For work that is too long for a visit. Throws BadRequest if the request names a session, because its caller
     /// expects the write to fail once that session has ended.
@@ -72,17 +72,17 @@ private:
         std::chrono::steady_clock::time_point used{};
         bool admitted = false;
     };
-    struct Turns;
+    struct Slots;
 
     boost::asio::awaitable<core::Status> require_serving() const;
     [[nodiscard]] CallerClient connect(const Caller& caller, client::Options options) const;
     /// Null: the session has ended, or the secret is wrong.
-    boost::asio::awaitable<CallerClient> try_visit(const Call& call, SessionSecret secret);
-    void make_room();
+    boost::asio::awaitable<CallerClient> try_attach(const Call& call, SessionSecret secret);
+    void evict_if_full();
     void close_idle_later();
     /// SessionId::kNone: to open one, which an address does one at a time.
-    boost::asio::awaitable<std::shared_ptr<void>> take_turn(SessionId id, std::string address);
-    boost::asio::awaitable<void> require_room_for(std::string address);
+    boost::asio::awaitable<std::shared_ptr<void>> acquire_slot(SessionId id, std::string address);
+    boost::asio::awaitable<void> check_session_limit(std::string address);
 
     const server::Config& config_;
     server::Queries& queries_;
@@ -90,7 +90,7 @@ private:
     std::size_t shared_max_;
     std::map<std::vector<wire::Id>, std::shared_ptr<Shared>> shared_;  // by the callers' identities
     boost::asio::steady_timer idle_timer_;
-    std::shared_ptr<Turns> turns_;             // a turn may outlive this object
+    std::shared_ptr<Slots> slots_;             // a turn may outlive this object
     std::map<SessionId, std::string> opened_;  // with the caller's address; some may have ended
 };
 

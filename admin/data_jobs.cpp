@@ -17,7 +17,7 @@ http::Response error_reply(const Error& error) {
     return error_reply(status, status == 503 ? "NotServing" : "Failed", error.where);
 }
 
-std::optional<http::Response> refusal_of_data(const Services& services, const Call& call, std::string_view does) {
+std::optional<http::Response> check_data_access(const Services& services, const Call& call, std::string_view does) {
     if (!services.config.backup.snapshot_enabled)
         return error_reply(503, "Disabled", "this is disabled by admin.snapshot.enabled=false");
     spdlog::info("user={} address={} {}", printable(call.caller.user), call.request.remote_address, printable(does));

@@ -41,7 +41,7 @@ private:
 
 /// The answer if admin.snapshot.enabled=false forbids reading data past their ACLs. Otherwise the log gets a line that
 /// says who `does` so.
-[[nodiscard]] std::optional<http::Response> refusal_of_data(const Services& services, const Call& call,
-                                                            std::string_view does);
+[[nodiscard]] std::optional<http::Response> check_data_access(const Services& services, const Call& call,
+                                                              std::string_view does);
 
 }  // namespace zabd::admin

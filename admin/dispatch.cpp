@@ -57,7 +57,7 @@ asio::awaitable<void> receive_body(const Route& route, http::Request& request) {
     constexpr std::size_t kCopies = 4;
     co_await request.memory->reserve(kCopies * request.body_bytes + kValuesBytes);
     co_await request.read_body(kCopies);
-    const bool is_json = route.file_bytes_max == 0 && !route.takes_any_type;
+    const bool is_json = route.file_bytes_max == 0 && !route.accepts_any_type;
     request.memory->use(request.body.size() + (is_json ? parsed_bytes(request.body) : 0));
 }
 
@@ -88,7 +88,7 @@ asio::awaitable<http::Response> answer(const Router& router, Access& access, htt
     if (auto refused = access.check_site(request, is_public); refused && !probe) co_return std::move(refused->response);
     if (found.route == nullptr) co_return no_such_route(found.allowed);
     // Clients call raw bytes anything. It is X-Zabd-Request that keeps other sites out, and it is still required.
-    if (found.route->takes_any_type) request.headers["content-type"] = "application/json";
+    if (found.route->accepts_any_type) request.headers["content-type"] = "application/json";
     auto decision = access.caller_of(request, found.route->needs, instant_of(std::chrono::steady_clock::now()),
                                      found.route->file_bytes_max != 0);
     if (auto* refused = std::get_if<Refused>(&decision)) {

@@ -25,7 +25,7 @@ constexpr std::size_t kReasonBytesMax = 200;
 
 }  // namespace
 
-void put_missing(nlohmann::json& body, const Missing& missing) {
+void put_missing(nlohmann::json& body, const MissingMembers& missing) {
     for (const auto& [server, reason] : missing)
         body["missing"].push_back({{"server", std::to_underlying(server)}, {"reason", reason}});
 }
@@ -46,7 +46,7 @@ MemberQueries::MemberQueries(asio::io_context& io, server::Queries& queries, con
       answers_(config.admin.enabled),
       next_number_(std::chrono::system_clock::now().time_since_epoch().count()) {}
 
-std::vector<ServerId> MemberQueries::named(const std::optional<std::string>& servers) const {
+std::vector<ServerId> MemberQueries::select(const std::optional<std::string>& servers) const {
     if (servers && servers != "all" && servers != "this") throw BadRequest{"the parameter servers must be all or this"};
     std::set<ServerId> all{self_};
     if (servers == "all" && config_.ensemble)
@@ -56,25 +56,24 @@ std::vector<ServerId> MemberQueries::named(const std::optional<std::string>& ser
 
 // --- asking ----------------------------------------------------------------------------------------------------------
 
-asio::awaitable<Gathered<std::string>> MemberQueries::gather(std::vector<ServerId> servers, std::string question,
-                                                             std::chrono::milliseconds patience) {
-    const auto round = std::make_shared<Round>(Round{asio::steady_timer(io_, patience)});
+asio::awaitable<Gathered<std::string>> MemberQueries::gather(std::vector<ServerId> servers, std::string request,
+                                                             std::chrono::milliseconds timeout) {
+    const auto round = std::make_shared<Round>(Round{asio::steady_timer(io_, timeout)});
     const auto number = next_number_++;
     std::erase_if(rounds_, [](const auto& entry) { return entry.second.expired(); });
     rounds_.emplace(number, round);
     for (const auto server : servers) {
         if (server == self_) continue;
         round->awaited.insert(server);
-        send({MessageKind::kQuestion, self_, server, number, question});
+        send({MessageKind::kQuestion, self_, server, number, request});
     }
     if (std::ranges::count(servers, self_) != 0) {
-        auto own = co_await answer_here(question);
+        auto own = co_await answer_locally(request);
         round->gathered.answers.emplace(self_, std::move(own));
     }
     if (!round->awaited.empty()) co_await round->deadline.async_wait(client::kAsValue);
     for (const auto server : round->awaited)
-        round->gathered.missing.emplace(server,
-                                        fmt::format("it has not answered within {} s", patience.count() / 1000));
+        round->gathered.missing.emplace(server, fmt::format("it has not answered within {} s", timeout.count() / 1000));
     co_return std::move(round->gathered);
 }
 
@@ -89,8 +88,8 @@ void MemberQueries::handle(wire::MemberMessage message) {
     if (message.kind == MessageKind::kQuestion) {
         if (!config_.ensemble->servers.contains(message.from))
             return reply(message, MessageKind::kRefusal, "it does not know this server as a member");
-        if (answering_ == kAnsweringMax) return reply(message, MessageKind::kRefusal, "it has too many questions");
-        ++answering_;
+        if (in_flight_ == kInFlightMax) return reply(message, MessageKind::kRefusal, "it has too many questions");
+        ++in_flight_;
         return asio::co_spawn(io_, answer_member(std::move(message)), asio::detached);
     }
     const auto found = rounds_.find(message.number);
@@ -106,26 +105,26 @@ void MemberQueries::handle(wire::MemberMessage message) {
 
 // --- answering -------------------------------------------------------------------------------------------------------
 
-asio::awaitable<std::string> MemberQueries::answer_here(std::string_view question) {
-    const auto topic = topics_.find(wire::decoded<Topic>(question).value_or(Topic{}));
+asio::awaitable<std::string> MemberQueries::answer_locally(std::string_view request) {
+    const auto topic = topics_.find(wire::decoded<Topic>(request).value_or(Topic{}));
     if (topic == topics_.end()) throw std::runtime_error("its version does not know this question");
-    return topic->second(question.substr(sizeof(Topic)));
+    return topic->second(request.substr(sizeof(Topic)));
 }
 
-asio::awaitable<void> MemberQueries::answer_member(wire::MemberMessage question) {
+asio::awaitable<void> MemberQueries::answer_member(wire::MemberMessage request) {
     try {
-        auto answer = co_await answer_here(question.content);
-        reply(question, MessageKind::kAnswer, std::move(answer));
+        auto answer = co_await answer_locally(request.content);
+        reply(request, MessageKind::kAnswer, std::move(answer));
     } catch (const BadRequest& wrong) {
-        reply(question, MessageKind::kRefusal, wrong.message);
+        reply(request, MessageKind::kRefusal, wrong.message);
     } catch (const std::exception& failure) {
-        reply(question, MessageKind::kRefusal, failure.what());
+        reply(request, MessageKind::kRefusal, failure.what());
     }
-    --answering_;
+    --in_flight_;
 }
 
-void MemberQueries::reply(const wire::MemberMessage& question, MessageKind kind, std::string content) {
-    send({kind, self_, question.from, question.number, std::move(content)});
+void MemberQueries::reply(const wire::MemberMessage& request, MessageKind kind, std::string content) {
+    send({kind, self_, request.from, request.number, std::move(content)});
 }
 
 void MemberQueries::send(wire::MemberMessage message) {

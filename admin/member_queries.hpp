@@ -3,7 +3,7 @@
 // Topics    A question is a record (wire/jute.hpp) with the members `kTopic` and `Answer`. Released records never
 //           change: a member refuses a topic that it does not know, so other fields need another topic.
 // Missing   A member that refuses, cannot be reached or answers too late is named with the reason.
-// Bounds    A member works on at most kAnsweringMax questions of others at a time, and refuses more.
+// Bounds    A member works on at most kInFlightMax questions of others at a time, and refuses more.
 // Threads   receive() may be called from any thread, everything else on the admin thread.
 #pragma once
 
@@ -45,20 +45,20 @@ enum class Topic : std::int32_t {
 };
 
 /// Members without an answer, and why.
-using Missing = std::map<ServerId, std::string>;
+using MissingMembers = std::map<ServerId, std::string>;
 /// Sets "missing", unless there are none.
-void put_missing(nlohmann::json& body, const Missing& missing);
+void put_missing(nlohmann::json& body, const MissingMembers& missing);
 
 template <class Answer>
 struct Gathered {
     std::map<ServerId, Answer> answers;
-    Missing missing;
+    MissingMembers missing;
 };
 
 class MemberQueries {
 public:
-    static constexpr std::size_t kAnsweringMax = 32;
-    static constexpr std::chrono::milliseconds kPatience{2000};
+    static constexpr std::size_t kInFlightMax = 32;
+    static constexpr std::chrono::milliseconds kTimeout{2000};
 
     /// All arguments must outlive the object.
     MemberQueries(boost::asio::io_context& io, server::Queries& queries, const server::Config& config);
@@ -66,22 +66,22 @@ public:
     /// 0 on a standalone server.
     [[nodiscard]] ServerId self() const { return self_; }
     /// Whom the parameter `servers` names: "all", or "this" and nothing for this server. Throws BadRequest.
-    [[nodiscard]] std::vector<ServerId> named(const std::optional<std::string>& servers) const;
+    [[nodiscard]] std::vector<ServerId> select(const std::optional<std::string>& servers) const;
 
-    template <class Question>
-    void serve(std::function<boost::asio::awaitable<typename Question::Answer>(Question)> answer) {
-        topics_[Question::kTopic] = [answer](std::string_view bytes) { return answer_as<Question>(answer, bytes); };
+    template <class Request>
+    void serve(std::function<boost::asio::awaitable<typename Request::Answer>(Request)> answer) {
+        topics_[Request::kTopic] = [answer](std::string_view bytes) { return answer_as<Request>(answer, bytes); };
     }
 
     /// This server's own answer has no time limit, and what it throws is passed on.
-    template <class Question>
-    boost::asio::awaitable<Gathered<typename Question::Answer>> ask(std::vector<ServerId> servers, Question question,
-                                                                    std::chrono::milliseconds patience = kPatience) {
-        auto task = gather(std::move(servers), wire::encoded(Question::kTopic) + wire::encoded(question), patience);
+    template <class Request>
+    boost::asio::awaitable<Gathered<typename Request::Answer>> ask(std::vector<ServerId> servers, Request request,
+                                                                   std::chrono::milliseconds timeout = kTimeout) {
+        auto task = gather(std::move(servers), wire::encoded(Request::kTopic) + wire::encoded(request), timeout);
         auto raw = co_await std::move(task);
-        Gathered<typename Question::Answer> gathered{{}, std::move(raw.missing)};
+        Gathered<typename Request::Answer> gathered{{}, std::move(raw.missing)};
         for (const auto& [server, bytes] : raw.answers) {
-            if (auto answer = wire::decoded<typename Question::Answer>(bytes)) {
+            if (auto answer = wire::decoded<typename Request::Answer>(bytes)) {
                 gathered.answers.emplace(server, *std::move(answer));
             } else {
                 gathered.missing.emplace(server, "its answer is malformed");
@@ -95,21 +95,21 @@ public:
 private:
     struct Round;
 
-    template <class Question>
+    template <class Request>
     static boost::asio::awaitable<std::string> answer_as(auto answer, std::string_view bytes) {
-        auto question = wire::decoded<Question>(bytes);
-        if (!question) throw std::runtime_error("the question is malformed");
-        auto task = answer(*std::move(question));
+        auto request = wire::decoded<Request>(bytes);
+        if (!request) throw std::runtime_error("the question is malformed");
+        auto task = answer(*std::move(request));
         const auto answered = co_await std::move(task);
         co_return wire::encoded(answered);
     }
-    boost::asio::awaitable<Gathered<std::string>> gather(std::vector<ServerId> servers, std::string question,
-                                                         std::chrono::milliseconds patience);
+    boost::asio::awaitable<Gathered<std::string>> gather(std::vector<ServerId> servers, std::string request,
+                                                         std::chrono::milliseconds timeout);
     /// `question` begins with its topic, and must outlive the coroutine.
-    boost::asio::awaitable<std::string> answer_here(std::string_view question);
-    boost::asio::awaitable<void> answer_member(wire::MemberMessage question);
+    boost::asio::awaitable<std::string> answer_locally(std::string_view request);
+    boost::asio::awaitable<void> answer_member(wire::MemberMessage request);
     void handle(wire::MemberMessage message);
-    void reply(const wire::MemberMessage& question, wire::MemberMessage::Kind kind, std::string content);
+    void reply(const wire::MemberMessage& request, wire::MemberMessage::Kind kind, std::string content);
     void send(wire::MemberMessage message);
 
     boost::asio::io_context& io_;
@@ -120,7 +120,7 @@ private:
     std::map<Topic, std::function<boost::asio::awaitable<std::string>(std::string_view)>> topics_;
     std::map<std::int64_t, std::weak_ptr<Round>> rounds_;  // by the number of their question
     std::int64_t next_number_;
-    std::size_t answering_ = 0;
+    std::size_t in_flight_ = 0;
 };
 
 }  // namespace zabd::admin

@@ -11,7 +11,7 @@
 namespace zabd::admin {
 namespace {
 
-struct StateQuestion {
+struct StateRequest {
     static constexpr Topic kTopic = Topic::kState;
     struct Answer {
         std::string text;
@@ -22,12 +22,12 @@ struct StateQuestion {
     static void fields(auto&, auto&& visit) { visit(); }
 };
 
-boost::asio::awaitable<StateQuestion::Answer> answer_state(server::Queries& queries) {
+boost::asio::awaitable<StateRequest::Answer> answer_state(server::Queries& queries) {
     auto query = [](server::QueryContext& context) {
         auto status = context.core().status();
         status.connections = status.connected_sessions;
         const auto health = context.health(server::QueryContext::kFileCheckInterval);
-        return StateQuestion::Answer{server::hlth_text(status, context.stats(), health)};
+        return StateRequest::Answer{server::hlth_text(status, context.stats(), health)};
     };
     co_return co_await ask(queries, std::move(query));
 }
@@ -35,12 +35,12 @@ boost::asio::awaitable<StateQuestion::Answer> answer_state(server::Queries& quer
 }  // namespace
 
 MemberStates::MemberStates(Services& services) : services_(services), probes_(services.io, {}) {
-    services.members.serve<StateQuestion>([&services](StateQuestion) { return answer_state(services.queries); });
+    services.members.serve<StateRequest>([&services](StateRequest) { return answer_state(services.queries); });
 }
 
 boost::asio::awaitable<ops::Sightings> MemberStates::ask_all() {
     auto& members = services_.members;
-    auto asking = members.ask(members.named("all"), StateQuestion(), ops::MemberProbes::kAnswerTimeout);
+    auto asking = members.ask(members.select("all"), StateRequest(), ops::MemberProbes::kAnswerTimeout);
     const auto gathered = co_await std::move(asking);
     ops::Sightings states;
     for (const auto& [id, answer] : gathered.answers)

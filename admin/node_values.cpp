@@ -104,8 +104,8 @@ std::string_view name_of(Format format) {
     return std::ranges::find(kFormats, format, [](const auto& known) { return known.second; })->first;
 }
 
-Shown shown(std::string_view data, Format format, std::size_t bytes_max) {
-    Shown result{.format = best_for(data, format), .value = {}, .size = data.size(), .truncated = false};
+EncodedValue encode_value(std::string_view data, Format format, std::size_t bytes_max) {
+    EncodedValue result{.format = best_for(data, format), .value = {}, .size = data.size(), .truncated = false};
     switch (result.format) {
         case Format::kHex: result.value = hex_of(data.substr(0, bytes_max)); break;
         case Format::kBase64: result.value = base64_of(data.substr(0, bytes_max)); break;
@@ -115,7 +115,7 @@ Shown shown(std::string_view data, Format format, std::size_t bytes_max) {
     return result;
 }
 
-json json_of(const Shown& value) {
+json json_of(const EncodedValue& value) {
     return {{"format", name_of(value.format)},
             {"value", value.value},
             {"size", value.size},

@@ -22,7 +22,7 @@ enum class Format : std::uint8_t { kAuto, kText, kJson, kHex, kBase64 };
 
 /// Data as text for the API. If `format` would lose information, the next suitable format is used: text for invalid
 /// JSON, hex for invalid UTF-8. So a client that writes back the value it received changes nothing.
-struct Shown {
+struct EncodedValue {
     Format format = Format::kText;  // never kAuto
     std::string value;
     std::size_t size = 0;  // size of the whole data in bytes
@@ -31,8 +31,8 @@ struct Shown {
 
 /// Converts at most `bytes_max` bytes; text is not cut inside a character. kAuto selects json for a JSON object or
 /// array; text for UTF-8 whose only control characters are tabs and line ends; otherwise hex.
-[[nodiscard]] Shown shown(std::string_view data, Format format, std::size_t bytes_max);
-[[nodiscard]] nlohmann::json json_of(const Shown& value);
+[[nodiscard]] EncodedValue encode_value(std::string_view data, Format format, std::size_t bytes_max);
+[[nodiscard]] nlohmann::json json_of(const EncodedValue& value);
 
 /// Converts a value back to bytes. nullopt: invalid hex, base64 (padding is required) or JSON, or kAuto.
 [[nodiscard]] std::optional<std::string> bytes_of(std::string_view value, Format format);

@@ -42,7 +42,7 @@ struct Route {
     Handler handler;
     std::size_t file_bytes_max = 0;  // if the body is a file, and not JSON
     bool is_probe = false;           // tells no secret and changes nothing, so it may be called by any host name
-    bool takes_any_type = false;     // the body is a value, whatever its Content-Type says
+    bool accepts_any_type = false;   // the body is a value, whatever its Content-Type says
     bool streams_body = false;       // the handler reads it
     std::size_t work_bytes = 0;      // of memory, reserved before the handler runs
 };

@@ -71,7 +71,7 @@ std::string regex_of_glob(std::string_view glob) {
     return regex;
 }
 
-SearchPattern::SearchPattern(std::string_view pattern, Match match) : whole_(match == Match::kGlob) {
+SearchPattern::SearchPattern(std::string_view pattern, Match match) : full_match_(match == Match::kGlob) {
     if (pattern.empty()) throw BadRequest{"the pattern is empty"};
     if (pattern.size() > kBytesMax)
         throw BadRequest{"the pattern is longer than " + std::to_string(kBytesMax) + " bytes"};
@@ -89,7 +89,7 @@ SearchPattern::SearchPattern(std::string_view pattern, Match match) : whole_(mat
 SearchPattern::~SearchPattern() = default;
 
 bool SearchPattern::matches(std::string_view text) const {
-    return whole_ ? re2::RE2::FullMatch(piece(text), *regex_) : re2::RE2::PartialMatch(piece(text), *regex_);
+    return full_match_ ? re2::RE2::FullMatch(piece(text), *regex_) : re2::RE2::PartialMatch(piece(text), *regex_);
 }
 
 }  // namespace zabd::admin

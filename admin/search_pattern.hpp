@@ -38,7 +38,7 @@ public:
 
 private:
     std::unique_ptr<re2::RE2> regex_;
-    bool whole_ = false;
+    bool full_match_ = false;
 };
 
 /// Converts a glob to RE2's syntax.

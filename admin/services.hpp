@@ -23,7 +23,7 @@ class RoleChanges;      // role_changes.hpp
 class Sampler;          // sampler.hpp: figures of the last hour and month
 class SlowRequests;     // slow_requests.hpp
 class StageHistograms;  // stages.hpp
-class WaitingRoom;      // waiting_room.hpp
+class LongPollLimiter;  // long_poll_limiter.hpp
 
 struct Services {
     boost::asio::io_context& io;
@@ -31,8 +31,8 @@ struct Services {
     server::Queries& queries;
     server::DataAccess& data;
     CallerSessions& sessions;
-    WaitingRoom& waiting_locks;
-    WaitingRoom& waiting_reads;
+    LongPollLimiter& waiting_locks;
+    LongPollLimiter& waiting_reads;
     Sampler& sampler;
     RoleChanges& role_changes;
     SlowRequests& slow_requests;
@@ -48,23 +48,23 @@ void add_command_routes(Router& router, Services& services);       // commands.c
 void add_snapshot_routes(Router& router, Services& services);      // commands/snapshot.cpp
 void add_backup_routes(Router& router, Services& services);        // api/backup.cpp
 void add_past_routes(Router& router, Services& services);          // api/past.cpp
-void add_metric_routes(Router& router, Services& services);        // metrics.cpp: /metrics
+void add_metric_routes(Router& router, Services& services);        // prometheus.cpp: /metrics
 void add_tree_routes(Router& router, Services& services);          // api/tree_reads.cpp, api/tree_writes.cpp
 void add_raw_routes(Router& router, Services& services);           // api/raw_values.cpp
 void add_multi_routes(Router& router, Services& services);         // api/multi.cpp
 void add_owner_routes(Router& router, Services& services);         // api/session_owners.cpp
 void add_grant_routes(Router& router, Services& services);         // api/lock_grants.cpp
 void add_event_routes(Router& router, Services& services);         // api/events.cpp
-void add_session_routes(Router& router, Services& services);       // api/sessions.cpp, api/watch_lists.cpp
+void add_session_routes(Router& router, Services& services);       // api/sessions.cpp, api/watches.cpp
 void add_lock_routes(Router& router, Services& services);          // api/locks.cpp
 void add_ensemble_routes(Router& router, Services& services);      // api/ensemble.cpp
 void add_member_routes(Router& router, Services& services);        // api/member_changes.cpp
 void add_limit_routes(Router& router, Services& services);         // api/limits.cpp
 void add_key_routes(Router& router, Services& services);           // api/session_key.cpp
-void add_running_routes(Router& router, Services& services);       // api/running.cpp: storage, stages
+void add_server_info_routes(Router& router, Services& services);   // api/server_info.cpp: storage, stages
 void add_top_routes(Router& router, Services& services);           // api/top.cpp
 void add_load_routes(Router& router, Services& services);          // api/load.cpp
-void add_slow_request_routes(Router& router, Services& services);  // api/slow_list.cpp
+void add_slow_request_routes(Router& router, Services& services);  // api/slow_requests.cpp
 void add_history_routes(Router& router, Services& services);       // api/history.cpp
 void add_setting_routes(Router& router, Services& services);       // api/settings.cpp: config, log level, whoami
 void add_health_routes(Router& router, Services& services);        // health.cpp

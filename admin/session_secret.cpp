@@ -27,7 +27,7 @@ std::string SessionSecret::text() const {
     out.put_long(static_cast<std::int64_t>(session.id));
     out.put_int(static_cast<std::int32_t>(timeout.count()));
     bytes.append(session.password.data(), session.password.size());
-    return shown(bytes, Format::kHex, bytes.size()).value;
+    return encode_value(bytes, Format::kHex, bytes.size()).value;
 }
 
 }  // namespace zabd::admin

@@ -4,8 +4,8 @@
 #include "admin/audit/audit_pages.hpp"
 #include "admin/body.hpp"
 #include "admin/data_jobs.hpp"
+#include "admin/path_visibility.hpp"
 #include "admin/reply.hpp"
-#include "admin/sight.hpp"
 #include "base/number.hpp"
 
 #include <nlohmann/json.hpp>
@@ -22,51 +22,51 @@ namespace asio = boost::asio;
 using nlohmann::json;
 
 constexpr std::int64_t kAuthorsBytesMax = 64 << 20;
-constexpr std::chrono::seconds kAuthorsPatience{10};
+constexpr std::chrono::seconds kAuthorsTimeout{10};
 constexpr const char* kAuditOff = "its audit log is off";
 
-struct AuditQuestion {
+struct AuditRequest {
     static constexpr Topic kTopic = Topic::kAudit;
     struct Answer {
         bool enabled = false;
-        AuditFound found{};
+        AuditResults found{};
 
         static void fields(auto& self, auto&& visit) { visit(self.enabled, self.found); }
     };
     struct Start {
         std::int64_t server = 0;
-        std::string place{};
+        std::string position{};
 
-        static void fields(auto& self, auto&& visit) { visit(self.server, self.place); }
+        static void fields(auto& self, auto&& visit) { visit(self.server, self.position); }
     };
     AuditQuery query;  // without a cursor
     std::vector<Start> starts{};
-    Sight sight{};
+    PathVisibility visibility{};
 
-    static void fields(auto& self, auto&& visit) { visit(self.query, self.starts, self.sight); }
+    static void fields(auto& self, auto&& visit) { visit(self.query, self.starts, self.visibility); }
 };
 
 /// Files are read on a separate thread, so that the admin thread does not wait for the disk.
-asio::awaitable<AuditQuestion::Answer> answer_audit(Services& services, DataJobs& jobs, AuditQuestion question) {
-    AuditQuestion::Answer answer{.enabled = services.audit.enabled()};
-    auto& query = question.query;
+asio::awaitable<AuditRequest::Answer> answer_audit(Services& services, DataJobs& jobs, AuditRequest request) {
+    AuditRequest::Answer answer{.enabled = services.audit.enabled()};
+    auto& query = request.query;
     // Whether a search for a hidden path finds something would tell that the path exists.
     const std::vector wanted{query.path};
-    const auto visible = co_await shown_paths(services.queries, question.sight, wanted);
+    const auto visible = co_await redact_paths(services.queries, request.visibility, wanted);
     if (!answer.enabled || visible != wanted) co_return answer;
-    for (const auto& [server, place] : question.starts)
-        if (server == std::to_underlying(services.members.self())) query.cursor = place;
+    for (const auto& [server, position] : request.starts)
+        if (server == std::to_underlying(services.members.self())) query.cursor = position;
     query.bytes_max = std::min(query.bytes_max, kAuthorsBytesMax);
     const auto search = [&services, query] { return services.audit.search(query); };
     answer.found = co_await jobs.run(search);
     if (answer.found.cursor_bad) throw BadRequest{kBadCursor};
-    if (question.sight.everything) co_return answer;
+    if (request.visibility.everything) co_return answer;
 
     std::vector<json> records;
     std::vector<std::string> paths;
     for (const auto& record : answer.found.records)
         paths.push_back(audit_field(records.emplace_back(json::parse(record.line)), "path"));
-    const auto shown = co_await shown_paths(services.queries, question.sight, paths);
+    const auto shown = co_await redact_paths(services.queries, request.visibility, paths);
     for (std::size_t i = 0; i < records.size(); ++i) {
         if (shown[i] == paths[i]) continue;
         records[i]["path"] = shown[i];
@@ -83,7 +83,7 @@ AuditQuery audit_query_of(const http::Request& request) {
                      .operation = text("operation"),
                      .result = text("result")};
     if (query.path.size() > 1 && query.path.ends_with('/')) query.path.pop_back();
-    const auto limit = count_in(request, "limit", kPageDefault, kPageMax);
+    const auto limit = count_parameter(request, "limit", kPageDefault, kPageMax);
     if (!limit) throw BadRequest{"limit must be a number from 1 to 1000"};
     query.limit = static_cast<std::int64_t>(*limit);
     if (const auto since = request.parameter("since_ms")) {
@@ -102,24 +102,24 @@ json record_in(const AuditRecord& record) {
 }
 
 asio::awaitable<http::Response> get_audit(Services& services, Call call) {
-    AuditQuestion question{.query = audit_query_of(call.request), .sight = Sight::of(call.caller)};
-    auto servers = services.members.named(call.request.parameter("servers"));
-    auto places = parse_audit_cursor(call.request.parameter("cursor").value_or(""));
-    if (!places) throw BadRequest{kBadCursor};
-    if (places->empty())
-        for (const auto server : servers) (*places)[server];
-    std::erase_if(servers, [&](ServerId server) { return !places->contains(server); });
-    for (const auto server : servers) question.starts.push_back({std::to_underlying(server), places->at(server)});
-    auto gathered = co_await services.members.ask(servers, question);
+    AuditRequest request{.query = audit_query_of(call.request), .visibility = PathVisibility::of(call.caller)};
+    auto servers = services.members.select(call.request.parameter("servers"));
+    auto cursors = parse_audit_cursor(call.request.parameter("cursor").value_or(""));
+    if (!cursors) throw BadRequest{kBadCursor};
+    if (cursors->empty())
+        for (const auto server : servers) (*cursors)[server];
+    std::erase_if(servers, [&](ServerId server) { return !cursors->contains(server); });
+    for (const auto server : servers) request.starts.push_back({std::to_underlying(server), cursors->at(server)});
+    auto gathered = co_await services.members.ask(servers, request);
 
     const bool enabled = services.audit.enabled() ||
                          std::ranges::any_of(gathered.answers, [](const auto& one) { return one.second.enabled; });
-    std::map<ServerId, AuditFound> found;
+    std::map<ServerId, AuditResults> found;
     for (auto& [server, answer] : gathered.answers) {
         if (enabled && !answer.enabled) gathered.missing.emplace(server, kAuditOff);
         found.emplace(server, std::move(answer.found));
     }
-    const auto page = audit_page(*std::move(places), found, static_cast<std::size_t>(question.query.limit));
+    const auto page = audit_page(*std::move(cursors), found, static_cast<std::size_t>(request.query.limit));
     json body{{"enabled", enabled}, {"records", json::array()}, {"next", page.next.empty() ? json() : json(page.next)}};
     put_missing(body, gathered.missing);
     for (const auto& [server, record] : page.records) {
@@ -136,13 +136,13 @@ asio::awaitable<http::Response> get_audit(Services& services, Call call) {
 asio::awaitable<Authors> find_authors(Services& services, std::string path, std::size_t count) {
     Authors authors;
     if (count == 0) co_return authors;
-    const AuditQuestion question{.query = {.path = std::move(path),
-                                           .result = "success",
-                                           .limit = static_cast<std::int64_t>(count),
-                                           .bytes_max = kAuthorsBytesMax},
-                                 .sight = {.everything = true}};
-    const auto servers = services.members.named("all");
-    auto gathered = co_await services.members.ask(servers, question, kAuthorsPatience);
+    const AuditRequest request{.query = {.path = std::move(path),
+                                         .result = "success",
+                                         .limit = static_cast<std::int64_t>(count),
+                                         .bytes_max = kAuthorsBytesMax},
+                               .visibility = {.everything = true}};
+    const auto servers = services.members.select("all");
+    auto gathered = co_await services.members.ask(servers, request, kAuthorsTimeout);
     authors.missing = std::move(gathered.missing);
     for (const auto& [server, answer] : gathered.answers) {
         if (!answer.enabled) authors.missing.emplace(server, kAuditOff);
@@ -155,8 +155,8 @@ asio::awaitable<Authors> find_authors(Services& services, std::string path, std:
 }
 
 void add_audit_routes(Router& router, Services& services) {
-    services.members.serve<AuditQuestion>([&services, jobs = std::make_shared<DataJobs>()](AuditQuestion question) {
-        return answer_audit(services, *jobs, std::move(question));
+    services.members.serve<AuditRequest>([&services, jobs = std::make_shared<DataJobs>()](AuditRequest request) {
+        return answer_audit(services, *jobs, std::move(request));
     });
     router.add_list(kPageWorkBytes, {"GET", "/api/v1/audit", AccessRole::kReader,
                                      [&services](Call call) { return get_audit(services, std::move(call)); }});

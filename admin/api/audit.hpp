@@ -18,7 +18,7 @@ struct Authors {
         std::string user;
     };
     std::map<std::string, Author> by_zxid;  // "0x100000002"
-    Missing missing;
+    MissingMembers missing;
 };
 
 /// Who made the last `count` changes at or below `path`, as far as the audit logs tell. For operators: nothing is hidden.

@@ -39,7 +39,7 @@ boost::asio::awaitable<http::Response> get_backup(Services& services, Backups& b
     Parameters(call.request).finish();
     co_await call.request.memory->reserve(kBackupWorkBytes);
     if (backups.counted.use_count() > kBackupsMax) co_return error_reply(409, "NotNow", "too many backups are running");
-    if (auto refusal = refusal_of_data(services, call, "takes a backup")) co_return std::move(*refusal);
+    if (auto refusal = check_data_access(services, call, "takes a backup")) co_return std::move(*refusal);
     const auto running = std::make_shared<RunningBackup>(
         backups.counted, services.data.source(services.config.backup.mebibytes_per_second));
     const auto begin = [running] { return backup::FileStream::base(*running->source); };

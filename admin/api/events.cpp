@@ -2,8 +2,8 @@
 #include "admin/api/tree_reads.hpp"
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
-#include "admin/figures/sampler.hpp"
-#include "admin/node_follower.hpp"
+#include "admin/metrics/sampler.hpp"
+#include "admin/node_poller.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
 #include "client/as_value.hpp"
@@ -70,10 +70,10 @@ json sample_json(const Sample& sample) {
 }
 
 /// The state of one event stream. It reads the tree at regular intervals and turns changes into events.
-class Follower {
+class EventStream {
 public:
     /// `bytes_max` is for the names of children, and again for the events of an interval.
-    Follower(Services& services, const Caller& caller, const std::vector<std::string>& paths, std::size_t bytes_max)
+    EventStream(Services& services, const Caller& caller, const std::vector<std::string>& paths, std::size_t bytes_max)
         : services_(services),
           bytes_max_(bytes_max),
           who_(std::make_shared<const std::vector<wire::Id>>(caller.identities)) {
@@ -98,7 +98,7 @@ private:
     }
 
     void add_role(const core::Status& status) {
-        const AccessRole role{status.state, status.leader, status.epoch};
+        const RoleState role{status.state, status.leader, status.epoch};
         if (std::exchange(role_, role) == role) return;
         json data{{"at_ms", static_cast<std::int64_t>(server::wall_now())},
                   {"role", role_name(role.state)},
@@ -152,10 +152,10 @@ private:
     /// Reads the next slices of all running sweeps in one query. Returns the number of nodes read; 0: no sweep is
     /// running.
     asio::awaitable<std::size_t> read_children(std::vector<NodeEvent>& events) {
-        std::vector<NodeFollower*> asked;
+        std::vector<NodePoller*> asked;
         std::vector<core::WalkQuery> queries;
         for (std::size_t i = 0; i < nodes_.size(); ++i) {
-            auto& node = nodes_[(turn_ + i) % nodes_.size()];
+            auto& node = nodes_[(next_node_ + i) % nodes_.size()];
             if (!node.sweeping()) continue;
             asked.push_back(&node);
             queries.push_back(node.query(kSliceNodes));
@@ -177,7 +177,7 @@ private:
             nodes_read += 1 + answers[i].nodes_read;
         }
         // So that a node with many children does not delay the others.
-        turn_ = (turn_ + answers.size()) % nodes_.size();
+        next_node_ = (next_node_ + answers.size()) % nodes_.size();
         co_return nodes_read;
     }
 
@@ -196,29 +196,29 @@ private:
         for (const auto& node : nodes_) add("node", {{"path", node.path()}, {"type", "children"}});
     }
 
-    struct AccessRole {
+    struct RoleState {
         core::ServerState state;
         std::optional<ServerId> leader;
         Epoch epoch;
-        bool operator==(const AccessRole&) const = default;
+        bool operator==(const RoleState&) const = default;
     };
 
     Services& services_;
     std::size_t bytes_max_;
     std::shared_ptr<const std::vector<wire::Id>> who_;
-    std::vector<NodeFollower> nodes_;
-    std::size_t turn_ = 0;
-    std::optional<AccessRole> role_;
+    std::vector<NodePoller> nodes_;
+    std::size_t next_node_ = 0;
+    std::optional<RoleState> role_;
     std::optional<WallTime> sample_at_;
     std::optional<Zxid> applied_;
     std::string text_;
 };
 
 /// `text`: the first events.
-asio::awaitable<void> follow(std::shared_ptr<Follower> follower, std::string text, http::Stream& out) {
+asio::awaitable<void> stream_events(std::shared_ptr<EventStream> stream, std::string text, http::Stream& out) {
     asio::steady_timer timer(co_await asio::this_coro::executor);
     auto written = Clock::now();
-    for (;; text = co_await follower->next_events()) {
+    for (;; text = co_await stream->next_events()) {
         if (text.empty() && Clock::now() - written >= kSilenceMax) text = ": keep-alive\n\n";
         if (!text.empty()) {
             co_await out.write(text);  // throws when the client is gone
@@ -242,9 +242,9 @@ std::vector<std::string> paths_of(const http::Request& request) {
 
 /// Limits the number of streams. Each stream keeps its place() until it ends, which may be after this object is
 /// destroyed.
-class Places {
+class StreamLimiter {
 public:
-    [[nodiscard]] std::shared_ptr<const void> place() const {
+    [[nodiscard]] std::shared_ptr<const void> try_acquire() const {
         if (*taken_ == kStreamsMax) return nullptr;
         ++*taken_;
         return {taken_.get(), [taken = taken_](const void*) { --*taken; }};
@@ -254,21 +254,21 @@ private:
     std::shared_ptr<std::size_t> taken_ = std::make_shared<std::size_t>(0);
 };
 
-asio::awaitable<http::Response> get_events(Services& services, Places places, Call call) {
+asio::awaitable<http::Response> get_events(Services& services, StreamLimiter limiter, Call call) {
     const auto paths = paths_of(call.request);
-    auto place = places.place();
-    if (!place) co_return error_reply(503, "NotServing", "too many event streams are open");
+    auto permit = limiter.try_acquire();
+    if (!permit) co_return error_reply(503, "NotServing", "too many event streams are open");
     // Streams last long, so all of them together get only a quarter of the memory.
     const auto bytes_max = call.request.memory->bytes_max() / 4 / kStreamsMax / 2;
     co_await call.request.memory->reserve(paths.empty() ? 0 : 2 * bytes_max);
     // A client reads the nodes when the response begins, and gets what changes from then on. So they are read here
     // before.
-    auto follower = std::make_shared<Follower>(services, call.caller, paths, bytes_max);
-    auto first = co_await follower->next_events();
+    auto stream = std::make_shared<EventStream>(services, call.caller, paths, bytes_max);
+    auto first = co_await stream->next_events();
     http::Response response;
     response.content_type = "text/event-stream";
-    response.stream = [place, follower, first = std::move(first)](http::Stream& out) {
-        return follow(follower, first, out);
+    response.stream = [permit, stream, first = std::move(first)](http::Stream& out) {
+        return stream_events(stream, first, out);
     };
     co_return response;
 }
@@ -279,8 +279,8 @@ void add_event_routes(Router& router, Services& services) {
     router.add({.method = "GET",
                 .pattern = "/api/v1/events",
                 .needs = AccessRole::kReader,
-                .handler = [&services, places = Places()](Call call) {
-                    return get_events(services, places, std::move(call));
+                .handler = [&services, limiter = StreamLimiter()](Call call) {
+                    return get_events(services, limiter, std::move(call));
                 }});
 }
 

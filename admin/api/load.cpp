@@ -1,8 +1,8 @@
 // GET /api/v1/load: why it was slow during a span. The stages of writes on each server, and the heaviest clients.
-#include "admin/api/moments.hpp"
-#include "admin/figures/sampler.hpp"
-#include "admin/figures/slowest.hpp"
+#include "admin/api/at_parameter.hpp"
 #include "admin/member_queries.hpp"
+#include "admin/metrics/sampler.hpp"
+#include "admin/metrics/slowest.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
 #include "core/work.hpp"
@@ -23,11 +23,11 @@ namespace asio = boost::asio;
 using nlohmann::json;
 
 constexpr std::int64_t kSpanSecondsDefault = 900;
-constexpr std::int64_t kSpanSecondsMax = std::int64_t{PastFigures::kMinutes} * 60;
+constexpr std::int64_t kSpanSecondsMax = std::int64_t{MetricsHistory::kMinutes} * 60;
 constexpr std::int64_t kLoadRowsDefault = 20;
 constexpr std::int64_t kUnknownUs = -1;
 
-struct StageFigures {
+struct StageStats {
     std::int64_t count = 0, avg_us = 0, p50_us = 0, p99_us = 0, max_us = 0;
 
     static void fields(auto& self, auto&& visit) {
@@ -43,14 +43,14 @@ struct LoadRow {
     static void fields(auto& self, auto&& visit) { visit(self.client, self.sessions); }
 };
 
-struct LoadQuestion {
+struct LoadRequest {
     static constexpr Topic kTopic = Topic::kLoad;
     enum class By : std::int32_t { kCost, kRequests, kBytes };
     struct Answer {
         WallTime known_from{};
         std::int64_t latency_avg_us = kUnknownUs, latency_max_us = kUnknownUs;
         std::int64_t sync_avg_us = kUnknownUs, sync_max_us = kUnknownUs;
-        std::vector<StageFigures> stages{};  // in the order of kStages
+        std::vector<StageStats> stages{};  // in the order of kStages
         core::Usage total{};
         std::int64_t rows_total = 0;
         std::vector<LoadRow> rows{};  // the heaviest
@@ -81,17 +81,17 @@ public:
         std::int64_t weight_there = 0;
     };
 
-    explicit LoadRanking(const LoadQuestion& question) : question_(question) {}
+    explicit LoadRanking(const LoadRequest& request) : request_(request) {}
 
     void add(const LoadRow& row, ServerId server) {
-        const auto key = question_.by_address ? row.client.address : row.client.key();
-        const auto weight = question_.weight_of(row.client.usage);
+        const auto key = request_.by_address ? row.client.address : row.client.key();
+        const auto weight = request_.weight_of(row.client.usage);
         const auto [found, added] = rows_.try_emplace(key, Ranked{row, server, weight});
         if (added) return;
         auto& known = found->second;
         known.row.client.usage += row.client.usage;
-        if (question_.by_address) known.row.sessions += row.sessions;
-        if (known.row.client.identities != row.client.identities && question_.by_address)
+        if (request_.by_address) known.row.sessions += row.sessions;
+        if (known.row.client.identities != row.client.identities && request_.by_address)
             known.row.client.identities.clear();
         if (weight > known.weight_there) known.server = server, known.weight_there = weight;
     }
@@ -101,49 +101,49 @@ public:
         all.reserve(rows_.size());
         for (const auto& [key, ranked] : rows_) all.push_back(ranked);
         std::ranges::stable_sort(all, std::ranges::greater{},
-                                 [&](const Ranked& one) { return question_.weight_of(one.row.client.usage); });
+                                 [&](const Ranked& one) { return request_.weight_of(one.row.client.usage); });
         all.resize(static_cast<std::size_t>(std::min(max, size())));
         return all;
     }
 
 private:
-    const LoadQuestion& question_;
+    const LoadRequest& request_;
     std::map<std::string, Ranked> rows_;
 };
 
 // --- one member ------------------------------------------------------------------------------------------------------
 
-FigurePoint figures_of_span(const PastFigures& figures, const LoadQuestion& question) {
-    const auto oldest_second = std::to_underlying(backup::wall_clock()) / 1000 - std::int64_t{PastFigures::kSeconds};
-    const bool recent = std::to_underlying(question.from()) / 1000 >= oldest_second;
+MetricsPoint metrics_of_span(const MetricsHistory& metrics, const LoadRequest& request) {
+    const auto oldest_second = std::to_underlying(backup::wall_clock()) / 1000 - std::int64_t{MetricsHistory::kSeconds};
+    const bool recent = std::to_underlying(request.from()) / 1000 >= oldest_second;
     const auto interval = recent ? Interval::kSecond : Interval::kMinute;
-    const auto count = static_cast<std::size_t>(question.seconds / std::to_underlying(interval)) + 1;
-    FigurePoint sum;
-    for (const auto& point : figures.rows(interval, count, std::to_underlying(question.until) / 1000))
+    const auto count = static_cast<std::size_t>(request.seconds / std::to_underlying(interval)) + 1;
+    MetricsPoint sum;
+    for (const auto& point : metrics.rows(interval, count, std::to_underlying(request.until) / 1000))
         if (point) sum.merge(*point);
     return sum;
 }
 
-asio::awaitable<LoadQuestion::Answer> answer_load(Services& services, LoadQuestion question) {
-    if (question.seconds < 1 || question.seconds > kSpanSecondsMax || question.until < WallTime{})
+asio::awaitable<LoadRequest::Answer> answer_load(Services& services, LoadRequest request) {
+    if (request.seconds < 1 || request.seconds > kSpanSecondsMax || request.until < WallTime{})
         throw BadRequest{"the span is out of range"};
     const auto us = [](float value, float factor) {
         return std::isnan(value) ? kUnknownUs : std::llround(value * factor);
     };
-    const auto figures = figures_of_span(services.sampler.figures(), question);
+    const auto metrics = metrics_of_span(services.sampler.history(), request);
     const auto& loads = services.sampler.loads();
-    const auto span = loads.between(question.from(), question.until);
-    LoadQuestion::Answer answer{.known_from = loads.known_from().value_or(backup::wall_clock()),
-                                .latency_avg_us = us(figures.latency_avg_ms, 1000),
-                                .latency_max_us = us(figures.latency_max_ms, 1000),
-                                .sync_avg_us = us(figures.sync_avg_us, 1),
-                                .sync_max_us = us(figures.sync_max_us, 1),
-                                .total = span.total};
+    const auto span = loads.between(request.from(), request.until);
+    LoadRequest::Answer answer{.known_from = loads.known_from().value_or(backup::wall_clock()),
+                               .latency_avg_us = us(metrics.latency_avg_ms, 1000),
+                               .latency_max_us = us(metrics.latency_max_ms, 1000),
+                               .sync_avg_us = us(metrics.sync_avg_us, 1),
+                               .sync_max_us = us(metrics.sync_max_us, 1),
+                               .total = span.total};
     const auto number = [](std::uint64_t value) { return static_cast<std::int64_t>(value); };
     for (const auto& stage : span.stages)
         answer.stages.push_back({number(stage.count), number(stage.sum_us / std::max<std::uint64_t>(stage.count, 1)),
                                  number(stage.quantile(0.5)), number(stage.quantile(0.99)), number(stage.max_us)});
-    LoadRanking ranking(question);
+    LoadRanking ranking(request);
     for (const auto& client : span.clients) ranking.add({client, client.session == SessionId::kNone ? 0 : 1}, {});
     answer.rows_total = ranking.size();
     for (auto& ranked : ranking.heaviest(kPageMax)) answer.rows.push_back(std::move(ranked.row));
@@ -158,7 +158,7 @@ void put_usage(json& object, const core::Usage& usage) {
     object["cost_us"] = usage.cost / core::Work::kPerMicrosecond;
 }
 
-json server_load_json(ServerId server, const LoadQuestion::Answer& answer) {
+json server_load_json(ServerId server, const LoadRequest::Answer& answer) {
     const auto known = [](std::int64_t us) { return us == kUnknownUs ? json() : json(us); };
     json object{{"server", std::to_underlying(server)},
                 {"known_from_ms", std::to_underlying(answer.known_from)},
@@ -181,7 +181,7 @@ json server_load_json(ServerId server, const LoadQuestion::Answer& answer) {
 }
 
 /// A server whose own clients do not write has no stages, but its log's fsync counts all the same.
-json slowest_json(const Gathered<LoadQuestion::Answer>& gathered) {
+json slowest_json(const Gathered<LoadRequest::Answer>& gathered) {
     std::vector<StageAverage> averages;
     for (const auto& [server, answer] : gathered.answers) {
         for (std::size_t i = 0; i < std::min(answer.stages.size(), kStages.size()); ++i)
@@ -193,14 +193,14 @@ json slowest_json(const Gathered<LoadQuestion::Answer>& gathered) {
     return {{"server", std::to_underlying(slowest->server)}, {"stage", slowest->stage}, {"avg_us", slowest->avg_us}};
 }
 
-json load_json(const LoadQuestion& question, const Gathered<LoadQuestion::Answer>& gathered, std::int64_t limit) {
-    json body{{"from_ms", std::to_underlying(question.from())},
-              {"until_ms", std::to_underlying(question.until)},
+json load_json(const LoadRequest& request, const Gathered<LoadRequest::Answer>& gathered, std::int64_t limit) {
+    json body{{"from_ms", std::to_underlying(request.from())},
+              {"until_ms", std::to_underlying(request.until)},
               {"slowest", slowest_json(gathered)},
               {"servers", json::array()},
               {"clients", json::array()}};
     put_missing(body, gathered.missing);
-    LoadRanking ranking(question);
+    LoadRanking ranking(request);
     core::Usage total;
     std::int64_t unsent = 0;
     for (const auto& [server, answer] : gathered.answers) {
@@ -213,7 +213,7 @@ json load_json(const LoadQuestion& question, const Gathered<LoadQuestion::Answer
     body["clients_total"] = ranking.size() + unsent;
     for (const auto& ranked : ranking.heaviest(limit)) {
         const auto& client = ranked.row.client;
-        json row{{"session", question.by_address ? json() : json(hex(client.session))},
+        json row{{"session", request.by_address ? json() : json(hex(client.session))},
                  {"sessions", ranked.row.sessions},
                  {"address", client.address},
                  {"identities", client.identities},
@@ -231,26 +231,24 @@ asio::awaitable<http::Response> get_load(Services& services, Call call) {
     const auto group = parameters.text("group").value_or("session");
     if (by != "cost" && by != "requests" && by != "bytes") throw BadRequest{"by must be cost, requests or bytes"};
     if (group != "session" && group != "address") throw BadRequest{"group must be session or address"};
-    using enum LoadQuestion::By;
-    const LoadQuestion question{
-        .until = std::min(moment_in(parameters.text("at")).value_or(now), now),
-        .seconds = parameters.number("seconds", 1, kSpanSecondsMax).value_or(kSpanSecondsDefault),
-        .by = by == "requests" ? kRequests
-              : by == "bytes"  ? kBytes
-                               : kCost,
-        .by_address = group == "address"};
+    using enum LoadRequest::By;
+    const LoadRequest request{.until = std::min(parse_at_parameter(parameters.text("at")).value_or(now), now),
+                              .seconds = parameters.number("seconds", 1, kSpanSecondsMax).value_or(kSpanSecondsDefault),
+                              .by = by == "requests" ? kRequests
+                                    : by == "bytes"  ? kBytes
+                                                     : kCost,
+                              .by_address = group == "address"};
     const auto limit = parameters.number("limit", 1, kPageMax).value_or(kLoadRowsDefault);
-    const auto servers = services.members.named(parameters.text("servers"));
+    const auto servers = services.members.select(parameters.text("servers"));
     parameters.finish();
-    const auto gathered = co_await services.members.ask(servers, question);
-    co_return json_reply(load_json(question, gathered, limit));
+    const auto gathered = co_await services.members.ask(servers, request);
+    co_return json_reply(load_json(request, gathered, limit));
 }
 
 }  // namespace
 
 void add_load_routes(Router& router, Services& services) {
-    services.members.serve<LoadQuestion>(
-        [&services](LoadQuestion question) { return answer_load(services, question); });
+    services.members.serve<LoadRequest>([&services](LoadRequest request) { return answer_load(services, request); });
     router.add_list(kPageWorkBytes, {"GET", "/api/v1/load", AccessRole::kReader,
                                      [&services](Call call) { return get_load(services, std::move(call)); }});
 }

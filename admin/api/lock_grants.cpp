@@ -3,8 +3,8 @@
 #include "admin/body.hpp"
 #include "admin/caller_sessions.hpp"
 #include "admin/locks/lock_claim.hpp"
+#include "admin/long_poll_limiter.hpp"
 #include "admin/reply.hpp"
-#include "admin/waiting_room.hpp"
 #include "base/number.hpp"
 #include "client/watch.hpp"
 #include "recipes/lock_algorithm.hpp"
@@ -61,7 +61,7 @@ public:
         const recipes::ReplaceTwin replace = std::bind_front(&GrantRequest::replace_twin, this);
         const recipes::AwaitDeletion wait = std::bind_front(&GrantRequest::await_change, this);
         const recipes::LockOptions options{.container_parents = true};
-        co_await visit();
+        co_await attach();
         const auto shared = co_await services_.sessions.shared(call_.caller);
         const bool entered = co_await recipes::enter_queue(*shared, path_, options, deadline, create, wait);
         if (!entered) co_return not_granted_reply("its sequence counter is exhausted until it has no children");
@@ -70,7 +70,7 @@ public:
             owner_.reset();
             if (place.state == State::kGone) co_return co_await gone_reply();
             if (place.state == State::kFirst) co_return co_await grant_reply(*shared);
-            const bool done = co_await claim_->give_up(*shared, place);
+            const bool done = co_await claim_->withdraw(*shared, place);
             if (!done) continue;
             if (place.state == State::kBehind) co_return not_granted_reply(place.holder + " holds it");
             co_return error_reply(409, "MixedContenders",
@@ -79,19 +79,19 @@ public:
     }
 
 private:
-    asio::awaitable<void> visit() {
+    asio::awaitable<void> attach() {
         if (owner_) co_return;
-        owner_ = co_await services_.sessions.visit(call_);
+        owner_ = co_await services_.sessions.attach(call_);
         session_ = owner_->session_id();
     }
 
     asio::awaitable<void> claim() {
-        co_await visit();
+        co_await attach();
         claim_ = co_await LockClaim::enter(*owner_, path_, purpose_, identifier_);
     }
 
     asio::awaitable<void> replace_twin(std::string former, std::string twin) {
-        co_await visit();
+        co_await attach();
         co_await recipes::replace_twin(*owner_, former, twin, identifier_, client::open_acl());
     }
 
@@ -100,15 +100,15 @@ private:
         owner_.reset();
         const auto over = [&] { return recipes::has_passed(deadline) || call_.request.hung_up(); };
         if (over()) co_return false;
-        if (!seat_) seat_ = services_.waiting_locks.enter();
-        room_full_ = !seat_;
-        if (room_full_) co_return false;
+        if (!permit_) permit_ = services_.waiting_locks.try_acquire();
+        limit_reached_ = !permit_;
+        if (limit_reached_) co_return false;
         auto watch = shared.make_watch();
         const client::ReadOptions watched{.watch = &watch};
         auto present = co_await shared.exists(node, watched);
         if (present && claim_) present = co_await shared.exists(claim_->node(), watched);
         while (present && !over()) {
-            const auto until = std::min(deadline, recipes::deadline_in(kWaitStep));
+            const auto until = std::min(deadline, recipes::deadline_in(kPollInterval));
             const auto event = co_await client::next_until(watch, until);
             if (event) break;
         }
@@ -133,7 +133,7 @@ private:
     }
 
     [[nodiscard]] http::Response not_granted_reply(std::string_view obstacle) const {
-        if (room_full_) return services_.waiting_locks.full_reply();
+        if (limit_reached_) return services_.waiting_locks.full_reply();
         return error_reply(409, "NotGranted", fmt::format("{}: the wait is over, and {}", path_, obstacle));
     }
 
@@ -145,8 +145,8 @@ private:
     std::shared_ptr<client::Client> owner_;  // the visit, which ends before each wait
     SessionId session_ = SessionId::kNone;
     std::optional<LockClaim> claim_;
-    WaitingRoom::Seat seat_;
-    bool room_full_ = false;
+    LongPollLimiter::Permit permit_;
+    bool limit_reached_ = false;
 };
 
 asio::awaitable<http::Response> request_grant(Services& services, bool election, Call call) {
@@ -170,9 +170,9 @@ asio::awaitable<http::Response> release_grant(Services& services, Call call) {
     const auto decimal = parse_number<std::uint64_t>(parameters.text("token").value_or(""));
     const auto token = decimal ? Zxid{*decimal} : parameters.zxid("token");
     parameters.finish();
-    const auto visit = co_await services.sessions.visit(call);
+    const auto owner = co_await services.sessions.attach(call);
     try {
-        const bool released = co_await release_lock(*visit, path, token);
+        const bool released = co_await release_lock(*owner, path, token);
         const json answer{{"path", path}, {"released", released}};
         co_return json_reply(answer);
     } catch (const boost::system::system_error& failure) {

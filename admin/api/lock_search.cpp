@@ -25,7 +25,7 @@ LockNode lock_node_of(core::NodeView&& node) {
     return seen;
 }
 
-std::map<std::string, std::size_t> limits_in(const std::map<std::string, NodeGlimpse>& nodes) {
+std::map<std::string, std::size_t> limits_in(const std::map<std::string, NodePreview>& nodes) {
     std::map<std::string, std::size_t> limits;
     for (const auto& [path, node] : nodes) {
         if (const auto limit = parse_number<std::size_t>(node.data.value_or(""))) limits.emplace(path, *limit);
@@ -46,11 +46,11 @@ public:
         const auto top = co_await ask(queries_, std::move(query));
         found_.error = top.error;
         if (top.error != wire::ErrorCode::kOk) co_return std::move(found_);
-        co_await see_ephemerals();
-        co_await see_parents(queues_max);
-        const auto markers = co_await glimpse(queries_, who_, finder_.markers_wanted());
-        for (const auto& [path, node] : markers) finder_.see({.path = path});
-        const auto limits = co_await glimpse(queries_, who_, finder_.limits_wanted());
+        co_await scan_ephemerals();
+        co_await scan_parents(queues_max);
+        const auto markers = co_await preview_nodes(queries_, who_, finder_.markers_wanted());
+        for (const auto& [path, node] : markers) finder_.add({.path = path});
+        const auto limits = co_await preview_nodes(queries_, who_, finder_.limits_wanted());
         found_.locks = finder_.find(limits_in(limits));
         std::ranges::stable_partition(found_.locks, [](const LockView& lock) { return lock.kind != LockKind::kQueue; });
         co_return std::move(found_);
@@ -58,13 +58,13 @@ public:
 
 private:
     /// Service registries have many ephemerals whose names are only an id. They must not crowd the others out.
-    asio::awaitable<void> see_ephemerals() {
+    asio::awaitable<void> scan_ephemerals() {
         std::size_t ids = 0;
         std::size_t others = 0;
         std::optional next = core::kFirstEphemeral;
         while (next) {
             auto query = [who = who_, from = *next](server::QueryContext& context) {
-                return context.core().inspect().ephemerals_named(is_name_of_recipe, from, kLookedAtPerQuery, who);
+                return context.core().inspect().ephemerals_named(is_recipe_name, from, kLookedAtPerQuery, who);
             };
             auto slice = co_await ask(queries_, std::move(query));
             found_.looked_at += slice.looked_at;
@@ -74,17 +74,18 @@ private:
                 if (++(is_id(znode::base_name(node.path)) ? ids : others) > FoundLocks::kContendersMax) {
                     found_.complete = false;
                 } else {
-                    finder_.see(lock_node_of(std::move(node)));
+                    finder_.add(lock_node_of(std::move(node)));
                 }
             }
         }
     }
 
-    asio::awaitable<void> see_parents(std::size_t queues_max) {
+    asio::awaitable<void> scan_parents(std::size_t queues_max) {
         std::map<std::string, std::size_t> parents;  // and how many children they have
         for (std::optional next = znode::Slot{0}; next;) {
             auto query = [who = who_, from = *next](server::QueryContext& context) {
-                return context.core().inspect().parents_of_named(lasts_in_recipe, from, kLookedAtPerQuery, who);
+                return context.core().inspect().parents_of_named(is_persistent_recipe_name, from, kLookedAtPerQuery,
+                                                                 who);
             };
             auto slice = co_await ask(queries_, std::move(query));
             found_.looked_at += slice.looked_at;
@@ -98,13 +99,13 @@ private:
             }
         }
         for (const auto& [path, children] : parents) {
-            const auto listed = co_await see_children(path, FoundLocks::kEntriesMax / parents.size());
-            if (listed) finder_.note_unlisted(path, children - std::min(children, *listed));
+            const auto listed = co_await scan_children(path, FoundLocks::kEntriesMax / parents.size());
+            if (listed) finder_.set_unlisted(path, children - std::min(children, *listed));
         }
     }
 
     /// Returns how many it has listed, if there are more. Ephemerals have been seen already.
-    asio::awaitable<std::optional<std::size_t>> see_children(std::string path, std::size_t max) {
+    asio::awaitable<std::optional<std::size_t>> scan_children(std::string path, std::size_t max) {
         std::size_t listed = 0;
         core::WalkQuery query{.below = std::move(path)};
         do {
@@ -116,7 +117,7 @@ private:
             listed += slice.nodes.size();
             query.cursor = std::move(slice.next);
             for (auto& node : slice.nodes)
-                if (node.kind != znode::Kind::kEphemeral) finder_.see(lock_node_of(std::move(node)));
+                if (node.kind != znode::Kind::kEphemeral) finder_.add(lock_node_of(std::move(node)));
         } while (!query.cursor.empty() && listed < max);
         found_.looked_at += listed;
         co_return query.cursor.empty() ? std::nullopt : std::optional(listed);
@@ -137,20 +138,20 @@ asio::awaitable<FoundLocks> search_locks(server::Queries& queries, Caller caller
     co_return co_await search.run(queues_max);
 }
 
-asio::awaitable<std::map<std::string, NodeGlimpse>> glimpse(server::Queries& queries, std::vector<wire::Id> who,
-                                                            std::vector<std::string> paths) {
-    constexpr std::ptrdiff_t kGlimpsesPerQuery = 200;
-    std::map<std::string, NodeGlimpse> all;
+asio::awaitable<std::map<std::string, NodePreview>> preview_nodes(server::Queries& queries, std::vector<wire::Id> who,
+                                                                  std::vector<std::string> paths) {
+    constexpr std::ptrdiff_t kPreviewsPerQuery = 200;
+    std::map<std::string, NodePreview> all;
     for (auto begin = paths.begin(); begin != paths.end();) {
-        const auto end = begin + std::min(kGlimpsesPerQuery, paths.end() - begin);
+        const auto end = begin + std::min(kPreviewsPerQuery, paths.end() - begin);
         auto query = [who, some = std::vector(begin, end)](server::QueryContext& context) {
-            std::map<std::string, NodeGlimpse> found;
+            std::map<std::string, NodePreview> found;
             for (const auto& path : some) {
                 const auto answer = context.core().inspect().node(path, who);
                 if (answer.error != wire::ErrorCode::kOk && answer.error != wire::ErrorCode::kNoAuth) continue;
                 auto& node = found[path];
                 if (!answer.node.readable) continue;
-                if (!answer.node.data.null()) node.data = answer.node.data.view().substr(0, NodeGlimpse::kBytesMax);
+                if (!answer.node.data.null()) node.data = answer.node.data.view().substr(0, NodePreview::kBytesMax);
                 node.first_in_line_since = context.core().inspect().first_in_line_since(path);
             }
             return found;

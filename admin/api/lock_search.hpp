@@ -37,15 +37,15 @@ struct FoundLocks {
 [[nodiscard]] boost::asio::awaitable<FoundLocks> search_locks(server::Queries& queries, Caller caller,
                                                               std::string below, std::size_t queues_max);
 
-struct NodeGlimpse {
+struct NodePreview {
     static constexpr std::size_t kBytesMax = 204;
 
     std::optional<std::string> data{};              // its beginning. nullopt: it has none, or may not be read
     std::optional<WallTime> first_in_line_since{};  // core/inspect/first_in_line.hpp
 };
 /// By path; without nodes that do not exist.
-[[nodiscard]] boost::asio::awaitable<std::map<std::string, NodeGlimpse>> glimpse(server::Queries& queries,
-                                                                                 std::vector<wire::Id> who,
-                                                                                 std::vector<std::string> paths);
+[[nodiscard]] boost::asio::awaitable<std::map<std::string, NodePreview>> preview_nodes(server::Queries& queries,
+                                                                                       std::vector<wire::Id> who,
+                                                                                       std::vector<std::string> paths);
 
 }  // namespace zabd::admin

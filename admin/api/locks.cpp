@@ -4,8 +4,8 @@
 #include "admin/api/lock_search.hpp"
 #include "admin/api/sessions.hpp"
 #include "admin/body.hpp"
-#include "admin/client_facts.hpp"
-#include "admin/locks/wait_rings.hpp"
+#include "admin/client_info.hpp"
+#include "admin/locks/wait_cycles.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
 #include "znode/path.hpp"
@@ -32,13 +32,13 @@ using Clock = std::chrono::steady_clock;
 
 constexpr std::size_t kEntriesShown = 100;       // per lock, for holders and for waiters
 constexpr std::size_t kEntriesShownMax = 5'000;  // over all locks; further ones lack their data and clients
-constexpr std::size_t kRingsShown = 100;
+constexpr std::size_t kCyclesShown = 100;
 /// Less than a glimpse has, so that a cut is visible.
-constexpr std::size_t kDataShown = NodeGlimpse::kBytesMax - 4;
+constexpr std::size_t kDataShown = NodePreview::kBytesMax - 4;
 constexpr std::chrono::milliseconds kAgeMax{1000};
 constexpr std::size_t kAnswersMax = 16;
 
-class Answers {
+class ResponseCache {
 public:
     [[nodiscard]] static std::string key(const Call& call) {
         auto key = json::array({call.caller.user});
@@ -51,7 +51,7 @@ public:
         const auto found = std::ranges::find(cached_, key, &Cached::key);
         return found == cached_.end() ? nullptr : &found->response;
     }
-    void keep(std::string key, http::Response response) {
+    void insert(std::string key, http::Response response) {
         cached_.push_back({std::move(key), std::move(response), Clock::now()});
         std::size_t bytes = 0;
         for (const auto& cached : cached_) bytes += cached.response.body.size();
@@ -70,13 +70,13 @@ private:
 
 /// What the names of the nodes do not tell.
 struct LockDetails {
-    std::map<std::string, NodeGlimpse> nodes;
+    std::map<std::string, NodePreview> nodes;
     FoundClients clients;
-    std::set<std::string> in_rings;
+    std::set<std::string> in_cycles;
 };
 
 /// A reader has not waited for the readers before it, so its place in the line does not tell.
-json held_since(const LockView& lock, const LockEntry& holder, const NodeGlimpse& node) {
+json held_since(const LockView& lock, const LockEntry& holder, const NodePreview& node) {
     if (holder.node.czxid == Zxid{}) return nullptr;
     const bool made_when_granted =
         lock.kind == LockKind::kQueue || (lock.kind == LockKind::kSemaphore && lock.layout == "kazoo");
@@ -92,14 +92,14 @@ json entries_json(const LockView& lock, const std::vector<LockEntry>& entries, c
     for (const auto& entry : std::span(entries).first(std::min(entries.size(), kEntriesShown))) {
         const auto& node = entry.node;
         const auto found = details.nodes.find(node.path);
-        const auto seen = found == details.nodes.end() ? NodeGlimpse{} : found->second;
+        const auto seen = found == details.nodes.end() ? NodePreview{} : found->second;
         json object{{"name", znode::base_name(node.path)},
                     {"path", node.path},
                     {"session", node.session == SessionId::kNone ? json() : json(hex(node.session))},
                     {"since_ms", node.czxid == Zxid{} ? json() : json(node.ctime_ms)},
                     {"held_since_ms", &entries == &lock.holders ? held_since(lock, entry, seen) : json()},
                     {"fencing_token", grants && node.czxid != Zxid{} ? json(std::to_string(node.czxid.value)) : json()},
-                    {"data", seen.data ? json(shown(*seen.data, Format::kAuto, kDataShown).value) : json()},
+                    {"data", seen.data ? json(encode_value(*seen.data, Format::kAuto, kDataShown).value) : json()},
                     {"mode", nullptr}};
         if (entry.mode == LockEntry::Mode::kRead) object["mode"] = "read";
         if (entry.mode == LockEntry::Mode::kWrite) object["mode"] = "write";
@@ -114,18 +114,18 @@ json lock_json(const LockView& lock, const LockDetails& details) {
             {"kind", name_of(lock.kind)},
             {"layout", lock.layout},
             {"limit", lock.limit ? json(*lock.limit) : json()},
-            {"deadlock", details.in_rings.contains(lock.path)},
+            {"deadlock", details.in_cycles.contains(lock.path)},
             {"holders", entries_json(lock, lock.holders, details)},
             {"holders_total", lock.holders.size()},
             {"waiting", entries_json(lock, lock.waiting, details)},
             {"waiting_total", lock.waiting.size() + lock.unlisted}};
 }
 
-json rings_json(const std::vector<WaitRing>& rings) {
+json cycles_json(const std::vector<WaitCycle>& cycles) {
     auto list = json::array();
-    for (const auto& ring : std::span(rings).first(std::min(rings.size(), kRingsShown))) {
+    for (const auto& cycle : std::span(cycles).first(std::min(cycles.size(), kCyclesShown))) {
         auto& steps = list.emplace_back(json::array());
-        for (const auto& [session, lock] : ring) steps.push_back({{"session", hex(session)}, {"waits_for", lock}});
+        for (const auto& [session, lock] : cycle) steps.push_back({{"session", hex(session)}, {"waits_for", lock}});
     }
     return list;
 }
@@ -144,55 +144,55 @@ asio::awaitable<LockDetails> details_of(Services& services, const Caller& caller
         if (paths.size() > kEntriesShownMax) break;
     }
     LockDetails details;
-    details.nodes = co_await glimpse(services.queries, caller.identities, std::move(paths));
-    const ClientsQuestion question{.sessions = {sessions.begin(), sessions.end()}};
-    details.clients = co_await find_clients(services.members, std::move(servers), question);
+    details.nodes = co_await preview_nodes(services.queries, caller.identities, std::move(paths));
+    const ClientsRequest request{.sessions = {sessions.begin(), sessions.end()}};
+    details.clients = co_await find_clients(services.members, std::move(servers), request);
     co_return details;
 }
 
-bool takes_part(const LockView& lock, SessionId session) {
+bool involves(const LockView& lock, SessionId session) {
     const auto is_its = [&](const LockEntry& entry) { return entry.node.session == session; };
     return std::ranges::any_of(lock.holders, is_its) || std::ranges::any_of(lock.waiting, is_its);
 }
 
-asio::awaitable<http::Response> get_locks(Services& services, std::shared_ptr<Answers> answers, Call call) {
+asio::awaitable<http::Response> get_locks(Services& services, std::shared_ptr<ResponseCache> cache, Call call) {
     Parameters parameters(call.request);
     const auto below = parameters.text("below").value_or("/");
     const auto limit = static_cast<std::size_t>(parameters.number("limit", 1, kPageMax).value_or(kPageDefault));
     const auto of = parameters.text("session");
     const auto session = of ? session_parameter(*of) : SessionId::kNone;
-    const auto servers = services.members.named(parameters.text("servers"));
+    const auto servers = services.members.select(parameters.text("servers"));
     parameters.finish();
-    auto key = Answers::key(call);
-    if (const auto* cached = answers->find(key)) co_return *cached;
+    auto key = ResponseCache::key(call);
+    if (const auto* cached = cache->find(key)) co_return *cached;
 
     auto found = co_await search_locks(services.queries, call.caller, below, limit);
     if (found.error != wire::ErrorCode::kOk) co_return error_reply(found.error, below);
     auto& locks = found.locks;
-    const auto rings = wait_rings(locks);
-    if (of) std::erase_if(locks, [&](const LockView& lock) { return !takes_part(lock, session); });
+    const auto cycles = find_wait_cycles(locks);
+    if (of) std::erase_if(locks, [&](const LockView& lock) { return !involves(lock, session); });
     const auto total = locks.size() + (of ? 0 : found.queues_unlisted);
     locks.resize(std::min(locks.size(), limit));
     auto details = co_await details_of(services, call.caller, servers, locks);
-    for (const auto& ring : rings)
-        for (const auto& step : ring) details.in_rings.insert(step.lock);
+    for (const auto& cycle : cycles)
+        for (const auto& step : cycle) details.in_cycles.insert(step.lock);
 
-    json body{{"locks", json::array()},     {"total", total},
-              {"scanned", found.looked_at}, {"complete", found.complete && locks.size() == total},
-              {"rings", rings_json(rings)}, {"rings_total", rings.size()}};
+    json body{{"locks", json::array()},       {"total", total},
+              {"scanned", found.looked_at},   {"complete", found.complete && locks.size() == total},
+              {"rings", cycles_json(cycles)}, {"rings_total", cycles.size()}};
     put_missing(body, details.clients.missing);
     for (const auto& lock : locks) body["locks"].push_back(lock_json(lock, details));
     auto response = json_reply(body);
-    answers->keep(std::move(key), response);
+    cache->insert(std::move(key), response);
     co_return response;
 }
 
 }  // namespace
 
 void add_lock_routes(Router& router, Services& services) {
-    const auto answers = std::make_shared<Answers>();
-    router.add_list(kScanWorkBytes, {"GET", "/api/v1/locks", AccessRole::kReader, [&services, answers](Call call) {
-                                         return get_locks(services, answers, std::move(call));
+    const auto cache = std::make_shared<ResponseCache>();
+    router.add_list(kScanWorkBytes, {"GET", "/api/v1/locks", AccessRole::kReader, [&services, cache](Call call) {
+                                         return get_locks(services, cache, std::move(call));
                                      }});
 }
 

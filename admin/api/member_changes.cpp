@@ -13,7 +13,7 @@
 namespace zabd::admin {
 namespace {
 
-constexpr client::Millis kNewcomerPatience{20'000};  // proxies end requests that take much longer
+constexpr client::Millis kNewServerTimeout{20'000};  // proxies end requests that take much longer
 
 /// To ask other servers at their secure ports, this server shows its own certificate.
 std::optional<client::Tls> own_client_tls(const server::Config& config) {
@@ -36,7 +36,7 @@ boost::asio::awaitable<http::Response> change_members(Services& services, Call c
                                                               remove ? std::to_string(*remove) : "", tls.has_value());
         auto steps = nlohmann::json::array();
         const ops::scaling::Options options{.dry_run = body.flag("dry_run").value_or(false),
-                                            .patience = kNewcomerPatience,
+                                            .patience = kNewServerTimeout,
                                             .report = [&](const std::string& line) { steps.push_back(line); },
                                             .tls = tls,
                                             .secure_port = services.config.secure_port.value_or(0)};

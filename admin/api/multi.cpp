@@ -22,12 +22,12 @@ using nlohmann::json;
 
 constexpr std::size_t kMultiOperationsMax = 1000;
 
-struct AskedOperation {
+struct MultiOperation {
     std::string op;
     std::string path;
 };
 
-AskedOperation add_operation(client::Multi& multi, Body& body, const http::Request& request) {
+MultiOperation add_operation(client::Multi& multi, Body& body, const http::Request& request) {
     const auto op = body.text("op").value_or("");
     const auto path = body.text("path");
     if (!path) throw BadRequest{"path is missing"};
@@ -50,14 +50,14 @@ AskedOperation add_operation(client::Multi& multi, Body& body, const http::Reque
     return {.op = op, .path = *path};
 }
 
-std::vector<AskedOperation> read_operations(client::Multi& multi, const http::Request& request) {
+std::vector<MultiOperation> read_operations(client::Multi& multi, const http::Request& request) {
     Parameters(request).finish();
     Body body(request.body);
     const auto* operations = body.find("operations");
     body.finish();
     if (!operations || !operations->is_array() || operations->empty() || operations->size() > kMultiOperationsMax)
         throw BadRequest{fmt::format("operations must be an array of 1 to {} objects", kMultiOperationsMax)};
-    std::vector<AskedOperation> asked;
+    std::vector<MultiOperation> asked;
     for (const auto& operation : *operations) {
         try {
             if (!operation.is_object()) throw BadRequest{"not an object"};
@@ -71,7 +71,7 @@ std::vector<AskedOperation> read_operations(client::Multi& multi, const http::Re
 }
 
 /// Names the operation that has failed, if it was one of them.
-http::Response multi_failure_reply(const std::error_code& error, const std::vector<AskedOperation>& asked,
+http::Response multi_failure_reply(const std::error_code& error, const std::vector<MultiOperation>& asked,
                                    const std::vector<client::MultiResult>& results) {
     const auto failed = std::ranges::find(results, error, &client::MultiResult::error);
     if (failed == results.end() || results.size() != asked.size()) return failure_reply(error, "");

@@ -44,7 +44,7 @@ NewNode NewNode::read(Body& body, std::string path, const http::Request& request
 
 client::CreateOptions NewNode::options() const { return {.mode = mode, .ttl = ttl, .acl = acl ? &*acl : nullptr}; }
 
-std::optional<client::CreateMode> parents_asked_for(Parameters& parameters) {
+std::optional<client::CreateMode> parents_mode(Parameters& parameters) {
     return parameters.flag("parents") ? std::optional(client::CreateMode::kPersistent) : std::nullopt;
 }
 

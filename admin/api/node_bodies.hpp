@@ -30,7 +30,7 @@ struct NewNode {
 };
 
 /// The mode of missing ancestors, if the parameter parents is set.
-[[nodiscard]] std::optional<client::CreateMode> parents_asked_for(Parameters& parameters);
+[[nodiscard]] std::optional<client::CreateMode> parents_mode(Parameters& parameters);
 
 /// The member version, which is required.
 [[nodiscard]] std::int32_t expected_version(Body& body);

@@ -71,7 +71,7 @@ Result<ops::past::Past> read_past(Services& services, const ops::past::PastQuery
 
 json past_node_json(const ops::past::PastNode* node) {
     if (node == nullptr) return nullptr;
-    return {{"data", json_of(shown(node->data, Format::kAuto, kDifferenceBytesMax))},
+    return {{"data", json_of(encode_value(node->data, Format::kAuto, kDifferenceBytesMax))},
             {"acl", json_of(node->acl)},
             {"ephemeral", node->stat.ephemeral_owner != 0}};
 }
@@ -185,7 +185,7 @@ boost::asio::awaitable<http::Response> post_undo(Services& services, DataJobs& j
 boost::asio::awaitable<http::Response> answer_past(Services& services, DataJobs& jobs, Call call) {
     const bool undoes = call.request.method == "POST";
     if (auto refusal =
-            refusal_of_data(services, call, (undoes ? "brings back " : "reads the past of ") + znode_path(call)))
+            check_data_access(services, call, (undoes ? "brings back " : "reads the past of ") + znode_path(call)))
         co_return std::move(*refusal);
     co_await call.request.memory->reserve(kPastCopies * past_bytes_max(call));
     auto task = (undoes ? post_undo : get_past)(services, jobs, std::move(call));

@@ -1,5 +1,5 @@
 // GET and PUT /api/v1/raw/PATH: a node's data as the body, without JSON around them.
-#include "admin/api/blocking_reads.hpp"
+#include "admin/api/long_polls.hpp"
 #include "admin/api/node_bodies.hpp"
 #include "admin/api/tree_reads.hpp"
 #include "admin/caller_sessions.hpp"
@@ -52,7 +52,7 @@ RawWrite raw_write_of(const Call& call) {
     const auto czxid = parameters.zxid("czxid");
     if (version || czxid)
         write.expected = {.version = static_cast<std::int32_t>(version.value_or(client::kAnyVersion)), .czxid = czxid};
-    write.parents = parents_asked_for(parameters);
+    write.parents = parents_mode(parameters);
     write.ephemeral = parameters.flag("ephemeral");
     parameters.finish();
     if (write.expected && (write.parents || write.ephemeral))
@@ -103,12 +103,12 @@ asio::awaitable<http::Response> put_raw(Services& services, Call call) {
 
 void add_raw_routes(Router& router, Services& services) {
     router.add({"GET", "/api/v1/raw*", AccessRole::kReader,
-                blocking_read(services, Watched::kData, std::bind_front(get_raw, std::ref(services)))});
+                long_poll(services, Watched::kData, std::bind_front(get_raw, std::ref(services)))});
     router.add({.method = "PUT",
                 .pattern = "/api/v1/raw*",
                 .needs = AccessRole::kOperator,
                 .handler = std::bind_front(put_raw, std::ref(services)),
-                .takes_any_type = true});
+                .accepts_any_type = true});
 }
 
 }  // namespace zabd::admin

@@ -31,15 +31,15 @@ asio::awaitable<http::Response> open_owned(Services& services, Call call) {
     const auto timeout_ms = body.number("timeout_ms", 1, std::numeric_limits<std::int32_t>::max());
     body.finish();
     const auto timeout = timeout_ms ? client::Millis(*timeout_ms) : client::Options().session_timeout;
-    const auto visit = co_await services.sessions.open(call, timeout);
-    co_return secret_reply(*visit, 201);
+    const auto owner = co_await services.sessions.open(call, timeout);
+    co_return secret_reply(*owner, 201);
 }
 
 asio::awaitable<http::Response> renew_owned(Services& services, Call call) {
     Parameters(call.request).finish();
     Body::or_empty(call.request.body).finish();
-    const auto visit = co_await services.sessions.visit(call);
-    co_return secret_reply(*visit, 200);
+    const auto owner = co_await services.sessions.attach(call);
+    co_return secret_reply(*owner, 200);
 }
 
 asio::awaitable<http::Response> close_owned(Services& services, Call call) {

@@ -4,7 +4,7 @@
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
 #include "admin/caller_sessions.hpp"
-#include "admin/client_facts.hpp"
+#include "admin/client_info.hpp"
 #include "admin/reply.hpp"
 #include "base/host_port.hpp"
 #include "base/number.hpp"
@@ -29,7 +29,7 @@ using nlohmann::json;
 
 constexpr std::size_t kSessionsSearchedMax = 20'000;  // for one page of those that match
 
-json session_json(const core::SessionView& session, const ClientFacts* client) {
+json session_json(const core::SessionView& session, const ClientInfo* client) {
     json object{{"id", hex(session.id)},
                 {"timeout_ms", session.timeout.count()},
                 {"connected", client != nullptr},
@@ -86,7 +86,7 @@ Page page_of(Parameters& parameters) {
 }
 
 /// Whether its id, address or one of its identities contains the text, in upper or lower case.
-bool session_matches(SessionId id, const ClientFacts* client, std::string_view wanted) {
+bool session_matches(SessionId id, const ClientInfo* client, std::string_view wanted) {
     const auto has = [&](std::string_view text) {
         const auto lower = [](unsigned char c) { return std::tolower(c); };
         return !std::ranges::search(text, wanted, {}, lower, lower).empty();
@@ -99,12 +99,12 @@ asio::awaitable<http::Response> get_sessions(Services& services, Call call) {
     Parameters parameters(call.request);
     const auto page = page_of(parameters);
     const auto match = parameters.text("match").value_or("");
-    auto servers = services.members.named(parameters.text("servers"));
+    auto servers = services.members.select(parameters.text("servers"));
     parameters.finish();
 
     json body{{"sessions", json::array()}};
     auto& listed = body["sessions"];
-    Missing missing;
+    MissingMembers missing;
     auto next = SessionId{page.from ? static_cast<std::int64_t>(*page.from) : INT64_MIN};
     const auto per_query = match.empty() ? page.limit : std::size_t{kPageMax};
     std::size_t searched = 0;
@@ -113,9 +113,9 @@ asio::awaitable<http::Response> get_sessions(Services& services, Call call) {
             return context.core().inspect().sessions_page(next, per_query);
         };
         const auto slice = co_await ask(services.queries, std::move(query));
-        ClientsQuestion question;
-        for (const auto& session : slice.sessions) question.sessions.push_back(session.id);
-        auto found = co_await find_clients(services.members, servers, question);
+        ClientsRequest request;
+        for (const auto& session : slice.sessions) request.sessions.push_back(session.id);
+        auto found = co_await find_clients(services.members, servers, request);
         std::erase_if(servers, [&](ServerId server) { return found.missing.contains(server); });
         missing.merge(found.missing);
         body["total"] = slice.total;
@@ -174,20 +174,21 @@ std::optional<SessionId> session_in(const Call& call) {
 
 asio::awaitable<http::Response> show_session(Services& services, Call call) {
     Parameters parameters(call.request);
-    const auto servers = services.members.named(parameters.text("servers"));
+    const auto servers = services.members.select(parameters.text("servers"));
     parameters.finish();
     const auto id = session_in(call);
     if (!id) co_return no_session(call.rest);
-    const ClientsQuestion question{.sessions = {*id}, .with_watches = true, .sight = Sight::of(call.caller)};
-    auto query = [id = *id, sight = question.sight](server::QueryContext& context) {
+    const ClientsRequest request{
+        .sessions = {*id}, .with_watches = true, .visibility = PathVisibility::of(call.caller)};
+    auto query = [id = *id, visibility = request.visibility](server::QueryContext& context) {
         const auto& core = context.core();
         auto paths = core.inspect().ephemerals_of(id, kSessionPathsMax);
-        for (auto& path : paths) path = sight.shown(core, std::move(path));
+        for (auto& path : paths) path = visibility.redact(core, std::move(path));
         return std::pair(core.inspect().session(id), std::move(paths));
     };
     const auto own = co_await ask(services.queries, std::move(query));
     if (!own.first) co_return no_session(call.rest);
-    const auto found = co_await find_clients(services.members, servers, question);
+    const auto found = co_await find_clients(services.members, servers, request);
     const auto* client = found.find(*id);
     auto body = session_json(*own.first, client);
     body["ephemerals_paths"] = own.second;

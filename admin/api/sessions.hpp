@@ -12,6 +12,6 @@ namespace zabd::admin {
 /// The parameter `session`. Throws BadRequest.
 [[nodiscard]] SessionId session_parameter(std::string_view text);
 
-void add_watch_routes(Router& router, Services& services);  // watch_lists.cpp
+void add_watch_routes(Router& router, Services& services);  // watches.cpp
 
 }  // namespace zabd::admin

@@ -2,9 +2,9 @@
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
 #include "admin/member_queries.hpp"
+#include "admin/path_visibility.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
-#include "admin/sight.hpp"
 #include "backup/moment.hpp"
 
 #include <nlohmann/json.hpp>
@@ -30,7 +30,7 @@ struct BusyPath {
     static void fields(auto& self, auto&& visit) { visit(self.path, self.reads, self.writes, self.bytes); }
 };
 
-struct PathsQuestion {
+struct TopPathsRequest {
     static constexpr Topic kTopic = Topic::kPaths;
     struct Answer {
         WallTime since{};
@@ -39,26 +39,26 @@ struct PathsQuestion {
 
         static void fields(auto& self, auto&& visit) { visit(self.since, self.complete, self.paths); }
     };
-    Sight sight;
+    PathVisibility visibility;
 
-    static void fields(auto& self, auto&& visit) { visit(self.sight); }
+    static void fields(auto& self, auto&& visit) { visit(self.visibility); }
 };
 
-asio::awaitable<PathsQuestion::Answer> answer_paths(server::Queries& queries, PathsQuestion question) {
-    auto query = [sight = question.sight](server::QueryContext& context) {
+asio::awaitable<TopPathsRequest::Answer> answer_paths(server::Queries& queries, TopPathsRequest request) {
+    auto query = [visibility = request.visibility](server::QueryContext& context) {
         const auto& core = context.core();
         const auto loads = core.inspect().path_loads();
-        PathsQuestion::Answer answer{WallTime{std::to_underlying(backup::wall_clock()) - core.status().uptime.count()},
-                                     loads.complete};
+        TopPathsRequest::Answer answer{
+            WallTime{std::to_underlying(backup::wall_clock()) - core.status().uptime.count()}, loads.complete};
         const auto number = [](std::uint64_t value) { return static_cast<std::int64_t>(value); };
         for (const auto& [path, reads, writes, bytes] : loads.paths)
-            answer.paths.push_back({sight.shown(core, path), number(reads), number(writes), number(bytes)});
+            answer.paths.push_back({visibility.redact(core, path), number(reads), number(writes), number(bytes)});
         return answer;
     };
     co_return co_await ask(queries, std::move(query));
 }
 
-json top_json(const Gathered<PathsQuestion::Answer>& gathered, std::int64_t BusyPath::* by, std::size_t limit) {
+json top_json(const Gathered<TopPathsRequest::Answer>& gathered, std::int64_t BusyPath::* by, std::size_t limit) {
     std::map<std::string_view, BusyPath> sums;
     auto since = backup::wall_clock();
     bool complete = true;
@@ -88,11 +88,11 @@ json top_json(const Gathered<PathsQuestion::Answer>& gathered, std::int64_t Busy
 asio::awaitable<http::Response> get_top(Services& services, Call call) {
     const auto by = call.request.parameter("by").value_or("reads");
     if (by != "reads" && by != "writes" && by != "bytes") throw BadRequest{"by must be reads, writes or bytes"};
-    const auto limit = count_in(call.request, "limit", kTopDefault, kPageMax);
+    const auto limit = count_parameter(call.request, "limit", kTopDefault, kPageMax);
     if (!limit) throw BadRequest{"limit must be a number above 0"};
-    const auto servers = services.members.named(call.request.parameter("servers"));
-    const PathsQuestion question{Sight::of(call.caller)};
-    const auto gathered = co_await services.members.ask(servers, question);
+    const auto servers = services.members.select(call.request.parameter("servers"));
+    const TopPathsRequest request{PathVisibility::of(call.caller)};
+    const auto gathered = co_await services.members.ask(servers, request);
     const auto measure = by == "reads" ? &BusyPath::reads : by == "writes" ? &BusyPath::writes : &BusyPath::bytes;
     co_return json_reply(top_json(gathered, measure, *limit));
 }
@@ -100,8 +100,8 @@ asio::awaitable<http::Response> get_top(Services& services, Call call) {
 }  // namespace
 
 void add_top_routes(Router& router, Services& services) {
-    services.members.serve<PathsQuestion>(
-        [&services](PathsQuestion question) { return answer_paths(services.queries, std::move(question)); });
+    services.members.serve<TopPathsRequest>(
+        [&services](TopPathsRequest request) { return answer_paths(services.queries, std::move(request)); });
     router.add({"GET", "/api/v1/top", AccessRole::kReader,
                 [&services](Call call) { return get_top(services, std::move(call)); }});
 }

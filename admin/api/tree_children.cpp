@@ -26,13 +26,13 @@ constexpr std::pair<std::string_view, std::int64_t (*)(const wire::Stat&)> kChil
 };
 
 struct ChildKey {
-    std::int64_t figure = 0;
+    std::int64_t sort_value = 0;
     std::string_view name;
 };
 
 /// The case of ASCII letters decides only between names that are otherwise equal.
 std::strong_ordering compare_keys(const ChildKey& one, const ChildKey& other) {
-    if (one.figure != other.figure) return one.figure <=> other.figure;
+    if (one.sort_value != other.sort_value) return one.sort_value <=> other.sort_value;
     const auto folded = [](unsigned char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : int{c}; };
     const auto order =
         std::lexicographical_compare_three_way(one.name.begin(), one.name.end(), other.name.begin(), other.name.end(),
@@ -44,9 +44,9 @@ std::strong_ordering compare_keys(const ChildKey& one, const ChildKey& other) {
 std::optional<ChildKey> key_in(std::string_view cursor) {
     if (cursor.empty()) return std::nullopt;
     ChildKey key;
-    const auto figure = take_number_before<decltype(key.figure)>('/', cursor);
-    if (!figure) throw BadRequest{"invalid cursor: use the value of next from the previous page"};
-    key.figure = *figure;
+    const auto sort_value = take_number_before<decltype(key.sort_value)>('/', cursor);
+    if (!sort_value) throw BadRequest{"invalid cursor: use the value of next from the previous page"};
+    key.sort_value = *sort_value;
     key.name = cursor;
     return key;
 }
@@ -74,7 +74,7 @@ public:
 
     [[nodiscard]] std::size_t answer_bytes() const {
         std::size_t bytes = 0;
-        for (const auto& child : kept_) bytes += kItemBytes + shown_bytes(child);
+        for (const auto& child : kept_) bytes += kItemBytes + json_bytes(child);
         return bytes;
     }
 
@@ -84,14 +84,14 @@ public:
         std::string next;
         if (remaining_ > kept_.size()) {
             const auto last = key_of(kept_.back());
-            next = std::to_string(last.figure) + "/" + std::string(last.name);
+            next = std::to_string(last.sort_value) + "/" + std::string(last.name);
         }
-        return {{"total", total}, {"matching", matching_}, {"items", std::move(items)}, {"next", shown_cursor(next)}};
+        return {{"total", total}, {"matching", matching_}, {"items", std::move(items)}, {"next", encode_cursor(next)}};
     }
 
 private:
     [[nodiscard]] ChildKey key_of(const core::NodeView& child) const {
-        return {page_.order.figure(child.stat), znode::base_name(child.path)};
+        return {page_.order.sort_value(child.stat), znode::base_name(child.path)};
     }
 
     [[nodiscard]] bool before(const ChildKey& one, const ChildKey& other) const {
@@ -101,13 +101,12 @@ private:
 
     void keep(std::vector<core::NodeView> candidates) {
         std::ranges::move(kept_, std::back_inserter(candidates));
-        std::vector<std::pair<ChildKey, core::NodeView*>> places;  // cheaper to sort than the nodes
-        places.reserve(candidates.size());
-        for (auto& child : candidates) places.emplace_back(key_of(child), &child);
-        std::ranges::sort(places,
-                          [this](const auto& one, const auto& other) { return before(one.first, other.first); });
+        std::vector<std::pair<ChildKey, core::NodeView*>> keyed;  // cheaper to sort than the nodes
+        keyed.reserve(candidates.size());
+        for (auto& child : candidates) keyed.emplace_back(key_of(child), &child);
+        std::ranges::sort(keyed, [this](const auto& one, const auto& other) { return before(one.first, other.first); });
         kept_.clear();
-        for (const auto& [key, child] : places) {
+        for (const auto& [key, child] : keyed) {
             if (kept_.size() == page_.limit) break;
             // A walk sees a child twice if it is deleted and created again meanwhile.
             if (kept_.empty() || kept_.back().path != child->path) kept_.push_back(std::move(*child));
@@ -129,9 +128,9 @@ std::optional<ChildOrder> child_order_of(Parameters& parameters) {
     if (const auto filter = parameters.text("filter"))
         order.filter = std::make_shared<const SearchPattern>(*filter, match_of(parameters.text("match")));
     if (!name && !order.descending && !order.filter) return std::nullopt;
-    for (const auto& [known, figure] : kChildOrders)
-        if (known == name.value_or("name")) order.figure = figure;
-    if (order.figure == nullptr)
+    for (const auto& [known, sort_value] : kChildOrders)
+        if (known == name.value_or("name")) order.sort_value = sort_value;
+    if (order.sort_value == nullptr)
         throw BadRequest{"the parameter order must be name, children, size, version or modified"};
     return order;
 }

@@ -18,7 +18,7 @@
 namespace zabd::admin {
 
 struct ChildOrder {
-    std::int64_t (*figure)(const wire::Stat&) = nullptr;  // decides first, and then the name
+    std::int64_t (*sort_value)(const wire::Stat&) = nullptr;  // decides first, and then the name
     bool descending = false;
     std::shared_ptr<const SearchPattern> filter{};  // of names; null: all
 };

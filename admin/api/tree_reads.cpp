@@ -1,6 +1,6 @@
 #include "admin/api/tree_reads.hpp"
 
-#include "admin/api/blocking_reads.hpp"
+#include "admin/api/long_polls.hpp"
 #include "admin/api/tree_children.hpp"
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
@@ -22,7 +22,7 @@ using nlohmann::json;
 constexpr std::int64_t kDataShownDefault = 64 << 10;
 constexpr std::int64_t kDataShownMax = 64 << 20;  // more than a node can hold with the default jute.maxbuffer
 
-struct WantedChildren {
+struct NodeReadOptions {
     std::string path;
     Format format = Format::kAuto;
     std::size_t data_max = 0;
@@ -31,43 +31,43 @@ struct WantedChildren {
     std::optional<ChildOrder> order{};
 };
 
-WantedChildren wanted_children(const Call& call) {
+NodeReadOptions parse_read_options(const Call& call) {
     Parameters parameters(call.request);
-    WantedChildren wanted{.path = znode_path(call)};
+    NodeReadOptions wanted{.path = znode_path(call)};
     const auto format = format_of(parameters.text("format").value_or("auto"));
     if (!format) throw BadRequest{"the parameter format must be auto, text, json, hex or base64"};
     wanted.format = *format;
     wanted.data_max =
         static_cast<std::size_t>(parameters.number("data_max", 0, kDataShownMax).value_or(kDataShownDefault));
     wanted.limit = static_cast<std::size_t>(parameters.number("limit", 1, kPageMax).value_or(kPageDefault));
-    wanted.cursor = given_cursor(parameters.text("cursor").value_or(""));
+    wanted.cursor = decode_cursor(parameters.text("cursor").value_or(""));
     wanted.order = child_order_of(parameters);
     for (const auto* other : {"recursive", "search", "size"}) static_cast<void>(parameters.flag(other));
     parameters.finish();
     return wanted;
 }
 
-json json_of_node(const core::NodeView& node, const WantedChildren& wanted) {
+json json_of_node(const core::NodeView& node, const NodeReadOptions& wanted) {
     json object{{"path", node.path}, {"name", node.path == "/" ? "/" : znode::base_name(node.path)}};
     put_kind(object, node);
     object["stat"] = node.readable ? json_of(node.stat) : json(nullptr);
     object["readable"] = node.readable;
     object["data"] = nullptr;
     if (node.readable && !node.data.null())
-        object["data"] = json_of(shown(node.data.view(), wanted.format, wanted.data_max));
+        object["data"] = json_of(encode_value(node.data.view(), wanted.format, wanted.data_max));
     object["acl"] = json_of(node.acl);
     return object;
 }
 
-asio::awaitable<http::Response> show(TreeReader reader, WantedChildren wanted, http::Reservation& memory) {
+asio::awaitable<http::Response> show(TreeReader reader, NodeReadOptions wanted, http::Reservation& memory) {
     const auto read = [&] { return reader.node(wanted.path, wanted.data_max); };
     const auto cost = [&](const core::NodeAnswer& found) {
         const auto children = std::min(wanted.limit, static_cast<std::size_t>(found.node.stat.num_children));
-        return shown_bytes(found.node, wanted.data_max) + children * kItemBytes + (children == 0 ? 0 : kSliceBytes);
+        return json_bytes(found.node, wanted.data_max) + children * kItemBytes + (children == 0 ? 0 : kSliceBytes);
     };
     const auto answer = co_await read_reserving(memory, read, cost);
     const auto& [error, node] = answer;
-    memory.use(shown_bytes(node, wanted.data_max));
+    memory.use(json_bytes(node, wanted.data_max));
     if (error != wire::ErrorCode::kOk && error != wire::ErrorCode::kNoAuth) co_return error_reply(error, wanted.path);
     auto object = json_of_node(node, wanted);
     if (wanted.order && node.readable) {
@@ -85,14 +85,14 @@ asio::awaitable<http::Response> show(TreeReader reader, WantedChildren wanted, h
         const auto slice = co_await reader.walk(std::move(query));
         if (slice.error != wire::ErrorCode::kOk) co_return error_reply(slice.error, wanted.path);
         for (const auto& child : slice.nodes) {
-            memory.use(kItemBytes + shown_bytes(child));
+            memory.use(kItemBytes + json_bytes(child));
             items.push_back(item_of(child));
         }
         total = slice.total;
         cursor = slice.next;
         more = !cursor.empty() && items.size() < wanted.limit;
     }
-    object["children"] = {{"total", total}, {"items", std::move(items)}, {"next", shown_cursor(cursor)}};
+    object["children"] = {{"total", total}, {"items", std::move(items)}, {"next", encode_cursor(cursor)}};
     co_return json_reply(object);
 }
 
@@ -107,7 +107,7 @@ asio::awaitable<http::Response> get_tree(Services& services, Call call) {
     if (recursive) co_return co_await stream_tree(std::move(reader), std::move(call));
     if (search) co_return co_await search_tree(std::move(reader), std::move(call));
     if (size) co_return co_await size_of_tree(std::move(reader), std::move(call));
-    co_return co_await show(std::move(reader), wanted_children(call), *call.request.memory);
+    co_return co_await show(std::move(reader), parse_read_options(call), *call.request.memory);
 }
 
 }  // namespace
@@ -137,7 +137,7 @@ asio::awaitable<core::WalkAnswer> TreeReader::walk(core::WalkQuery query) const 
     co_return std::get<core::WalkAnswer>(std::move(answer));
 }
 
-std::size_t shown_bytes(const core::NodeView& node, std::size_t data_max) {
+std::size_t json_bytes(const core::NodeView& node, std::size_t data_max) {
     constexpr std::size_t kEntryBytes = 128;
     auto bytes = node.path.size() + std::min(node.data.size(), data_max);
     for (const auto& entry : node.acl) bytes += kEntryBytes + entry.id.id.size();
@@ -146,11 +146,11 @@ std::size_t shown_bytes(const core::NodeView& node, std::size_t data_max) {
 
 std::string znode_path(const Call& call) { return call.rest.empty() ? "/" : call.rest; }
 
-json shown_cursor(const std::string& cursor) {
-    return cursor.empty() ? json(nullptr) : json(shown(cursor, Format::kHex, cursor.size()).value);
+json encode_cursor(const std::string& cursor) {
+    return cursor.empty() ? json(nullptr) : json(encode_value(cursor, Format::kHex, cursor.size()).value);
 }
 
-std::string given_cursor(std::string_view shown) {
+std::string decode_cursor(std::string_view shown) {
     auto cursor = bytes_of(shown, Format::kHex);
     if (!cursor) throw BadRequest{"invalid cursor: use the value of next from the previous page"};
     return std::move(*cursor);
@@ -208,7 +208,7 @@ json item_of(const core::NodeView& node) {
 
 void add_tree_routes(Router& router, Services& services) {
     const auto read = [&services](Call call) { return get_tree(services, std::move(call)); };
-    router.add({"GET", "/api/v1/tree*", AccessRole::kReader, blocking_read(services, Watched::kDataAndChildren, read)});
+    router.add({"GET", "/api/v1/tree*", AccessRole::kReader, long_poll(services, Watched::kDataAndChildren, read)});
     add_tree_write_routes(router, services);
     add_transfer_routes(router, services);
 }

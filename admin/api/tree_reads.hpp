@@ -46,7 +46,7 @@ inline constexpr std::size_t kSliceBytes = 256 << 10;  // of memory for a slice 
 inline constexpr std::size_t kItemBytes = 1536;        // for item_of() a node with a usual path, and its text
 
 /// About the memory for the node's path, ACL, and up to `data_max` of its data, as JSON and then as text.
-[[nodiscard]] std::size_t shown_bytes(const core::NodeView& node, std::size_t data_max = 0);
+[[nodiscard]] std::size_t json_bytes(const core::NodeView& node, std::size_t data_max = 0);
 
 /// Returns what `read()` gives, with `cost(answer)` reserved. Waits without an answer in hand, and then reads again.
 template <class Read, class Cost>
@@ -66,8 +66,8 @@ std::invoke_result_t<Read> read_reserving(http::Reservation& memory, const Read&
 
 /// Converts a walk's cursor to text that needs no escaping in a URL, and back. null and "" stand for the start and the
 /// end of a walk. Throws BadRequest for an invalid cursor.
-[[nodiscard]] nlohmann::json shown_cursor(const std::string& cursor);
-[[nodiscard]] std::string given_cursor(std::string_view shown);
+[[nodiscard]] nlohmann::json encode_cursor(const std::string& cursor);
+[[nodiscard]] std::string decode_cursor(std::string_view shown);
 
 [[nodiscard]] std::string_view name_of(znode::Kind kind);
 [[nodiscard]] nlohmann::json json_of(const wire::Stat& stat);

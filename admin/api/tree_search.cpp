@@ -22,7 +22,7 @@ constexpr std::size_t kScannedMax = 100'000;
 constexpr std::chrono::seconds kSearchMax{2};
 constexpr std::chrono::seconds kSizeMax{10};
 
-struct WantedMatches {
+struct SearchOptions {
     std::string below;
     std::string pattern{};
     Match match = Match::kSubstring;
@@ -31,9 +31,9 @@ struct WantedMatches {
     std::string cursor{};
 };
 
-WantedMatches wanted_matches(const Call& call) {
+SearchOptions parse_search_options(const Call& call) {
     Parameters parameters(call.request);
-    WantedMatches wanted{.below = znode_path(call)};
+    SearchOptions wanted{.below = znode_path(call)};
     wanted.pattern = parameters.text("search").value_or("");
     wanted.match = match_of(parameters.text("match"));
     const bool spans_names = wanted.match != Match::kRegex && wanted.pattern.contains('/');
@@ -41,7 +41,7 @@ WantedMatches wanted_matches(const Call& call) {
     if (in != "name" && in != "path") throw BadRequest{"the parameter in must be name or path"};
     wanted.in_path = in == "path";
     wanted.limit = static_cast<std::size_t>(parameters.number("limit", 1, kPageMax).value_or(kPageDefault));
-    wanted.cursor = given_cursor(parameters.text("cursor").value_or(""));
+    wanted.cursor = decode_cursor(parameters.text("cursor").value_or(""));
     for (const auto* other : {"recursive", "size"}) static_cast<void>(parameters.flag(other));
     parameters.finish();
     return wanted;
@@ -49,19 +49,19 @@ WantedMatches wanted_matches(const Call& call) {
 
 /// Indexes of at most `max` matching nodes of the slice.
 std::vector<std::size_t> matching(const core::WalkAnswer& slice, const SearchPattern& pattern,
-                                  const WantedMatches& wanted, std::size_t max) {
-    std::vector<std::size_t> places;
-    for (std::size_t i = 0; i < slice.nodes.size() && places.size() < max; ++i) {
+                                  const SearchOptions& wanted, std::size_t max) {
+    std::vector<std::size_t> indexes;
+    for (std::size_t i = 0; i < slice.nodes.size() && indexes.size() < max; ++i) {
         const std::string_view path = slice.nodes[i].path;
-        if (pattern.matches(wanted.in_path ? path : znode::base_name(path))) places.push_back(i);
+        if (pattern.matches(wanted.in_path ? path : znode::base_name(path))) indexes.push_back(i);
     }
-    return places;
+    return indexes;
 }
 
 }  // namespace
 
 asio::awaitable<http::Response> search_tree(TreeReader reader, Call call) {
-    const auto wanted = wanted_matches(call);
+    const auto wanted = parse_search_options(call);
     auto& memory = *call.request.memory;
     co_await memory.reserve(kPageWorkBytes + wanted.limit * kItemBytes);
     const SearchPattern pattern(wanted.pattern, wanted.match);
@@ -74,16 +74,16 @@ asio::awaitable<http::Response> search_tree(TreeReader reader, Call call) {
         core::WalkQuery query{.below = wanted.below, .deep = true, .cursor = cursor, .nodes_max = nodes_max};
         const auto slice = co_await reader.walk(std::move(query));
         if (slice.error != wire::ErrorCode::kOk) co_return error_reply(slice.error, wanted.below);
-        const auto room = wanted.limit - matches.size();
-        const auto places = matching(slice, pattern, wanted, room);
-        if (places.size() == room && places.back() + 1 < slice.nodes.size()) {
+        const auto remaining = wanted.limit - matches.size();
+        const auto indexes = matching(slice, pattern, wanted, remaining);
+        if (indexes.size() == remaining && indexes.back() + 1 < slice.nodes.size()) {
             // Read the slice again so that it ends at the last match, where the next page begins.
-            nodes_max = places.back() + 1;
+            nodes_max = indexes.back() + 1;
             continue;
         }
-        for (const auto place : places) {
-            memory.use(kItemBytes + shown_bytes(slice.nodes[place]));
-            matches.push_back(item_of(slice.nodes[place]));
+        for (const auto index : indexes) {
+            memory.use(kItemBytes + json_bytes(slice.nodes[index]));
+            matches.push_back(item_of(slice.nodes[index]));
         }
         scanned += slice.nodes_read;
         cursor = slice.next;
@@ -91,8 +91,10 @@ asio::awaitable<http::Response> search_tree(TreeReader reader, Call call) {
         const bool enough = matches.size() == wanted.limit || scanned >= kScannedMax || Clock::now() >= deadline;
         if (cursor.empty() || enough) break;
     }
-    json answer{
-        {"below", wanted.below}, {"matches", std::move(matches)}, {"scanned", scanned}, {"next", shown_cursor(cursor)}};
+    json answer{{"below", wanted.below},
+                {"matches", std::move(matches)},
+                {"scanned", scanned},
+                {"next", encode_cursor(cursor)}};
     co_return json_reply(answer);
 }
 

@@ -13,7 +13,7 @@ namespace {
 namespace asio = boost::asio;
 using nlohmann::json;
 
-struct WantedTree {
+struct ExportOptions {
     std::string path;
     bool data = false;
     bool acl = false;
@@ -21,9 +21,9 @@ struct WantedTree {
     std::size_t data_max = 0;
 };
 
-WantedTree wanted_tree(const Call& call) {
+ExportOptions parse_export_options(const Call& call) {
     Parameters parameters(call.request);
-    WantedTree wanted{.path = znode_path(call)};
+    ExportOptions wanted{.path = znode_path(call)};
     wanted.data = parameters.flag("data");
     wanted.acl = parameters.flag("acl");
     const auto format = format_of(parameters.text("format").value_or("auto"));
@@ -36,13 +36,13 @@ WantedTree wanted_tree(const Call& call) {
     return wanted;
 }
 
-void append_line(std::string& text, const core::NodeView& node, const WantedTree& wanted) {
+void append_line(std::string& text, const core::NodeView& node, const ExportOptions& wanted) {
     json line{{"path", node.path}};
     put_kind(line, node);
     line["stat"] = node.readable ? json_of(node.stat) : json(nullptr);
     if (wanted.data) {
         const bool none = !node.readable || node.data.null();
-        line["data"] = none ? json(nullptr) : json_of(shown(node.data.view(), wanted.format, wanted.data_max));
+        line["data"] = none ? json(nullptr) : json_of(encode_value(node.data.view(), wanted.format, wanted.data_max));
     }
     if (wanted.acl) line["acl"] = json_of(node.acl);
     text += line.dump(-1, ' ', false, json::error_handler_t::replace);
@@ -51,7 +51,7 @@ void append_line(std::string& text, const core::NodeView& node, const WantedTree
 
 /// The next slice is read after the client has received the last one, so a slow client costs the memory of one slice,
 /// not of the tree. `text`: the line of the top node.
-asio::awaitable<void> write_nodes(TreeReader reader, WantedTree wanted, std::string text, http::Reservation& memory,
+asio::awaitable<void> write_nodes(TreeReader reader, ExportOptions wanted, std::string text, http::Reservation& memory,
                                   http::Stream& out) {
     constexpr std::size_t kLineBytes = 512;
     core::WalkQuery query{.below = wanted.path, .deep = true, .nodes_max = kSliceNodes};
@@ -60,7 +60,7 @@ asio::awaitable<void> write_nodes(TreeReader reader, WantedTree wanted, std::str
     const auto read = [&] { return reader.walk(query); };
     const auto cost = [&](const core::WalkAnswer& slice) {
         std::size_t bytes = 0;
-        for (const auto& node : slice.nodes) bytes += kLineBytes + shown_bytes(node, wanted.data_max);
+        for (const auto& node : slice.nodes) bytes += kLineBytes + json_bytes(node, wanted.data_max);
         return bytes;
     };
     std::size_t nodes = 1;
@@ -85,11 +85,11 @@ asio::awaitable<void> write_nodes(TreeReader reader, WantedTree wanted, std::str
 }  // namespace
 
 asio::awaitable<http::Response> stream_tree(TreeReader reader, Call call) {
-    auto wanted = wanted_tree(call);
+    auto wanted = parse_export_options(call);
     const auto memory = call.request.memory;
     const auto read = [&] { return reader.node(wanted.path); };
     const auto cost = [&](const core::NodeAnswer& found) {
-        return shown_bytes(found.node, wanted.data ? wanted.data_max : 0);
+        return json_bytes(found.node, wanted.data ? wanted.data_max : 0);
     };
     const auto top = co_await read_reserving(*memory, read, cost);
     if (top.error != wire::ErrorCode::kOk) co_return error_reply(top.error, wanted.path);

@@ -184,7 +184,7 @@ asio::awaitable<std::vector<ops::subtree::ExportedNode>> parse_import(std::strin
         path_bytes += added.path.size();
         if (nodes.size() > kTransferNodesMax || path_bytes > kTransferBytesMax) refuse_too_large();
     }
-    if (const auto whole = reader.finish(); !whole) throw BadRequest{whole.error().where};
+    if (const auto complete = reader.finish(); !complete) throw BadRequest{complete.error().where};
     co_return nodes;
 }
 

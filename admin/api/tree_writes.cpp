@@ -32,7 +32,7 @@ std::string valid_path_of(const Call& call) { return checked_path(znode_path(cal
 
 asio::awaitable<http::Response> create(Services& services, Call call) {
     Parameters parameters(call.request);
-    const auto parents = parents_asked_for(parameters);
+    const auto parents = parents_mode(parameters);
     parameters.finish();
     auto body = Body::or_empty(call.request.body);
     const auto node = NewNode::read(body, znode_path(call), call.request);

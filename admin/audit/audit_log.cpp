@@ -64,7 +64,7 @@ public:
 
 private:
     void run();
-    void open_anew();
+    void reopen_file();
     void write(std::deque<AuditBatch>& batches);
     void add_line(std::string_view line);
     void write_lines();
@@ -149,11 +149,11 @@ void AuditLog::Worker::run() {
             ending = ending_;
         }
         write(batches);
-        if (reopening) open_anew();
+        if (reopening) reopen_file();
     }
 }
 
-void AuditLog::Worker::open_anew() {
+void AuditLog::Worker::reopen_file() {
     try {
         open();
         spdlog::info("audit log: opened {} anew", config_.file.string());

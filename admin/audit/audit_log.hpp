@@ -42,7 +42,7 @@ struct AuditQuery {
     std::string result{};
     std::int64_t since_ms = 0;  // wall clock, ms since 1970
     std::int64_t limit = 100;
-    std::string cursor{};              // AuditFound::next of the previous page; empty: start with the newest record
+    std::string cursor{};              // AuditResults::next of the previous page; empty: start with the newest record
     std::int64_t bytes_max = 4 << 20;  // how much of the files to read per page
 
     static void fields(auto& self, auto&& visit) {
@@ -51,13 +51,13 @@ struct AuditQuery {
     }
 };
 struct AuditRecord {
-    std::string line;     // a JSON object
-    std::string time{};   // audit_time()
-    std::string place{};  // the cursor of a page that begins with it
+    std::string line;        // a JSON object
+    std::string time{};      // audit_time()
+    std::string position{};  // the cursor of a page that begins with it
 
-    static void fields(auto& self, auto&& visit) { visit(self.line, self.time, self.place); }
+    static void fields(auto& self, auto&& visit) { visit(self.line, self.time, self.position); }
 };
-struct AuditFound {
+struct AuditResults {
     std::vector<AuditRecord> records{};  // newest first
     std::string next{};                  // cursor of the next page; empty: there is none
     std::string reached{};               // audit_time() of the oldest record that was looked at
@@ -92,7 +92,7 @@ public:
     [[nodiscard]] std::uint64_t dropped_count() const;
 
     /// Searches the current file and the older ones. Lines that are not audit records are skipped.
-    [[nodiscard]] AuditFound search(const AuditQuery& query) const;
+    [[nodiscard]] AuditResults search(const AuditQuery& query) const;
 
 private:
     class Worker;

@@ -11,9 +11,9 @@ namespace zabd::admin {
 namespace {
 
 /// What is left of a member's records.
-struct AuditRest {
+struct AuditMergeSource {
     ServerId server{};
-    const AuditFound* found = nullptr;
+    const AuditResults* found = nullptr;
     std::size_t taken = 0;
 
     [[nodiscard]] bool has_record() const { return taken < found->records.size(); }
@@ -23,40 +23,42 @@ struct AuditRest {
         if (has_record()) return {found->records[taken].time, true};
         return {found->next.empty() ? std::string_view() : found->reached, false};
     }
-    [[nodiscard]] const std::string& place() const { return has_record() ? found->records[taken].place : found->next; }
+    [[nodiscard]] const std::string& position() const {
+        return has_record() ? found->records[taken].position : found->next;
+    }
 };
 
 }  // namespace
 
-std::optional<AuditPlaces> parse_audit_cursor(std::string_view cursor) {
-    AuditPlaces places;
+std::optional<AuditCursors> parse_audit_cursor(std::string_view cursor) {
+    AuditCursors cursors;
     while (!cursor.empty()) {
         auto entry = cursor.substr(0, cursor.find(','));
         cursor.remove_prefix(std::min(entry.size() + 1, cursor.size()));
         const auto server = take_number_before<std::uint32_t>('@', entry);
         if (!server) return std::nullopt;
-        places[ServerId{*server}] = entry;
+        cursors[ServerId{*server}] = entry;
     }
-    return places;
+    return cursors;
 }
 
-AuditPage audit_page(AuditPlaces asked, const std::map<ServerId, AuditFound>& found, std::size_t limit) {
-    std::vector<AuditRest> rests;
+AuditPage audit_page(AuditCursors asked, const std::map<ServerId, AuditResults>& found, std::size_t limit) {
+    std::vector<AuditMergeSource> rests;
     rests.reserve(found.size());
     for (const auto& [server, one] : found) rests.push_back({server, &one});
     AuditPage page;
     while (!rests.empty() && page.records.size() < limit) {
-        auto& rest = *std::ranges::max_element(rests, {}, &AuditRest::newest);
+        auto& rest = *std::ranges::max_element(rests, {}, &AuditMergeSource::newest);
         if (!rest.has_record()) break;
         page.records.emplace_back(rest.server, rest.found->records[rest.taken++]);
     }
-    if (std::ranges::none_of(rests, &AuditRest::has_more)) return page;
+    if (std::ranges::none_of(rests, &AuditMergeSource::has_more)) return page;
     for (const auto& rest : rests) {
-        asked[rest.server] = rest.place();
+        asked[rest.server] = rest.position();
         if (!rest.has_more()) asked.erase(rest.server);
     }
-    for (const auto& [server, place] : asked)
-        page.next += fmt::format("{}{}@{}", page.next.empty() ? "" : ",", std::to_underlying(server), place);
+    for (const auto& [server, position] : asked)
+        page.next += fmt::format("{}{}@{}", page.next.empty() ? "" : ",", std::to_underlying(server), position);
     return page;
 }
 

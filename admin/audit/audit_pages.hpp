@@ -20,16 +20,17 @@
 
 namespace zabd::admin {
 
-using AuditPlaces = std::map<ServerId, std::string>;
+using AuditCursors = std::map<ServerId, std::string>;
 
 /// nullopt: it is malformed.
-[[nodiscard]] std::optional<AuditPlaces> parse_audit_cursor(std::string_view cursor);
+[[nodiscard]] std::optional<AuditCursors> parse_audit_cursor(std::string_view cursor);
 
 struct AuditPage {
     std::vector<std::pair<ServerId, AuditRecord>> records;
     std::string next;  // empty: those that have answered have no more
 };
 /// `found`: what the members have found from the places in `asked`.
-[[nodiscard]] AuditPage audit_page(AuditPlaces asked, const std::map<ServerId, AuditFound>& found, std::size_t limit);
+[[nodiscard]] AuditPage audit_page(AuditCursors asked, const std::map<ServerId, AuditResults>& found,
+                                   std::size_t limit);
 
 }  // namespace zabd::admin

@@ -203,7 +203,7 @@ std::size_t AuditBatch::add(std::span<const core::Audited> records) {
     return count_ - before;
 }
 
-void AuditBatch::for_each_line(const std::function<void(std::string_view line)>& take) const {
+void AuditBatch::for_each_line(const std::function<void(std::string_view line)>& emit) const {
     AuditLine line;
     Zxid zxid;
     for (wire::Decoder in(encoded_); !in.rest().empty();) {
@@ -216,7 +216,7 @@ void AuditBatch::for_each_line(const std::function<void(std::string_view line)>&
         if ((flags & kHasZxid) != 0) wire::decode(in, zxid);
         AuditedOperation what;
         wire::decode(in, what);
-        take(line.of(what, zxid));
+        emit(line.of(what, zxid));
     }
 }
 

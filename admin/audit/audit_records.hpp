@@ -32,7 +32,7 @@ public:
     /// Returns how many of the first records have fitted: at least one if the batch was empty.
     [[nodiscard]] std::size_t add(std::span<const core::Audited> records);
     /// Each line ends with a newline.
-    void for_each_line(const std::function<void(std::string_view line)>& take) const;
+    void for_each_line(const std::function<void(std::string_view line)>& emit) const;
     [[nodiscard]] std::size_t count() const { return count_; }
 
 private:

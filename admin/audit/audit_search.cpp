@@ -77,16 +77,16 @@ std::vector<File> open_files(const server::AuditConfig& config) {
     return files;
 }
 
-struct Place {
+struct FilePosition {
     std::uint64_t inode = 0;
     std::uint64_t offset = 0;
 };
 
-std::optional<Place> parse_place(std::string_view text) {
-    const auto inode = take_number_before<decltype(Place::inode)>(':', text);
-    const auto offset = parse_number<decltype(Place::offset)>(text);
+std::optional<FilePosition> parse_position(std::string_view text) {
+    const auto inode = take_number_before<decltype(FilePosition::inode)>(':', text);
+    const auto offset = parse_number<decltype(FilePosition::offset)>(text);
     if (!inode || !offset) return std::nullopt;
-    return Place{.inode = *inode, .offset = *offset};
+    return FilePosition{.inode = *inode, .offset = *offset};
 }
 
 bool is_user(std::string_view users, std::string_view wanted) {
@@ -105,16 +105,16 @@ public:
         if (query.since_ms > 0) since_ = audit_time(WallTime{query.since_ms});
     }
 
-    AuditFound run() {
+    AuditResults run() {
         std::size_t first = 0;
         std::uint64_t end = std::numeric_limits<std::uint64_t>::max();
         if (!query_.cursor.empty()) {
-            const auto place = parse_place(query_.cursor);
-            if (!place) return {.cursor_bad = true};
-            const auto file = std::ranges::find(files_, place->inode, &File::inode);
+            const auto position = parse_position(query_.cursor);
+            if (!position) return {.cursor_bad = true};
+            const auto file = std::ranges::find(files_, position->inode, &File::inode);
             if (file == files_.end()) return {};
             first = static_cast<std::size_t>(file - files_.begin());
-            end = place->offset;
+            end = position->offset;
         }
         for (auto index = first; index < files_.size(); ++index) {
             const auto& file = files_[index];
@@ -130,10 +130,12 @@ public:
     }
 
 private:
-    static std::string place_in(const File& file, std::uint64_t at) { return fmt::format("{}:{}", file.inode(), at); }
+    static std::string position_in(const File& file, std::uint64_t at) {
+        return fmt::format("{}:{}", file.inode(), at);
+    }
 
-    AuditFound stopped(const File& file, std::uint64_t at) {
-        found_.next = place_in(file, at);
+    AuditResults stopped(const File& file, std::uint64_t at) {
+        found_.next = position_in(file, at);
         return std::move(found_);
     }
 
@@ -168,19 +170,19 @@ private:
                             (query_.user.empty() || is_user(audit_field(record, "user"), query_.user)) &&
                             (query_.path.empty() || znode::is_at_or_below(audit_field(record, "path"), query_.path)) &&
                             found_.reached >= since_;
-        if (wanted) found_.records.push_back({std::string(line), found_.reached, place_in(file, end)});
+        if (wanted) found_.records.push_back({std::string(line), found_.reached, position_in(file, end)});
     }
 
     const AuditQuery& query_;
     std::vector<File> files_;
     std::string since_;
     std::int64_t bytes_ = 0;
-    AuditFound found_;
+    AuditResults found_;
 };
 
 }  // namespace
 
-AuditFound AuditLog::search(const AuditQuery& query) const { return Search(config_, query).run(); }
+AuditResults AuditLog::search(const AuditQuery& query) const { return Search(config_, query).run(); }
 
 std::string audit_field(const json& record, const char* name) {
     const auto found = record.find(name);

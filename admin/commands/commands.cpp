@@ -101,7 +101,8 @@ CommandResult observer_reset(const server::Config&) { return {}; }
 struct Command {
     const char* name;
     std::vector<const char*> aliases;
-    std::variant<CommandAnswer (*)(Services&), CommandAnswer (*)(Services&, Sight)> answer;  // the latter has paths
+    std::variant<CommandAnswer (*)(Services&), CommandAnswer (*)(Services&, PathVisibility)>
+        answer;            // the latter has paths
     bool costly = false;   // returns a list, so the answer is cached
     bool changes = false;  // has a side effect, so the role operator is needed
 };
@@ -190,19 +191,19 @@ http::Response not_supported(std::string_view command, std::string why) {
 /// is given again only to a caller who may see the same paths.
 class AnswerCache {
 public:
-    [[nodiscard]] std::optional<std::string> answer(const Command& command, const Sight& sight) const {
+    [[nodiscard]] std::optional<std::string> answer(const Command& command, const PathVisibility& visibility) const {
         const auto found = answers_.find(command.name);
         if (found == answers_.end() || steady_clock::now() - found->second.at >= kCacheTime) return std::nullopt;
-        return found->second.sight == sight ? std::optional(found->second.body) : std::nullopt;
+        return found->second.visibility == visibility ? std::optional(found->second.body) : std::nullopt;
     }
-    void keep(const Command& command, const Sight& sight, const std::string& body) {
-        if (command.costly) answers_[command.name] = {body, sight, steady_clock::now()};
+    void keep(const Command& command, const PathVisibility& visibility, const std::string& body) {
+        if (command.costly) answers_[command.name] = {body, visibility, steady_clock::now()};
     }
 
 private:
     struct Answer {
         std::string body;
-        Sight sight;
+        PathVisibility visibility;
         steady_clock::time_point at;
     };
     std::map<std::string, Answer, std::less<>> answers_;
@@ -221,12 +222,12 @@ asio::awaitable<http::Response> run(Services& services, AnswerCache& cache, cons
     if (std::string_view(command.name) == "set_trace_mask" && call.request.parameter("traceMask"))
         co_return not_supported(command.name, "zabd has no trace mask");
     const bool has_paths = command.answer.index() == 1;
-    const auto sight = has_paths ? Sight::of(call.caller) : Sight{};
-    if (auto body = cache.answer(command, sight)) co_return response(std::move(*body));
-    auto task = has_paths ? std::get<1>(command.answer)(services, sight) : std::get<0>(command.answer)(services);
+    const auto visibility = has_paths ? PathVisibility::of(call.caller) : PathVisibility{};
+    if (auto body = cache.answer(command, visibility)) co_return response(std::move(*body));
+    auto task = has_paths ? std::get<1>(command.answer)(services, visibility) : std::get<0>(command.answer)(services);
     auto result = co_await std::move(task);
     auto body = text_of(std::move(result), command.name);
-    cache.keep(command, sight, body);
+    cache.keep(command, visibility, body);
     co_return response(std::move(body));
 }
 

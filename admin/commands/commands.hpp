@@ -5,8 +5,8 @@
 //           to the API, which has pages.
 #pragma once
 
+#include "admin/path_visibility.hpp"
 #include "admin/services.hpp"
-#include "admin/sight.hpp"
 
 #include <boost/asio/awaitable.hpp>
 #include <nlohmann/json.hpp>
@@ -34,9 +34,9 @@ using CommandAnswer = boost::asio::awaitable<CommandResult>;
 // lists.cpp
 [[nodiscard]] CommandAnswer connections_command(Services& services);
 [[nodiscard]] CommandAnswer stats_command(Services& services);  // server_stats and a short list of connections
-[[nodiscard]] CommandAnswer dump_command(Services& services, Sight sight);
-[[nodiscard]] CommandAnswer watches_command(Services& services, Sight sight);
-[[nodiscard]] CommandAnswer watches_by_path_command(Services& services, Sight sight);
+[[nodiscard]] CommandAnswer dump_command(Services& services, PathVisibility visibility);
+[[nodiscard]] CommandAnswer watches_command(Services& services, PathVisibility visibility);
+[[nodiscard]] CommandAnswer watches_by_path_command(Services& services, PathVisibility visibility);
 [[nodiscard]] CommandAnswer watch_summary_command(Services& services);
 
 // server.cpp

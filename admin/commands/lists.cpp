@@ -85,13 +85,13 @@ struct Watched {
 };
 
 /// Reads the watches in slices, so that the server can handle requests in between.
-asio::awaitable<Watched> watched(Services& services, Sight sight) {
+asio::awaitable<Watched> watched(Services& services, PathVisibility visibility) {
     Watched all;
     std::optional<core::WatchCursor> cursor = core::WatchCursor{};
     while (cursor) {
-        auto query = [from = *cursor, sight](server::QueryContext& context) {
+        auto query = [from = *cursor, visibility](server::QueryContext& context) {
             auto page = context.core().inspect().watches_page(from, kPathsPerQuery);
-            for (auto& watch : page.watches) watch.path = sight.shown(context.core(), std::move(watch.path));
+            for (auto& watch : page.watches) watch.path = visibility.redact(context.core(), std::move(watch.path));
             return page;
         };
         const auto slice = co_await ask(services.queries, std::move(query));
@@ -129,14 +129,14 @@ CommandAnswer stats_command(Services& services) {
 }
 
 /// Expiry times are wall clock times; ZooKeeper's count from the start of the machine.
-CommandAnswer dump_command(Services& services, Sight sight) {
-    auto query = [sight](server::QueryContext& context) {
+CommandAnswer dump_command(Services& services, PathVisibility visibility) {
+    auto query = [visibility](server::QueryContext& context) {
         const auto status = context.core().status();
         std::pair<std::optional<core::SessionsStatus>, core::SessionPaths> found;
         if (status.sessions + status.ephemerals > kCommandItemsMax) return found;
         found.first = context.core().inspect().sessions();
         context.core().inspect().list_ephemerals(core::kFirstEphemeral, kCommandItemsMax, found.second);
-        for (auto& [owner, path] : found.second) path = sight.shown(context.core(), std::move(path));
+        for (auto& [owner, path] : found.second) path = visibility.redact(context.core(), std::move(path));
         return found;
     };
     const auto [sessions, owned] = co_await ask(services.queries, std::move(query));
@@ -155,8 +155,8 @@ CommandAnswer dump_command(Services& services, Sight sight) {
     co_return result;
 }
 
-CommandAnswer watches_command(Services& services, Sight sight) {
-    const auto all = co_await watched(services, sight);
+CommandAnswer watches_command(Services& services, PathVisibility visibility) {
+    const auto all = co_await watched(services, visibility);
     if (!all.complete) co_return too_many("watches", kWatchPages);
     std::map<SessionId, CommandJson> by_session;
     for (const auto& [path, sessions] : all.by_path)
@@ -168,8 +168,8 @@ CommandAnswer watches_command(Services& services, Sight sight) {
     co_return result;
 }
 
-CommandAnswer watches_by_path_command(Services& services, Sight sight) {
-    const auto all = co_await watched(services, sight);
+CommandAnswer watches_by_path_command(Services& services, PathVisibility visibility) {
+    const auto all = co_await watched(services, visibility);
     if (!all.complete) co_return too_many("watches", kWatchPages);
     auto list = CommandJson::object();
     for (const auto& [path, sessions] : all.by_path) {
@@ -183,7 +183,7 @@ CommandAnswer watches_by_path_command(Services& services, Sight sight) {
 }
 
 CommandAnswer watch_summary_command(Services& services) {
-    const Sight counts_only{.everything = true};
+    const PathVisibility counts_only{.everything = true};
     const auto all = co_await watched(services, counts_only);
     if (!all.complete) co_return too_many("watches", kWatchPages);
     CommandResult result;

@@ -54,9 +54,9 @@ asio::awaitable<void> Connection::run(bool refused) {
     if (refused) {
         co_await send_refusal(503, "too many connections");
     } else {
-        bool whole = co_await read_head();  // named: g++ 12 miscompiles it as the condition
-        if (whole) whole = co_await answer();
-        if (!whole && parser_.state() == Parser::State::kRefused)
+        bool complete = co_await read_head();  // named: g++ 12 miscompiles it as the condition
+        if (complete) complete = co_await answer();
+        if (!complete && parser_.state() == Parser::State::kRefused)
             co_await send_refusal(parser_.refusal().status, parser_.refusal().why);
     }
     expire_after(kFinishTimeout);
@@ -156,10 +156,10 @@ asio::awaitable<void> Connection::send_refusal(unsigned status, std::string_view
 asio::awaitable<void> Connection::send_stream(const Response& response) {
     const auto head = http_head(response, std::nullopt, parser_.accepts_chunks());
     if (!co_await send_bytes(head) || parser_.is_head()) co_return;
-    bool whole = false;
+    bool complete = false;
     try {
         co_await response.stream(*this);
-        whole = true;
+        complete = true;
     } catch (const boost::system::system_error& error) {
         const bool gone = error.code() == asio::error::operation_aborted || error.code() == asio::error::broken_pipe;
         if (!gone) report_failure(error.what());
@@ -169,8 +169,8 @@ asio::awaitable<void> Connection::send_stream(const Response& response) {
         report_failure(kNoException);
     }
     // If the last chunk is missing, the client knows that the response is incomplete.
-    if (whole && parser_.accepts_chunks()) co_await send_bytes("0\r\n\r\n");
-    if (!whole) transport_.close();
+    if (complete && parser_.accepts_chunks()) co_await send_bytes("0\r\n\r\n");
+    if (!complete) transport_.close();
 }
 
 asio::awaitable<void> Connection::write(std::string_view bytes) {

@@ -28,12 +28,12 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
           shared(std::make_shared<Shared>(Shared{.options = std::move(options), .handler = std::move(handler)})) {}
 
     void handle_connection(const net::Accepted& accepted) {
-        const auto descriptors = shared->connections.size() + 2 * shaking_hands + (tls ? 2 : 1);
-        if (shared->connections.size() + shaking_hands >= shared->options.connections_max + kRefusedMax ||
+        const auto descriptors = shared->connections.size() + 2 * handshakes + (tls ? 2 : 1);
+        if (shared->connections.size() + handshakes >= shared->options.connections_max + kRefusedMax ||
             descriptors > shared->options.descriptors_max)
             return static_cast<void>(::close(accepted.descriptor));
         if (!tls) return serve(accepted);
-        ++shaking_hands;
+        ++handshakes;
         const tls::HandshakeOptions options{.timeout = shared->options.request_timeout,
                                             .plain_too = shared->options.plain_too};
         const auto socket = std::make_shared<net::Descriptor>(accepted.descriptor);
@@ -46,7 +46,7 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
     }
 
     void on_handshake(net::Accepted accepted, net::Descriptor& socket, const tls::Handshake& handshake) {
-        --shaking_hands;
+        --handshakes;
         if (listeners.empty() || (!handshake.stream && !handshake.plain)) return;
         accepted.descriptor = socket.release();
         accepted.tls = handshake.stream;
@@ -71,7 +71,7 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
     asio::io_context& io;
     std::shared_ptr<Shared> shared;
     std::unique_ptr<tls::Endpoint> tls;
-    std::size_t shaking_hands = 0;
+    std::size_t handshakes = 0;
     std::vector<std::unique_ptr<net::Listener>> listeners;
 };
 

@@ -38,12 +38,12 @@ void Reservation::reserve_now(std::size_t bytes) {
 }
 
 boost::asio::awaitable<void> Reservation::reserve(std::size_t bytes) {
-    constexpr std::chrono::milliseconds kLookInterval{10};
+    constexpr std::chrono::milliseconds kRetryInterval{10};
     const auto deadline = std::chrono::steady_clock::now() + pool_->wait_max;
     boost::asio::steady_timer pause(co_await boost::asio::this_coro::executor);
     while (!try_reserve(bytes) && could_fit(bytes) && std::chrono::steady_clock::now() < deadline) {
         resize(used_);
-        pause.expires_after(kLookInterval);
+        pause.expires_after(kRetryInterval);
         co_await pause.async_wait(boost::asio::use_awaitable);
     }
     reserve_now(bytes);

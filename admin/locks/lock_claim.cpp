@@ -113,7 +113,7 @@ asio::awaitable<LockClaim> LockClaim::enter(client::Handle owner, std::string pa
     recipes::fail(client::Errc::kConnectionLoss);
 }
 
-asio::awaitable<bool> LockClaim::give_up(client::Handle client, recipes::QueuePlace place) const {
+asio::awaitable<bool> LockClaim::withdraw(client::Handle client, recipes::QueuePlace place) const {
     if (place.blocker.empty()) co_return true;
     const client::ReadOptions latest{.linearizable = true};
     const auto stat = co_await client.exists(node(), latest);

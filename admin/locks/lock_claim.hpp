@@ -2,7 +2,7 @@
 //
 // Layout    that of recipes/lock_queue.hpp with twins. A session has one contender in a queue. It is found among the
 //           session's ephemerals, so a repeated request needs nothing from the first one, and no name occurs twice.
-// Clients   enter() and release_lock() need a client of the owner's session. give_up() takes any client.
+// Clients   enter() and release_lock() need a client of the owner's session. withdraw() takes any client.
 // Safety    Several requests may deal with one node: a caller repeats its request at another member, while the first
 //           member has yet to notice that the caller is gone. Giving up must never delete a node that was granted. So
 //           it deletes the node in one transaction with a check that an earlier contender exists.
@@ -29,7 +29,7 @@ public:
     [[nodiscard]] static boost::asio::awaitable<LockClaim> enter(client::Handle owner, std::string path,
                                                                  recipes::Purpose purpose, std::string identifier);
     /// Deletes the node, unless it is first or a newer request has claimed it. False: `place` is out of date.
-    [[nodiscard]] boost::asio::awaitable<bool> give_up(client::Handle client, recipes::QueuePlace place) const;
+    [[nodiscard]] boost::asio::awaitable<bool> withdraw(client::Handle client, recipes::QueuePlace place) const;
 
     [[nodiscard]] const std::string& node() const { return node_; }
 

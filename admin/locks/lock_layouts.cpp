@@ -70,7 +70,7 @@ bool is_unmistakable(std::string_view name, const Contender& contender) {
 }
 
 /// The children of one node that can belong to a recipe.
-struct Family {
+struct Siblings {
     std::vector<LockNode> contenders;
     std::vector<std::string> twins;  // names
     std::vector<LockNode> leases;
@@ -105,7 +105,8 @@ std::vector<LockEntry> entries_of(std::vector<LockNode> nodes) {
 // --- contests --------------------------------------------------------------------------------------------------------
 
 /// The contenders in the order of the queue.
-std::vector<Contender> line_up(const std::vector<LockNode>& nodes, const std::vector<std::string>& twins = {}) {
+std::vector<Contender> sorted_contenders(const std::vector<LockNode>& nodes,
+                                         const std::vector<std::string>& twins = {}) {
     auto names = twins;
     for (const auto& node : nodes) names.emplace_back(base_of(node.path));
     auto contenders = recipes::parse_contenders(names);
@@ -146,7 +147,7 @@ std::string_view layout_of(const std::vector<Contender>& line) {
     }
 }
 
-LockView contest_of(std::string path, const std::vector<LockNode>& nodes, const std::vector<Contender>& line) {
+LockView lock_view_of(std::string path, const std::vector<LockNode>& nodes, const std::vector<Contender>& line) {
     LockView view{
         .path = std::move(path), .kind = kind_of(line), .layout = layout_of(line), .holders = {}, .waiting = {}};
     const auto named = by_name(nodes);
@@ -160,15 +161,15 @@ LockView contest_of(std::string path, const std::vector<LockNode>& nodes, const 
 }
 
 /// Contenders that do not see each other are in separate queues.
-std::vector<LockView> contests_of(const std::string& path, const Family& family) {
+std::vector<LockView> lock_views_of(const std::string& path, const Siblings& family) {
     const auto& nodes = family.contenders;
-    auto line = line_up(nodes, family.twins);
-    if (!recipes::mixes_blind_dialects(line)) return {contest_of(path, nodes, line)};
+    auto line = sorted_contenders(nodes, family.twins);
+    if (!recipes::mixes_blind_dialects(line)) return {lock_view_of(path, nodes, line)};
     const auto kazoo = [](const Contender& c) { return c.dialect == Dialect::kKazoo; };
     std::vector<Contender> others;
     std::ranges::remove_copy_if(line, std::back_inserter(others), kazoo);
     std::erase_if(line, [&](const Contender& c) { return !kazoo(c); });
-    return {contest_of(path, nodes, others), contest_of(path, nodes, line)};
+    return {lock_view_of(path, nodes, others), lock_view_of(path, nodes, line)};
 }
 
 // --- semaphores ------------------------------------------------------------------------------------------------------
@@ -181,7 +182,7 @@ LockView semaphore_of(std::string path, std::string_view layout, std::vector<Loc
         .path = std::move(path), .kind = LockKind::kSemaphore, .layout = layout, .holders = {}, .waiting = {}};
     std::ranges::sort(leases, older);
     const auto named = by_name(queue);
-    const auto line = line_up(queue);
+    const auto line = sorted_contenders(queue);
     for (const auto& contender : line) view.waiting.push_back({*named.at(contender.name), LockEntry::Mode::kNone});
     if (!view.waiting.empty() && !leases.empty() && view.waiting.front().node.session != SessionId::kNone) {
         const auto& first = view.waiting.front().node;
@@ -241,15 +242,15 @@ bool is_id(std::string_view name) {
     return (name.size() == 32 && dashes == 0) || uuid;
 }
 
-bool lasts_in_recipe(std::string_view name) {
+bool is_persistent_recipe_name(std::string_view name) {
     if (name.empty() || name.back() < '0' || name.back() > '9') return false;  // quick, for most of the tree
     if (const auto contender = recipes::parse_contender(name)) return is_unmistakable(name, *contender);
     return is_lease(name) || is_kazoo_entry(name) || queue_form_of(name);
 }
 
-bool is_name_of_recipe(std::string_view name) {
+bool is_recipe_name(std::string_view name) {
     return is_id(name) || is_member(name) || recipes::parse_contender(name) || recipes::is_twin(name) ||
-           lasts_in_recipe(name);
+           is_persistent_recipe_name(name);
 }
 
 std::string_view name_of(LockKind kind) {
@@ -265,14 +266,14 @@ std::string_view name_of(LockKind kind) {
 }
 
 struct LockFinder::Impl {
-    std::map<std::string, Family, std::less<>> families;  // by the path of the parent
+    std::map<std::string, Siblings, std::less<>> families;  // by the path of the parent
     std::unordered_set<std::string> seen;
 
-    [[nodiscard]] const Family* family(const std::string& path) const {
+    [[nodiscard]] const Siblings* family(const std::string& path) const {
         const auto found = families.find(path);
         return found == families.end() ? nullptr : &found->second;
     }
-    Family& family_of(const LockNode& node) { return families[std::string(parent_of(node.path))]; }
+    Siblings& family_of(const LockNode& node) { return families[std::string(parent_of(node.path))]; }
     [[nodiscard]] bool curator_semaphore(const std::string& path) const {
         const auto* leases = family(path + "/leases");
         return leases != nullptr && !leases->leases.empty();
@@ -288,15 +289,16 @@ struct LockFinder::Impl {
         const auto* queue = family(path);
         return queue ? queue->contenders : std::vector<LockNode>{};
     }
-    void find_at(const std::string& path, const Family& own, const Limits& limits, std::vector<LockView>& found) const;
-    void find_queues_at(const std::string& path, const Family& own, std::vector<LockView>& found) const;
+    void find_at(const std::string& path, const Siblings& own, const Limits& limits,
+                 std::vector<LockView>& found) const;
+    void find_queues_at(const std::string& path, const Siblings& own, std::vector<LockView>& found) const;
 };
 
 LockFinder::LockFinder() : impl_(std::make_unique<Impl>()) {}
 LockFinder::~LockFinder() = default;
 LockFinder::LockFinder(LockFinder&&) noexcept = default;
 
-void LockFinder::see(LockNode node) {
+void LockFinder::add(LockNode node) {
     auto& impl = *impl_;
     if (!impl.seen.insert(node.path).second) return;
     const auto name = base_of(node.path);
@@ -325,7 +327,7 @@ void LockFinder::see(LockNode node) {
     }
 }
 
-void LockFinder::note_unlisted(const std::string& path, std::size_t children) {
+void LockFinder::set_unlisted(const std::string& path, std::size_t children) {
     impl_->families[path].unlisted = children;
 }
 
@@ -356,10 +358,10 @@ bool LockFinder::Impl::part_of_semaphore(const std::string& path, const Limits& 
     return limits.contains(semaphore) && kazoo_semaphore(semaphore);
 }
 
-void LockFinder::Impl::find_at(const std::string& path, const Family& own, const Limits& limits,
+void LockFinder::Impl::find_at(const std::string& path, const Siblings& own, const Limits& limits,
                                std::vector<LockView>& found) const {
     if (!own.contenders.empty() && !part_of_semaphore(path, limits))
-        std::ranges::move(contests_of(path, own), std::back_inserter(found));
+        std::ranges::move(lock_views_of(path, own), std::back_inserter(found));
     if (!own.leases.empty() && base_of(path) == "leases") {
         std::string above(parent_of(path));
         auto queue = contenders_below(above + "/locks");
@@ -378,7 +380,8 @@ void LockFinder::Impl::find_at(const std::string& path, const Family& own, const
     find_queues_at(path, own, found);
 }
 
-void LockFinder::Impl::find_queues_at(const std::string& path, const Family& own, std::vector<LockView>& found) const {
+void LockFinder::Impl::find_queues_at(const std::string& path, const Siblings& own,
+                                      std::vector<LockView>& found) const {
     const auto claims_at = [&](const std::string& claims_path) {
         const auto* family_of_claims = family(claims_path);
         return family_of_claims ? family_of_claims->claims : std::vector<LockNode>{};

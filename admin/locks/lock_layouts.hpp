@@ -59,9 +59,9 @@ struct LockView {
 };
 
 /// Whether an ephemeral node with this name can belong to a recipe.
-[[nodiscard]] bool is_name_of_recipe(std::string_view name);
+[[nodiscard]] bool is_recipe_name(std::string_view name);
 /// The same for other nodes: entries of queues, and contenders that outlive their sessions.
-[[nodiscard]] bool lasts_in_recipe(std::string_view name);
+[[nodiscard]] bool is_persistent_recipe_name(std::string_view name);
 /// Only a random id, as in a service registry, and in barriers and kazoo's semaphores.
 [[nodiscard]] bool is_id(std::string_view name);
 
@@ -72,9 +72,9 @@ public:
     LockFinder(LockFinder&&) noexcept;
 
     /// Keeps the node only if its name occurs in a recipe, and only once.
-    void see(LockNode node);
+    void add(LockNode node);
     /// The node has so many children besides those that were seen.
-    void note_unlisted(const std::string& path, std::size_t children);
+    void set_unlisted(const std::string& path, std::size_t children);
 
     /// Paths of nodes that tell, if they exist, that a barrier is open or that a queue has claims.
     [[nodiscard]] std::vector<std::string> markers_wanted() const;

@@ -88,7 +88,7 @@ const std::map<std::string, Folder> kFolders{
 /// Rooms divide a folder by subject, and are no layers: they are under the rules of their folder.
 const std::set<std::string> kRooms{
     "core/clients",   "core/ensemble", "core/inspect", "server/monitor", "server/maintenance", "admin/audit",
-    "admin/commands", "admin/figures", "admin/locks",  "admin/page",     "zabctl/commands",    "zabctl/job",
+    "admin/commands", "admin/metrics", "admin/locks",  "admin/page",     "zabctl/commands",    "zabctl/job",
     "zabctl/shell",   "zab/election",  "zab/leader",   "zab/learner",
 };
 

@@ -12,9 +12,9 @@ namespace {
 struct ShortLog {
     std::vector<std::pair<std::string, bool>> lines;  // time, wanted
 
-    [[nodiscard]] AuditFound search(const std::string& place, std::size_t limit) const {
-        AuditFound found;
-        auto at = place.empty() ? 0 : std::stoul(place);
+    [[nodiscard]] AuditResults search(const std::string& position, std::size_t limit) const {
+        AuditResults found;
+        auto at = position.empty() ? 0 : std::stoul(position);
         for (const auto end = std::min(at + 4, lines.size()); at < end && found.records.size() < limit; ++at) {
             found.reached = lines[at].first;
             if (lines[at].second) found.records.push_back({"", lines[at].first, std::to_string(at)});
@@ -41,10 +41,10 @@ TEST_CASE("the pages of several audit logs have each record once, newest first",
     std::string cursor = "1@,2@,3@";
     for (int pages = 0; !cursor.empty(); ++pages) {
         REQUIRE(pages < 100);
-        const auto places = parse_audit_cursor(cursor).value();
-        std::map<ServerId, AuditFound> found;
-        for (const auto& [server, place] : places) found[server] = logs[server].search(place, limit);
-        const auto page = audit_page(places, found, limit);
+        const auto cursors = parse_audit_cursor(cursor).value();
+        std::map<ServerId, AuditResults> found;
+        for (const auto& [server, position] : cursors) found[server] = logs[server].search(position, limit);
+        const auto page = audit_page(cursors, found, limit);
         CHECK(page.records.size() <= limit);
         for (const auto& [server, record] : page.records) got.push_back(record.time);
         cursor = page.next;
@@ -53,7 +53,7 @@ TEST_CASE("the pages of several audit logs have each record once, newest first",
 }
 
 TEST_CASE("a member that is missing keeps its place, but does not keep the pages going", "[admin][audit]") {
-    const AuditPlaces asked{{ServerId{1}, "a"}, {ServerId{2}, "b"}};
+    const AuditCursors asked{{ServerId{1}, "a"}, {ServerId{2}, "b"}};
     CHECK(audit_page(asked, {{ServerId{1}, {.next = "c"}}}, 5).next == "1@c,2@b");
     CHECK(audit_page(asked, {{ServerId{1}, {}}}, 5).next.empty());
     for (const auto* bad : {"x", "1", "@a", "1@a,,2@b", "-1@a"}) CHECK_FALSE(parse_audit_cursor(bad));

@@ -73,7 +73,7 @@ void write_all(const server::Config& config, const std::vector<core::Audited>& r
     (*log)->write(records);
 }
 
-std::vector<std::string> paths(const AuditFound& found) {
+std::vector<std::string> paths(const AuditResults& found) {
     std::vector<std::string> result;
     for (const auto& record : found.records) result.push_back(nlohmann::json::parse(record.line).at("path"));
     return result;
@@ -211,7 +211,8 @@ TEST_CASE("files are rotated, and searched over all of them", "[admin][audit]") 
         query.cursor = found.next;
     } while (!query.cursor.empty());
     REQUIRE(all.size() > 20);  // of 100, what four files of 2000 bytes hold
-    for (std::size_t place = 0; place < all.size(); ++place) CHECK(all[place] == "/" + std::to_string(99 - place));
+    for (std::size_t position = 0; position < all.size(); ++position)
+        CHECK(all[position] == "/" + std::to_string(99 - position));
 }
 
 TEST_CASE("a search finds what fits all that is given", "[admin][audit]") {

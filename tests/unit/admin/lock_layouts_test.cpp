@@ -22,7 +22,7 @@ class Tree {
 public:
     Tree& ephemeral(const std::string& path, int session) {
         ++last_;
-        finder.see({path, SessionId{session}, Zxid{last_}, static_cast<std::int64_t>(last_)});
+        finder.add({path, SessionId{session}, Zxid{last_}, static_cast<std::int64_t>(last_)});
         return *this;
     }
     Tree& persistent(const std::string& path) { return ephemeral(path, 0); }
@@ -158,15 +158,14 @@ TEST_CASE("other nodes are none of these", "[admin][locks]") {
     tree.persistent("/config").persistent("/a/" + std::string(kHex1)).persistent("/");
     CHECK(tree.found().empty());
     for (const auto* other : {"lock-0000000001", "queue-x", "entry-1", "lease-1", "config", "", kHex1})
-        CHECK_FALSE(lasts_in_recipe(other));
-    for (const auto* other : {"lock-1", "latch-", "x-0000000001", "n_", "queue-"})
-        CHECK_FALSE(is_name_of_recipe(other));
+        CHECK_FALSE(is_persistent_recipe_name(other));
+    for (const auto* other : {"lock-1", "latch-", "x-0000000001", "n_", "queue-"}) CHECK_FALSE(is_recipe_name(other));
 }
 
 TEST_CASE("a node that may not be read still has its place in the queue", "[admin][locks]") {
     LockFinder finder;
-    finder.see({.path = "/a/" + name(kUuid1, "lock-", 2)});
-    finder.see({.path = "/a/" + name(kUuid2, "lock-", 1)});
+    finder.add({.path = "/a/" + name(kUuid1, "lock-", 2)});
+    finder.add({.path = "/a/" + name(kUuid2, "lock-", 1)});
     const auto found = finder.find({});
     REQUIRE(found.size() == 1);
     REQUIRE(found[0].holders.size() == 1);

@@ -42,15 +42,15 @@ TEST_CASE("the format that fits is found", "[admin][values]") {
         {"JSON that is not UTF-8", "[\"\xff\"]", Format::kHex},
     }));
     CAPTURE(c.name);
-    CHECK(shown(c.data, Format::kAuto, kAll).format == c.format);
+    CHECK(encode_value(c.data, Format::kAuto, kAll).format == c.format);
 }
 
 TEST_CASE("what a format cannot show without loss is shown as the next one", "[admin][values]") {
-    CHECK(shown("{", Format::kJson, kAll).format == Format::kText);
-    CHECK(shown("\xff", Format::kJson, kAll).format == Format::kHex);
-    CHECK(shown("\xff", Format::kText, kAll).format == Format::kHex);
-    CHECK(shown(std::string("\0", 1), Format::kText, kAll).format == Format::kText);
-    CHECK(shown("7", Format::kJson, kAll).format == Format::kJson);
+    CHECK(encode_value("{", Format::kJson, kAll).format == Format::kText);
+    CHECK(encode_value("\xff", Format::kJson, kAll).format == Format::kHex);
+    CHECK(encode_value("\xff", Format::kText, kAll).format == Format::kHex);
+    CHECK(encode_value(std::string("\0", 1), Format::kText, kAll).format == Format::kText);
+    CHECK(encode_value("7", Format::kJson, kAll).format == Format::kJson);
 }
 
 TEST_CASE("what is shown gives the same bytes back", "[admin][values]") {
@@ -59,7 +59,7 @@ TEST_CASE("what is shown gives the same bytes back", "[admin][values]") {
     const auto data = GENERATE_COPY(std::string(), std::string("f"), std::string("fo"), std::string("foo"),
                                     std::string("{\"a\":1}"), every, every.substr(1), every.substr(2));
     const auto format = GENERATE(Format::kAuto, Format::kText, Format::kJson, Format::kHex, Format::kBase64);
-    const auto value = shown(data, format, kAll);
+    const auto value = encode_value(data, format, kAll);
     CAPTURE(name_of(format), value.value);
     CHECK(bytes_of(value.value, value.format) == data);
     CHECK(value.size == data.size());
@@ -67,11 +67,11 @@ TEST_CASE("what is shown gives the same bytes back", "[admin][values]") {
 }
 
 TEST_CASE("hex and base64 have their known forms", "[admin][values]") {
-    CHECK(shown(std::string("\x00\xab\x10", 3), Format::kHex, kAll).value == "00ab10");
-    CHECK(shown("f", Format::kBase64, kAll).value == "Zg==");
-    CHECK(shown("fo", Format::kBase64, kAll).value == "Zm8=");
-    CHECK(shown("foobar", Format::kBase64, kAll).value == "Zm9vYmFy");
-    CHECK(shown("\xff\xef\xbe", Format::kBase64, kAll).value == "/+++");
+    CHECK(encode_value(std::string("\x00\xab\x10", 3), Format::kHex, kAll).value == "00ab10");
+    CHECK(encode_value("f", Format::kBase64, kAll).value == "Zg==");
+    CHECK(encode_value("fo", Format::kBase64, kAll).value == "Zm8=");
+    CHECK(encode_value("foobar", Format::kBase64, kAll).value == "Zm9vYmFy");
+    CHECK(encode_value("\xff\xef\xbe", Format::kBase64, kAll).value == "/+++");
     CHECK(bytes_of("00aB10", Format::kHex) == std::string("\x00\xab\x10", 3));
 }
 
@@ -91,16 +91,17 @@ TEST_CASE("text is cut between two characters, bytes anywhere", "[admin][values]
     const auto cut = GENERATE(values<std::pair<std::size_t, std::size_t>>(
         {{0, 0}, {1, 1}, {2, 1}, {3, 1}, {4, 4}, {5, 4}, {6, 4}, {7, 7}, {8, 7}}));
     CAPTURE(cut.first);
-    const auto text = shown(euros, Format::kText, cut.first);
+    const auto text = encode_value(euros, Format::kText, cut.first);
     CHECK(text.value == euros.substr(0, cut.second));
     CHECK(is_utf8(text.value));
     CHECK(text.truncated == (cut.first < euros.size()));
     CHECK(text.size == euros.size());
-    CHECK(shown(euros, Format::kHex, cut.first).value.size() == 2 * std::min<std::size_t>(cut.first, euros.size()));
+    CHECK(encode_value(euros, Format::kHex, cut.first).value.size() ==
+          2 * std::min<std::size_t>(cut.first, euros.size()));
 }
 
 TEST_CASE("a document that is cut is still called one", "[admin][values]") {
-    const auto value = shown("[1, 2, 3]", Format::kAuto, 4);
+    const auto value = encode_value("[1, 2, 3]", Format::kAuto, 4);
     CHECK(value.format == Format::kJson);
     CHECK(value.value == "[1, ");
     CHECK(value.truncated);

@@ -1,4 +1,4 @@
-#include "admin/figures/role_changes.hpp"
+#include "admin/metrics/role_changes.hpp"
 
 #include "tests/catch.hpp"
 

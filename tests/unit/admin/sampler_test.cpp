@@ -1,4 +1,4 @@
-#include "admin/figures/sampler.hpp"
+#include "admin/metrics/sampler.hpp"
 
 #include "tests/catch.hpp"
 

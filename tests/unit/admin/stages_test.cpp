@@ -1,4 +1,4 @@
-#include "admin/figures/stages.hpp"
+#include "admin/metrics/stages.hpp"
 
 #include "tests/catch.hpp"
 

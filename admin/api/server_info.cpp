@@ -1,0 +1,105 @@
+// GET /api/v1/storage and /stages: disk usage, and where the time of writes is spent.
+#include "admin/ask.hpp"
+#include "admin/metrics/stages.hpp"
+#include "admin/reply.hpp"
+#include "admin/services.hpp"
+#include "server/process.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <optional>
+#include <utility>
+
+namespace zabd::admin {
+namespace {
+
+namespace asio = boost::asio;
+namespace fs = std::filesystem;
+using nlohmann::json;
+
+// --- storage ---------------------------------------------------------------------------------------------------------
+
+/// Number of log segments; null: the directory cannot be read.
+json segment_count(const server::Config& config) {
+    std::error_code error;
+    std::uint64_t count = 0;
+    for (fs::directory_iterator log{config.log_dir / "zabd", error}, end; !error && log != end; log.increment(error)) {
+        const auto name = log->path().filename().string();
+        if (name != "log" && !name.starts_with("log.")) continue;
+        for (fs::directory_iterator segment{log->path(), error}; !error && segment != end; segment.increment(error)) {
+            if (segment->path().extension() != ".tmp") ++count;
+        }
+    }
+    return error ? json() : json(count);
+}
+
+json disk_of(const server::Config& config) {
+    std::error_code error;
+    const auto space = fs::space(config.log_dir, error);
+    if (error) return {{"free_bytes", nullptr}, {"size_bytes", nullptr}};
+    return {{"free_bytes", space.available}, {"size_bytes", space.capacity}};
+}
+
+struct Stored {
+    server::ServerStats figures;
+    core::Status status;
+};
+
+asio::awaitable<http::Response> storage(Services& services, Call) {
+    auto query = [](server::QueryContext& context) { return Stored{context.stats(), context.core().status()}; };
+    const auto stored = co_await ask(services.queries, std::move(query));
+    const auto& figures = stored.figures;
+    const bool checkpointed = figures.zxid_checkpointed != Zxid{} && figures.checkpoint_at != 0;
+    const auto age_ms =
+        std::max<std::int64_t>(static_cast<std::int64_t>(server::wall_now()) - figures.checkpoint_at, 0);
+    json body;
+    body["data_dir"] = services.config.data_dir.string();
+    body["log_dir"] = services.config.log_dir.string();
+    body["log"] = {{"bytes", figures.log_bytes},
+                   {"segments", segment_count(services.config)},
+                   {"last_zxid", hex(figures.zxid_durable)}};
+    body["checkpoint"] = {{"bytes", figures.checkpoint_bytes},
+                          {"zxid", checkpointed ? json(hex(figures.zxid_checkpointed)) : json()},
+                          {"age_ms", checkpointed ? json(age_ms) : json()}};
+    body["syncs"] = {{"count", figures.syncs},
+                     {"avg_us", figures.syncs == 0 ? 0 : figures.sync_us_sum / figures.syncs},
+                     {"max_us", figures.sync_us_max}};
+    body["disk"] = disk_of(services.config);
+    body["memory"] = {{"resident_bytes", server::resident_bytes()},
+                      {"approximate_data_bytes", stored.status.approximate_bytes}};
+    co_return json_reply(body);
+}
+
+// --- stages ----------------------------------------------------------------------------------------------------------
+
+asio::awaitable<http::Response> stages(Services& services, Call) {
+    json list = json::array();
+    for (std::size_t stage = 0; stage < kStages.size(); ++stage) {
+        const auto counts = services.stages.counts(stage);
+        list.push_back({{"stage", kStages[stage]},
+                        {"count", counts.count},
+                        {"p50_us", counts.quantile(0.5)},
+                        {"p99_us", counts.quantile(0.99)},
+                        {"max_us", counts.max_us}});
+    }
+    json body;
+    body["stages"] = std::move(list);
+    co_return json_reply(body);
+}
+
+}  // namespace
+
+void add_server_info_routes(Router& router, Services& services) {
+    using Answer = asio::awaitable<http::Response> (*)(Services&, Call);
+    const auto add = [&](const char* path, Answer answer) {
+        router.add({"GET", path, AccessRole::kMonitor,
+                    [&services, answer](Call call) { return answer(services, std::move(call)); }});
+    };
+    add("/api/v1/storage", storage);
+    add("/api/v1/stages", stages);
+}
+
+}  // namespace zabd::admin
