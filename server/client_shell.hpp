@@ -14,7 +14,6 @@
 #include "server/core_feed.hpp"
 #include "server/monitor/event_log.hpp"
 #include "server/monitor/four_letter_words.hpp"
-#include "server/monitor/listings.hpp"
 #include "server/monitor/word_handler.hpp"
 #include "server/queries.hpp"
 #include "server/security_shell.hpp"

@@ -6,7 +6,7 @@
 #include "server/client_ports.hpp"
 #include "server/client_shell.hpp"
 #include "server/config/derived_options.hpp"
-#include "server/config/host_names.hpp"
+#include "server/config/listeners.hpp"
 #include "server/config/stored_members.hpp"
 #include "server/core_driver.hpp"
 #include "server/core_feed.hpp"

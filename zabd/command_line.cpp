@@ -4,7 +4,7 @@
 #include "server/config/config_file.hpp"
 #include "server/config/effective_keys.hpp"
 #include "server/config/listeners.hpp"
-#include "server/hot_restart/script_user.hpp"
+#include "server/hot_restart/processes.hpp"
 #include "server/version.hpp"
 #include "zabd/backup_commands.hpp"
 

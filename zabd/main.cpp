@@ -8,10 +8,11 @@
 #include "server/role_query.hpp"
 #include "server/version.hpp"
 #include "zabd/command_line.hpp"
-#include "zabd/json_log.hpp"
 #include "zabd/serving.hpp"
 #include "zabd/start_check.hpp"
 
+#include <nlohmann/json.hpp>
+#include <spdlog/pattern_formatter.h>
 #include <spdlog/spdlog.h>
 
 #include <chrono>
@@ -19,7 +20,9 @@
 #include <cstdio>
 #include <cstdlib>
 #include <exception>
+#include <memory>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -32,6 +35,29 @@ using namespace zabd::program;
 constexpr std::chrono::seconds kLogEndMax{3};
 /// The same for threads that hang.
 constexpr std::chrono::seconds kCleanupAtExitMax{2};
+
+/// The message as a JSON string. Bytes that are no UTF-8 become U+FFFD.
+class QuotedMessage final : public spdlog::custom_flag_formatter {
+public:
+    void format(const spdlog::details::log_msg& line, const std::tm&, spdlog::memory_buf_t& out) override {
+        const nlohmann::json message = std::string(line.payload.begin(), line.payload.end());
+        const auto text = message.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+        out.append(text.data(), text.data() + text.size());
+    }
+    [[nodiscard]] std::unique_ptr<custom_flag_formatter> clone() const override {
+        return std::make_unique<QuotedMessage>();
+    }
+};
+
+/// The server's log as JSON lines (zabd.logFormat=json):
+/// {"time":"2026-01-31T09:30:00.125Z","level":"info","message":"..."}
+/// For all following lines of spdlog's default logger.
+void log_as_json() {
+    auto formatter = std::make_unique<spdlog::pattern_formatter>(spdlog::pattern_time_type::utc);
+    formatter->add_flag<QuotedMessage>('*').set_pattern(
+        R"({"time":"%Y-%m-%dT%H:%M:%S.%eZ","level":"%l","message":%*})");
+    spdlog::set_formatter(std::move(formatter));
+}
 
 int print_report(const auto& report) {
     if (report) return std::fputs(server::text_of(*report).c_str(), stdout), kExitNormal;

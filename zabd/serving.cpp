@@ -23,6 +23,7 @@
 #include <optional>
 #include <sstream>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -257,6 +258,18 @@ int serve(const server::Config& config, const ServingOptions& options, Backgroun
     server::raise_descriptor_limit();
     server::explain_failed_allocations();
     return ServerProcess(config, options, cleanup).run_until_exit();
+}
+
+void BackgroundCleanup::add(std::move_only_function<void()> work) {
+    std::packaged_task<void()> task(std::move(work));
+    pending_.push_back(task.get_future());
+    std::thread(std::move(task)).detach();
+}
+
+bool BackgroundCleanup::await(std::chrono::milliseconds max) {
+    const auto deadline = std::chrono::steady_clock::now() + max;
+    std::erase_if(pending_, [&](const auto& one) { return one.wait_until(deadline) == std::future_status::ready; });
+    return pending_.empty();
 }
 
 }  // namespace zabd::program

@@ -1,7 +1,6 @@
 #include "zabd/start_check.hpp"
 
 #include "net/listening_sockets.hpp"
-#include "server/config/host_names.hpp"
 #include "server/config/listeners.hpp"
 #include "server/config/stored_members.hpp"
 #include "server/convert/in_place_migration.hpp"

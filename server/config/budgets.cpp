@@ -1,6 +1,6 @@
 #include "server/config/budgets.hpp"
 
-#include "server/config/host_names.hpp"
+#include "server/config/listeners.hpp"
 
 #include <algorithm>
 

@@ -248,4 +248,10 @@ struct Overrides {
 Result<Config> parse_config(std::string_view text, const std::string& name, const Overrides& overrides = {});
 Result<Config> read_config(const std::filesystem::path& file, const Overrides& overrides = {});
 
+/// The four-letter words that a server knows.
+/// Sorted.
+inline constexpr std::string_view kFourLetterWords[] = {"conf", "cons", "crst", "dirs", "dump", "envi",
+                                                        "gtmk", "hash", "isro", "mntr", "ruok", "srst",
+                                                        "srvr", "stat", "stmk", "wchc", "wchp", "wchs"};
+
 }  // namespace zabd::server

@@ -1,14 +1,16 @@
 #include "server/config/keys.hpp"
 
 #include "server/config/key_values.hpp"
-#include "server/config/keys_backup.hpp"
 #include "server/config/keys_clients.hpp"
 #include "server/config/keys_ensemble.hpp"
 #include "server/config/keys_monitoring.hpp"
 #include "server/config/keys_sasl.hpp"
 #include "server/config/keys_tls.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <cerrno>
 #include <numeric>
 #include <utility>
 #include <vector>
@@ -86,6 +88,41 @@ KeyOutcome keep_text(ConfigDraft&, std::string_view) { return accepted(); }
 KeyOutcome keep_flag(ConfigDraft&, std::string_view value) { return flag_of(value).outcome; }
 KeyOutcome keep_bool(ConfigDraft&, std::string_view value) {
     return with_bool(value, [](bool) { return accepted(); });
+}
+
+// --- backups, the archive and the scrubber ---------------------------------------------------------------------------
+
+/// For members that have the unit of their key.
+template <auto kMember, std::int64_t kMin>
+KeyOutcome set_backup_number(ConfigDraft& draft, std::string_view value) {
+    using Number = std::remove_reference_t<decltype(draft.config.backup.*kMember)>;
+    return with_number(value, {.min = kMin}, [&](std::int64_t n) { draft.config.backup.*kMember = Number(n); });
+}
+
+template <auto kMember>
+KeyOutcome set_backup_flag(ConfigDraft& draft, std::string_view value) {
+    return with_flag(value, [&](bool yes) { draft.config.backup.*kMember = yes; });
+}
+
+KeyOutcome set_archive_directory(ConfigDraft& draft, std::string_view value) {
+    if (value.empty()) return error("is empty. Write a directory or remove the line");
+    draft.config.backup.archive_directory = value;
+    const auto& directory = draft.config.backup.archive_directory;
+    if (std::error_code ignored; !std::filesystem::is_directory(directory, ignored))
+        return warning("is not a directory. Nothing is archived until you create or mount it");
+    if (::access(directory.c_str(), R_OK | W_OK | X_OK) == 0) return accepted();
+    return warning(errno == EROFS ? "is read-only. Mount it for writing, and under systemd add it to ReadWritePaths"
+                                  : "is not writable. The server's user must own it, with the same uid on all members");
+}
+
+KeyOutcome set_archive_command(ConfigDraft& draft, std::string_view value) {
+    draft.config.backup.archive_command = value;
+    const bool names_file = value.contains("%p") || value.contains("%f");
+    return with_secret_value(names_file ? accepted() : error("has no %p, which stands for the file to archive"));
+}
+
+KeyOutcome set_repairs(ConfigDraft& draft, std::string_view value) {
+    return with_bool(value, [&](bool yes) { return draft.config.backup.repairs = yes, accepted(); });
 }
 
 // --- the table -------------------------------------------------------------------------------------------------------

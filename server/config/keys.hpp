@@ -39,7 +39,7 @@ struct ConfigDraft {
     std::string sasl_super_password;
     std::map<std::string, std::string> java_properties;  // as ZooKeeper's JVM would have them; secret
     GivenValues given;                                   // keys with an effect that the file or a flag sets
-    /// Keys that are read as they were meant (restrictions.hpp). ZooKeeper and earlier releases start with such a line.
+    /// Keys that are read as they were meant (intended_restriction() in config.cpp). ZooKeeper and earlier releases start with such a line.
     /// So if it cannot be fulfilled, that is no error: what it was to protect stays closed.
     std::set<std::string> reinterpreted;
 

@@ -1,8 +1,8 @@
 #include "server/config/keys_clients.hpp"
 
 #include "base/host_port.hpp"
+#include "server/config/config.hpp"
 #include "server/config/key_values.hpp"
-#include "server/config/word_names.hpp"
 #include "znode/acl_rules.hpp"
 
 #include <algorithm>

@@ -11,6 +11,7 @@
 #include "tls/self_test.hpp"
 
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -44,5 +45,15 @@ struct Listener : core::Listener {
 Result<std::vector<PortProblem>> check_listeners(const Config& config);
 /// Whether a server that runs with `running` can go on with `next`. Only what is new counts against that.
 Result<void> check_move(const Config& running, const Config& next);
+
+// The host names in a configuration. Numeric addresses are not names.
+
+/// The names on which this server listens, once for each port.
+[[nodiscard]] std::multiset<std::string> listening_names(const Config& config);
+/// Those, and the names of all members.
+[[nodiscard]] std::set<std::string> all_host_names(const Config& config);
+/// A line for each listening name that has resolved to loopback addresses only, as Debian's /etc/hosts makes the
+/// machine's own name do. Looks nothing up.
+[[nodiscard]] std::vector<std::string> loopback_name_warnings(const Config& config);
 
 }  // namespace zabd::server

@@ -1,11 +1,15 @@
 #include "server/hot_restart/processes.hpp"
 
 #include "base/arguments.hpp"
+#include "base/properties.hpp"
+#include "base/text.hpp"
 #include "storage/data_dir_check.hpp"
 
 #include <fmt/format.h>
 #include <grp.h>
+#include <pwd.h>
 #include <spawn.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -15,6 +19,7 @@
 #include <iterator>
 #include <sstream>
 #include <string_view>
+#include <vector>
 
 namespace zabd::server::hot_restart {
 namespace {
@@ -84,6 +89,86 @@ Result<pid_t> spawn_successor(std::vector<std::string> arguments) {
 Result<void> prepare_successor(const std::filesystem::path& data_dir) {
     ::closefrom(STDERR_FILENO + 1);
     return ::geteuid() == 0 ? become_user_of(storage::lock_holder(data_dir).value_or(0)) : Result<void>();
+}
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr int kSymbolicLinksMax = 40;
+
+/// No flag of a script can set it. Empty: the file has none, which its proper reading will report.
+fs::path data_dir_in(const fs::path& file) {
+    std::ostringstream text;
+    text << std::ifstream(file).rdbuf();
+    fs::path last;
+    for (const auto& property : parse_properties(text.str(), file).value_or(std::vector<Property>()))
+        if (property.key == "dataDir") last = property.value;
+    return last;
+}
+
+/// The first file or directory on the way to `path` that another user than root and `user` can change. Empty: there is none.
+fs::path first_writable_by_others(const fs::path& path, uid_t user, int& links_left) {
+    std::error_code ignored;
+    fs::path at;
+    bool others_may_add = false;  // to the directory `at`, such as /tmp, but not replace what is root's
+    for (const auto& part : fs::absolute(path, ignored)) {
+        at /= part;
+        struct stat found{};
+        if (::lstat(at.c_str(), &found) != 0) return others_may_add ? at.parent_path() : fs::path();
+        if (found.st_uid != 0 && found.st_uid != user) return at;
+        if (S_ISLNK(found.st_mode)) {
+            if (--links_left < 0) return at;
+            auto open = first_writable_by_others(at.parent_path() / fs::read_symlink(at, ignored), user, links_left);
+            if (!open.empty() || ::stat(at.c_str(), &found) != 0) return open;
+        }
+        others_may_add = (found.st_mode & (S_IWGRP | S_IWOTH)) != 0;  // the group's bit also shows entries of an ACL
+        if (others_may_add && !(S_ISDIR(found.st_mode) && (found.st_mode & S_ISVTX) != 0)) return at;
+    }
+    return {};
+}
+
+fs::path first_writable_by_others(const std::vector<fs::path>& paths, uid_t user) {
+    for (const auto& path : paths) {
+        int links_left = kSymbolicLinksMax;
+        if (auto open = first_writable_by_others(path, user, links_left); !open.empty()) return open;
+    }
+    return {};
+}
+
+/// Only if that user has an account, and no third one can change any of `paths`.
+bool become_owner_of(const fs::path& open, const std::vector<fs::path>& paths) {
+    struct stat found{};
+    if (::lstat(open.c_str(), &found) != 0 || !first_writable_by_others(paths, found.st_uid).empty()) return false;
+    const auto* user = ::getpwuid(found.st_uid);
+    return user != nullptr && ::setgid(user->pw_gid) == 0 && ::initgroups(user->pw_name, user->pw_gid) == 0 &&
+           ::setuid(found.st_uid) == 0;
+}
+
+}  // namespace
+
+Result<void> become_script_user(const fs::path& file, const Overrides& overrides, Scripts scripts, bool serves) {
+    auto paths = scripts_to_run(file, scripts);
+    if (::geteuid() != 0 || paths.empty()) return {};
+    const auto data_dir = overrides.data_dir ? fs::path(*overrides.data_dir) : data_dir_in(file);
+    const auto server = storage::lock_holder(data_dir).value_or(0);
+    if (auto become = become_user_of(server); !become) return become;
+    // The server's user can write any process id into the lock, also one of another user.
+    if (struct stat lock{}; ::geteuid() != 0 && (::lstat((data_dir / "zabd/lock").c_str(), &lock) != 0 ||
+                                                 (lock.st_uid != 0 && lock.st_uid != ::geteuid())))
+        return failure(ErrorKind::kBadConfig,
+                       printable(data_dir.string()) +
+                           ": its lock names a process of another user than its owner. Run zabd as the server's user");
+    if (::geteuid() != 0 || (server > 1 && server == ::getppid())) return {};
+    paths.push_back(file);
+    if (serves) paths.push_back(data_dir);
+    const auto open = first_writable_by_others(paths, 0);
+    if (open.empty() || (!serves && become_owner_of(open, paths))) return {};
+    return failure(ErrorKind::kBadConfig,
+                   printable(open.string()) +
+                       ": another user than root can change it, so zabd runs no script as root. Run zabd as the "
+                       "server's user" +
+                       (serves ? ", or send SIGUSR2 to the server" : ""));
 }
 
 }  // namespace zabd::server::hot_restart
