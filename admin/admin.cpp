@@ -8,7 +8,6 @@
 #include "admin/local_token.hpp"
 #include "admin/long_poll_limiter.hpp"
 #include "admin/member_queries.hpp"
-#include "admin/metrics/prometheus.hpp"
 #include "admin/metrics/role_changes.hpp"
 #include "admin/metrics/sampler.hpp"
 #include "admin/metrics/slow_requests.hpp"
@@ -102,23 +101,20 @@ struct Admin::Impl final : public server::RuntimeObserver {
         add_past_routes(router, services);
         add_metric_routes(router, services);
         add_tree_routes(router, services);
-        add_raw_routes(router, services);
-        add_multi_routes(router, services);
-        add_owner_routes(router, services);
+        add_tree_write_routes(router, services);
+        add_transfer_routes(router, services);
         add_grant_routes(router, services);
         add_event_routes(router, services);
         add_session_routes(router, services);
+        add_watch_routes(router, services);
         add_lock_routes(router, services);
         add_ensemble_routes(router, services);
-        add_member_routes(router, services);
         add_limit_routes(router, services);
-        add_key_routes(router, services);
         add_server_info_routes(router, services);
         add_top_routes(router, services);
         add_load_routes(router, services);
         add_slow_request_routes(router, services);
         add_history_routes(router, services);
-        add_setting_routes(router, services);
         add_health_routes(router, services);
         add_audit_routes(router, services);
         add_openapi_routes(router, services);

@@ -1,6 +1,7 @@
 // Queries to the core from coroutines on the admin thread.
 #pragma once
 
+#include "server/process.hpp"
 #include "server/queries.hpp"
 
 #include <boost/asio/any_completion_handler.hpp>
@@ -43,6 +44,19 @@ boost::asio::awaitable<Answer> ask(server::Queries& queries, Query query) {
     return ask_and_wait<Answer>(queries, [query = std::move(query)](server::QueryContext& context, auto done) mutable {
         done(query(context));
     });
+}
+
+/// The server's state, as many handlers need it: status of the core and figures of the runtime from the same moment.
+struct ServerReading {
+    core::Status status;
+    server::ServerStats figures;
+};
+
+inline boost::asio::awaitable<ServerReading> state_of(server::Queries& queries) {
+    auto query = [](server::QueryContext& context) { return ServerReading{context.core().status(), context.stats()}; };
+    auto state = co_await ask(queries, std::move(query));
+    server::count_descriptors(state.figures);
+    co_return state;
 }
 
 }  // namespace zabd::admin

@@ -72,6 +72,12 @@ std::optional<std::size_t> count_parameter(const http::Request& request, std::st
     return std::min(number, max);
 }
 
+SessionId session_parameter(std::string_view text) {
+    const auto id = parse_hex(text);
+    if (!id || *id == 0) throw BadRequest{"the parameter session must be an id such as 0x1a2b"};
+    return SessionId{static_cast<std::int64_t>(*id)};
+}
+
 std::optional<std::string> Parameters::text(const std::string& name) {
     read_.insert(name);
     if (request_.query.count(name) > 1) throw BadRequest{"the parameter " + name + " is repeated"};

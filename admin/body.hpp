@@ -33,6 +33,9 @@ inline constexpr const char* kBadCursor = "invalid cursor: use the value of next
 [[nodiscard]] std::optional<std::size_t> count_parameter(const http::Request& request, std::string_view name,
                                                          std::size_t missing, std::size_t max);
 
+/// Parses the value of the parameter `session`. Throws BadRequest.
+[[nodiscard]] SessionId session_parameter(std::string_view text);
+
 /// About the memory that the JSON text takes when it is parsed and read. Many small values take far more than their text.
 [[nodiscard]] std::size_t parsed_bytes(std::string_view text);
 

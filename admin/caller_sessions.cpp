@@ -2,11 +2,13 @@
 
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
+#include "admin/node_values.hpp"
 #include "admin/reply.hpp"
 #include "client/as_value.hpp"
 #include "client/client.hpp"
 #include "core/inspect/inspect.hpp"
 #include "net/descriptor.hpp"
+#include "wire/jute.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <fmt/format.h>
@@ -14,6 +16,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdint>
 #include <utility>
 
 namespace zabd::admin {
@@ -52,6 +55,28 @@ struct Attachment {
 };
 
 }  // namespace
+
+std::optional<SessionSecret> SessionSecret::parse(std::string_view text) {
+    const auto bytes = bytes_of(text, Format::kHex);
+    if (!bytes) return std::nullopt;
+    wire::Decoder in(*bytes);
+    SessionSecret secret;
+    secret.session.id = static_cast<SessionId>(in.get_long());
+    secret.timeout = client::Millis(in.get_int());
+    if (in.failed() || in.rest().size() != secret.session.password.size()) return std::nullopt;
+    if (secret.session.id == SessionId::kNone || secret.timeout <= client::Millis(0)) return std::nullopt;
+    std::ranges::copy(in.rest(), secret.session.password.begin());
+    return secret;
+}
+
+std::string SessionSecret::text() const {
+    std::string bytes;
+    wire::Encoder out(bytes);
+    out.put_long(static_cast<std::int64_t>(session.id));
+    out.put_int(static_cast<std::int32_t>(timeout.count()));
+    bytes.append(session.password.data(), session.password.size());
+    return encode_value(bytes, Format::kHex, bytes.size()).value;
+}
 
 struct CallerSessions::Slots {
     [[nodiscard]] bool is_free(SessionId id, const std::string& address) const {

@@ -14,9 +14,9 @@
 #pragma once
 
 #include "admin/services.hpp"
-#include "admin/session_secret.hpp"
 #include "base/ids.hpp"
 #include "client/options.hpp"
+#include "client/types.hpp"
 
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -25,7 +25,9 @@
 #include <cstddef>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace zabd::client {
@@ -33,6 +35,20 @@ class Client;
 }
 
 namespace zabd::admin {
+
+/// The secret of an HTTP session: all that any member needs to connect to it, as text that is safe in a header.
+///
+/// Form      the session's id, its timeout in ms and its password, as 16 + 8 + 32 hex digits. Owners treat it as opaque.
+///           The timeout is in it because a reconnect sets the timeout anew, and a member that lags may not know it.
+/// Effects   none. Only the server can tell whether the password is right.
+struct SessionSecret {
+    client::Session session;
+    client::Millis timeout{0};
+
+    /// nullopt: not of this form, or it names no session.
+    [[nodiscard]] static std::optional<SessionSecret> parse(std::string_view text);
+    [[nodiscard]] std::string text() const;
+};
 
 /// Keep it while an operation runs. A visit lasts that long.
 using CallerClient = std::shared_ptr<client::Client>;

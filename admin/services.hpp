@@ -2,9 +2,12 @@
 // their header says otherwise.
 #pragma once
 
+#include "admin/http/http.hpp"
 #include "admin/router.hpp"
 #include "server/config/config.hpp"
 #include "server/queries.hpp"
+
+#include <boost/asio/awaitable.hpp>
 
 namespace boost::asio {
 class io_context;
@@ -49,27 +52,28 @@ void add_snapshot_routes(Router& router, Services& services);      // commands/s
 void add_backup_routes(Router& router, Services& services);        // api/backup.cpp
 void add_past_routes(Router& router, Services& services);          // api/past.cpp
 void add_metric_routes(Router& router, Services& services);        // prometheus.cpp: /metrics
-void add_tree_routes(Router& router, Services& services);          // api/tree_reads.cpp, api/tree_writes.cpp
-void add_raw_routes(Router& router, Services& services);           // api/raw_values.cpp
-void add_multi_routes(Router& router, Services& services);         // api/multi.cpp
-void add_owner_routes(Router& router, Services& services);         // api/session_owners.cpp
+void add_tree_routes(Router& router, Services& services);          // api/tree_reads.cpp
+void add_tree_write_routes(Router& router, Services& services);    // api/tree_writes.cpp
+void add_transfer_routes(Router& router, Services& services);      // api/tree_transfers.cpp
 void add_grant_routes(Router& router, Services& services);         // api/lock_grants.cpp
 void add_event_routes(Router& router, Services& services);         // api/events.cpp
-void add_session_routes(Router& router, Services& services);       // api/sessions.cpp, api/watches.cpp
+void add_session_routes(Router& router, Services& services);       // api/sessions.cpp
+void add_watch_routes(Router& router, Services& services);         // api/watches.cpp
 void add_lock_routes(Router& router, Services& services);          // api/locks.cpp
 void add_ensemble_routes(Router& router, Services& services);      // api/ensemble.cpp
-void add_member_routes(Router& router, Services& services);        // api/member_changes.cpp
 void add_limit_routes(Router& router, Services& services);         // api/limits.cpp
-void add_key_routes(Router& router, Services& services);           // api/session_key.cpp
-void add_server_info_routes(Router& router, Services& services);   // api/server_info.cpp: storage, stages
+void add_server_info_routes(Router& router, Services& services);   // api/server_info.cpp
 void add_top_routes(Router& router, Services& services);           // api/top.cpp
 void add_load_routes(Router& router, Services& services);          // api/load.cpp
 void add_slow_request_routes(Router& router, Services& services);  // api/slow_requests.cpp
 void add_history_routes(Router& router, Services& services);       // api/history.cpp
-void add_setting_routes(Router& router, Services& services);       // api/settings.cpp: config, log level, whoami
 void add_health_routes(Router& router, Services& services);        // health.cpp
 void add_audit_routes(Router& router, Services& services);         // api/audit.cpp
 void add_openapi_routes(Router& router, Services& services);       // api/openapi.cpp
 void add_page_routes(Router& router, Services& services);          // page.cpp
+
+/// Runs on the admin thread. The metrics contain no secrets or user names, and of paths only children of the root that
+/// any client could list. `services` must outlive the coroutine.
+[[nodiscard]] boost::asio::awaitable<http::Response> metrics_reply(Services& services);
 
 }  // namespace zabd::admin

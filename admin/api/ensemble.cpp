@@ -2,23 +2,33 @@
 // this server. POST /api/v1/step-down: makes the leader hand over.
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
+#include "admin/caller_sessions.hpp"
 #include "admin/client_endpoints.hpp"
 #include "admin/member_queries.hpp"
-#include "admin/member_states.hpp"
 #include "admin/metrics/role_changes.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
+#include "ops/member_probes.hpp"
+#include "ops/scaling/carry_out.hpp"
 #include "ops/survey.hpp"
 #include "server/config/listeners.hpp"
 #include "server/config/server_list.hpp"
 #include "server/monitor/formatting.hpp"
+#include "server/monitor/four_letter_words.hpp"
 #include "server/version.hpp"
+#include "tls/stores.hpp"
 #include "zab/history.hpp"
+#include "znode/path.hpp"
 
+#include <boost/asio/awaitable.hpp>
 #include <nlohmann/json.hpp>
+#include <openssl/rand.h>
 
 #include <chrono>
+#include <limits>
 #include <memory>
+#include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -27,8 +37,66 @@ namespace {
 
 namespace asio = boost::asio;
 using nlohmann::json;
-using Clock = std::chrono::steady_clock;
 using std::chrono::milliseconds;
+using Clock = std::chrono::steady_clock;
+
+// --- member states ---------------------------------------------------------------------------------------------------
+// What all members say of themselves. Each sends its answer to the word hlth over the link between members; 0.3.0 sends
+// that to srvr. Only members that do not answer there, such as ZooKeeper, are probed at their client ports.
+
+class MemberStates {
+public:
+    /// From now on this server answers the others. `services` must outlive their questions.
+    explicit MemberStates(Services& services);
+
+    /// With this server. Without members that are silent on the link and whose client port is unknown.
+    [[nodiscard]] boost::asio::awaitable<ops::Sightings> ask_all();
+
+private:
+    Services& services_;
+    ops::MemberProbes probes_;
+};
+
+struct StateRequest {
+    static constexpr Topic kTopic = Topic::kState;
+    struct Answer {
+        std::string text;
+
+        static void fields(auto& self, auto&& visit) { visit(self.text); }
+    };
+
+    static void fields(auto&, auto&& visit) { visit(); }
+};
+
+boost::asio::awaitable<StateRequest::Answer> answer_state(server::Queries& queries) {
+    auto query = [](server::QueryContext& context) {
+        auto status = context.core().status();
+        status.connections = status.connected_sessions;
+        const auto health = context.health(server::QueryContext::kFileCheckInterval);
+        return StateRequest::Answer{server::hlth_text(status, context.stats(), health)};
+    };
+    co_return co_await ask(queries, std::move(query));
+}
+
+MemberStates::MemberStates(Services& services) : services_(services), probes_(services.io, {}) {
+    services.members.serve<StateRequest>([&services](StateRequest) { return answer_state(services.queries); });
+}
+
+boost::asio::awaitable<ops::Sightings> MemberStates::ask_all() {
+    auto& members = services_.members;
+    auto asking = members.ask(members.select("all"), StateRequest(), ops::MemberProbes::kAnswerTimeout);
+    const auto gathered = co_await std::move(asking);
+    ops::Sightings states;
+    for (const auto& [id, answer] : gathered.answers)
+        states[id] = {.checked = ops::MemberProbes::Clock::now(), .answer = ops::parse_srvr(answer.text)};
+    if (gathered.missing.empty()) co_return states;
+
+    auto silent = client_endpoints(*services_.config.ensemble, services_.config.client_port);
+    std::erase_if(silent, [&](const auto& member) { return states.contains(member.first); });
+    probes_.set_members(std::move(silent));
+    states.merge(co_await probes_.sightings());
+    co_return states;
+}
 
 constexpr std::size_t kElectionsShown = 100;
 
@@ -240,6 +308,76 @@ asio::awaitable<http::Response> step_down(Services& services, Call call) {
     co_return json_reply({{"role", "leader"}}, 202);
 }
 
+// --- reconfiguration -------------------------------------------------------------------------------------------------
+// POST /api/v1/members: adds, removes or replaces a server, as `zabctl members` does.
+
+constexpr client::Millis kNewServerTimeout{20'000};  // proxies end requests that take much longer
+
+/// To ask other servers at their secure ports, this server shows its own certificate.
+std::optional<client::Tls> own_client_tls(const server::Config& config) {
+    if (!config.secure_port) return std::nullopt;
+    const auto& own = config.client_tls;
+    return client::Tls{.ca = own.trust_store.location,
+                       .certificate = own.key_store.location,
+                       .password = tls::password_of(own.key_store).value_or(""),
+                       .ca_password = tls::password_of(own.trust_store).value_or(""),
+                       .check_server_name = own.checks_server_host};
+}
+
+boost::asio::awaitable<http::Response> change_members(Services& services, Call call) {
+    try {
+        Parameters(call.request).finish();
+        Body body(call.request.body);
+        const auto remove = body.number("remove", 0, std::numeric_limits<std::int32_t>::max());
+        const auto tls = own_client_tls(services.config);
+        const auto change = ops::scaling::MemberChange::parse(body.text("add").value_or(""),
+                                                              remove ? std::to_string(*remove) : "", tls.has_value());
+        auto steps = nlohmann::json::array();
+        const ops::scaling::Options options{.dry_run = body.flag("dry_run").value_or(false),
+                                            .patience = kNewServerTimeout,
+                                            .report = [&](const std::string& line) { steps.push_back(line); },
+                                            .tls = tls,
+                                            .secure_port = services.config.secure_port.value_or(0)};
+        body.finish();
+        if (!change) throw BadRequest{change.error().where};
+        const auto writer = co_await services.sessions.shared_only(call);
+        auto work = carry_out(*writer, *change, options);
+        const auto members = co_await std::move(work);
+        const nlohmann::json answer{{"steps", steps}, {"members", members}};
+        co_return json_reply(answer);
+    } catch (const ops::scaling::Obstacle& obstacle) {
+        co_return error_reply(409, "NotNow", obstacle.what());
+    } catch (const boost::system::system_error& failed) {
+        using enum client::Errc;
+        const std::error_code error = failed.code();
+        if (error == kReconfigInProgress || error == kReconfigDisabled)
+            co_return error_reply(409, "NotNow", error.message());
+        if (error == kNoAuth)
+            co_return error_reply(403, "NoAuth",
+                                  "changing the members needs write permission on /zookeeper/config: sign in as the "
+                                  "super user, or as a user whom its ACL names");
+        co_return failure_reply(error, znode::kConfigPath);
+    }
+}
+
+// --- key rotation ----------------------------------------------------------------------------------------------------
+// POST /api/v1/renew-session-key: gives all members another key for the passwords of sessions.
+
+boost::asio::awaitable<http::Response> renew_key(Services& services, Call call) {
+    Parameters(call.request).finish();
+    core::RotateKey renew;
+    if (::RAND_priv_bytes(renew.random.data(), kClusterSecretBytes) != 1)
+        co_return error_reply(500, "Failed", "the system has no random numbers");
+    auto query = [renew](server::QueryContext& context) {
+        auto obstacle = context.core().why_cannot_rotate_key();
+        if (obstacle.empty()) context.give(renew);
+        return obstacle;
+    };
+    const auto obstacle = co_await ask(services.queries, std::move(query));
+    if (!obstacle.empty()) co_return error_reply(409, "NotNow", obstacle);
+    co_return json_reply({{"renewed", true}}, 202);
+}
+
 }  // namespace
 
 void add_ensemble_routes(Router& router, Services& services) {
@@ -248,6 +386,10 @@ void add_ensemble_routes(Router& router, Services& services) {
                 [&services, states](Call call) { return show_ensemble(services, states, std::move(call)); }});
     router.add({"POST", "/api/v1/step-down", AccessRole::kOperator,
                 [&services](Call call) { return step_down(services, std::move(call)); }});
+    router.add({"POST", "/api/v1/members", AccessRole::kOperator,
+                [&services](Call call) { return change_members(services, std::move(call)); }});
+    router.add({"POST", "/api/v1/renew-session-key", AccessRole::kOperator,
+                [&services](Call call) { return renew_key(services, std::move(call)); }});
 }
 
 }  // namespace zabd::admin

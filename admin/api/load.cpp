@@ -2,7 +2,7 @@
 #include "admin/api/at_parameter.hpp"
 #include "admin/member_queries.hpp"
 #include "admin/metrics/sampler.hpp"
-#include "admin/metrics/slowest.hpp"
+#include "admin/metrics/stages.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
 #include "core/work.hpp"

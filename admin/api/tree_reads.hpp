@@ -82,7 +82,4 @@ void put_kind(nlohmann::json& object, const core::NodeView& node);
 [[nodiscard]] boost::asio::awaitable<http::Response> size_of_tree(TreeReader reader, Call call);  // tree_search.cpp
 [[nodiscard]] boost::asio::awaitable<http::Response> stream_tree(TreeReader reader, Call call);   // tree_stream.cpp
 
-void add_tree_write_routes(Router& router, Services& services);  // tree_writes.cpp
-void add_transfer_routes(Router& router, Services& services);    // tree_transfers.cpp
-
 }  // namespace zabd::admin

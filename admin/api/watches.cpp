@@ -1,9 +1,9 @@
 // GET /api/v1/watches: watches by path or by session. Each member knows those of its own clients.
-#include "admin/api/sessions.hpp"
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
 #include "admin/client_info.hpp"
 #include "admin/reply.hpp"
+#include "admin/services.hpp"
 #include "base/number.hpp"
 #include "znode/path.hpp"
 

@@ -2,7 +2,6 @@
 #include "admin/ask.hpp"
 #include "admin/commands/commands.hpp"
 #include "admin/reply.hpp"
-#include "admin/server_reading.hpp"
 #include "server/monitor/metric_table.hpp"
 #include "server/process.hpp"
 
@@ -107,20 +106,20 @@ CommandJson server_stats_json(const core::Status& status, const server::ServerSt
 }
 
 CommandAnswer monitor_command(Services& services) {
-    const auto state = co_await state_of(services);
+    const auto state = co_await state_of(services.queries);
     CommandResult result;
     result.fields = monitor_json(state.status, state.figures);
     co_return result;
 }
 
 CommandAnswer server_stats_command(Services& services) {
-    const auto state = co_await state_of(services);
+    const auto state = co_await state_of(services.queries);
     if (!answering(state.status)) co_return not_serving();
     co_return CommandResult{.fields = server_stats_json(state.status, state.figures)};
 }
 
 CommandAnswer dirs_command(Services& services) {
-    const auto state = co_await state_of(services);
+    const auto state = co_await state_of(services.queries);
     CommandResult result;
     result.fields["datadir_size"] = state.figures.checkpoint_bytes;
     result.fields["logdir_size"] = state.figures.log_bytes;
@@ -145,7 +144,7 @@ CommandAnswer hash_command(Services& services) {
 }
 
 CommandAnswer is_read_only_command(Services& services) {
-    const auto state = co_await state_of(services);
+    const auto state = co_await state_of(services.queries);
     if (!answering(state.status)) co_return not_serving();
     CommandResult result;
     result.fields["read_only"] = state.status.state == core::ServerState::kReadOnly;
@@ -154,7 +153,7 @@ CommandAnswer is_read_only_command(Services& services) {
 
 /// The zxid has ZooKeeper's format: hexadecimal without 0x, all ones if there is no snapshot.
 CommandAnswer last_snapshot_command(Services& services) {
-    const auto state = co_await state_of(services);
+    const auto state = co_await state_of(services.queries);
     const bool exists = state.figures.checkpoint_at != 0;
     const auto zxid = exists ? state.figures.zxid_checkpointed : kZxidUnknown;
     CommandResult result;
@@ -165,7 +164,7 @@ CommandAnswer last_snapshot_command(Services& services) {
 
 CommandAnswer leader_command(Services& services) {
     if (!services.config.ensemble) co_return command_error("server is not initialized");
-    const auto state = co_await state_of(services);
+    const auto state = co_await state_of(services.queries);
     if (!answering(state.status)) co_return not_serving();
     const auto leader = state.status.leader;
     const auto& servers = services.config.ensemble->servers;
@@ -220,7 +219,7 @@ CommandAnswer zab_state_command(Services& services) {
         fields["zabstate"] = "";
         co_return result;
     }
-    const auto state = co_await state_of(services);
+    const auto state = co_await state_of(services.queries);
     const auto& ensemble = *services.config.ensemble;
     const auto& own = ensemble.own();
     fields["myid"] = static_cast<int>(ensemble.self);

@@ -1,11 +1,17 @@
 #include "admin/http/connection.hpp"
 
+#include <boost/asio/as_tuple.hpp>
 #include <boost/asio/error.hpp>
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/use_awaitable.hpp>
+#include <boost/beast/http/status.hpp>
 #include <boost/system/system_error.hpp>
 
 #include <algorithm>
+#include <array>
+#include <ctime>
 #include <exception>
+#include <iterator>
 #include <utility>
 
 namespace zabd::admin::http {
@@ -13,6 +19,32 @@ namespace {
 
 namespace asio = boost::asio;
 using std::chrono::milliseconds;
+
+constexpr auto kAsValue = asio::as_tuple(asio::use_awaitable);
+constexpr std::size_t kDrainedBytesMax = 16 << 20;
+
+/// Day and month names are English in every locale.
+std::string http_date() {
+    static constexpr const char* kDays[] = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
+    static constexpr const char* kMonths[] = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
+                                              "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
+    const auto now = std::time(nullptr);
+    std::tm utc{};
+    ::gmtime_r(&now, &utc);
+    std::array<char, 32> rest{};
+    const auto two = [](int value) { return (value < 10 ? "0" : "") + std::to_string(value); };
+    std::strftime(rest.data(), rest.size(), "%Y %H:%M:%S GMT", &utc);
+    return std::string(kDays[utc.tm_wday]) + ", " + two(utc.tm_mday) + " " + kMonths[utc.tm_mon] + " " + rest.data();
+}
+
+bool is_header_value(std::string_view value) {
+    return std::ranges::none_of(value, [](unsigned char c) { return (c < ' ' && c != '\t') || c == 0x7f; });
+}
+
+bool is_header_name(std::string_view name) {
+    return !name.empty() &&
+           std::ranges::none_of(name, [](unsigned char c) { return c <= ' ' || c >= 0x7f || c == ':'; });
+}
 
 constexpr std::size_t kHttpReadBytes = 16 << 10;
 constexpr std::size_t kPieceBytes = 64 << 10;  // bytes per write; write_timeout applies to each
@@ -28,6 +60,66 @@ std::string chunk_size(std::size_t bytes) {
 }
 
 }  // namespace
+
+asio::awaitable<std::size_t> Transport::read_some(std::span<char> buffer) {
+    for (;;) {
+        if (!socket_.stream().more()) co_await socket_.tcp().async_wait(asio::socket_base::wait_read, kAsValue);
+        if (!socket_.tcp().is_open()) co_return 0;
+        boost::system::error_code error;
+        const auto size = socket_.stream().read_some(buffer, error);
+        if (error != asio::error::would_block) co_return size;
+    }
+}
+
+/// Waits before each write, so that other connections get their turn.
+asio::awaitable<bool> Transport::write(std::string_view bytes) {
+    while (!bytes.empty()) {
+        co_await socket_.tcp().async_wait(asio::socket_base::wait_write, kAsValue);
+        if (!socket_.tcp().is_open()) co_return false;
+        boost::system::error_code error;
+        bytes.remove_prefix(socket_.stream().write_some(bytes, error));
+        if (error && error != asio::error::would_block) co_return false;
+    }
+    co_return true;
+}
+
+bool Transport::peer_has_closed() {
+    if (peer_closed_ || !socket_.tcp().is_open()) return peer_closed_;
+    std::array<char, 1024> discarded{};
+    boost::system::error_code error;
+    socket_.stream().read_some(discarded, error);
+    peer_closed_ = error && error != asio::error::would_block;
+    return peer_closed_;
+}
+
+asio::awaitable<void> Transport::finish() {
+    if (!socket_.tcp().is_open()) co_return;
+    (void)socket_.stream().finish_sending();
+    std::array<char, 16 << 10> discarded{};
+    for (std::size_t drained = 0; drained < kDrainedBytesMax;) {
+        const auto size = co_await read_some(discarded);
+        if (size == 0) co_return;
+        drained += size;
+    }
+}
+
+bool valid_http_headers(const Response& response) {
+    return is_header_value(response.content_type) && std::ranges::all_of(response.headers, [](const auto& header) {
+               return is_header_name(header.first) && is_header_value(header.second);
+           });
+}
+
+std::string http_head(const Response& response, std::optional<std::size_t> length, bool chunked) {
+    std::string head = "HTTP/1.1 " + std::to_string(response.status) + " ";
+    head.append(boost::beast::http::obsolete_reason(boost::beast::http::int_to_status(response.status)));
+    head.append("\r\nDate: ").append(http_date());
+    head += "\r\nConnection: close\r\n";
+    if (!response.content_type.empty()) head += "Content-Type: " + response.content_type + "\r\n";
+    if (length) head += "Content-Length: " + std::to_string(*length) + "\r\n";
+    if (chunked) head += "Transfer-Encoding: chunked\r\n";
+    for (const auto& [name, value] : response.headers) head.append(name).append(": ").append(value).append("\r\n");
+    return head + "\r\n";
+}
 
 asio::awaitable<void> Request::read_body(std::size_t copies) {
     body.reserve(body_bytes);

@@ -1,9 +1,8 @@
-#include "admin/metrics/prometheus.hpp"
 
 #include "admin/ask.hpp"
 #include "admin/audit/audit_log.hpp"
 #include "admin/metrics/stages.hpp"
-#include "admin/server_reading.hpp"
+#include "admin/services.hpp"
 #include "server/monitor/metric_table.hpp"
 #include "server/process.hpp"
 
@@ -90,7 +89,7 @@ asio::awaitable<http::Response> metrics_reply(Services& services) {
         return context.core().inspect().namespace_loads(admits_anonymous);
     };
     auto namespaces = co_await ask(services.queries, query);
-    const auto state = co_await state_of(services);
+    const auto state = co_await state_of(services.queries);
     auto scrape = scrape_stats(services, std::move(namespaces));
     auto health = [](server::QueryContext& context) {
         return context.health(server::QueryContext::kFileCheckInterval);

@@ -5,12 +5,16 @@
 // Time      The histograms cover the time since the server started.
 #pragma once
 
+#include "base/ids.hpp"
 #include "server/runtime_observer.hpp"
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <optional>
+#include <span>
 #include <string_view>
 
 namespace zabd::admin {
@@ -56,5 +60,23 @@ private:
     };
     std::array<Histogram, kStages.size()> histograms_;
 };
+
+struct StageAverage {
+    ServerId server{};
+    std::string_view stage;
+    std::int64_t avg_us = 0;
+};
+
+/// The stage and server that delay writes most; nullopt if `averages` is empty. A follower's write waits in `prepare` for
+/// the leader, and every write waits in `quorum` for other servers' disks. So if one of these stages is the longest, and
+/// some server's fsync explains half of it, the result is that fsync.
+[[nodiscard]] inline std::optional<StageAverage> slowest_of(std::span<const StageAverage> averages) {
+    if (averages.empty()) return std::nullopt;
+    const auto longest = std::ranges::max(averages, {}, &StageAverage::avg_us);
+    const auto fsync_us = [](const StageAverage& one) { return one.stage == "fsync" ? one.avg_us : -1; };
+    const auto disk = std::ranges::max(averages, {}, fsync_us);
+    const bool waits_for_others = longest.stage == "quorum" || longest.stage == "prepare";
+    return waits_for_others && 2 * fsync_us(disk) >= longest.avg_us ? disk : longest;
+}
 
 }  // namespace zabd::admin

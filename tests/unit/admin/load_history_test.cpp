@@ -1,6 +1,6 @@
 #include "admin/metrics/load_history.hpp"
 
-#include "admin/metrics/slowest.hpp"
+#include "admin/metrics/stages.hpp"
 #include "tests/catch.hpp"
 
 namespace zabd::admin {
