@@ -234,7 +234,7 @@ Result<void> Runtime::Impl::listen(hot_restart::IncomingHandover taken) {
 hot_restart::HotRestartShell::Parts Runtime::Impl::take_over_parts() {
     const auto objection = [this]() -> std::string {
         if (found_corruption() && votes_alone(config_))
-            return "its files are damaged. Stop it, so that it writes them anew";
+            return "its files are corrupt. Stop it, so that it writes them anew";
         return client_ports_.must_move() ? "it does not listen where its line says" : "";
     };
     const auto on_end = [this](Result<void> outcome) {
@@ -597,7 +597,7 @@ void Runtime::Impl::finish() {
     if (!shutdown_.has_work()) {
         if (const auto intact = storage_.watch().check(); !intact)
             repairs_->note(zab::Fault::kRemoved, intact.error().where);
-        if (found_corruption()) repairs_->note(zab::Fault::kSuspect, "the data were damaged");
+        if (found_corruption()) repairs_->note(zab::Fault::kSuspect, "the data was corrupt");
     }
     if (repairs_->pending() && repairs_->pending() != zab::Fault::kDistrusted) reservation_.emplace(config_.data_dir);
     metadata_ = storage_.metadata();

@@ -164,7 +164,7 @@ Result<std::optional<Format>> read_format(const fs::path& root) {
                   .identity = leading_number<std::uint64_t>(value_of(*text, "identity"), 16).value_or(0)};
     if (written(format) != *text ||
         (format.holds != kHoldsAll && format.holds != kHoldsState && format.holds != kHoldsLog))
-        return failure(ErrorKind::kDamaged, path.string() + ": is damaged");
+        return failure(ErrorKind::kDamaged, path.string() + ": is corrupt");
     return format;
 }
 

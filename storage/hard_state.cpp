@@ -51,7 +51,7 @@ Result<HardStateFound> found_in(std::string_view content, const std::filesystem:
     const bool without_copy = valid.size() == 1 && !valid.front().copied;
     if (valid.empty() || (without_copy && !other_is_blank))
         return failure(ErrorKind::kDamaged, path.string() +
-                                                ": damaged: it is unknown which epochs this server accepted and "
+                                                ": corrupt: it is unknown which epochs this server accepted and "
                                                 "whether its history is complete");
     const bool twice = valid.size() == kHardStateSlots && valid.front().copied && valid.back().copied &&
                        valid.front().state == valid.back().state;
@@ -178,7 +178,7 @@ Result<std::string> read_stored_members(FileSystem& files, const std::filesystem
     if (!content) return std::unexpected(content.error());
     auto members = content->substr(content->find('\n') + 1);
     if (!content->starts_with(members_heading(members)))
-        return failure(ErrorKind::kDamaged, path.string() + ": damaged or edited: it is unknown who the members are");
+        return failure(ErrorKind::kDamaged, path.string() + ": corrupt or edited: it is unknown who the members are");
     return members;
 }
 

@@ -54,7 +54,7 @@ private:
         const auto newest = newest_with_log(storage_.directory->log_directory(0).parent_path());
         if (hard_state_->may_be_outdated() && newest > generation())
             return failure(ErrorKind::kDamaged, storage_.directory->hard_state_path().string() +
-                                                    ": damaged: it is older than " +
+                                                    ": corrupt: it is older than " +
                                                     storage_.directory->log_directory(*newest).string());
         return handle_initialize_file();
     }

@@ -31,7 +31,7 @@ Result<std::optional<Remains>> find_remains(const DataPlace& place) {
     auto generation = newest_with_log(log);
     auto found = read_hard_state(real_file_system(), own / "hard-state");
     if (found && found->may_be_outdated && generation > found->newest.state.generation)
-        found = failure(ErrorKind::kDamaged, (own / "hard-state").string() + ": damaged: it is older than the log");
+        found = failure(ErrorKind::kDamaged, (own / "hard-state").string() + ": corrupt: it is older than the log");
     if (found) generation = found->newest.state.generation;
     if (!generation)
         for (const auto& directory : directories)

@@ -113,9 +113,9 @@ Result<StoreContents> parse_jks(std::string_view bytes, const std::string& passw
     for (auto left = in.number(4); left > 0 && !in.failed(); --left) read_entry(in, version, wide_password, contents);
     const auto covered = bytes.substr(0, bytes.size() - in.bytes_left());
     const auto hash = in.take(kHashBytes);
-    if (in.failed()) return failure(ErrorKind::kBadConfig, "cannot be read as JKS: it is damaged or cut short");
+    if (in.failed()) return failure(ErrorKind::kBadConfig, "cannot be read as JKS: it is corrupt or truncated");
     if (hash != sha1_of(wide_password + kFixedText, covered))
-        return failure(ErrorKind::kBadConfig, "its password is wrong, or it is damaged");
+        return failure(ErrorKind::kBadConfig, "its password is wrong, or it is corrupt");
     return contents;
 }
 

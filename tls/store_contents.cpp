@@ -32,7 +32,7 @@ Result<StoreContents> parse_pem(std::string_view text, const std::string& passwo
     // A list of revoked certificates that is cut off must not pass for none.
     if (!read_all(text, password, ::PEM_read_bio_X509_AUX, contents.certificates) ||
         !read_all(text, password, ::PEM_read_bio_X509_CRL, contents.revocations))
-        return failure(ErrorKind::kBadConfig, "has a PEM block that is damaged or cut short");
+        return failure(ErrorKind::kBadConfig, "has a PEM block that is corrupt or truncated");
     for (const auto& certificate : contents.certificates) contents.trusted.push_back(shared(certificate));
     return contents;
 }

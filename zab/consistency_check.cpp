@@ -91,7 +91,7 @@ void ConsistencyCheck::on(Instant now, const LocalDigests& own, bool serving, Ou
     if (reports_.needs_repair() && options.repairs &&
         (!options.repaired_at || now - *options.repaired_at > kRepairPause)) {
         using enum DistrustData::Cause;
-        distrust(own.damaged ? DistrustData{kCorruption, "this member's files are damaged"}
+        distrust(own.damaged ? DistrustData{kCorruption, "this member's files are corrupt"}
                              : DistrustData{kDigestMismatch, "this member's tree differs from the majority's"},
                  out);
     }

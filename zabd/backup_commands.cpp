@@ -121,8 +121,8 @@ void declare_backup_commands(CLI::App& app, std::function<int()>& chosen) {
     declare_subcommand<RestoreCommand>(
         app.add_subcommand("restore", "Make data directories from a backup, or from any moment of an archive"), chosen);
     declare_subcommand<RecoverCommand>(
-        app.add_subcommand("recover",
-                           "Begin anew with the best data that are left after damage, or after a majority was lost"),
+        app.add_subcommand(
+            "recover", "Begin anew with the best data that are left after corruption, or after a majority was lost"),
         chosen);
 }
 

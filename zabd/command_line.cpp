@@ -26,7 +26,7 @@ constexpr auto kExitCodes =
     "  0  stopped by SIGTERM or SIGINT; or --help, --version, --check, --status or a subcommand succeeded\n"
     "  1  unexpected error, such as a port that is in use; or --status found no server that serves\n"
     "  2  invalid arguments or configuration\n"
-    "  3  the data cannot be used: no access, damaged, or in use by another process; or verify found a problem";
+    "  3  the data cannot be used: no access, corrupt, or in use by another process; or verify found a problem";
 
 /// The command line. Its values win over those of the file.
 struct Arguments {

@@ -101,13 +101,13 @@ Result<void> RecoveryCandidates::add(const storage::DataPlace& place) {
         if (is_member) targets_.push_back(place);
         return {};
     }
-    if (!stored) note(place, "damaged: " + stored.error().where);
+    if (!stored) note(place, "corrupt: " + stored.error().where);
     auto has_history = stored ? consider(place, std::move(*stored)) : false;
     for (const auto& quarantine : storage::quarantines_of(place)) {
         if (!has_history || *has_history) break;
         auto aside = server::read_stored_state(quarantine);
         if (aside) has_history = consider(quarantine, std::move(*aside));
-        if (!aside) note(quarantine, "damaged: " + aside.error().where);
+        if (!aside) note(quarantine, "corrupt: " + aside.error().where);
     }
     if (!has_history) return std::unexpected(has_history.error());
     if (!has_data) return {};
@@ -125,7 +125,7 @@ Result<bool> RecoveryCandidates::consider(const storage::DataPlace& place, serve
     epoch_highest_ = std::max({epoch_highest_, hard.accepted_epoch, zxid.epoch()});
     if (!stored.has_history() || zxid == Zxid{}) {
         const bool corrupt = (hard.has_history || !stored.hard_state) && !stored.losses.empty();
-        return note(place, corrupt ? "damaged: " + stored.losses.front() : "has no whole history"), false;
+        return note(place, corrupt ? "corrupt: " + stored.losses.front() : "has no whole history"), false;
     }
     candidates_.push_back({.hard_state = hard,
                            .last = zxid,
@@ -140,7 +140,7 @@ Result<bool> RecoveryCandidates::consider(const storage::DataPlace& place, serve
          fmt::format("epoch={} zxid={} nodes={} ensemble={:016x} history={}", candidates_.back().epoch(), hex(zxid),
                      stored.state->state().tree.node_count(), wire::ensemble_number(hard.secret).value_or(0),
                      id == HistoryId::kNone ? "unknown" : history_text(id)));
-    for (const auto& loss : stored.losses) findings_ += "    damaged: " + loss + "\n";
+    for (const auto& loss : stored.losses) findings_ += "    corrupt: " + loss + "\n";
     if (*best + 1 == candidates_.size()) {
         best_ = std::move(stored);
         best_place_ = place.root;

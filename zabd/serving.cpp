@@ -200,7 +200,7 @@ ServerProcess::End ServerProcess::run(server::Runtime& runtime, admin::Admin& ad
     if (!ran) return fail(ran.error(), kExitUnexpected);
     const server::ServiceManager::TimeoutExtension extension(service_manager);
     const auto saved = save_only_copy(runtime, retry);
-    if (!saved) return fail({ErrorKind::kDamaged, "the data stay damaged: " + saved.error().where}, kExitNoData);
+    if (!saved) return fail({ErrorKind::kDamaged, "the data is still corrupt: " + saved.error().where}, kExitNoData);
     return runtime.is_stopped() ? End(kExitNormal) : std::nullopt;
 }
 

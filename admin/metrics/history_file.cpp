@@ -36,7 +36,7 @@ Result<std::string> read_or_quarantine(storage::FileSystem& files, const std::fi
     }
     const auto aside = path.string() + ".unreadable";
     if (auto renamed = files.rename(path, aside); !renamed) return std::unexpected(renamed.error());
-    spdlog::warn("past figures: {} is damaged or of another version: renamed to {}", path.string(), aside);
+    spdlog::warn("past figures: {} is corrupt or of another version: renamed to {}", path.string(), aside);
     return {};
 }
 
@@ -79,7 +79,7 @@ void HistoryFile::open(MetricsHistory& history) {
     if (!file && usable_) return;  // the first write tries again, and warns
     if (!file) return spdlog::warn("past figures: {}; they will be lost at the end", file.error().where);
     if (const auto corrupt = restore(history, *content))
-        spdlog::warn("past figures: ignored damaged points count={} in {}", corrupt, path_.string());
+        spdlog::warn("past figures: ignored corrupt points count={} in {}", corrupt, path_.string());
     file_ = std::move(*file);
 }
 

@@ -93,10 +93,10 @@ Result<void> Repairs::act_on(zab::Findings found, const Config& config, storage:
     if (found.fault != zab::Fault::kCorrupt) ++count_;
     if (repair == kRefetch) {
         spdlog::error("{}{} Moved log and checkpoint to {}; the leader will send new ones",
-                      found.fault == zab::Fault::kCorrupt ? "the data are damaged: " : "", why_, former->string());
+                      found.fault == zab::Fault::kCorrupt ? "the data is corrupt: " : "", why_, former->string());
     } else if (found.copy == zab::IntactCopy::kInFiles) {
         spdlog::error(
-            "the data were damaged: {} That part was not needed: the state at zxid={} is written anew. Check the "
+            "the data was corrupt: {} That part was not needed: the state at zxid={} is written anew. Check the "
             "disk. The former files are in {}",
             why_, hex(history.zxid), former->string());
     } else {
@@ -109,7 +109,7 @@ Result<void> Repairs::act_on(zab::Findings found, const Config& config, storage:
 
 std::string advice_while_running(const Config& config) {
     if (!votes_alone(config)) return "This member needs the state of the others";
-    return "The tree in memory is whole, and an orderly stop writes it beside the damaged files. Save it with "
+    return "The tree in memory is whole, and an orderly stop writes it beside the corrupt files. Save it with "
            "zabctl export in case the disk fails at that, and restart the server";
 }
 

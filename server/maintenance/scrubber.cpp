@@ -139,7 +139,7 @@ void Scrubber::report(const Result<void>& outcome) {
     if (found_corruption(outcome)) {
         const auto advice =
             access_.ask([&config = config_](QueryContext&, StorageShell&) { return advice_while_running(config); });
-        spdlog::error("the scrubber found damage: {}. {}", outcome.error().where, advice.value_or(""));
+        spdlog::error("the scrubber found corruption: {}. {}", outcome.error().where, advice.value_or(""));
     } else if (!outcome) {
         if (outcome.error().code != ErrorKind::kInUse)
             spdlog::warn("the scrubber cannot read: {}", outcome.error().where);

@@ -315,7 +315,7 @@ void stored_data(Metrics& out, const Status& status, const ServerStats& stats) {
               "Time when the checkpoint was written, 0 if there is none");
     out.gauge("zabd_disk_full", stats.disk_full, "1 if the disk of the log or of the checkpoint is full");
     out.counter("zabd_scrubs_total", stats.checks.scrubs, "Times that the scrubber has read log and checkpoint");
-    out.gauge("zabd_data_damaged", stats.checks.corrupt, "1 if the scrubber found damage the last time");
+    out.gauge("zabd_data_damaged", stats.checks.corrupt, "1 if the scrubber found corruption the last time");
     out.gauge("zabd_members_agreeing", status.members_agreeing, "Other members with this server's digest");
     out.gauge("zabd_members_differing", status.members_differing, "Other members with another digest at the same zxid");
     out.counter("zabd_repairs_total", stats.checks.repairs,

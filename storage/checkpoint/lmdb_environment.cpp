@@ -465,7 +465,7 @@ Result<void> LmdbEnvironment::checked(int code, std::string_view call) const {
 
 Error checkpoint_damage(const fs::path& directory, std::string_view what) {
     return {ErrorKind::kDamaged,
-            (directory / "data.mdb").string() + ": the checkpoint is damaged: " + std::string(what)};
+            (directory / "data.mdb").string() + ": the checkpoint is corrupt: " + std::string(what)};
 }
 
 }  // namespace zabd::storage

@@ -90,7 +90,7 @@ Result<std::unique_ptr<LogSegments>> LogSegments::Opening::create(Zxid zxid) {
 }
 
 std::unexpected<Error> LogSegments::Opening::damage(const std::string& what) const {
-    return failure(ErrorKind::kDamaged, options_.directory.string() + ": the log is damaged: " + what);
+    return failure(ErrorKind::kDamaged, options_.directory.string() + ": the log is corrupt: " + what);
 }
 
 // --- before any record is read ---------------------------------------------------------------------------------------

@@ -109,7 +109,7 @@ Result<SegmentScan> scan_segment(std::string_view segment, const SegmentId& id, 
 }
 
 Error log_damage(const std::string& file, std::uint64_t offset, std::string_view what) {
-    return {ErrorKind::kDamaged, file + ": damaged at byte " + std::to_string(offset) + ": " + std::string(what)};
+    return {ErrorKind::kDamaged, file + ": corrupt at byte " + std::to_string(offset) + ": " + std::string(what)};
 }
 
 }  // namespace zabd::storage

@@ -60,7 +60,7 @@ public:
 private:
     [[nodiscard]] std::unexpected<Error> damage(std::uint64_t offset, std::string_view what) const {
         return failure(ErrorKind::kDamaged,
-                       path_.string() + ": damaged at byte " + std::to_string(offset) + ": " + std::string(what));
+                       path_.string() + ": corrupt at byte " + std::to_string(offset) + ": " + std::string(what));
     }
 
     /// Visits the records of the batch at `offset`. Returns the offset at which to continue.

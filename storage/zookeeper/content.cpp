@@ -60,7 +60,7 @@ public:
             }
             const int code = ::inflate(&stream_, Z_NO_FLUSH);
             if (code != Z_OK && code != Z_STREAM_END)
-                return damage_of_file(file_->path(), position(), "the compressed bytes are damaged");
+                return damage_of_file(file_->path(), position(), "the compressed bytes are corrupt");
             ended_ = code == Z_STREAM_END;
         }
         return std::string_view(piece_).substr(0, kPieceBytes - stream_.avail_out);
@@ -135,10 +135,10 @@ private:
         if (auto read = read_exactly(packed_); !read) return read;
         std::size_t bytes = 0;
         if (::snappy_uncompressed_length(packed_.data(), packed_.size(), &bytes) != SNAPPY_OK || bytes > kBlockBytesMax)
-            return damage(offset, "a Snappy block is damaged");
+            return damage(offset, "a Snappy block is corrupt");
         block_.resize(bytes);
         if (::snappy_uncompress(packed_.data(), packed_.size(), block_.data(), &bytes) != SNAPPY_OK)
-            return damage(offset, "a Snappy block is damaged");
+            return damage(offset, "a Snappy block is corrupt");
         return {};
     }
 

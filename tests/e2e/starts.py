@@ -1,4 +1,4 @@
-"""One start of a server on data that may be damaged or unfinished, and what came of it."""
+"""One start of a server on data that may be corrupt or unfinished, and what came of it."""
 
 import dataclasses
 import pathlib

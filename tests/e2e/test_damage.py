@@ -77,9 +77,9 @@ def check_recovery(data, tmp_path, expected):
                           capture_output=True, text=True, check=False)
     said = done.stdout + done.stderr
     if done.returncode != 0:
-        assert done.returncode in (2, 3) and ("damaged" in said or "use the version" in said), said
+        assert done.returncode in (2, 3) and ("corrupt" in said or "use the version" in said), said
         return
-    assert " ".join(expected.split()[:2]) + " " in said or "    damaged: " in said, said
+    assert " ".join(expected.split()[:2]) + " " in said or "    corrupt: " in said, said
     nodes = re.search(r"begins: .* (nodes=\d+)", said)[1]
     assert start_once(saved).state.split()[1] == nodes
 
@@ -145,7 +145,7 @@ def test_damage_that_is_not_needed_stops_neither_start_nor_export(tmp_path):
     assert start_once(other).state == expected
     start = start_once(server)
     assert start.state == expected and re.search("error.*That part was not needed", start.log)
-    assert "damaged" not in start_once(server).log
+    assert "corrupt" not in start_once(server).log
     zabd("export", "--from", server.data_dir / "zabd/quarantine-1", "--to", tmp_path / "from the quarantine")
 
 
@@ -177,7 +177,7 @@ def test_a_disk_that_is_read_only_is_recovered_from(tmp_path):
         assert "/rescued" in tree_of(saved)
 
 
-@pytest.mark.parametrize("finder", ["the scrubber found damage", "The checkpoint is not written any more"])
+@pytest.mark.parametrize("finder", ["the scrubber found corruption", "The checkpoint is not written any more"])
 def test_a_running_server_survives_a_zeroed_page(finder, tmp_path: pathlib.Path):
     keys = {"zabd.checkpoint.quietMs": 100, "zabd.scrub.intervalSeconds": int("scrubber" in finder)}
     with admin_server(tmp_path, {**releases.CONFIG, **keys}) as server:
@@ -208,8 +208,8 @@ def test_the_only_whole_copy_waits_for_space_at_a_stop(then, tmp_path):
         create(server, *(f"/n{number}" for number in range(300)))
         await_checkpoint(server)
         zero_page(disk.path / "data/zabd/checkpoint/data.mdb", b"n150")
-        server.await_in_log("the scrubber found damage")
-        assert "files are damaged" in zabd("--take-over", server.config_file, code=1).stderr
+        server.await_in_log("the scrubber found corruption")
+        assert "files are corrupt" in zabd("--take-over", server.config_file, code=1).stderr
         nodes = tree_of(server.server)
         disk.fill()
         server.process.terminate()

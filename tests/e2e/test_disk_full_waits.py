@@ -160,7 +160,7 @@ def test_damaged_data_wait_for_their_quarantine(disk: SmallDisk, ensemble: Ensem
     member = on_disk(ensemble[1], disk)
     ensemble.start()
     assert ensemble.stop(1) == 0
-    (member.data_dir / "zabd" / "checkpoint" / "head").write_text("damaged")
+    (member.data_dir / "zabd" / "checkpoint" / "head").write_text("corrupt")
     disk.use_up_inodes()
     ensemble.launch(1)
     await_waiting(member, "open its data")

@@ -83,7 +83,7 @@ def test_rows_end_at_a_past_time(tmp_path: pathlib.Path) -> None:
 
 
 @pytest.mark.parametrize("content", (b"", b"not ours\n" * 100, b"zabd figures 1\n" + b"\xff" * 5000, None),
-                         ids=["empty", "foreign", "damaged", "directory"])
+                         ids=["empty", "foreign", "corrupt", "directory"])
 def test_a_file_that_is_not_ours_never_hinders_the_start(content: bytes | None, tmp_path: pathlib.Path) -> None:
     server = admin.admin_server(tmp_path)
     for name in ("figures", "slow-requests"):

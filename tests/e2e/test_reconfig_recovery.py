@@ -1,4 +1,4 @@
-"""Restore, recovery and damage in ensembles whose members have changed, or were ZooKeeper servers."""
+"""Restore, recovery and corruption in ensembles whose members have changed, or were ZooKeeper servers."""
 
 import pathlib
 import re

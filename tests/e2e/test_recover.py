@@ -54,9 +54,9 @@ def test_the_best_whole_directory_goes_to_all(tmp_path: pathlib.Path) -> None:
         create(ensemble[2], "/newer")
         ensemble.kill_all()
         flip(next(ensemble[3].data_dir.glob("zabd/log*/*1.log")), b"/older")
-        assert "the log is damaged there" in zabd("recover", "--members", ensemble[3].data_dir, code=1).stdout
+        assert "the log is corrupt there" in zabd("recover", "--members", ensemble[3].data_dir, code=1).stdout
         shown = zabd("recover", "--yes", "--members", *(one.data_dir for one in ensemble.members.values())).stdout
-        assert f"The best is {ensemble[2].data_dir}." in shown and "damaged" in shown
+        assert f"The best is {ensemble[2].data_dir}." in shown and "corrupt" in shown
         assert shown.count("quarantine-1") == 3
         ensemble.launch(1, 3)
         assert "/newer" in ensemble.tree(ensemble.await_leader())
@@ -73,7 +73,7 @@ def test_directories_that_cannot_be_compared_or_replaced_are_left_alone(tmp_path
     shutil.copytree(RECORDED, tmp_path / "java")
     assert "has data of ZooKeeper" in zabd(*recover[:-1], tmp_path / "java", code=2).stderr
     (directories[1] / "zabd/hard-state").write_bytes(b"")
-    assert "hard-state: damaged" in zabd(*recover, code=3).stderr
+    assert "hard-state: corrupt" in zabd(*recover, code=3).stderr
     assert not list(tmp_path.rglob("quarantine-*"))
 
 

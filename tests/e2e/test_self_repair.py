@@ -1,4 +1,4 @@
-"""Members that are old copies (hazard Z-15), have damaged files or another tree; the scrubber."""
+"""Members that are old copies (hazard Z-15), have corrupt files or another tree; the scrubber."""
 
 import pathlib
 import shutil
@@ -58,7 +58,7 @@ def rot(server: harness.Server, pattern: str) -> None:
     file = max(server.data_dir.glob(pattern))
     eventually(lambda: PRECIOUS in file.read_bytes())
     flip(file, PRECIOUS)
-    server.await_in_log("the scrubber found damage")
+    server.await_in_log("the scrubber found corruption")
 
 
 @pytest.mark.parametrize("pattern", ["zabd/log*/*1.log", "zabd/checkpoint*/data.mdb"])
@@ -68,7 +68,7 @@ def test_a_member_repairs_damaged_files(tmp_path: pathlib.Path, pattern: str) ->
         ensemble[3].await_in_log("Moved log and checkpoint to")
         ensemble.await_converged()
         assert ensemble.tree(3)["/precious"][0].startswith(PRECIOUS)
-        assert "found damage" not in ensemble[1].log_text()
+        assert "found corruption" not in ensemble[1].log_text()
 
 
 def test_a_standalone_server_reports_damage_and_serves(tmp_path: pathlib.Path) -> None:

@@ -149,7 +149,7 @@ def test_pkcs12_as_openssl_writes_it(options, certificates, tmp_path):
 
 
 @pytest.mark.parametrize("password, cut, error", [(PASSWORD, 0, None), ("wrong", 0, "its password is wrong"),
-                                                  (PASSWORD, 1, "it is damaged or cut short")])
+                                                  (PASSWORD, 1, "it is corrupt or truncated")])
 def test_a_jks_store_is_checked_whole(password, cut, error, certificates, tmp_path):
     store = pathlib.Path(shutil.copy(pathlib.Path(__file__).parents[1] / "fuzz/corpus/store/jks", tmp_path))
     store.write_bytes(store.read_bytes()[:store.stat().st_size - cut])
@@ -173,7 +173,7 @@ def test_a_pem_file_that_is_cut_short_is_refused(certificates, tmp_path):
     trusted = tmp_path / "trusted.pem"
     trusted.write_bytes(certificates.authority.certificate.read_bytes() + certificates.authority.revocation_list()[:90])
     refused = checked(tmp_path, secure_settings(certificates, **{"ssl.trustStore.location": str(trusted)}))
-    assert refused.returncode == 2 and "trusted.pem: has a PEM block that is damaged or cut short" in refused.stderr
+    assert refused.returncode == 2 and "trusted.pem: has a PEM block that is corrupt or truncated" in refused.stderr
 
 
 @pytest.mark.parametrize("line, code", [("networkaddress.cache.ttl=5", 0), ("jdk.tls.disabledAlgorithms=TLSv1.2", 2)])

@@ -260,7 +260,7 @@ TEST_CASE("logs are archived while a base is being written", "[backup]") {
     run.check_restore(archiver.position()->file.zxid);
 }
 
-TEST_CASE("a damaged base is passed over, and retention keeps the one before it", "[backup]") {
+TEST_CASE("a corrupt base is passed over, and retention keeps the one before it", "[backup]") {
     ArchiveRun run(1);
     run.archive_with_faults();
     const auto bases = run.names_of(backup::Kind::kBase);

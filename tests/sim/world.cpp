@@ -263,7 +263,7 @@ void World::start(Server& server) {
     const auto& reason = server.reason().where;
     if (!nemesis_->damaged()) violated("I-DUR", "the server refuses to start: " + reason);
     if (!reason.starts_with(Store::log_directory(server.store().generation()).string()))
-        violated("I-DUR", "damage is not told where: " + reason);
+        violated("I-DUR", "corruption is not told where: " + reason);
     damaged_ = true;
 }
 

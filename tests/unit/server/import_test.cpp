@@ -153,7 +153,7 @@ TEST_CASE("a snapshot that was not written to its end is passed over, as ZooKeep
     check_tree(work.to, archived_trees()["standalone"]);
 }
 
-TEST_CASE("a damaged snapshot is replaced by an older one only if the log bridges them", "[server][import]") {
+TEST_CASE("a corrupt snapshot is replaced by an older one only if the log bridges them", "[server][import]") {
     const auto spoil = [](const fs::path& path) {
         auto bytes = read(path);
         bytes[100] = static_cast<char>(bytes[100] ^ 1);
@@ -205,7 +205,7 @@ TEST_CASE("a torn end of the log is told, and ends the history", "[server][impor
                Catch::Matchers::ContainsSubstring("log.32") && Catch::Matchers::ContainsSubstring("ends at byte"));
 }
 
-TEST_CASE("a damaged record is refused with its place", "[server][import]") {
+TEST_CASE("a corrupt record is refused with its place", "[server][import]") {
     const ImportWork work("standalone");
     auto bytes = read(work.file("log.32"));
     bytes[40] = static_cast<char>(bytes[40] ^ 1);

@@ -82,7 +82,7 @@ TEST_CASE("without a checkpoint the state is fresh", "[server][restore]") {
     CHECK(recovered->state.tree.find("/zookeeper/quota") != nullptr);
 }
 
-TEST_CASE("images that do not fit together are damage", "[server][restore]") {
+TEST_CASE("images that do not fit together are corruption", "[server][restore]") {
     struct Case {
         const char* name;
         void (*spoil)(Told&);
@@ -106,7 +106,7 @@ TEST_CASE("images that do not fit together are damage", "[server][restore]") {
     CHECK(recovered.error().where == c.error);
 }
 
-TEST_CASE("another digest than the stored one is damage", "[server][restore]") {
+TEST_CASE("another digest than the stored one is corruption", "[server][restore]") {
     auto told = small_checkpoint();
     told.images.nodes.back().record.version = 3;
     const auto recovered = restored(told);

@@ -201,7 +201,7 @@ TEST_CASE("an installed snapshot takes the place of all there was, and what came
     CHECK(disk.records == std::vector<Zxid>{Zxid::of(2, 6)});
 }
 
-TEST_CASE("a member whose log is damaged begins anew, without a history", "[server][storage_shell]") {
+TEST_CASE("a member whose log is corrupt begins anew, without a history", "[server][storage_shell]") {
     const storage::TemporaryDirectory directory;
     {
         Disk disk{directory.path(), true};

@@ -118,9 +118,9 @@ TEST_CASE("a format that is not ours is refused", "[storage][data_dir]") {
         {"later", "version 3\nanything\n", ErrorKind::kUnsupported, "version '3', but this zabd reads 2"},
         {"later, with the release to use", "version 3 (zabd 1.4 or later)\nanything\n", ErrorKind::kUnsupported,
          "version '3 (zabd 1.4 or later)', but this zabd reads 2"},
-        {"empty", "", ErrorKind::kDamaged, "is damaged"},
-        {"cut short", "version 2\nholds state+log\niden", ErrorKind::kDamaged, "is damaged"},
-        {"no number", "version 2\nholds state+log\nidentity xyz\n", ErrorKind::kDamaged, "is damaged"},
+        {"empty", "", ErrorKind::kDamaged, "is corrupt"},
+        {"cut short", "version 2\nholds state+log\niden", ErrorKind::kDamaged, "is corrupt"},
+        {"no number", "version 2\nholds state+log\nidentity xyz\n", ErrorKind::kDamaged, "is corrupt"},
     }));
     CAPTURE(c.name);
     const TemporaryDirectory directory;

@@ -100,7 +100,7 @@ TEST_CASE("Z-16: a power cut at any call of the disk leaves the old state or the
     }
 }
 
-TEST_CASE("Z-16: damage to one slot loses nothing, and to both is an error", "[storage][hard_state]") {
+TEST_CASE("Z-16: corruption to one slot loses nothing, and to both is an error", "[storage][hard_state]") {
     const auto damaged = GENERATE(std::uint64_t{0}, kHardStateSlotBytes);
     const auto at = GENERATE(30, 110);
     MemoryFileSystem files;

@@ -134,7 +134,7 @@ TEST_CASE("of what a checkpoint covers, the newest part is kept for readers", "[
     CHECK(log->read(Zxid::of(0, begin.counter() - 1), 1 << 20)->empty());
 }
 
-TEST_CASE("S-15: damage that a read meets is told with file and offset", "[storage][log]") {
+TEST_CASE("S-15: corruption that a read meets is told with file and offset", "[storage][log]") {
     MemoryFileSystem files;
     const auto options = options_for(files);
     Heard heard;
@@ -150,7 +150,7 @@ TEST_CASE("S-15: damage that a read meets is told with file and offset", "[stora
     files.put("/log/0000000000000001.log", content);
     CHECK(read(*log, {}).empty());
     CHECK(log->figures().reads_failed == 1);
-    CHECK_THAT(log->figures().read_error, ContainsSubstring("/log/0000000000000001.log: damaged at byte 4160"));
+    CHECK_THAT(log->figures().read_error, ContainsSubstring("/log/0000000000000001.log: corrupt at byte 4160"));
 }
 
 TEST_CASE("Z-22: one who lags reads all of a log that goes on, while what was read is let go", "[storage][log]") {

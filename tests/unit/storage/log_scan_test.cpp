@@ -134,7 +134,7 @@ TEST_CASE("the example of docs/storage.md is what is written", "[storage][log]")
     CHECK(in_hex(segment.content_.substr(kBlockBytes, batch.size() / 2)) == batch);
 }
 
-TEST_CASE("a segment without batches is empty, not damaged", "[storage][log]") {
+TEST_CASE("a segment without batches is empty, not corrupt", "[storage][log]") {
     const SegmentBuilder segment;
     const auto scanned = scan(segment.content_);
     REQUIRE(scanned.result);
@@ -192,7 +192,7 @@ TEST_CASE("S-07: a last batch with any byte flipped is a torn tail", "[storage][
     }
 }
 
-TEST_CASE("S-06 S-07: a byte flipped in a batch that a later one names durable is damage at its offset",
+TEST_CASE("S-06 S-07: a byte flipped in a batch that a later one names durable is corruption at its offset",
           "[storage][log]") {
     const auto segment = three_batches();
     struct Case {
@@ -221,19 +221,19 @@ TEST_CASE("S-06 S-07: a byte flipped in a batch that a later one names durable i
     REQUIRE_FALSE(scanned.result);
     CHECK(scanned.result.error().code == ErrorKind::kDamaged);
     CHECK_THAT(scanned.result.error().where,
-               ContainsSubstring("FILE: damaged at byte " + std::to_string(c.reported) + ":"));
+               ContainsSubstring("FILE: corrupt at byte " + std::to_string(c.reported) + ":"));
 }
 
-TEST_CASE("S-06: zeros in the middle are damage, not the end", "[storage][log]") {
+TEST_CASE("S-06: zeros in the middle are corruption, not the end", "[storage][log]") {
     auto content = three_batches().content_;
     const auto second = three_batches().offsets_[1];
     content.replace(second, 4096, 4096, '\0');
     const auto scanned = scan(content);
     REQUIRE_FALSE(scanned.result);
-    CHECK_THAT(scanned.result.error().where, ContainsSubstring("damaged at byte " + std::to_string(second)));
+    CHECK_THAT(scanned.result.error().where, ContainsSubstring("corrupt at byte " + std::to_string(second)));
 }
 
-TEST_CASE("S-07: an empty batch at the end makes a flip in the one before it damage", "[storage][log]") {
+TEST_CASE("S-07: an empty batch at the end makes a flip in the one before it corruption", "[storage][log]") {
     auto segment = three_batches();
     const auto last = segment.offsets_.back();
     segment.add({Zxid{}, {}});
@@ -242,7 +242,7 @@ TEST_CASE("S-07: an empty batch at the end makes a flip in the one before it dam
     CHECK_FALSE(scan(segment.content_).result);
 }
 
-TEST_CASE("S-07: an empty batch that rots is damage, not the end of what follows it", "[storage][log]") {
+TEST_CASE("S-07: an empty batch that rots is corruption, not the end of what follows it", "[storage][log]") {
     auto segment = three_batches();
     segment.add({Zxid{}, {}});
     const auto empty = segment.offsets_.back();
@@ -250,7 +250,7 @@ TEST_CASE("S-07: an empty batch that rots is damage, not the end of what follows
     segment.content_[empty + 30] ^= 1;
     const auto scanned = scan(segment.content_);
     REQUIRE_FALSE(scanned.result);
-    CHECK_THAT(scanned.result.error().where, ContainsSubstring("damaged at byte " + std::to_string(empty)));
+    CHECK_THAT(scanned.result.error().where, ContainsSubstring("corrupt at byte " + std::to_string(empty)));
 }
 
 TEST_CASE("S-10: a batch at another place, of another segment or another log is not read", "[storage][log]") {
@@ -274,14 +274,14 @@ TEST_CASE("S-10: a batch at another place, of another segment or another log is 
     }
 }
 
-TEST_CASE("S-10: a stale batch with the right place and the wrong history is damage", "[storage][log]") {
+TEST_CASE("S-10: a stale batch with the right place and the wrong history is corruption", "[storage][log]") {
     SegmentBuilder stale;
     stale.add({Zxid::of(0, 1), {"other", "second"}});
     auto content = three_batches().content_;
     content.replace(kBlockBytes, 4096, stale.content_, kBlockBytes, 4096);
     const auto scanned = scan(content);
     REQUIRE_FALSE(scanned.result);
-    CHECK_THAT(scanned.result.error().where, ContainsSubstring("damaged at byte 8192"));
+    CHECK_THAT(scanned.result.error().where, ContainsSubstring("corrupt at byte 8192"));
 }
 
 TEST_CASE("S-07: what a recycled segment has left of its earlier life is no history", "[storage][log]") {

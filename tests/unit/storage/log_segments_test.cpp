@@ -137,7 +137,8 @@ TEST_CASE("a torn tail is cut durably", "[storage][log]") {
     CHECK(open_and_replay(options).scan.torn_bytes == 0);
 }
 
-TEST_CASE("S-06: damage in an older segment is told with file and offset, and nothing is changed", "[storage][log]") {
+TEST_CASE("S-06: corruption in an older segment is told with file and offset, and nothing is changed",
+          "[storage][log]") {
     MemoryFileSystem files;
     const auto options = segment_options(files);
     fill(*open_and_replay(options).log, files, 1, 140);
@@ -151,7 +152,7 @@ TEST_CASE("S-06: damage in an older segment is told with file and offset, and no
         const auto opened = open_and_replay(options);
         CHECK(opened.error.code == ErrorKind::kDamaged);
         CHECK_THAT(opened.error.where,
-                   ContainsSubstring(path.string() + ": damaged at byte " + std::to_string(kBlockBytes + 82)));
+                   ContainsSubstring(path.string() + ": corrupt at byte " + std::to_string(kBlockBytes + 82)));
         CHECK(files.calls == calls);
     }
     SECTION("its last batch is gone, and only the next segment knows") {
@@ -162,7 +163,7 @@ TEST_CASE("S-06: damage in an older segment is told with file and offset, and no
         content.replace(last, content.size() - last, content.size() - last, '\0');
         files.put(path, content);
         const auto opened = open_and_replay(options);
-        CHECK_THAT(opened.error.where, ContainsSubstring(path.string() + ": damaged at byte " + std::to_string(last)));
+        CHECK_THAT(opened.error.where, ContainsSubstring(path.string() + ": corrupt at byte " + std::to_string(last)));
     }
     SECTION("the whole file is gone") {
         REQUIRE(files.paths().size() > 2);
@@ -171,7 +172,7 @@ TEST_CASE("S-06: damage in an older segment is told with file and offset, and no
     }
 }
 
-TEST_CASE("S-12: a log that does not reach the checkpoint is damage", "[storage][log]") {
+TEST_CASE("S-12: a log that does not reach the checkpoint is corruption", "[storage][log]") {
     MemoryFileSystem files;
     const auto options = segment_options(files);
     SECTION("it is gone") {

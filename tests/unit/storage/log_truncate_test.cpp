@@ -217,7 +217,7 @@ TEST_CASE("S-06: a later segment does not cut without proof", "[storage][log]") 
         files.put(last, content);
         const auto opened = open_segments(options);
         CHECK(opened.error.code == ErrorKind::kDamaged);
-        CHECK_THAT(opened.error.where, ContainsSubstring(last.string() + ": damaged at byte 4096"));
+        CHECK_THAT(opened.error.where, ContainsSubstring(last.string() + ": corrupt at byte 4096"));
     }
     SECTION("it continues another history") {
         std::string batch;

@@ -41,7 +41,7 @@ struct Damage {
 
 const std::vector<Damage> kDamages{
     {"a record of the log has rotted", [](const fs::path& zabd) { flip_bit(zabd / "log/0000000000000001.log", 4300); },
-     "0000000000000001.log: damaged at byte"},
+     "0000000000000001.log: corrupt at byte"},
     {"the log has lost its segments", [](const fs::path& zabd) { fs::remove(zabd / "log/0000000000000001.log"); },
      "the log is lost"},
     {"the log is gone", [](const fs::path& zabd) { fs::remove_all(zabd / "log"); }, "the log is lost"},
@@ -69,7 +69,7 @@ void check_empty(const StoredServer& server) {
 
 }  // namespace
 
-TEST_CASE("Z-15 S-07 S-08: a member whose disk is damaged starts empty, and says that it has no history",
+TEST_CASE("Z-15 S-07 S-08: a member whose disk is corrupt starts empty, and says that it has no history",
           "[storage][recovery]") {
     const auto damage = GENERATE(from_range(kDamages));
     CAPTURE(damage.name);
@@ -97,7 +97,7 @@ TEST_CASE("Z-15 S-07 S-08: a member whose disk is damaged starts empty, and says
     CHECK(fs::exists(zabd / "quarantine-1") == (std::string(damage.name) != "log and checkpoint are gone"));
 }
 
-TEST_CASE("S-13: a standalone server refuses to start on damage, and changes nothing", "[storage][recovery]") {
+TEST_CASE("S-13: a standalone server refuses to start on corruption, and changes nothing", "[storage][recovery]") {
     const TemporaryDirectory directory;
     auto options = options_for(directory.path());
     make_server(options, 9, 5);
@@ -108,7 +108,7 @@ TEST_CASE("S-13: a standalone server refuses to start on damage, and changes not
     CHECK_FALSE(fs::exists(directory.path() / "zabd" / "quarantine-1"));
 }
 
-TEST_CASE("what the visitor finds damaged is damage as well", "[storage][recovery]") {
+TEST_CASE("what the visitor finds corrupt is corruption as well", "[storage][recovery]") {
     const TemporaryDirectory directory;
     const auto options = options_for(directory.path());
     make_server(options, 9, 5);
@@ -120,7 +120,7 @@ TEST_CASE("what the visitor finds damaged is damage as well", "[storage][recover
     CHECK(server.error.where == "the digest is another one");
 }
 
-TEST_CASE("an error that is no damage ends the start of a member too", "[storage][recovery]") {
+TEST_CASE("an error that is no corruption ends the start of a member too", "[storage][recovery]") {
     const TemporaryDirectory directory;
     const auto options = options_for(directory.path());
     make_server(options, 9, 5);
@@ -175,7 +175,7 @@ TEST_CASE("Z-15: killed at any call of the disk, a quarantine never leaves an em
     }
 }
 
-TEST_CASE("Z-15: a fresh directory has no history, and a lost hard state is damage", "[storage][recovery]") {
+TEST_CASE("Z-15: a fresh directory has no history, and a lost hard state is corruption", "[storage][recovery]") {
     const TemporaryDirectory directory;
     const auto options = options_for(directory.path());
     {

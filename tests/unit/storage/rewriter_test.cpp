@@ -349,7 +349,7 @@ TEST_CASE("a checkpoint behind a symbolic link is not rewritten", "[storage][rew
     CHECK(fs::is_symlink(link));
 }
 
-TEST_CASE("damage ends a rewrite for good, and the file stays as it is", "[storage][rewrite]") {
+TEST_CASE("corruption ends a rewrite for good, and the file stays as it is", "[storage][rewrite]") {
     const SparseCheckpoint sparse;
     Rewritten run(sparse.path);
     const auto content = [&] {

@@ -242,7 +242,7 @@ TEST_CASE("a snapshot outlives the checkpoint that it was taken of", "[storage][
     check_streamed(take_all(*source, 10'000), stored.model);
 }
 
-TEST_CASE("Z-12: a snapshot of a damaged checkpoint never ends well", "[storage][snapshot]") {
+TEST_CASE("Z-12: a snapshot of a corrupt checkpoint never ends well", "[storage][snapshot]") {
     Stored stored;
     auto images = tree_of(500, 1);
     images.nodes.back().record.parent = NodeId{20'000};

@@ -364,7 +364,7 @@ TEST_CASE("a record that a crash tore in a file set aside is a torn end", "[stor
     }
 }
 
-TEST_CASE("a record's length that cannot be is damage", "[storage][zookeeper]") {
+TEST_CASE("a record's length that cannot be is corruption", "[storage][zookeeper]") {
     const Scratch scratch;
     const auto header = read(kArchive / "standalone/version-2/log.1").substr(0, 16);
     for (const auto length : {0xffffffffu, 0x80000000u, 0x7fffffffu}) {
