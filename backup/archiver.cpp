@@ -180,7 +180,7 @@ Result<void> Archiver::write_log(Header header, Instant now) {
     auto more = write_piece(log);
     while (more.value_or(false)) more = write_piece(log);
     if (more) return deliver(now);
-    if (more.error().code != ErrorKind::kDamaged) return std::unexpected(more.error());
+    if (more.error().code != ErrorKind::kCorrupt) return std::unexpected(more.error());
     begin_anew(more.error().where);
     return {};
 }

@@ -53,7 +53,7 @@ public:
     }
 
 private:
-    /// None: the header is damaged.
+    /// None: the header is corrupt.
     HistoryId read_id(const Name& name) {
         if (const auto known = ids_.find(name); known != ids_.end()) return known->second;
         const auto reader = catalog_.reader(name);
@@ -174,7 +174,7 @@ Result<FileReader> Catalog::reader(const Name& name) const {
     auto reader = FileReader::open(*files_, path);
     if (!reader) return reader;
     if (const auto content = Name::of(reader->header()); content != name)
-        return failure(ErrorKind::kDamaged, path.string() + ": has the content of " + content.text());
+        return failure(ErrorKind::kCorrupt, path.string() + ": has the content of " + content.text());
     headers_read_.try_emplace(name, reader->header().timelines);
     return reader;
 }

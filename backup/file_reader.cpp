@@ -58,7 +58,7 @@ Result<FileReader> FileReader::open(storage::FileSystem& files, const std::files
 
 Result<void> FileReader::read_header() {
     if (auto read = read_bytes(kMagic.size() + sizeof kFormatVersion); !read) return read;
-    if (!bytes_.starts_with(kMagic)) return damage("no header of a backup of zabd");
+    if (!bytes_.starts_with(kMagic)) return corruption("no header of a backup of zabd");
     if (const auto version = load_big_endian<std::uint32_t>(bytes_.data() + kMagic.size()); version != kFormatVersion) {
         return failure(ErrorKind::kUnsupported,
                        fmt::format("{}: has format {}, but this version reads {}: use the version that wrote it",
@@ -67,7 +67,7 @@ Result<void> FileReader::read_header() {
     const auto type = read_frame();
     if (!type) return std::unexpected(type.error());
     auto header = *type == Frame::kHeader ? Header::parse(content()) : std::nullopt;
-    if (!header) return damage("an invalid header");
+    if (!header) return corruption("an invalid header");
     header_ = std::move(*header);
     return {};
 }
@@ -82,8 +82,8 @@ Result<void> FileReader::read(const FileVisitor& visitor) {
         if (auto visited = visit_transactions(visitor, last); !visited) return visited;
     }
     if (!type) return std::unexpected(type.error());
-    if (*type != Frame::kEnd || position_ != size_) return damage("unexpected bytes after the transactions");
-    if (last != header_.to.zxid) return damage("the transactions do not end with " + hex(header_.to.zxid));
+    if (*type != Frame::kEnd || position_ != size_) return corruption("unexpected bytes after the transactions");
+    if (last != header_.to.zxid) return corruption("the transactions do not end with " + hex(header_.to.zxid));
     return {};
 }
 
@@ -92,10 +92,10 @@ Result<void> FileReader::read_state(const FileVisitor& visitor) {
     while (!decoder.finished()) {
         const auto type = read_frame();
         if (!type) return std::unexpected(type.error());
-        if (*type != Frame::kState) return damage("the state is incomplete");
+        if (*type != Frame::kState) return corruption("the state is incomplete");
         std::vector<wire::SnapshotElement> elements;
         decoder.feed(content(), elements);
-        if (decoder.failed()) return damage("an invalid session, ACL list or node");
+        if (decoder.failed()) return corruption("an invalid session, ACL list or node");
         if (!visitor.on_element) continue;
         for (auto& element : elements) {
             if (auto visited = visitor.on_element(std::move(element)); !visited) return visited;
@@ -108,7 +108,7 @@ Result<void> FileReader::visit_transactions(const FileVisitor& visitor, Zxid& la
     for (wire::Decoder in(content()); !in.rest().empty();) {
         const auto transaction = Transaction::of(in.get_counted().value_or(""));
         if (!transaction || !follows(last, transaction->header.zxid))
-            return damage("the transaction after " + hex(last) + " is missing");
+            return corruption("the transaction after " + hex(last) + " is missing");
         last = transaction->header.zxid;
         if (!visitor.on_transaction) continue;
         if (auto visited = visitor.on_transaction(*transaction); !visited) return visited;
@@ -123,7 +123,7 @@ Result<Frame> FileReader::read_frame() {
     const auto stored = load_big_endian<std::uint32_t>(bytes_.data() + 4);
     if (auto read = read_bytes(length); !read) return std::unexpected(read.error());
     checksum_ = storage::crc32c(bytes_, checksum_);
-    if (length == 0 || checksum_ != stored) return damage("a wrong checksum in the frame");
+    if (length == 0 || checksum_ != stored) return corruption("a wrong checksum in the frame");
     return static_cast<Frame>(bytes_.front());
 }
 
@@ -131,13 +131,13 @@ Result<void> FileReader::read_bytes(std::size_t count) {
     bytes_.resize(count <= size_ - position_ ? count : 0);
     const auto read = file_->read_at(position_, bytes_);
     if (!read) return std::unexpected(read.error());
-    if (*read != count) return damage("the file ends within the frame");
+    if (*read != count) return corruption("the file ends within the frame");
     position_ += count;
     return {};
 }
 
-std::unexpected<Error> FileReader::damage(std::string_view what) const {
-    return storage::damage_of_file(path_, frame_at_, what);
+std::unexpected<Error> FileReader::corruption(std::string_view what) const {
+    return storage::file_corruption(path_, frame_at_, what);
 }
 
 }  // namespace zabd::backup

@@ -2,7 +2,7 @@
 //
 // Checks    checksums, the order of frames, that the state decodes, and that the transactions lead from the header's
 //           first zxid to its last one without a gap.
-// Errors    ErrorKind::kDamaged with file and byte; ErrorKind::kUnsupported for a later format; those of the visitor.
+// Errors    ErrorKind::kCorrupt with file and byte; ErrorKind::kUnsupported for a later format; those of the visitor.
 // Bounds    One frame is in memory.
 #pragma once
 
@@ -54,7 +54,7 @@ private:
     Result<Frame> read_frame();
     Result<void> read_bytes(std::size_t count);
     [[nodiscard]] std::string_view content() const { return std::string_view(bytes_).substr(1); }
-    [[nodiscard]] std::unexpected<Error> damage(std::string_view what) const;
+    [[nodiscard]] std::unexpected<Error> corruption(std::string_view what) const;
 
     std::filesystem::path path_;
     std::unique_ptr<storage::File> file_;

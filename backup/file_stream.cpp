@@ -47,7 +47,7 @@ Result<std::string> FileStream::next_transactions() {
         wire::Encoder(bytes).put_counted(record.txn.view());
         sent_ = record.zxid;
     }
-    if (bytes.empty()) return failure(ErrorKind::kDamaged, "the log does not lead to " + hex(header_.to.zxid));
+    if (bytes.empty()) return failure(ErrorKind::kCorrupt, "the log does not lead to " + hex(header_.to.zxid));
     return encoder_.frame(Frame::kTransactions, bytes);
 }
 

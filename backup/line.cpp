@@ -127,9 +127,9 @@ Result<void> Line::follow(const Reader& reader) const {
             const auto opened = catalog_->reader(log);
             if (opened && opened->header().from.zxid > at) continue;
             outcome = opened ? reader.read(log, branch) : std::unexpected(opened.error());
-            // What was read before the damage has passed its checksums. But at its end a file has led to a wrong tree.
+            // What was read before the corruption has passed its checksums. But at its end a file has led to a wrong tree.
             const auto kind = outcome ? ErrorKind::kIo : outcome.error().code;
-            const bool passable = kind == ErrorKind::kIo || kind == ErrorKind::kDamaged;
+            const bool passable = kind == ErrorKind::kIo || kind == ErrorKind::kCorrupt;
             if (!outcome && (!passable || reader.zxid() == log.zxid)) return outcome;
             server = log.server;
             if (reader.zxid() != at || reader.done()) break;
@@ -147,7 +147,7 @@ Error Line::why_not_reached(Zxid reached, Zxid target) const {
     const auto next = std::ranges::upper_bound(names_, reached, {}, &Name::zxid);
     if (next == names_.end() || next->kind == Kind::kBase || history_of(target) == nullptr)
         return not_covered({.zxid = target});
-    return {ErrorKind::kDamaged,
+    return {ErrorKind::kCorrupt,
             fmt::format("{}: the file before it is missing. The last state that can be had is zxid={}",
                         catalog_->files().at(*next).string(), hex(reached))};
 }

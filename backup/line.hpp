@@ -1,8 +1,8 @@
 // One line of histories in an archive: a history, and its ancestors up to where it branched from them. Within a line a
 // zxid means one state, so everything here goes by zxids and by no clock.
 //
-// Members   Several may write into one directory. Where one's log is missing or damaged, another's will do.
-// Errors    ErrorKind::kBadConfig if the operator must choose, or no file has the state; ErrorKind::kDamaged if a file
+// Members   Several may write into one directory. Where one's log is missing or corrupt, another's will do.
+// Errors    ErrorKind::kBadConfig if the operator must choose, or no file has the state; ErrorKind::kCorrupt if a file
 //           is missing; those of FileReader. The catalog must outlive the line.
 #pragma once
 

@@ -28,7 +28,7 @@ Result<void> NewFile::add(std::string_view bytes) {
 }
 
 Result<Header> NewFile::finish() {
-    if (!file_) return failure(ErrorKind::kDamaged, "the backup is empty");
+    if (!file_) return failure(ErrorKind::kCorrupt, "the backup is empty");
     if (auto synced = file_->sync_all(); !synced) return std::unexpected(synced.error());
     file_->drop_cache();
     auto reader = FileReader::open(files_, temporary_);

@@ -26,7 +26,7 @@ Result<void> Replay::read(const Catalog& catalog, const Name& name, Zxid up_to) 
     const auto digest = state_->state().tree.digest();
     const auto expected = static_cast<std::uint64_t>(header_.to.digest);
     if (digest == expected) return {};
-    return failure(ErrorKind::kDamaged, fmt::format("{}: leads to a tree with the digest {:x}, but the server had {:x}",
+    return failure(ErrorKind::kCorrupt, fmt::format("{}: leads to a tree with the digest {:x}, but the server had {:x}",
                                                     catalog.files().at(name).string(), digest, expected));
 }
 
@@ -36,18 +36,18 @@ Result<void> Replay::read_to(const Line& line, Zxid target) {
     for (const auto& base : history->names | std::views::reverse) {
         if (base.kind != Kind::kBase || base.zxid > target) continue;
         auto loaded = read(line.catalog(), base);
-        if (!loaded && loaded.error().code != ErrorKind::kDamaged && loaded.error().code != ErrorKind::kIo)
+        if (!loaded && loaded.error().code != ErrorKind::kCorrupt && loaded.error().code != ErrorKind::kIo)
             return loaded;
         if (!loaded) {
             passed_over_.push_back(std::move(loaded.error()));
             continue;
         }
         auto followed = read_logs(line, target);
-        if (!followed && followed.error().code == ErrorKind::kDamaged && zxid_seen_ < target)
+        if (!followed && followed.error().code == ErrorKind::kCorrupt && zxid_seen_ < target)
             followed.error().where += ". The last state that can be had is zxid=" + hex(zxid_seen_);
         if (!followed || zxid_seen_ == target || ended_) return followed;
         if (passed_over_.empty()) return std::unexpected(line.why_not_reached(zxid_seen_, target));
-        return failure(ErrorKind::kDamaged,
+        return failure(ErrorKind::kCorrupt,
                        passed_over_.front().where + ". Without it, the last state is zxid=" + hex(zxid_seen_));
     }
     return std::unexpected(passed_over_.empty() ? line.not_covered({.zxid = target}) : passed_over_.front());
@@ -70,7 +70,7 @@ Result<void> Replay::read_base(FileReader& reader) {
     time_ms_ = header_.to.time_ms;
     const auto expect = [this](bool fits) -> Result<void> {
         if (fits) return {};
-        return failure(ErrorKind::kDamaged, Name::of(header_).text() + ": its nodes do not form a tree");
+        return failure(ErrorKind::kCorrupt, Name::of(header_).text() + ": its nodes do not form a tree");
     };
     const auto on_element = [&](wire::SnapshotElement&& element) -> Result<void> {
         const auto* node = std::get_if<wire::SnapshotNode>(&element);
@@ -101,7 +101,7 @@ Result<void> Replay::apply(const Transaction& transaction) {
 
 Result<void> Replay::replay(const Transaction& transaction) {
     if (state_->replay(transaction.header, transaction.body)) return {};
-    return failure(ErrorKind::kDamaged, "cannot decode transaction " + hex(transaction.header.zxid) +
+    return failure(ErrorKind::kCorrupt, "cannot decode transaction " + hex(transaction.header.zxid) +
                                             ": was it written by a newer version?");
 }
 

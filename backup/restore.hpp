@@ -1,7 +1,7 @@
 // `zabd restore`: makes data directories with the state of a backup, or of any moment of an archive.
 //
 // Effects   reads FROM. Each directory appears complete and durable, or not at all (storage/new_directory.hpp).
-// Errors    ErrorKind::kBadConfig for a wrong place, moment or epoch; ErrorKind::kDamaged; errors of the disk.
+// Errors    ErrorKind::kBadConfig for a wrong place, moment or epoch; ErrorKind::kCorrupt; errors of the disk.
 #pragma once
 
 #include "backup/moment.hpp"

@@ -6,7 +6,7 @@
 // Age       is not the difference to the clock, which may have jumped. For bases that this process wrote it is
 //           measured. From there back, each base is older than the next by the difference of their times, but by no
 //           more than the interval of bases. So time in which no server ran may not count.
-// Safety    The oldest base that stays is read first. If it is damaged, an older one stays as well.
+// Safety    The oldest base that stays is read first. If it is corrupt, an older one stays as well.
 // Errors    those of the disk. What a crash leaves is removed the next time.
 #pragma once
 

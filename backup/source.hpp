@@ -45,7 +45,7 @@ public:
         return failure(ErrorKind::kInUse, "this server has no leader, so its data may be old");
     }
     virtual Result<std::unique_ptr<storage::SnapshotSource>> checkpoint() = 0;
-    /// At least one of the next transactions. Those after present() may never commit. ErrorKind::kDamaged: the log does
+    /// At least one of the next transactions. Those after present() may never commit. ErrorKind::kCorrupt: the log does
     /// not have them.
     virtual Result<std::vector<LogRecord>> read_log(Zxid after) = 0;
     /// Asks the server to keep later transactions while this object lives. Until the first call it keeps all.

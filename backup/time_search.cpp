@@ -113,7 +113,7 @@ private:
                                   .done = [this] { return done(); },
                                   .read = [this](const Name& log, Zxid up_to) { return read_log(log, up_to); }};
         for (;;) {
-            (void)line_->follow(reader);  // damage is a gap here, and an error for whoever needs the file
+            (void)line_->follow(reader);  // corruption is a gap here, and an error for whoever needs the file
             const auto next = std::ranges::upper_bound(names, at_, {}, &Name::zxid);
             if (done() || next == names.end()) return;
             crossings_.add_silence(line_->last_time_at(at_));

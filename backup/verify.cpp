@@ -92,7 +92,7 @@ private:
         const auto from = reader->header().from;
         if (at_ && from.zxid > *at_) {
             if (from.zxid == name.zxid) return read_only(name);  // its base follows, after a gap
-            return failure(ErrorKind::kDamaged,
+            return failure(ErrorKind::kCorrupt,
                            fmt::format("{}: the file before it is missing, which ends with {}",
                                        catalog_.files().at(name).string(), moment_text(from.zxid, from.time_ms)));
         }

@@ -1,6 +1,6 @@
 // `zabd verify`: reads every file of a backup or an archive, builds the states, and says which moments can be restored.
 //
-// Problems  a file that is damaged or missing; a gap in an archive that no member's files close; members whose trees
+// Problems  a file that is corrupt or missing; a gap in an archive that no member's files close; members whose trees
 //           differ at the same zxid; an archive that is not fresh; a fork, unless a branch was chosen. The rest is
 //           still read. A file that is removed meanwhile is no problem: the report then begins after it.
 // Effects   changes nothing.

@@ -32,11 +32,11 @@ Result<std::unique_ptr<core::ImportedState>> load_zookeeper_snapshot(const std::
         }
         if (state && state->memory_bytes_taken() > bytes_max) state.reset();
         if (!state || state->take(std::move(element))) return {};
-        return failure(ErrorKind::kDamaged, "a session, ACL list or node contradicts earlier ones");
+        return failure(ErrorKind::kCorrupt, "a session, ACL list or node contradicts earlier ones");
     };
     if (auto read = storage::read_zookeeper_snapshot(path, visit, &stated); !read) return std::unexpected(read.error());
     if (state && !state->load(std::max(highest, stated)))
-        return failure(ErrorKind::kDamaged, "the snapshot has no root node");
+        return failure(ErrorKind::kCorrupt, "the snapshot has no root node");
     return state;
 }
 

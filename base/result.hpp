@@ -11,12 +11,14 @@ namespace zabd {
 
 enum class ErrorKind {
     kMalformed,    // the bytes do not decode
-    kDamaged,      // stored data failed a check
+    kCorrupt,      // stored data failed a check
     kUnsupported,  // well-formed, but of a kind or version that we do not handle
     kBadConfig,    // a configuration value that cannot be used
     kIo,           // the operating system returned an error; the text contains errno
     kNoSpace,      // no room on the disk
     kInUse,        // held by another process
+
+    kDamaged = kCorrupt,  // former name, which user programs still use
 };
 using Errc = ErrorKind;  // former name, which user programs still use
 

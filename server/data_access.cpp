@@ -56,7 +56,7 @@ public:
         if (!opened || *opened) return opened;
         const auto corruption =
             access_.ask([](QueryContext&, StorageShell& storage) { return storage.checkpoint_corruption(); });
-        if (corruption && !corruption->empty()) return failure(ErrorKind::kDamaged, *corruption);
+        if (corruption && !corruption->empty()) return failure(ErrorKind::kCorrupt, *corruption);
         // The disk has no space for the first batch, so the log still has every transaction.
         if (access_.ask([](QueryContext&, StorageShell& storage) { return storage.log_has_all(); }).value_or(false))
             return initial_snapshot();
@@ -70,7 +70,7 @@ public:
                 storage.read_log(after, kLogReadBytes, answer);
             });
         if (!records || !records->empty()) return records;
-        return failure(ErrorKind::kDamaged, "the log does not have the transactions after " + hex(after));
+        return failure(ErrorKind::kCorrupt, "the log does not have the transactions after " + hex(after));
     }
 
     void keep_log_after(Zxid zxid) override { *kept_ = zxid; }

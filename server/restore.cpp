@@ -19,25 +19,25 @@ storage::CheckpointVisitor Restorer::visitor() {
 Result<void> Restorer::add(const SessionImage& image) {
     if (!image.timeout_ms) return {};
     if (sessions_.is_open(image.session))
-        return failure(ErrorKind::kDamaged, fmt::format("checkpoint: session={} occurs twice", hex(image.session)));
+        return failure(ErrorKind::kCorrupt, fmt::format("checkpoint: session={} occurs twice", hex(image.session)));
     sessions_.open(image.session, Millis{std::abs(*image.timeout_ms)}, *image.timeout_ms < 0);
     return {};
 }
 
 Result<void> Restorer::add(const AclImage& image) {
     if (!image.encoded_list || acls_.restore(image.id, *image.encoded_list)) return {};
-    return failure(ErrorKind::kDamaged, fmt::format("checkpoint: ACL list {} is invalid or occurs twice",
+    return failure(ErrorKind::kCorrupt, fmt::format("checkpoint: ACL list {} is invalid or occurs twice",
                                                     static_cast<std::uint32_t>(image.id)));
 }
 
 Result<void> Restorer::add(const NodeRecord& record, Bytes data) {
     if (!acls_.contains(record.acl)) {
-        return failure(ErrorKind::kDamaged,
+        return failure(ErrorKind::kCorrupt,
                        fmt::format("checkpoint: node {} refers to ACL list {}, which does not exist",
                                    static_cast<std::uint64_t>(record.id), static_cast<std::uint32_t>(record.acl)));
     }
     if (tree_.restore(record, std::move(data))) return {};
-    return failure(ErrorKind::kDamaged, fmt::format("checkpoint: node {} ({}) has a wrong id, name or parent",
+    return failure(ErrorKind::kCorrupt, fmt::format("checkpoint: node {} ({}) has a wrong id, name or parent",
                                                     static_cast<std::uint64_t>(record.id), printable(record.name)));
 }
 
@@ -45,9 +45,9 @@ Result<core::Recovered> Restorer::finish(const storage::CheckpointSummary& summa
     if (!summary.present) return core::Recovered{};
     tree_.restore_next_id(summary.next_node);
     sessions_.restore_highest(summary.highest_session);
-    if (tree_.find("/") == nullptr) return failure(ErrorKind::kDamaged, "checkpoint: the tree has no root");
+    if (tree_.find("/") == nullptr) return failure(ErrorKind::kCorrupt, "checkpoint: the tree has no root");
     if (tree_.digest() != summary.digest) {
-        return failure(ErrorKind::kDamaged,
+        return failure(ErrorKind::kCorrupt,
                        fmt::format("checkpoint: the tree's digest is {:x}, but the stored one is {:x}, for zxid={}",
                                    tree_.digest(), summary.digest, hex(summary.zxid)));
     }

@@ -1,7 +1,7 @@
 // Builds the state with which a core starts from the content of a checkpoint.
 //
 // Use       Pass visitor() to the storage. When it has read the whole checkpoint, call finish().
-// Errors    ErrorKind::kDamaged if the images contradict each other, or if the tree's digest is not the stored one.
+// Errors    ErrorKind::kCorrupt if the images contradict each other, or if the tree's digest is not the stored one.
 #pragma once
 
 #include "base/result.hpp"

@@ -301,7 +301,7 @@ Result<void> Runtime::Impl::recover(std::optional<HotStart> hot) {
     };
     const auto& triggers = memory_.budget().checkpoint;
     if (auto opened = storage_.open({on_state, on_record}, triggers, std::move(hot).value_or(HotStart{})); !opened) {
-        if (!preloaded && opened.error().code == ErrorKind::kDamaged)
+        if (!preloaded && opened.error().code == ErrorKind::kCorrupt)
             repairs_->note(zab::Fault::kCorrupt, opened.error().where);
         return opened;
     }

@@ -399,8 +399,8 @@ void StorageShell::warn_of_checkpoint() {
 }
 
 void StorageShell::warn_of_checkpoint_corruption() {
-    if (checkpoint_corruption().empty() || !checkpoint_stats_last_.damage.empty()) return;
-    checkpoint_stats_last_.damage = checkpoint_corruption();
+    if (checkpoint_corruption().empty() || !checkpoint_stats_last_.corruption.empty()) return;
+    checkpoint_stats_last_.corruption = checkpoint_corruption();
     spdlog::error("{}. The checkpoint is not written any more, so the log grows. {}", checkpoint_corruption(),
                   advice_while_running(config_));
 }
@@ -408,7 +408,7 @@ void StorageShell::warn_of_checkpoint_corruption() {
 void StorageShell::add_stats(ServerStats& stats) const {
     const auto checkpoint = storage_.checkpoint->figures();
     stats.checkpoint_bytes = checkpoint.size_bytes;
-    stats.checks.corrupt = stats.checks.corrupt || !checkpoint.damage.empty();
+    stats.checks.corrupt = stats.checks.corrupt || !checkpoint.corruption.empty();
     stats.checkpoint_write_ms = checkpoint.write_ms;
     const auto log = storage_.log->figures();
     stats.log_bytes = log.size_bytes;

@@ -109,7 +109,7 @@ public:
     /// Sets the figures of the log and of the checkpoint.
     void add_stats(ServerStats& stats) const;
     /// What a batch of the checkpoint has found. Empty: nothing.
-    [[nodiscard]] std::string checkpoint_corruption() const { return storage_.checkpoint->figures().damage; }
+    [[nodiscard]] std::string checkpoint_corruption() const { return storage_.checkpoint->figures().corruption; }
     /// Bytes that the start cut from the end of the log: written, but never acknowledged.
     [[nodiscard]] std::uint64_t torn_bytes() const { return storage_.log_found.torn_bytes; }
 

@@ -164,7 +164,7 @@ Result<std::optional<Format>> read_format(const fs::path& root) {
                   .identity = leading_number<std::uint64_t>(value_of(*text, "identity"), 16).value_or(0)};
     if (written(format) != *text ||
         (format.holds != kHoldsAll && format.holds != kHoldsState && format.holds != kHoldsLog))
-        return failure(ErrorKind::kDamaged, path.string() + ": is corrupt");
+        return failure(ErrorKind::kCorrupt, path.string() + ": is corrupt");
     return format;
 }
 
@@ -194,7 +194,7 @@ Result<void> check_formats(const fs::path& root, const fs::path& log_root, const
     }
     const auto log = read_format(log_root);
     if (!log) return std::unexpected(log.error());
-    if (!*log) return failure(ErrorKind::kDamaged, (log_root / "zabd" / "format").string() + ": is missing");
+    if (!*log) return failure(ErrorKind::kCorrupt, (log_root / "zabd" / "format").string() + ": is missing");
     if ((*log)->holds == kHoldsLog && (*log)->identity == state.identity) return {};
     return failure(ErrorKind::kBadConfig, log_root.string() + ": is not the log directory of " + root.string() +
                                               ", but belongs to another server: check dataLogDir");
@@ -203,7 +203,7 @@ Result<void> check_formats(const fs::path& root, const fs::path& log_root, const
 /// For a directory without `format`, which is written before the first log or checkpoint.
 Result<void> check_root_unused(const fs::path& root) {
     if (!has_files(root)) return {};
-    return failure(ErrorKind::kDamaged, (root / "zabd" / "format").string() + ": is missing");
+    return failure(ErrorKind::kCorrupt, (root / "zabd" / "format").string() + ": is missing");
 }
 
 /// Refuses a log directory with records of another data directory. It may have a format without records, if a crash
@@ -347,7 +347,7 @@ Result<void> check_log_mounted(const fs::path& root, const fs::path& log_root) {
     std::error_code error;
     if (!state || state->holds != kHoldsState || fs::exists(log_root / "zabd" / "format", error) || has_files(log_root))
         return {};
-    return failure(ErrorKind::kDamaged, log_root.string() + ": the log of " + root.string() +
+    return failure(ErrorKind::kCorrupt, log_root.string() + ": the log of " + root.string() +
                                             " should be here, but is not" +
                                             (error ? " (" + error.message() + ")" : "") + ". Is its disk mounted?");
 }

@@ -5,7 +5,7 @@
 //   DIR/zabd/hard-state    mode 0600: epochs, generation, the key of session passwords (hard_state.hpp)
 //   DIR/zabd/log/          segments (docs/storage.md); log.G with generation G > 0
 //   DIR/zabd/checkpoint/   LMDB; checkpoint.G with generation G > 0
-//   DIR/zabd/quarantine-N/ a damaged log and checkpoint (repair.hpp)
+//   DIR/zabd/quarantine-N/ a corrupt log and checkpoint (repair.hpp)
 //
 // Other files are ignored: the admin endpoint keeps figures there, and later versions may add more.
 //
@@ -14,7 +14,7 @@
 // Errors    ErrorKind::kInUse if another process holds the lock (the text names its pid). ErrorKind::kUnsupported for
 //           another format version, for a directory with ZooKeeper's own files (version-2), which are left untouched,
 //           for unfinished new data, and for a network file system. ErrorKind::kBadConfig if the two directories do not
-//           belong together or are swapped. ErrorKind::kDamaged if the log directory of this data directory is missing
+//           belong together or are swapped. ErrorKind::kCorrupt if the log directory of this data directory is missing
 //           (a disk that is not mounted).
 #pragma once
 

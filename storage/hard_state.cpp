@@ -50,7 +50,7 @@ Result<HardStateFound> found_in(std::string_view content, const std::filesystem:
     // 0.2.0 made no copies, so its invalid slot may have been the newer one. But it also left slots blank.
     const bool without_copy = valid.size() == 1 && !valid.front().copied;
     if (valid.empty() || (without_copy && !other_is_blank))
-        return failure(ErrorKind::kDamaged, path.string() +
+        return failure(ErrorKind::kCorrupt, path.string() +
                                                 ": corrupt: it is unknown which epochs this server accepted and "
                                                 "whether its history is complete");
     const bool twice = valid.size() == kHardStateSlots && valid.front().copied && valid.back().copied &&
@@ -58,7 +58,7 @@ Result<HardStateFound> found_in(std::string_view content, const std::filesystem:
     return HardStateFound{.newest = valid.front(), .twice = twice, .may_be_outdated = without_copy};
 }
 
-/// False: torn or damaged. Releases before 0.4.0 write zeros in their place, which mean that there are none.
+/// False: torn or corrupt. Releases before 0.4.0 write zeros in their place, which mean that there are none.
 bool decode_timelines(std::string_view slot, Timelines& timelines) {
     wire::Decoder in(slot.substr(kSlotBytesUsed + kLineageBytes));
     if (is_zeros(in.rest().substr(0, sizeof(std::int32_t) + sizeof(TimelineId)))) return true;
@@ -157,7 +157,7 @@ Result<std::unique_ptr<HardStateFile>> HardStateFile::open(FileSystem& files, co
     const auto names = files.list(path.parent_path());
     if (!names) return std::unexpected(names.error());
     if (!std::ranges::binary_search(*names, path.filename().string())) {
-        if (!initial) return failure(ErrorKind::kDamaged, path.string() + ": is missing");
+        if (!initial) return failure(ErrorKind::kCorrupt, path.string() + ": is missing");
         const auto content = file_content({.write = 2, .state = *initial});
         if (auto made = replace_file(files, path, content, true); !made) return std::unexpected(made.error());
     }
@@ -178,7 +178,7 @@ Result<std::string> read_stored_members(FileSystem& files, const std::filesystem
     if (!content) return std::unexpected(content.error());
     auto members = content->substr(content->find('\n') + 1);
     if (!content->starts_with(members_heading(members)))
-        return failure(ErrorKind::kDamaged, path.string() + ": corrupt or edited: it is unknown who the members are");
+        return failure(ErrorKind::kCorrupt, path.string() + ": corrupt or edited: it is unknown who the members are");
     return members;
 }
 

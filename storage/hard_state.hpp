@@ -4,10 +4,10 @@
 // Contract  save() makes the whole state durable in one step: after a crash there is the old state or the new one.
 // Format    Two slots in a file, each in a block of its own. A slot has a checksum and the number of its write
 //           (docs/storage.md). save() writes and syncs one, and then copies it to the other. So if a slot is invalid,
-//           whether by a power cut or by damage, the other one has the last state that was reported as saved.
+//           whether by a power cut or by corruption, the other one has the last state that was reported as saved.
 // Members   have no fixed size. They are in a file of their own, which save() replaces in a step before the rest.
 // Threads   one at a time. hard_state_writer.hpp has the thread.
-// Errors    ErrorKind::kDamaged if no slot can be trusted, or if a file that must exist is missing. After a failed
+// Errors    ErrorKind::kCorrupt if no slot can be trusted, or if a file that must exist is missing. After a failed
 //           save() no function may be called any more, except if there was no space: nobody can know what reached the
 //           disk.
 #pragma once
@@ -45,7 +45,7 @@ public:
     /// goes into a new file, because nobody knows what the old file's slot holds on disk. After any other error no
     /// function may be called any more.
     Result<void> save(const StoredHardState& state);
-    /// Saves the state again unless both slots have it, as after a crash, damage, or a write by 0.2.0.
+    /// Saves the state again unless both slots have it, as after a crash, corruption, or a write by 0.2.0.
     Result<void> ensure_copy();
     [[nodiscard]] bool may_be_outdated() const { return may_be_outdated_; }  // as in HardStateFound
     /// Durably removes the file of the members.
@@ -79,13 +79,13 @@ struct HardStateSlot {
 };
 /// Returns kHardStateSlotBytes bytes.
 [[nodiscard]] std::string encode_slot(const HardStateSlot& slot);
-/// nullopt: the slot was never written, is torn, or is damaged.
+/// nullopt: the slot was never written, is torn, or is corrupt.
 [[nodiscard]] std::optional<HardStateSlot> decode_slot(std::string_view bytes);
 
 struct HardStateFound {
     HardStateSlot newest;          // without the members
     bool twice = false;            // both slots have its state
-    bool may_be_outdated = false;  // 0.2.0 wrote it, and the other slot is blank: never used, or zeroed by damage
+    bool may_be_outdated = false;  // 0.2.0 wrote it, and the other slot is blank: never used, or zeroed by corruption
 };
 /// Changes nothing.
 Result<HardStateFound> read_hard_state(FileSystem& files, const std::filesystem::path& path);

@@ -53,7 +53,7 @@ private:
         hard_state_ = std::move(*hard_state);
         const auto newest = newest_with_log(storage_.directory->log_directory(0).parent_path());
         if (hard_state_->may_be_outdated() && newest > generation())
-            return failure(ErrorKind::kDamaged, storage_.directory->hard_state_path().string() +
+            return failure(ErrorKind::kCorrupt, storage_.directory->hard_state_path().string() +
                                                     ": corrupt: it is older than " +
                                                     storage_.directory->log_directory(*newest).string());
         return handle_initialize_file();
@@ -99,7 +99,7 @@ private:
         const auto directory = storage_.directory->log_directory(generation());
         if (has_segment(directory)) return {};
         return failure(
-            ErrorKind::kDamaged,
+            ErrorKind::kCorrupt,
             directory.string() +
                 ": the log is lost: this server has a history, but there is no segment. Is its disk mounted?");
     }

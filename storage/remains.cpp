@@ -26,12 +26,12 @@ Result<std::optional<Remains>> find_remains(const DataPlace& place) {
     const auto root = own.filename() == "zabd" ? own.parent_path() : own;
     if (auto unlocked = check_unlocked(root); !unlocked) return std::unexpected(unlocked.error());
     const auto identity = identity_in_format(root);
-    if (!identity && identity.error().code != ErrorKind::kDamaged) return std::unexpected(identity.error());
+    if (!identity && identity.error().code != ErrorKind::kCorrupt) return std::unexpected(identity.error());
 
     auto generation = newest_with_log(log);
     auto found = read_hard_state(real_file_system(), own / "hard-state");
     if (found && found->may_be_outdated && generation > found->newest.state.generation)
-        found = failure(ErrorKind::kDamaged, (own / "hard-state").string() + ": corrupt: it is older than the log");
+        found = failure(ErrorKind::kCorrupt, (own / "hard-state").string() + ": corrupt: it is older than the log");
     if (found) generation = found->newest.state.generation;
     if (!generation)
         for (const auto& directory : directories)
@@ -41,7 +41,7 @@ Result<std::optional<Remains>> find_remains(const DataPlace& place) {
                     .log = log / generation_name(kLogDirectory, generation.value_or(0))};
     if (identity && *identity) remains.identity = **identity + generation.value_or(0);
     if (found) remains.hard_state = found->newest.state;
-    if (!found) remains.hard_state = failure(ErrorKind::kDamaged, found.error().where);
+    if (!found) remains.hard_state = failure(ErrorKind::kCorrupt, found.error().where);
     return remains;
 }
 

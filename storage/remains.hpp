@@ -1,4 +1,4 @@
-// Finds the log and the checkpoint of a stopped server, whatever else is damaged or missing. Changes nothing.
+// Finds the log and the checkpoint of a stopped server, whatever else is corrupt or missing. Changes nothing.
 //
 // Place     a dataDir, or a directory that has log and checkpoint right in it, such as a quarantine.
 // Errors    ErrorKind::kInUse if a server runs there; ErrorKind::kUnsupported for a later format.
@@ -22,7 +22,7 @@ struct DataPlace {
 struct Remains {
     std::filesystem::path checkpoint;  // these two need not exist
     std::filesystem::path log;
-    std::optional<std::uint64_t> identity{};  // that they must have. nullopt: `format` is damaged or missing
+    std::optional<std::uint64_t> identity{};  // that they must have. nullopt: `format` is corrupt or missing
     Result<HardState> hard_state{};           // without the members
 };
 

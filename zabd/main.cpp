@@ -73,9 +73,9 @@ Result<server::ExportReport> export_with_salvage(const server::ExportOptions& op
     if (!stored || !stored->has_history()) return report;
     if (!stored->losses.empty() && report.error().code == ErrorKind::kBadConfig && stored->hard_state) return report;
     if (!stored->losses.empty())
-        return failure(ErrorKind::kDamaged, options.from.string() + ": " + stored->losses.front() +
+        return failure(ErrorKind::kCorrupt, options.from.string() + ": " + stored->losses.front() +
                                                 ". zabd recover can save the rest, and that can be exported");
-    if (report.error().code == ErrorKind::kDamaged) spdlog::warn("{}. That part is not needed", report.error().where);
+    if (report.error().code == ErrorKind::kCorrupt) spdlog::warn("{}. That part is not needed", report.error().where);
     return server::export_zookeeper(options, *stored->state, stored->hard_state.value_or(HardState{}));
 }
 

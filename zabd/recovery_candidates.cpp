@@ -94,7 +94,7 @@ Result<void> RecoveryCandidates::add(const storage::DataPlace& place) {
                            ": has data of ZooKeeper. Start zabd on it, which takes them over, stop it, and try again");
 
     auto stored = server::read_stored_state(place);
-    if (!stored && stored.error().code != ErrorKind::kDamaged) return std::unexpected(stored.error());
+    if (!stored && stored.error().code != ErrorKind::kCorrupt) return std::unexpected(stored.error());
     if (stored && !stored->state && !has_data) {
         const bool is_member = is_present(place.root / "myid");
         note(place, is_member ? "empty" : "not reachable: there is neither zabd/ nor myid");

@@ -5,7 +5,7 @@
 // Effects   find() reads. recover() replaces the data of each target in one step, and keeps the former ones in its
 //           quarantine. After a crash in between, run it again: the new history is then the best.
 // Errors    ErrorKind::kInUse if a server runs; ErrorKind::kBadConfig if no directory has a history, or if their
-//           histories are rivals; ErrorKind::kDamaged if a damaged directory needs a new one; those of the
+//           histories are rivals; ErrorKind::kCorrupt if a damaged directory needs a new one; those of the
 //           disk.
 #pragma once
 

@@ -200,7 +200,7 @@ ServerProcess::End ServerProcess::run(server::Runtime& runtime, admin::Admin& ad
     if (!ran) return fail(ran.error(), kExitUnexpected);
     const server::ServiceManager::TimeoutExtension extension(service_manager);
     const auto saved = save_only_copy(runtime, retry);
-    if (!saved) return fail({ErrorKind::kDamaged, "the data is still corrupt: " + saved.error().where}, kExitNoData);
+    if (!saved) return fail({ErrorKind::kCorrupt, "the data is still corrupt: " + saved.error().where}, kExitNoData);
     return runtime.is_stopped() ? End(kExitNormal) : std::nullopt;
 }
 
@@ -208,7 +208,7 @@ ServerProcess::End ServerProcess::run(server::Runtime& runtime, admin::Admin& ad
 Result<void> ServerProcess::save_only_copy(server::Runtime& runtime, server::DiskFullRetry& retry) {
     for (std::string logged;;) {
         auto saved = retry.run("write the only whole copy of its data", [&] { return runtime.save_only_copy(); });
-        if (saved || saved.error().code == ErrorKind::kDamaged || runtime.is_stopped()) return saved;
+        if (saved || saved.error().code == ErrorKind::kCorrupt || runtime.is_stopped()) return saved;
         if (std::exchange(logged, saved.error().where) != saved.error().where)
             spdlog::error(
                 "cannot save the state, which is only in memory: {}. Put that right, and do not stop this server",

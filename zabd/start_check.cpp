@@ -75,7 +75,7 @@ Result<void> check_data(const server::Config& config, std::vector<std::string>& 
     if (!usable && usable.error().code != ErrorKind::kInUse) return usable;
     if (!usable) obstacles.push_back(std::move(usable.error().where));
     const auto members = storage::read_stored_members(storage::real_file_system(), config.data_dir / "zabd");
-    if (!members && members.error().code == ErrorKind::kDamaged) return std::unexpected(members.error());
+    if (!members && members.error().code == ErrorKind::kCorrupt) return std::unexpected(members.error());
     return server::check_stored_members(config, members.value_or(""));
 }
 

@@ -61,7 +61,7 @@ private:
             }
             auto loaded = load(snapshot);
             if (loaded) return {};
-            if (loaded.error().code != ErrorKind::kDamaged) return loaded;
+            if (loaded.error().code != ErrorKind::kCorrupt) return loaded;
             note(loaded.error().where + ". Using an older snapshot instead");
             if (!corruption_) corruption_ = {snapshot.zxid, loaded.error()};
         }
@@ -97,11 +97,11 @@ private:
         const auto digest =
             storage::read_zookeeper_snapshot(snapshot.path, [this](wire::SnapshotElement&& element) -> Result<void> {
                 if (state_->take(std::move(element))) return {};
-                return failure(ErrorKind::kDamaged, "a session, ACL list or node contradicts earlier ones");
+                return failure(ErrorKind::kCorrupt, "a session, ACL list or node contradicts earlier ones");
             });
         if (!digest) return std::unexpected(digest.error());
         if (!state_->load(snapshot.zxid))
-            return failure(ErrorKind::kDamaged, snapshot.path.string() + ": the snapshot has no root node");
+            return failure(ErrorKind::kCorrupt, snapshot.path.string() + ": the snapshot has no root node");
         report_.snapshot = snapshot.path;
         // A digest of an older zxid is outdated: the server computed none after it had loaded that state.
         if (*digest && (*digest)->zxid >= snapshot.zxid) digest_of_snapshot_ = *digest;
@@ -130,18 +130,18 @@ private:
 
     Result<void> replay(std::string_view payload) {
         const auto txn = wire::read_zookeeper_txn(payload);
-        if (!txn) return failure(ErrorKind::kDamaged, "a record is not a transaction of a known type");
+        if (!txn) return failure(ErrorKind::kCorrupt, "a record is not a transaction of a known type");
         const auto zxid = txn->header.zxid;
         const auto last = state_->zxid();
         // Some ZooKeeper releases log an error record with the zxid of the transaction before it.
         const bool again = zxid == last && txn->header.type == wire::OpCode::kError;
         if (zxid <= loaded_ || again) return {};
         if (!follows(last, zxid)) {
-            return failure(ErrorKind::kDamaged,
+            return failure(ErrorKind::kCorrupt,
                            fmt::format("transactions between {} and {} are missing", hex(last), hex(zxid)));
         }
         if (!state_->replay(txn->header, txn->body, znode::Author::kZookeeper))
-            return failure(ErrorKind::kDamaged, "transaction " + hex(zxid) + " cannot be applied");
+            return failure(ErrorKind::kCorrupt, "transaction " + hex(zxid) + " cannot be applied");
         ++report_.transactions;
         return compare_after(*txn);
     }
@@ -155,7 +155,7 @@ private:
         if (ours == digest->value) return {};
         const auto what = fmt::format("the tree's digest at {} is {:x}, but ZooKeeper recorded {:x}", hex(digest->zxid),
                                       ours, digest->value);
-        if (options_.check_digests) return failure(ErrorKind::kDamaged, what + kHowToIgnoreDigests);
+        if (options_.check_digests) return failure(ErrorKind::kCorrupt, what + kHowToIgnoreDigests);
         if (!std::exchange(digest_differed_, true)) note(what);
         return {};
     }
@@ -192,7 +192,7 @@ private:
         if (digest_of_snapshot_ && last < digest_of_snapshot_->zxid) {
             const auto what = fmt::format("{}: contains transactions up to {}, but the log ends at {}",
                                           report_.snapshot.string(), hex(digest_of_snapshot_->zxid), hex(last));
-            if (options_.check_digests) return failure(ErrorKind::kDamaged, what + kHowToIgnoreDigests);
+            if (options_.check_digests) return failure(ErrorKind::kCorrupt, what + kHowToIgnoreDigests);
             note(what);
         }
         return {};
@@ -207,13 +207,13 @@ private:
         if (current < needed && found_.current_epoch_unfinished == needed) current = needed;
         if (current < needed) {
             return failure(
-                ErrorKind::kDamaged,
+                ErrorKind::kCorrupt,
                 fmt::format("{}: contains {}, but the last transaction, {}, belongs to epoch {}",
                             (files / storage::kCurrentEpoch).string(), current, hex(state_->zxid()), needed));
         }
         const auto accepted = found_.accepted_epoch.value_or(current);
         if (accepted < current) {
-            return failure(ErrorKind::kDamaged,
+            return failure(ErrorKind::kCorrupt,
                            fmt::format("{}: contains {}, which is lower than currentEpoch, {}",
                                        (files / storage::kAcceptedEpoch).string(), accepted, current));
         }

@@ -84,11 +84,11 @@ Result<void> Repairs::act_on(zab::Findings found, const Config& config, storage:
     const auto repair = zab::repair_for(found);
     if (repair == kLeave) return {};
     if (repair == kRefuse)
-        return failure(ErrorKind::kDamaged, why_ + " Nothing was changed. " + advice_for(found, config));
+        return failure(ErrorKind::kCorrupt, why_ + " Nothing was changed. " + advice_for(found, config));
     const auto former = storage::replace_generation({config.data_dir, config.log_dir}, std::move(metadata),
                                                     repair == kRewrite ? std::optional(history) : std::nullopt);
     if (!former)
-        return failure(former.error().code == ErrorKind::kDamaged ? ErrorKind::kIo : former.error().code,
+        return failure(former.error().code == ErrorKind::kCorrupt ? ErrorKind::kIo : former.error().code,
                        former.error().where);
     if (found.fault != zab::Fault::kCorrupt) ++count_;
     if (repair == kRefetch) {

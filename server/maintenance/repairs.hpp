@@ -1,7 +1,7 @@
 // Collects what a server has found wrong with its data, and carries out what zab/repair.hpp decides. The runtimes that
 // follow each other in a process share one.
 //
-// Errors    ErrorKind::kDamaged is a refusal, with the advice for this server's role. After any error the fault stays
+// Errors    ErrorKind::kCorrupt is a refusal, with the advice for this server's role. After any error the fault stays
 //           pending, and the call may be repeated.
 #pragma once
 

@@ -107,7 +107,7 @@ Result<void> scrub_checkpoint(backup::Source& source) {
 
 /// A block that the disk cannot read counts. A lack of memory or descriptors does not.
 bool found_corruption(const Result<void>& outcome) {
-    return !outcome && (outcome.error().code == ErrorKind::kDamaged ||
+    return !outcome && (outcome.error().code == ErrorKind::kCorrupt ||
                         outcome.error().where.contains(std::generic_category().message(EIO)));
 }
 
@@ -175,7 +175,7 @@ Result<void> Scrubber::read_log(backup::Source& source) {
     const auto after = access_.ask(stats);
     if (!after) return std::unexpected(after.error());
     if (after->reads_failed == before->reads_failed) return {};
-    return failure(after->reads_damaged > before->reads_damaged ? ErrorKind::kDamaged : ErrorKind::kIo,
+    return failure(after->reads_corrupt > before->reads_corrupt ? ErrorKind::kCorrupt : ErrorKind::kIo,
                    after->read_error);
 }
 

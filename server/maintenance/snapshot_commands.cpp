@@ -30,7 +30,7 @@ struct TemporarySnapshot {
 Result<std::unique_ptr<core::ImportedState>> state_of_snapshot(const SnapshotUpload& upload, std::uint64_t bytes_max) {
     auto state = backup::load_zookeeper_snapshot(upload.path(), bytes_max);
     release_free_memory();
-    if (state || state.error().code != ErrorKind::kDamaged) return state;
+    if (state || state.error().code != ErrorKind::kCorrupt) return state;
     return failure(ErrorKind::kBadConfig,
                    "the body is not a whole, uncompressed snapshot of ZooKeeper: " + state.error().where);
 }

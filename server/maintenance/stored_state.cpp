@@ -32,7 +32,7 @@ public:
         if (!remains) return std::unexpected(remains.error());
         remains_ = std::move(*remains);
         if (intact() || restorer_.tree().find("/zookeeper/config") != nullptr) return {};
-        return failure(ErrorKind::kDamaged, directory.string() + ": the checkpoint has lost the top of its tree");
+        return failure(ErrorKind::kCorrupt, directory.string() + ": the checkpoint has lost the top of its tree");
     }
 
     [[nodiscard]] const std::optional<storage::CheckpointMeta>& meta() const { return remains_.meta; }
@@ -109,7 +109,7 @@ Result<StoredState> read_stored_state(const storage::DataPlace& place) {
     const auto& remains = **found;
     auto checkpoint = std::make_unique<SalvagedCheckpoint>();
     const auto read = checkpoint->read(remains.checkpoint);
-    if (!read && read.error().code != ErrorKind::kDamaged) return std::unexpected(read.error());
+    if (!read && read.error().code != ErrorKind::kCorrupt) return std::unexpected(read.error());
     const auto stated = checkpoint->meta() ? std::optional(checkpoint->meta()->identity) : std::nullopt;
     const auto log = storage::LogRemains::read(storage::real_file_system(), remains.log, stated);
     if (!log) return std::unexpected(log.error());

@@ -174,8 +174,8 @@ private:
     /// disk space.
     void open_snapshots() {
         while (!snapshots_waiting_.empty()) {
-            auto source = writer_.damage().empty() ? store_->open_snapshot(instant_of(steady_clock::now()))
-                                                   : failure(ErrorKind::kDamaged, writer_.damage());
+            auto source = writer_.corruption().empty() ? store_->open_snapshot(instant_of(steady_clock::now()))
+                                                       : failure(ErrorKind::kCorrupt, writer_.corruption());
             if (source && !*source && !writer_.progress().out_of_space) return;
             const auto ready = std::move(snapshots_waiting_.front());
             snapshots_waiting_.pop_front();
@@ -303,7 +303,7 @@ private:
         figures_.size_bytes = store_->size_bytes();
         figures_.pending_bytes = writer_.bytes();
         levels_ = writer_.levels();
-        figures_.damage = writer_.damage();
+        figures_.corruption = writer_.corruption();
         figures_.rewrites = rewriter_.figures();
     }
 

@@ -8,7 +8,7 @@
 //           when too much is waiting, and none at the end.
 // Space     Between batches the thread rewrites a file that is much larger than its records (rewriter.hpp). Batches,
 //           snapshots and stop() wait for one slice of that at most.
-// Errors    open() returns them. A commit that fails for any reason but a full disk or damage stops the process.
+// Errors    open() returns them. A commit that fails for any reason but a full disk or corruption stops the process.
 // Keys      Node ids: a path may be longer than an LMDB key, and a forward scan meets parents before their children.
 #pragma once
 
@@ -44,7 +44,7 @@ struct CheckpointOptions {
     std::uint64_t identity = 0;  // DataDir::identity(): distinguishes this checkpoint from that of another directory
     CheckpointTriggers triggers{};
     RewriteOptions rewrite{};
-    FileWatch* watch = nullptr;  // after its alarm the checkpoint counts as damaged
+    FileWatch* watch = nullptr;  // after its alarm the checkpoint counts as corrupt
 };
 
 struct LoadProgress {
@@ -91,7 +91,7 @@ struct CheckpointFigures {
     std::uint64_t reader_lag = 0;
     Summary write_ms{};         // working time per batch, without pauses
     bool low_on_space = false;  // there is less free space than the next extension of the file takes
-    std::string damage{};       // CheckpointWriter::damage()
+    std::string corruption{};   // CheckpointWriter::corruption()
     RewriteFigures rewrites{};
     int pressure_percent = 0;  // see base/pressure.hpp
     CheckpointHold hold = CheckpointHold::kNone;
@@ -103,7 +103,7 @@ struct CheckpointFigures {
 /// Threads   any, one at a time. It may outlive the checkpoint.
 /// Cost      The file grows by what changes while this object lives. So it ends if next() is not called for kIdleMax.
 /// Memory    bounded, whatever the size of the tree.
-/// Errors    ErrorKind::kDamaged, or ErrorKind::kIo after it ended for idleness: what was read is then incomplete.
+/// Errors    ErrorKind::kCorrupt, or ErrorKind::kIo after it ended for idleness: what was read is then incomplete.
 class SnapshotSource {
 public:
     static constexpr Millis kIdleMax{10 * 60 * 1000};
@@ -119,7 +119,7 @@ class LmdbStore;
 
 class Checkpoint {
 public:
-    /// Opens the checkpoint and passes its content to `visitor`. Damage gives ErrorKind::kDamaged with the file.
+    /// Opens the checkpoint and passes its content to `visitor`. Corruption gives ErrorKind::kCorrupt with the file.
     static Result<std::unique_ptr<Checkpoint>> open(const CheckpointOptions& options, const CheckpointVisitor& visitor,
                                                     CheckpointSummary& summary);
     /// A checkpoint that writes into `store`, which holds the state at `zxid`.

@@ -2,7 +2,7 @@
 //
 // Effects   none. Numbers are big-endian.
 // Value     The CRC-32C of database name, key and content, then the content. So a record in the wrong place fails its
-//           checksum, as a damaged one does. LMDB has no checksums of its own.
+//           checksum, as a corrupt one does. LMDB has no checksums of its own.
 #pragma once
 
 #include "base/ids.hpp"

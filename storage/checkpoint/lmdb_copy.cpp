@@ -201,7 +201,7 @@ Result<void> LmdbCopy::check_against(const CheckpointMeta& meta) {
         same = same && *entries == count;
     }
     if (same) return {};
-    return failure(ErrorKind::kDamaged, target_->directory().string() +
+    return failure(ErrorKind::kCorrupt, target_->directory().string() +
                                             ": the copy lacks the counts or the sum that the checkpoint should have");
 }
 

@@ -213,12 +213,12 @@ Result<void> LmdbEnvironment::claim() {
     return {};
 }
 
-/// Creates the file under a temporary name, because an unfinished one would look damaged after a crash.
+/// Creates the file under a temporary name, because an unfinished one would look corrupt after a crash.
 Result<void> LmdbEnvironment::make_file() const {
     const auto unfinished = directory_ / "data.mdb.tmp";
     std::error_code ignored;
     if (fs::exists(head_of(file()), ignored) && !fs::exists(unfinished, ignored))
-        return std::unexpected(checkpoint_damage(directory_, "the file is missing"));
+        return std::unexpected(checkpoint_corruption(directory_, "the file is missing"));
     fs::remove(head_of(file()), ignored);
     fs::remove(unfinished, ignored);
     MDB_env* env = nullptr;
@@ -247,8 +247,8 @@ Result<void> LmdbEnvironment::open_file() {
     (void)::fcntl(descriptor_of(env_), F_SETFD, FD_CLOEXEC);  // LMDB does not do this for all of its descriptors
     const auto bytes_used = (info_of(env_).me_last_pgno + 1) * page_bytes_of(env_);
     if (file_bytes() < bytes_used) {
-        return std::unexpected(checkpoint_damage(directory_, "it ends at byte " + std::to_string(file_bytes()) +
-                                                                 ", not at byte " + std::to_string(bytes_used)));
+        return std::unexpected(checkpoint_corruption(directory_, "it ends at byte " + std::to_string(file_bytes()) +
+                                                                     ", not at byte " + std::to_string(bytes_used)));
     }
     find_map();
     int dead = 0;
@@ -451,7 +451,7 @@ Error LmdbEnvironment::error_of(int code, std::string_view call) const {
         case MDB_BAD_TXN:
         case MDB_CURSOR_FULL:
         case MDB_KEYEXIST:
-        case MDB_PANIC: return checkpoint_damage(directory_, std::string(call) + ": " + mdb_strerror(code));
+        case MDB_PANIC: return checkpoint_corruption(directory_, std::string(call) + ": " + mdb_strerror(code));
         default:
             if (code > 0) return system_error(code, file(), call);
             return {ErrorKind::kIo, file().string() + ": cannot " + std::string(call) + ": " + mdb_strerror(code)};
@@ -463,8 +463,8 @@ Result<void> LmdbEnvironment::checked(int code, std::string_view call) const {
     return std::unexpected(error_of(code, call));
 }
 
-Error checkpoint_damage(const fs::path& directory, std::string_view what) {
-    return {ErrorKind::kDamaged,
+Error checkpoint_corruption(const fs::path& directory, std::string_view what) {
+    return {ErrorKind::kCorrupt,
             (directory / "data.mdb").string() + ": the checkpoint is corrupt: " + std::string(what)};
 }
 

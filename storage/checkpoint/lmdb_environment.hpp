@@ -9,7 +9,7 @@
 // Owner      One object per directory, in one process. A second one is refused (ErrorKind::kInUse); use after a fork
 //            stops the process.
 // Threads    one at a time.
-// Errors     ErrorKind::kDamaged with the file, also where LMDB crashes (lmdb_guard.hpp); ErrorKind::kNoSpace;
+// Errors     ErrorKind::kCorrupt with the file, also where LMDB crashes (lmdb_guard.hpp); ErrorKind::kNoSpace;
 //            ErrorKind::kIo.
 #pragma once
 
@@ -127,6 +127,6 @@ private:
     std::string_view map_;
 };
 
-Error checkpoint_damage(const std::filesystem::path& directory, std::string_view what);
+Error checkpoint_corruption(const std::filesystem::path& directory, std::string_view what);
 
 }  // namespace zabd::storage

@@ -27,18 +27,18 @@ Result<std::string> first_bytes(File& file, std::uint64_t size) {
 
 Result<std::string> read_head(const fs::path& data) {
     const auto path = head_of(data);
-    const auto damaged = [&](std::string_view what) {
-        return std::unexpected(checkpoint_damage(data.parent_path(), "its file head " + std::string(what)));
+    const auto corrupt = [&](std::string_view what) {
+        return std::unexpected(checkpoint_corruption(data.parent_path(), "its file head " + std::string(what)));
     };
-    if (!fs::exists(path)) return damaged("is missing");
+    if (!fs::exists(path)) return corrupt("is missing");
     const auto file = real_file_system().open_to_read(path);
     if (!file) return std::unexpected(file.error());
     const auto content = read_whole(**file);
     if (!content) return content;
-    if (!content->starts_with(kHeadMagic)) return damaged("has no valid header");
+    if (!content->starts_with(kHeadMagic)) return corrupt("has no valid header");
     wire::Decoder in(std::string_view(*content).substr(kHeadMagic.size()));
     const auto crc = static_cast<std::uint32_t>(in.get_int());
-    if (in.failed() || crc != crc32c(in.rest())) return damaged("fails its checksum");
+    if (in.failed() || crc != crc32c(in.rest())) return corrupt("fails its checksum");
     return std::string(in.rest());
 }
 
@@ -73,7 +73,7 @@ Result<void> restore_head(const fs::path& data) {
     if (!there) return std::unexpected(there.error());
     if (*there == *pages) return {};
     if (there->size() != pages->size())
-        return std::unexpected(checkpoint_damage(data.parent_path(), "it is shorter than its first two pages"));
+        return std::unexpected(checkpoint_corruption(data.parent_path(), "it is shorter than its first two pages"));
     if (auto written = (*file)->write_at(0, *pages); !written) return written;
     return (*file)->sync_data();
 }

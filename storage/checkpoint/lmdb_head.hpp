@@ -9,7 +9,7 @@
 //           uses pages that were free in both. So when the first two pages are restored, the state before the
 //           unfinished batch is complete, whatever part of the batch has reached the disk.
 //           tests/unit/storage/lmdb_crash_test.cpp tests this.
-// Errors    ErrorKind::kDamaged if the copy is missing or its checksum is wrong.
+// Errors    ErrorKind::kCorrupt if the copy is missing or its checksum is wrong.
 #pragma once
 
 #include "base/result.hpp"
@@ -24,7 +24,7 @@ Result<void> save_head(const std::filesystem::path& data, std::uint64_t page_byt
 
 /// Writes the saved pages back to the file, which nobody may have open.
 Result<void> restore_head(const std::filesystem::path& data);
-/// Would restore_head() change the file? False also if `head` is damaged.
+/// Would restore_head() change the file? False also if `head` is corrupt.
 [[nodiscard]] bool differs_from_head(const std::filesystem::path& data);
 [[nodiscard]] std::filesystem::path head_of(const std::filesystem::path& data);
 

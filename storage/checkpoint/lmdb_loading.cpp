@@ -39,10 +39,10 @@ struct NodeScan {
         if (!there) return there;
         if (!data_there) return data_there;
         if (*data_there && (!*there || data.id() < nodes.id()))
-            return std::unexpected(data.damage("node " + std::to_string(data.id()) + " has data, but is missing"));
+            return std::unexpected(data.corruption("node " + std::to_string(data.id()) + " has data, but is missing"));
         if (!*there) return false;
         auto node = nodes.read([&](auto content) { return decode_node(NodeId{nodes.id()}, content); });
-        if (!node) return std::unexpected(nodes.damage("invalid record of node " + std::to_string(nodes.id())));
+        if (!node) return std::unexpected(nodes.corruption("invalid record of node " + std::to_string(nodes.id())));
         part.emplace_back(std::move(*node), Bytes());
         if (*data_there && data.id() == nodes.id()) {
             part.back().second = data.read([](std::string_view content) { return Bytes::copy_of(content); });
@@ -77,17 +77,18 @@ public:
         if (visitor_.preloaded) return expect_preloaded(*meta, identity);
         if (!*meta) return expect_empty();
         meta_ = **meta;
-        if (meta_.identity != identity) return damage("it belongs to another data directory");
+        if (meta_.identity != identity) return corruption("it belongs to another data directory");
         for (const auto load : {&Loading::load_sessions, &Loading::load_acls, &Loading::load_nodes}) {
             if (auto loaded = (this->*load)(); !loaded) return std::unexpected(loaded.error());
         }
-        if (content_sum_ != meta_.content_sum) return damage("the sum over its records is wrong, so some are outdated");
+        if (content_sum_ != meta_.content_sum)
+            return corruption("the sum over its records is wrong, so some are outdated");
         return meta_;
     }
 
 private:
-    [[nodiscard]] std::unexpected<Error> damage(const std::string& what) const {
-        return std::unexpected(checkpoint_damage(environment_.directory(), what));
+    [[nodiscard]] std::unexpected<Error> corruption(const std::string& what) const {
+        return std::unexpected(checkpoint_corruption(environment_.directory(), what));
     }
 
     /// The content sum stands for all records.
@@ -102,7 +103,7 @@ private:
         for (const auto database : {Database::kNodes, Database::kData, Database::kSessions, Database::kAcls}) {
             const auto entries = environment_.entries(transaction_.get(), database);
             if (!entries) return std::unexpected(entries.error());
-            if (*entries != 0) return damage("its state record is missing");
+            if (*entries != 0) return corruption("its state record is missing");
         }
         return std::nullopt;
     }
@@ -111,8 +112,8 @@ private:
         content_sum_ += scan.content_sum();
         meta_.dense_bytes += scan.dense_bytes();
         if (scan.count() == expected) return {};
-        return damage("database " + std::string(name_of(database)) + " has " + std::to_string(scan.count()) +
-                      " records, but should have " + std::to_string(expected));
+        return corruption("database " + std::string(name_of(database)) + " has " + std::to_string(scan.count()) +
+                          " records, but should have " + std::to_string(expected));
     }
 
     Result<void> load_sessions() {
@@ -123,7 +124,7 @@ private:
             if (!*there) return finish(sessions, Database::kSessions, meta_.session_count);
             const SessionImage session{.session = static_cast<SessionId>(sessions.id()),
                                        .timeout_ms = sessions.read(decode_timeout)};
-            if (!session.timeout_ms) return std::unexpected(sessions.damage("invalid session record"));
+            if (!session.timeout_ms) return std::unexpected(sessions.corruption("invalid session record"));
             if (auto visited = visitor_.on_session(session); !visited) return visited;
         }
     }

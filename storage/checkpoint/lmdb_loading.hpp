@@ -1,7 +1,7 @@
 // Reads the whole checkpoint in one scan: sessions and ACL lists, then nodes with their data.
 //
 // Threads   Another thread reads and checks the nodes. The visitor is called on the caller's.
-// Errors    ErrorKind::kDamaged for an invalid record, a wrong count or a wrong sum; and those of the visitor.
+// Errors    ErrorKind::kCorrupt for an invalid record, a wrong count or a wrong sum; and those of the visitor.
 #pragma once
 
 #include "base/result.hpp"

@@ -72,7 +72,7 @@ Result<bool> LmdbScan::move(int operation, std::string_view to) {
     });
     if (code == MDB_NOTFOUND) return false;
     if (code == MDB_CORRUPTED) flaw = "a page after it cannot be read";
-    if (flaw != nullptr) return std::unexpected(damage(flaw));
+    if (flaw != nullptr) return std::unexpected(corruption(flaw));
     if (auto got = environment_.checked(code, "read"); !got) return std::unexpected(got.error());
     return true;
 }
@@ -94,9 +94,9 @@ const char* LmdbScan::take(std::string_view key, std::string_view value) {
     return nullptr;
 }
 
-Error LmdbScan::damage(std::string_view what) const {
-    return checkpoint_damage(environment_.directory(), "database " + std::string(name_of(database_)) +
-                                                           place_in(environment_, at_) + ": " + std::string(what));
+Error LmdbScan::corruption(std::string_view what) const {
+    return checkpoint_corruption(environment_.directory(), "database " + std::string(name_of(database_)) +
+                                                               place_in(environment_, at_) + ": " + std::string(what));
 }
 
 Result<std::optional<std::string>> read_record(const LmdbEnvironment& environment, MDB_txn* transaction,
@@ -108,10 +108,10 @@ Result<std::optional<std::string>> read_record(const LmdbEnvironment& environmen
     if (code == MDB_NOTFOUND) return std::nullopt;
     if (auto got = environment.checked(code, "read"); !got) return std::unexpected(got.error());
     if (content) return std::string(*content);
-    return std::unexpected(checkpoint_damage(environment.directory(),
-                                             "database " + std::string(name_of(database)) +
-                                                 place_in(environment, static_cast<const char*>(value.mv_data)) +
-                                                 ": the record of id " + std::to_string(id) + " fails its checksum"));
+    return std::unexpected(checkpoint_corruption(
+        environment.directory(), "database " + std::string(name_of(database)) +
+                                     place_in(environment, static_cast<const char*>(value.mv_data)) +
+                                     ": the record of id " + std::to_string(id) + " fails its checksum"));
 }
 
 Result<std::optional<CheckpointMeta>> read_meta(const LmdbEnvironment& environment, MDB_txn* transaction) {
@@ -122,7 +122,7 @@ Result<std::optional<CheckpointMeta>> read_meta(const LmdbEnvironment& environme
     if (auto got = environment.checked(code, "read"); !got) return std::unexpected(got.error());
     const auto* at = static_cast<const char*>(value.mv_data);
     if (!content) {
-        return std::unexpected(checkpoint_damage(
+        return std::unexpected(checkpoint_corruption(
             environment.directory(), "its state record" + place_in(environment, at) + " fails its checksum"));
     }
     const auto meta = decode_meta(*content);

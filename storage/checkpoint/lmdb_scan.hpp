@@ -2,7 +2,7 @@
 //
 // Lifetime  A record stays in the map only while its transaction is open and the scan stands on it. So read() returns
 //           its content by value; a result that points into the map does not compile.
-// Errors    ErrorKind::kDamaged with the byte of the file at which the record begins.
+// Errors    ErrorKind::kCorrupt with the byte of the file at which the record begins.
 #pragma once
 
 #include "base/result.hpp"
@@ -32,7 +32,7 @@ public:
     /// Moves to the next record. False: there is none.
     Result<bool> next();
     /// Moves to the first record with this id or a higher one, which must be ahead. After an error it needs a new
-    /// transaction on the same state: LMDB refuses all calls in one that has met damage.
+    /// transaction on the same state: LMDB refuses all calls in one that has met corruption.
     Result<bool> seek(std::uint64_t id, MDB_txn* transaction);
 
     // The functions below refer to the current record.
@@ -43,7 +43,7 @@ public:
     {
         return take(content_);
     }
-    [[nodiscard]] Error damage(std::string_view what) const;
+    [[nodiscard]] Error corruption(std::string_view what) const;
 
     /// Sum of weight_of() over all records so far.
     [[nodiscard]] std::uint64_t content_sum() const { return content_sum_; }

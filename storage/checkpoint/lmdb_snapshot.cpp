@@ -40,7 +40,7 @@ private:
         while (known == nullptr) {
             const auto& below = missing.empty() ? node : missing.back();
             if (below.parent == NodeId::kNone || below.parent >= below.id)
-                return damage("node " + std::to_string(std::to_underlying(below.id)) + " has no parent");
+                return corruption("node " + std::to_string(std::to_underlying(below.id)) + " has no parent");
             known = path_kept(below.parent);
             if (known != nullptr) break;
             auto parent = record_of(below.parent);
@@ -71,12 +71,12 @@ private:
         if (!content) return std::unexpected(content.error());
         auto record = *content ? decode_node(id, **content) : std::nullopt;
         if (!record)
-            return damage("node " + std::to_string(number) + ", the parent of another node, has no valid record");
+            return corruption("node " + std::to_string(number) + ", the parent of another node, has no valid record");
         return std::move(*record);
     }
 
-    [[nodiscard]] std::unexpected<Error> damage(const std::string& what) const {
-        return std::unexpected(checkpoint_damage(view_.environment().directory(), what));
+    [[nodiscard]] std::unexpected<Error> corruption(const std::string& what) const {
+        return std::unexpected(checkpoint_corruption(view_.environment().directory(), what));
     }
 
     const LmdbView& view_;
@@ -109,15 +109,15 @@ public:
 private:
     using Step = Result<void> (LmdbSnapshot::*)(std::string& out);
 
-    [[nodiscard]] std::unexpected<Error> damage(const std::string& what) const {
-        return std::unexpected(checkpoint_damage(view_->environment().directory(), what));
+    [[nodiscard]] std::unexpected<Error> corruption(const std::string& what) const {
+        return std::unexpected(checkpoint_corruption(view_->environment().directory(), what));
     }
 
     [[nodiscard]] Result<void> check_count(const LmdbScan& scan, std::uint64_t expected, Database database) {
         content_sum_ += scan.content_sum();
         if (scan.count() == expected) return {};
-        return damage("database " + std::string(name_of(database)) + " has " + std::to_string(scan.count()) +
-                      " records, but should have " + std::to_string(expected));
+        return corruption("database " + std::string(name_of(database)) + " has " + std::to_string(scan.count()) +
+                          " records, but should have " + std::to_string(expected));
     }
 
     Result<void> begin(std::string& out) {
@@ -135,7 +135,7 @@ private:
             return check_count(sessions_, meta_.session_count, Database::kSessions);
         }
         const auto timeout_ms = sessions_.read(decode_timeout);
-        if (!timeout_ms) return std::unexpected(sessions_.damage("invalid session record"));
+        if (!timeout_ms) return std::unexpected(sessions_.corruption("invalid session record"));
         wire::SnapshotEncoder(out).add(wire::SnapshotSession{.session = static_cast<SessionId>(sessions_.id()),
                                                              .timeout_ms = std::abs(*timeout_ms)});
         return {};
@@ -163,7 +163,7 @@ private:
         if (!there) return std::unexpected(there.error());
         if (!*there) return end(out);
         const auto record = nodes_.read([&](auto content) { return decode_node(NodeId{nodes_.id()}, content); });
-        if (!record) return std::unexpected(nodes_.damage("invalid record of node " + std::to_string(nodes_.id())));
+        if (!record) return std::unexpected(nodes_.corruption("invalid record of node " + std::to_string(nodes_.id())));
         auto path = paths_.of(*record);
         if (!path) return std::unexpected(path.error());
         auto data = data_of(nodes_.id());
@@ -187,7 +187,8 @@ private:
     Result<void> end(std::string& out) {
         if (auto counted = check_count(nodes_, meta_.node_count, Database::kNodes); !counted) return counted;
         if (auto counted = check_count(data_, meta_.data_count, Database::kData); !counted) return counted;
-        if (content_sum_ != meta_.content_sum) return damage("the sum over its records is wrong, so some are outdated");
+        if (content_sum_ != meta_.content_sum)
+            return corruption("the sum over its records is wrong, so some are outdated");
         wire::SnapshotEncoder(out).end();
         step_ = nullptr;
         return {};

@@ -7,7 +7,7 @@
 //           pages of that state are not reused until the source is destroyed or idle for too long.
 // Threads   one at a time; an open source may be used on any other.
 // Errors    those of LmdbEnvironment. After ErrorKind::kNoSpace from commit() the batch must be committed again. After
-//           ErrorKind::kDamaged no batch may follow, and after any other error of commit() the process must stop.
+//           ErrorKind::kCorrupt no batch may follow, and after any other error of commit() the process must stop.
 #pragma once
 
 #include "base/result.hpp"
@@ -47,7 +47,7 @@ public:
     void set_pause(std::function<void(double)> pause) { pause_ = std::move(pause); }
     /// Has the files watched from now on, unless it is nullptr.
     void set_watch(FileWatch* watch);
-    /// ErrorKind::kDamaged after an alarm of the watch. LMDB must not touch the file then.
+    /// ErrorKind::kCorrupt after an alarm of the watch. LMDB must not touch the file then.
     Result<void> check_files();
 
     Result<void> commit(const CheckpointBatch& batch) override;

@@ -20,7 +20,7 @@ Result<void> Rewriter::commit(const CheckpointBatch& batch) {
         if (copy_) copy_->note_batch(batch);
         return committed;
     }
-    damaged_ = damaged_ || committed.error().code == ErrorKind::kDamaged;
+    corrupt_ = corrupt_ || committed.error().code == ErrorKind::kCorrupt;
     if (copy_) abandon(committed.error(), last_step_);
     return committed;
 }
@@ -40,7 +40,7 @@ Result<Rewriter::Next> Rewriter::step(Instant now) {
 }
 
 Rewriter::Next Rewriter::begin_if_due(Instant now) {
-    if (damaged_) return Next::kAfterBatch;
+    if (corrupt_) return Next::kAfterBatch;
     const auto sizes = store_.sizes();
     if (!policy_.due(sizes, now) || !store_.settled())
         return policy_.may_become_due(sizes) ? Next::kInASecond : Next::kAfterBatch;
@@ -106,7 +106,7 @@ Result<void> Rewriter::check_room(std::uint64_t bytes) const {
 void Rewriter::abandon(const Error& reason, Instant now) {
     copy_.reset();
     must_remove_spare_ = true;
-    damaged_ = damaged_ || reason.code == ErrorKind::kDamaged;
+    corrupt_ = corrupt_ || reason.code == ErrorKind::kCorrupt;
     figures_.obstacle = reason.where;
     policy_.note_failure(now);
 }

@@ -8,7 +8,7 @@
 //           abandoned when that room is gone, or a batch finds none.
 // Threads   one at a time.
 // Errors    A failed rewrite changes nothing in the checkpoint. Its copy is removed, figures() has the reason, and it
-//           is tried again later, unless it met damage. step() returns only a failed sync of the directory, after which
+//           is tried again later, unless it met corruption. step() returns only a failed sync of the directory, after which
 //           the process must stop.
 #pragma once
 
@@ -60,7 +60,7 @@ private:
     Instant began_{};  // of the copy
     Instant last_step_{};
     bool must_remove_spare_;
-    bool damaged_ = false;           // no rewrite begins any more
+    bool corrupt_ = false;           // no rewrite begins any more
     std::uint64_t batch_bytes_ = 0;  // of the largest batch since the last step
     RewriteFigures figures_;
 };

@@ -24,7 +24,7 @@ public:
     bool next() {
         const auto moved = transaction_ ? scan_.next() : seek(scan_, 0, transaction_);
         skipped_ = !moved;
-        there_ = moved ? *moved : skip_damage();
+        there_ = moved ? *moved : skip_corruption();
         return there_;
     }
 
@@ -50,8 +50,8 @@ private:
         return found && (!*found || probe.id() >= id);
     }
 
-    /// Ids may be far apart, so it doubles the distance until it is past the damage, and then halves it.
-    bool skip_damage() {
+    /// Ids may be far apart, so it doubles the distance until it is past the corruption, and then halves it.
+    bool skip_corruption() {
         std::uint64_t bad = scan_.id(), good = bad;
         for (std::uint64_t step = 1;; step *= 2, bad = good) {
             if (step == 0 || std::numeric_limits<std::uint64_t>::max() - bad < step) return false;
@@ -85,7 +85,7 @@ public:
         if (!meta) return std::unexpected(meta.error());
         if (!*meta) {
             if (!scan_of(Database::kNodes).next()) return remains_;
-            return std::unexpected(checkpoint_damage(environment_.directory(), "its state record is missing"));
+            return std::unexpected(checkpoint_corruption(environment_.directory(), "its state record is missing"));
         }
         remains_.meta = *meta;
         for (const auto read :
@@ -155,7 +155,7 @@ private:
 Result<CheckpointRemains> salvage_in_place(const fs::path& directory, const CheckpointVisitor& visitor) {
     std::error_code error;
     const auto bytes = fs::file_size(directory / "data.mdb", error);
-    if (error || bytes == 0) return std::unexpected(checkpoint_damage(directory, "the file is missing or empty"));
+    if (error || bytes == 0) return std::unexpected(checkpoint_corruption(directory, "the file is missing or empty"));
     const auto environment = LmdbEnvironment::open_to_read(directory, bytes);
     if (!environment) return std::unexpected(environment.error());
     return CheckpointSalvage(**environment, visitor).run();

@@ -1,8 +1,8 @@
-// Reads what is whole of a checkpoint that may be damaged.
+// Reads what is whole of a checkpoint that may be corrupt.
 //
 // Effects   writes nothing there and takes no lock, so the disk may be read-only. If the first pages of data.mdb are
 //           not those of `head`, it reads a copy in the temporary directory.
-// Errors    ErrorKind::kDamaged if not even the zxid of the state can be read; those of the visitor and of the disk.
+// Errors    ErrorKind::kCorrupt if not even the zxid of the state can be read; those of the visitor and of the disk.
 #pragma once
 
 #include "storage/checkpoint/checkpoint.hpp"

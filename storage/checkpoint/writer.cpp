@@ -17,7 +17,7 @@ CheckpointWriter::CheckpointWriter(const CheckpointTriggers& triggers, Checkpoin
     : triggers_(triggers), store_(store), pending_(zxid), progress_{.zxid_durable = zxid} {}
 
 void CheckpointWriter::add(StateImages images, Instant now) {
-    if (!damage_.empty()) return;
+    if (!corruption_.empty()) return;
     if (pending_.empty()) oldest_ = now;
     newest_ = now;
     pending_.add(std::move(images));
@@ -32,7 +32,7 @@ PendingImages CheckpointWriter::exchange(PendingImages images, Instant now) {
 }
 
 bool CheckpointWriter::can_postpone() const {
-    return !writing_ && damage_.empty() && bytes() <= std::min(memory_bytes_ / 4 * 3, levels().pressure.usual);
+    return !writing_ && corruption_.empty() && bytes() <= std::min(memory_bytes_ / 4 * 3, levels().pressure.usual);
 }
 
 std::optional<Instant> CheckpointWriter::due() const {
@@ -89,8 +89,8 @@ Result<void> CheckpointWriter::write(Instant now) {
     note_written(0);
     const auto committed = store_.commit(batch);
     share_written_ = 1;
-    if (!committed && committed.error().code == ErrorKind::kDamaged) {
-        damage_ = committed.error().where;
+    if (!committed && committed.error().code == ErrorKind::kCorrupt) {
+        corruption_ = committed.error().where;
         pending_ = PendingImages(progress_.zxid_durable);
         writing_.reset();
         retry_at_.reset();

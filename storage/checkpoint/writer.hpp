@@ -5,7 +5,7 @@
 // Threads   one at a time. Callers pass the time. During commit() the store may call add().
 // Errors    are returned. After an error the process must stop, because nobody can know what reached the disk. A full
 //           disk is no error: progress() reports it, nothing was changed, and due() names the next attempt.
-// Damage    that a batch meets is no error either: the server's memory may have the only whole copy. From then on
+// Corruption that a batch meets is no error either: the server's memory may have the only whole copy. From then on
 //           nothing is written and images are dropped, so the log keeps everything after the last batch.
 // Bounds    The batch being written and the next one share CheckpointTriggers::bytes_max. The next one gets its part
 //           step by step, as the writing advances (levels()). So writers are slowed evenly, instead of using it all and
@@ -92,7 +92,7 @@ public:
 
     [[nodiscard]] const CheckpointProgress& progress() const { return progress_; }
     /// What a batch has found. Empty: nothing.
-    [[nodiscard]] const std::string& damage() const { return damage_; }
+    [[nodiscard]] const std::string& corruption() const { return corruption_; }
     [[nodiscard]] std::uint64_t bytes() const;  // of pending images
     [[nodiscard]] CheckpointLevels levels() const;
     /// 0 if no image waits for the next batch. 1 or more if that batch is due by its size, or writers are slowed.
@@ -114,7 +114,7 @@ private:
     Instant oldest_{};                 // when the first image in pending_ was added
     Instant newest_{};                 // when the last one was added
     std::optional<Instant> retry_at_;  // the disk was full
-    std::string damage_;
+    std::string corruption_;
 };
 
 }  // namespace zabd::storage

@@ -127,7 +127,7 @@ void FileWatch::start() {
 
 Result<void> FileWatch::check(const fs::path& place) {
     for (const auto& path : watched_in(place)) look_at(path);
-    return alarmed_ ? failure(ErrorKind::kDamaged, finding()) : Result<void>();
+    return alarmed_ ? failure(ErrorKind::kCorrupt, finding()) : Result<void>();
 }
 
 std::string FileWatch::finding() const {

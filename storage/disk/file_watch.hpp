@@ -27,7 +27,7 @@ public:
 
     /// Starts a thread that calls check() every kInterval.
     void start();
-    /// Looks at the files now: all, or those in `place`. ErrorKind::kDamaged: this or an earlier look has a finding.
+    /// Looks at the files now: all, or those in `place`. ErrorKind::kCorrupt: this or an earlier look has a finding.
     Result<void> check(const std::filesystem::path& place = {});
     /// These two touch no file. The first finding stays.
     [[nodiscard]] bool alarmed() const { return alarmed_; }

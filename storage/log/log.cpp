@@ -139,7 +139,7 @@ public:
         const std::lock_guard lock(mutex_);
         auto figures = figures_;
         figures.reads_failed = failures.count;
-        figures.reads_damaged = failures.damaged;
+        figures.reads_corrupt = failures.corrupt;
         figures.read_error = failures.last;
         if (sync_began_) figures.sync_us_now = microseconds_since(*sync_began_);
         figures.sync_us_max_recent = sync_us_max_recent_.at(steady_clock::now());

@@ -76,8 +76,8 @@ struct LogProgress {
 class Log {
 public:
     /// Scans the segments, passes each record after `after` to `visit` in order, cuts a torn tail and opens the log for
-    /// appending. Damage anywhere else gives ErrorKind::kDamaged with file and offset, and changes nothing. It is
-    /// damage too if `after` is older than the oldest record kept, or if a zxid is missing. At the first call of
+    /// appending. Corruption anywhere else gives ErrorKind::kCorrupt with file and offset, and changes nothing. It is
+    /// corruption too if `after` is older than the oldest record kept, or if a zxid is missing. At the first call of
     /// `visit`, `scan` already has zxid_begin and the epochs that ended up to `after`.
     static Result<std::unique_ptr<Log>> open(const LogOptions& options, Zxid after,
                                              const std::function<void(LogRecord)>& visit, LogScan& scan);
@@ -126,7 +126,7 @@ public:
         std::uint64_t sync_us_now = 0;  // how long the running sync has taken so far; 0: none is running
         std::uint64_t size_bytes = 0;   // of the segments on disk
         std::uint64_t reads_failed = 0;
-        std::uint64_t reads_damaged = 0;  // those of them that found damage
+        std::uint64_t reads_corrupt = 0;  // those of them that found corruption
         std::string read_error{};         // of the last failed read, with file and offset
     };
     [[nodiscard]] virtual Figures figures() const = 0;  // from any thread

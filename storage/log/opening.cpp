@@ -63,7 +63,7 @@ Result<std::unique_ptr<LogSegments>> LogSegments::Opening::open() {
     if (auto listed = list_files(); !listed) return std::unexpected(listed.error());
     if (numbers_.empty()) {
         if (options_.preloaded) return differs_from_preload(options_);
-        if (after_ != Zxid{}) return damage("it has no segment, but the checkpoint is at zxid=" + hex(after_));
+        if (after_ != Zxid{}) return corruption("it has no segment, but the checkpoint is at zxid=" + hex(after_));
         if (auto built = build_first_segment(); !built) return std::unexpected(built.error());
     } else {
         if (auto found = find_truncations(); !found) return std::unexpected(found.error());
@@ -80,7 +80,7 @@ Result<std::unique_ptr<LogSegments>> LogSegments::Opening::open() {
 
 Result<std::unique_ptr<LogSegments>> LogSegments::Opening::create(Zxid zxid) {
     if (auto listed = list_files(); !listed) return std::unexpected(listed.error());
-    if (!numbers_.empty()) return damage("a new log was expected, but it has " + segment_name(numbers_.front()));
+    if (!numbers_.empty()) return corruption("a new log was expected, but it has " + segment_name(numbers_.front()));
     if (auto built = build_first_segment(); !built) return std::unexpected(built.error());
     if (zxid == Zxid{}) return std::move(log_);
     begin_log(log_origin(options_.identity, zxid));
@@ -89,8 +89,8 @@ Result<std::unique_ptr<LogSegments>> LogSegments::Opening::create(Zxid zxid) {
     return std::move(log_);
 }
 
-std::unexpected<Error> LogSegments::Opening::damage(const std::string& what) const {
-    return failure(ErrorKind::kDamaged, options_.directory.string() + ": the log is corrupt: " + what);
+std::unexpected<Error> LogSegments::Opening::corruption(const std::string& what) const {
+    return failure(ErrorKind::kCorrupt, options_.directory.string() + ": the log is corrupt: " + what);
 }
 
 // --- before any record is read ---------------------------------------------------------------------------------------
@@ -105,7 +105,7 @@ Result<void> LogSegments::Opening::list_files() {
     }
     for (std::size_t n = 1; n < numbers_.size(); ++n) {
         if (numbers_[n] != numbers_[n - 1] + 1)
-            return damage("segment " + segment_name(numbers_[n - 1] + 1) + " is missing");
+            return corruption("segment " + segment_name(numbers_[n - 1] + 1) + " is missing");
     }
     return {};
 }
@@ -145,18 +145,19 @@ Result<void> LogSegments::Opening::read_segments() {
     for (const auto number : numbers_) {
         if (auto read = read_segment(number); !read) return read;
     }
-    if (!end_) return damage("no segment has a valid batch");
+    if (!end_) return corruption("no segment has a valid batch");
     if (!begin_) begin_log(*end_);
     log_->position_ = *end_;
     if (end_->zxid < after_) {
-        return damage("it ends at zxid=" + hex(end_->zxid) + ", but the checkpoint is at zxid=" + hex(after_) +
-                      ": the records between them are lost");
+        return corruption("it ends at zxid=" + hex(end_->zxid) + ", but the checkpoint is at zxid=" + hex(after_) +
+                          ": the records between them are lost");
     }
     if (begin_->zxid > after_) {
-        return damage("it begins after zxid=" + hex(begin_->zxid) + ", but the checkpoint is at zxid=" + hex(after_) +
-                      ": the records between them are missing");
+        return corruption("it begins after zxid=" + hex(begin_->zxid) +
+                          ", but the checkpoint is at zxid=" + hex(after_) + ": the records between them are missing");
     }
-    if (!found_after_) return damage("the checkpoint is at zxid=" + hex(after_) + ", but the log has no such record");
+    if (!found_after_)
+        return corruption("the checkpoint is at zxid=" + hex(after_) + ", but the log has no such record");
     if (before_preload_end_) return differs_from_preload(options_);
     return {};
 }
@@ -225,9 +226,9 @@ Result<void> LogSegments::Opening::continue_elsewhere(const BatchHeader& first) 
     }
     const bool missing = first.before.zxid > end_->zxid;
     return std::unexpected(
-        log_damage(log_->path_of(log_->current_.number).string(), tail_.end_offset,
-                   "the next segment continues zxid=" + hex(first.before.zxid) +
-                       (missing ? ", but the records up to it are missing here" : " of another history")));
+        log_corruption(log_->path_of(log_->current_.number).string(), tail_.end_offset,
+                       "the next segment continues zxid=" + hex(first.before.zxid) +
+                           (missing ? ", but the records up to it are missing here" : " of another history")));
 }
 
 /// The last segment with a valid batch is the current one. Segments without batches wait in next_.
@@ -240,8 +241,8 @@ Result<void> LogSegments::Opening::add_segment(Segment segment, const SegmentSca
     }
     if (!first) {
         if (!log_->next_.empty()) {
-            return damage("segment " + segment_name(log_->next_.back().number) + " has no valid batch, but " +
-                          segment_name(segment.number) + " has");
+            return corruption("segment " + segment_name(log_->next_.back().number) + " has no valid batch, but " +
+                              segment_name(segment.number) + " has");
         }
         log_->close_current();
     }

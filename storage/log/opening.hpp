@@ -1,6 +1,6 @@
 // Opens the log at a start: reads all segments, passes their records on, and repairs the tail.
 //
-// Contract   Everything is read and checked before anything on disk is changed. Damage gives an error and changes
+// Contract   Everything is read and checked before anything on disk is changed. Corruption gives an error and changes
 //            nothing.
 // Torn tail  The bytes of a batch that a crash interrupted are overwritten with zeros. Where overwriting finds no
 //            space, the log continues in another segment.
@@ -52,7 +52,7 @@ private:
         SegmentScan scan;
     };
 
-    [[nodiscard]] std::unexpected<Error> damage(const std::string& what) const;
+    [[nodiscard]] std::unexpected<Error> corruption(const std::string& what) const;
 
     Result<void> list_files();
     Result<void> build_first_segment();

@@ -55,7 +55,7 @@ void LogReadThread::run() {
         if (!records) {
             const std::lock_guard relock(mutex_);
             ++failures_.count;
-            if (records.error().code == ErrorKind::kDamaged) ++failures_.damaged;
+            if (records.error().code == ErrorKind::kCorrupt) ++failures_.corrupt;
             failures_.last = records.error().where;
         }
         read.done(records ? std::move(*records) : Log::Records());

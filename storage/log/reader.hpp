@@ -44,7 +44,7 @@ public:
 
     struct Failures {
         std::uint64_t count = 0;
-        std::uint64_t damaged = 0;
+        std::uint64_t corrupt = 0;
         std::string last;
     };
     [[nodiscard]] Failures failures() const;

@@ -101,7 +101,7 @@ Result<void> LogRemains::replay(Zxid after, const std::function<Result<void>(con
         }
     }
     if (after == end) return {};
-    return failure(ErrorKind::kDamaged, directory_.string() + ": the log does not continue the checkpoint");
+    return failure(ErrorKind::kCorrupt, directory_.string() + ": the log does not continue the checkpoint");
 }
 
 }  // namespace zabd::storage

@@ -1,7 +1,7 @@
-// Reads what is whole of a log that may be damaged. Each batch names its segment, its offset and the record before it,
+// Reads what is whole of a log that may be corrupt. Each batch names its segment, its offset and the record before it,
 // so it can be found without the bytes before it.
 //
-// Effects   writes nothing. A block that the disk cannot read counts as damaged.
+// Effects   writes nothing. A block that the disk cannot read counts as corrupt.
 // Torn tail A last batch that fails its checks is left out, as at a start.
 // Bounds    One segment is in memory, and a few numbers for each batch.
 #pragma once

@@ -29,12 +29,13 @@ public:
 
     Result<SegmentScan> read() {
         const auto header = decode_segment_header(segment_);
-        if (!header) return damage(0, "the segment header is invalid");
-        if (header->id.log_identity != id_.log_identity) return damage(0, "it belongs to another data directory");
+        if (!header) return corruption(0, "the segment header is invalid");
+        if (header->id.log_identity != id_.log_identity) return corruption(0, "it belongs to another data directory");
         if (header->id.number != id_.number)
-            return damage(0, "its header says that it is " + segment_name(header->id.number));
+            return corruption(0, "its header says that it is " + segment_name(header->id.number));
         if (segment_.size() < header->bytes)
-            return damage(segment_.size(), "the file ends, but was " + std::to_string(header->bytes) + " bytes long");
+            return corruption(segment_.size(),
+                              "the file ends, but was " + std::to_string(header->bytes) + " bytes long");
         if (before_) scan_.end = *before_;
         while (const auto batch = decode_batch_header(segment_, id_, scan_.end_offset)) {
             decode_batch_body(segment_, *batch, records_, broken_at_);
@@ -46,21 +47,21 @@ public:
     }
 
 private:
-    [[nodiscard]] std::unexpected<Error> damage(std::uint64_t offset, std::string_view what) const {
-        return std::unexpected(log_damage(file_, offset, what));
+    [[nodiscard]] std::unexpected<Error> corruption(std::uint64_t offset, std::string_view what) const {
+        return std::unexpected(log_corruption(file_, offset, what));
     }
 
     Result<void> add_batch(const BatchHeader& batch) {
         if (!scan_.begin && !before_) scan_.end = batch.before;  // nothing older is left to compare with
         if (batch.before != scan_.end) {
-            return damage(batch.offset, "a batch continues " + position_text(batch.before) +
-                                            ", but the previous one ends at " + position_text(scan_.end));
+            return corruption(batch.offset, "a batch continues " + position_text(batch.before) +
+                                                ", but the previous one ends at " + position_text(scan_.end));
         }
         if (!scan_.begin) scan_.begin = batch.before;
         for (const auto& record : records_) {
             if (!follows(scan_.end.zxid, record.zxid)) {
-                return damage(batch.offset,
-                              "zxid=" + hex(record.zxid) + " does not follow zxid=" + hex(scan_.end.zxid));
+                return corruption(batch.offset,
+                                  "zxid=" + hex(record.zxid) + " does not follow zxid=" + hex(scan_.end.zxid));
             }
             scan_.end = advanced(scan_.end, record);
             visit_(record);
@@ -71,16 +72,16 @@ private:
         return {};
     }
 
-    /// Decides whether the bytes after the last valid batch are a torn tail or damage.
+    /// Decides whether the bytes after the last valid batch are a torn tail or corruption.
     Result<void> check_tail(bool recycled) {
         const auto after_tail = scan_.end_offset + kBlockBytes;
         // If the first batch of the segment is the invalid one, any later batch shows that it was durable: it may have
         // truncated the log, so the zxids after it may be lower than those before it.
         const auto zxid = scan_.begin ? scan_.end.zxid : Zxid{};
         if (const auto later = find_later_batch(segment_, id_, after_tail, zxid)) {
-            return damage(broken_at_.value_or(scan_.end_offset), "a batch is invalid, but the later batch at byte " +
-                                                                     std::to_string(*later) +
-                                                                     " shows that it was durable");
+            return corruption(broken_at_.value_or(scan_.end_offset),
+                              "a batch is invalid, but the later batch at byte " + std::to_string(*later) +
+                                  " shows that it was durable");
         }
         if (scan_.end_offset >= segment_.size()) return {};
         const auto last = segment_.find_last_not_of('\0');
@@ -108,8 +109,8 @@ Result<SegmentScan> scan_segment(std::string_view segment, const SegmentId& id, 
     return SegmentReader(segment, id, before, file, visit).read();
 }
 
-Error log_damage(const std::string& file, std::uint64_t offset, std::string_view what) {
-    return {ErrorKind::kDamaged, file + ": corrupt at byte " + std::to_string(offset) + ": " + std::string(what)};
+Error log_corruption(const std::string& file, std::uint64_t offset, std::string_view what) {
+    return {ErrorKind::kCorrupt, file + ": corrupt at byte " + std::to_string(offset) + ": " + std::string(what)};
 }
 
 }  // namespace zabd::storage

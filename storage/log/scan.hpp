@@ -1,9 +1,9 @@
-// Reads the records of one segment from its bytes, and tells a torn tail from damage.
+// Reads the records of one segment from its bytes, and tells a torn tail from corruption.
 //
 // Effects   none.
 // Torn tail A batch that fails its checks is a torn tail if no batch follows it: a crash came between its write and the
 //           end of its sync, so none of its records were acknowledged.
-// Damage    If another batch of this segment follows, the failing one is damaged: the writer starts a batch only after
+// Corruption If another batch of this segment follows, the failing one is corrupt: the writer starts a batch only after
 //           the previous one is synced, and names in it what is durable.
 #pragma once
 
@@ -38,12 +38,12 @@ struct SegmentScan {
 using RecordVisitor = std::function<void(const RecordView&)>;
 
 /// Reads `segment`, which must have the number `id.number` of its log. `before` is where the previous segment ended.
-/// For the oldest segment kept it is nullopt, and the position that its first batch names is accepted. Damage gives
-/// ErrorKind::kDamaged with `file` and the offset.
+/// For the oldest segment kept it is nullopt, and the position that its first batch names is accepted. Corruption gives
+/// ErrorKind::kCorrupt with `file` and the offset.
 Result<SegmentScan> scan_segment(std::string_view segment, const SegmentId& id, std::optional<LogPosition> before,
                                  const std::string& file, const RecordVisitor& visit);
 
-/// The error for damage at an offset of a log file.
-Error log_damage(const std::string& file, std::uint64_t offset, std::string_view what);
+/// The error for corruption at an offset of a log file.
+Error log_corruption(const std::string& file, std::uint64_t offset, std::string_view what);
 
 }  // namespace zabd::storage

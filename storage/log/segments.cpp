@@ -154,7 +154,7 @@ Result<LogPosition> LogSegments::position_at(Zxid zxid) const {
         if (!walked) return std::unexpected(walked.error());
     }
     if (found) return *found;
-    return failure(ErrorKind::kDamaged, options_.directory.string() + ": cannot truncate the log to zxid=" + hex(zxid) +
+    return failure(ErrorKind::kCorrupt, options_.directory.string() + ": cannot truncate the log to zxid=" + hex(zxid) +
                                             ": it has no such record");
 }
 

@@ -85,7 +85,7 @@ public:
     /// True if append() of these records would begin the next segment.
     [[nodiscard]] bool rolls_for(std::span<const LogRecord> records) const;
     /// Durably removes all records after `up_to`, as Log::truncate. Requires has_next() if rolls_for_truncate(up_to).
-    /// ErrorKind::kDamaged: `up_to` is no position of the log, or the records that lead to it are damaged; nothing has
+    /// ErrorKind::kCorrupt: `up_to` is no position of the log, or the records that lead to it are corrupt; nothing has
     /// changed. ErrorKind::kNoSpace: the log is interrupted(), and resume() will truncate it; after a crash before that
     /// the log ends at the old end or at the new one.
     Result<void> truncate(Zxid up_to);
@@ -144,7 +144,7 @@ private:
     /// Notes the interruption if there was no space, and returns the error.
     std::unexpected<Error> write_failed(const Error& error);
     /// The log was interrupted before the current segment had a valid batch. Another file with the same number must
-    /// replace it, because an empty segment between others would be damage.
+    /// replace it, because an empty segment between others would be corruption.
     [[nodiscard]] bool must_replace_current() const { return interrupted_ && offset_ == kBlockBytes; }
     /// The position of the log at this zxid, read from the files.
     [[nodiscard]] Result<LogPosition> position_at(Zxid zxid) const;

@@ -58,8 +58,8 @@ public:
     [[nodiscard]] bool continuing() const { return continuing_; }
 
 private:
-    [[nodiscard]] std::unexpected<Error> damage(std::uint64_t offset, std::string_view what) const {
-        return failure(ErrorKind::kDamaged,
+    [[nodiscard]] std::unexpected<Error> corruption(std::uint64_t offset, std::string_view what) const {
+        return failure(ErrorKind::kCorrupt,
                        path_.string() + ": corrupt at byte " + std::to_string(offset) + ": " + std::string(what));
     }
 
@@ -68,16 +68,16 @@ private:
         auto bytes = window.at(offset, kBatchHeaderBytes);
         if (!bytes) return std::unexpected(bytes.error());
         auto header = decode_batch_header_at(*bytes, {log_.identity, extent.segment}, offset);
-        if (!header) return damage(offset, "invalid batch header");
+        if (!header) return corruption(offset, "invalid batch header");
         const auto end = header->end();
         bytes = window.at(offset, kBatchHeaderBytes + header->body_bytes);
         if (!bytes) return std::unexpected(bytes.error());
         header->offset = 0;
         std::optional<std::uint64_t> broken_at;
         decode_batch_body(*bytes, *header, records_, broken_at);
-        if (broken_at) return damage(offset + *broken_at, "invalid record");
+        if (broken_at) return corruption(offset + *broken_at, "invalid record");
         if (position_ && *position_ != header->before)
-            return damage(offset, "a batch does not continue the previous one");
+            return corruption(offset, "a batch does not continue the previous one");
         if (!position_) {
             position_ = header->before;
             continuing_ = visit_(*position_, nullptr);

@@ -1,7 +1,7 @@
 // Reads records from the log's files, starting at a batch that the index has found.
 //
 // Checks    every checksum, and that each batch continues the previous one.
-// Errors    ErrorKind::kDamaged with file and offset; ErrorKind::kIo.
+// Errors    ErrorKind::kCorrupt with file and offset; ErrorKind::kIo.
 // Threads   any: it opens the files itself, and reads no bytes that the writer still changes.
 #pragma once
 

@@ -60,7 +60,7 @@ public:
             }
             const int code = ::inflate(&stream_, Z_NO_FLUSH);
             if (code != Z_OK && code != Z_STREAM_END)
-                return damage_of_file(file_->path(), position(), "the compressed bytes are corrupt");
+                return file_corruption(file_->path(), position(), "the compressed bytes are corrupt");
             ended_ = code == Z_STREAM_END;
         }
         return std::string_view(piece_).substr(0, kPieceBytes - stream_.avail_out);
@@ -72,7 +72,7 @@ private:
     Result<void> fill() {
         const auto read = file_->read(packed_);
         if (!read) return std::unexpected(read.error());
-        if (*read == 0) return damage_of_file(file_->path(), position(), "the compressed bytes end too early");
+        if (*read == 0) return file_corruption(file_->path(), position(), "the compressed bytes end too early");
         stream_.next_in = reinterpret_cast<Bytef*>(packed_.data());
         stream_.avail_in = static_cast<uInt>(*read);
         return {};
@@ -102,8 +102,8 @@ public:
     }
 
 private:
-    [[nodiscard]] std::unexpected<Error> damage(std::uint64_t offset, std::string_view what) const {
-        return damage_of_file(file_->path(), offset, what);
+    [[nodiscard]] std::unexpected<Error> corruption(std::uint64_t offset, std::string_view what) const {
+        return file_corruption(file_->path(), offset, what);
     }
 
     /// Fills `into` completely.
@@ -111,7 +111,7 @@ private:
         const auto offset = file_->position();
         const auto read = file_->read(into);
         if (!read) return std::unexpected(read.error());
-        if (*read != into.size()) return damage(offset, "the compressed bytes end too early");
+        if (*read != into.size()) return corruption(offset, "the compressed bytes end too early");
         return {};
     }
 
@@ -120,7 +120,7 @@ private:
         char header[kBeginning.size()];
         if (auto read = read_exactly(header); !read) return read;
         if (std::string_view(header, sizeof header) != kBeginning)
-            return damage(0, "no header of a Snappy stream, version 1,");
+            return corruption(0, "no header of a Snappy stream, version 1,");
         return {};
     }
 
@@ -130,15 +130,16 @@ private:
         if (auto read = read_exactly(length); !read) return read;
         const auto packed_bytes = load_big_endian<std::uint32_t>(length);
         if (packed_bytes > std::min<std::uint64_t>(file_->size() - file_->position(), kBlockBytesMax))
-            return damage(offset, "a Snappy block has an invalid length of " + std::to_string(packed_bytes) + " bytes");
+            return corruption(offset,
+                              "a Snappy block has an invalid length of " + std::to_string(packed_bytes) + " bytes");
         packed_.resize(packed_bytes);
         if (auto read = read_exactly(packed_); !read) return read;
         std::size_t bytes = 0;
         if (::snappy_uncompressed_length(packed_.data(), packed_.size(), &bytes) != SNAPPY_OK || bytes > kBlockBytesMax)
-            return damage(offset, "a Snappy block is corrupt");
+            return corruption(offset, "a Snappy block is corrupt");
         block_.resize(bytes);
         if (::snappy_uncompress(packed_.data(), packed_.size(), block_.data(), &bytes) != SNAPPY_OK)
-            return damage(offset, "a Snappy block is corrupt");
+            return corruption(offset, "a Snappy block is corrupt");
         return {};
     }
 
@@ -199,8 +200,8 @@ Result<std::unique_ptr<ZookeeperContent>> ZookeeperContent::open(const fs::path&
     return std::make_unique<Plain>(std::move(*file));
 }
 
-std::unexpected<Error> damage_of_file(const fs::path& path, std::uint64_t offset, std::string_view what) {
-    return failure(ErrorKind::kDamaged,
+std::unexpected<Error> file_corruption(const fs::path& path, std::uint64_t offset, std::string_view what) {
+    return failure(ErrorKind::kCorrupt,
                    path.string() + ": " + std::string(what) + " at byte " + std::to_string(offset));
 }
 

@@ -2,7 +2,7 @@
 //
 // Compression By the last part of the file name. .gz is a gzip member. .snappy is the framing of the Java library (a
 //             header of 16 bytes, then blocks, each with its length), which differs from Snappy's own framing format.
-// Errors      ErrorKind::kDamaged with the file and the offset in it; ErrorKind::kIo. The file is opened for reading
+// Errors      ErrorKind::kCorrupt with the file and the offset in it; ErrorKind::kIo. The file is opened for reading
 //             only.
 // Bounds      A piece is at most kPieceBytes long, or one block of Snappy, which is at most kBlockBytesMax. The length
 //             is checked before the block is read.
@@ -61,7 +61,7 @@ public:
 };
 
 /// The error "FILE: WHAT at byte N".
-[[nodiscard]] std::unexpected<Error> damage_of_file(const std::filesystem::path& path, std::uint64_t offset,
-                                                    std::string_view what);
+[[nodiscard]] std::unexpected<Error> file_corruption(const std::filesystem::path& path, std::uint64_t offset,
+                                                     std::string_view what);
 
 }  // namespace zabd::storage

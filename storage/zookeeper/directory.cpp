@@ -37,7 +37,7 @@ Result<std::optional<Epoch>> read_epoch(const fs::path& path) {
     if (!text) return std::unexpected(text.error());
     if (!*text) return std::nullopt;
     const auto epoch = parse_number<Epoch>(**text);
-    if (!epoch) return damage_of_file(path, 0, "no valid epoch number");
+    if (!epoch) return file_corruption(path, 0, "no valid epoch number");
     return epoch;
 }
 

@@ -6,7 +6,7 @@
 //   DIR/myid                                  the number of the member
 //
 // Effects   reads, and changes nothing.
-// Errors    ErrorKind::kBadConfig if this is no such directory; ErrorKind::kDamaged for an invalid epoch;
+// Errors    ErrorKind::kBadConfig if this is no such directory; ErrorKind::kCorrupt for an invalid epoch;
 //           ErrorKind::kIo.
 #pragma once
 

@@ -50,8 +50,8 @@ public:
     }
 
 private:
-    [[nodiscard]] std::unexpected<Error> damage(std::string_view what) const {
-        return damage_of_file(file_->path(), offset_, what);
+    [[nodiscard]] std::unexpected<Error> corruption(std::string_view what) const {
+        return file_corruption(file_->path(), offset_, what);
     }
     /// Ends reading at a torn tail. Returns false: there are no more records.
     bool end(std::string why) {
@@ -82,7 +82,7 @@ private:
         const auto header = wire::decoded<LogHeader>(*bytes);
         const LogHeader ours;
         if (!header || header->magic != ours.magic || header->version != ours.version)
-            return damage("no header of a log, version 2,");
+            return corruption("no header of a log, version 2,");
         pass(kLogHeaderBytes);
         return {};
     }
@@ -97,7 +97,7 @@ private:
         const auto length = in.get_int();
         if (length == 0) return false;
         if (length < 0 || static_cast<std::size_t>(length) > kLogRecordBytesMax)
-            return damage("a record with the invalid length " + std::to_string(length));
+            return corruption("a record with the invalid length " + std::to_string(length));
         const auto bytes = kRecordHeadBytes + static_cast<std::size_t>(length) + 1;
         if (bytes > file_->size() - offset_) return end("a record is cut off");
         const auto whole = peek(bytes);
@@ -105,7 +105,8 @@ private:
         if (whole->size() < bytes) return end("a record is cut off");
         if (whole->back() != kRecordEnd) return end("a record lacks the 'B' at its end");
         const auto payload = whole->substr(kRecordHeadBytes, static_cast<std::size_t>(length));
-        if (checksum != static_cast<std::int64_t>(adler32_of(payload))) return damage("a record with a wrong checksum");
+        if (checksum != static_cast<std::int64_t>(adler32_of(payload)))
+            return corruption("a record with a wrong checksum");
         if (auto seen = visit_(payload); !seen) {
             return failure(seen.error().code,
                            file_->path().string() + ": " + seen.error().where + ", at byte " + std::to_string(offset_));

@@ -66,8 +66,8 @@ public:
     }
 
 private:
-    [[nodiscard]] std::unexpected<Error> damage(std::uint64_t offset, std::string_view what) const {
-        return damage_of_file(path_, offset, what);
+    [[nodiscard]] std::unexpected<Error> corruption(std::uint64_t offset, std::string_view what) const {
+        return file_corruption(path_, offset, what);
     }
 
     Result<void> handle_piece(std::string_view bytes) {
@@ -87,7 +87,7 @@ private:
 
     Result<void> check_header() {
         if (wire::decoded<SnapshotHeader>(kept_) != SnapshotHeader())
-            return damage(0, "no header of a snapshot, version 2,");
+            return corruption(0, "no header of a snapshot, version 2,");
         checksum_ = adler32_continued(checksum_, kept_);
         kept_.clear();
         header_read_ = true;
@@ -101,7 +101,7 @@ private:
         for (auto& element : elements_) {
             if (auto visited = visit_(std::move(element)); !visited) return with_place(visited.error());
         }
-        if (nodes_.failed()) return damage(position(), "an invalid session, ACL list or node");
+        if (nodes_.failed()) return corruption(position(), "an invalid session, ACL list or node");
         checksum_ = adler32_continued(checksum_, bytes.substr(0, used));
         bytes.remove_prefix(used);
         return {};
@@ -115,7 +115,7 @@ private:
     [[nodiscard]] std::uint64_t position() const { return kSnapshotHeaderBytes + nodes_.position(); }
 
     Result<std::optional<TreeDigest>> finish() {
-        if (!nodes_.finished()) return damage(header_read_ ? position() : kept_.size(), "the file ends too early,");
+        if (!nodes_.finished()) return corruption(header_read_ ? position() : kept_.size(), "the file ends too early,");
         if (auto checked = check_seal(); !checked) return std::unexpected(checked.error());
         std::optional<TreeDigest> digest;
         const auto rest = kept_.size() - used_;
@@ -128,7 +128,8 @@ private:
             if (zxid_ != nullptr) *zxid_ = zxid;
             if (auto checked = check_seal(); !checked) return std::unexpected(checked.error());
         }
-        if (used_ != kept_.size()) return damage(position() + used_, "unexpected bytes after the end of the snapshot");
+        if (used_ != kept_.size())
+            return corruption(position() + used_, "unexpected bytes after the end of the snapshot");
         return digest;
     }
 
@@ -146,10 +147,10 @@ private:
         wire::Decoder in(next_bytes(kSealBytes));
         const auto stored = in.get_long();
         const auto end = in.get_counted();
-        if (in.failed() || end != kSealEnd) return damage(offset, "a checksum is incomplete");
+        if (in.failed() || end != kSealEnd) return corruption(offset, "a checksum is incomplete");
         if (stored == static_cast<std::int64_t>(expected)) return {};
-        return damage(offset, "the checksum is " + hex(static_cast<std::uint64_t>(stored)) +
-                                  ", but the bytes before it have " + hex(expected) + ",");
+        return corruption(offset, "the checksum is " + hex(static_cast<std::uint64_t>(stored)) +
+                                      ", but the bytes before it have " + hex(expected) + ",");
     }
 
     std::optional<TreeDigest> read_digest() {

@@ -113,7 +113,7 @@ void check(const Disk& disk, bool changed) {
     std::vector<Entry> seen;
     const auto log = open_log(disk, seen);
     if (!log) {
-        ZABD_ASSERT(changed && log.error().code == ErrorKind::kDamaged);
+        ZABD_ASSERT(changed && log.error().code == ErrorKind::kCorrupt);
         return;
     }
     ZABD_ASSERT(changed || seen == disk.history);

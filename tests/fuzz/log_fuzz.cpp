@@ -134,7 +134,7 @@ void check_scan(const Written& written, std::string_view segment, std::optional<
     ZABD_ASSERT(records.size() <= written.records.size());
     ZABD_ASSERT(std::ranges::equal(records, written.records | std::views::take(records.size())));
     if (!result) {
-        ZABD_ASSERT(result.error().code == ErrorKind::kDamaged);
+        ZABD_ASSERT(result.error().code == ErrorKind::kCorrupt);
         ZABD_ASSERT(segment != written.segment);
         return;
     }
@@ -151,7 +151,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const auto kind = input.byte();
     if (kind == kRaw) {
         const auto scanned = scan(input.rest(), std::nullopt);
-        ZABD_ASSERT(scanned.result || scanned.result.error().code == ErrorKind::kDamaged);
+        ZABD_ASSERT(scanned.result || scanned.result.error().code == ErrorKind::kCorrupt);
         return 0;
     }
     const bool oldest = (kind & 1) != 0;

@@ -46,7 +46,7 @@ void read_snapshot(const fs::path& path) {
     std::size_t elements = 0;
     const auto read =
         read_zookeeper_snapshot(path, [&](wire::SnapshotElement&&) { return ++elements, Result<void>(); });
-    if (!read) ZABD_ASSERT(read.error().code == ErrorKind::kDamaged && !read.error().where.empty());
+    if (!read) ZABD_ASSERT(read.error().code == ErrorKind::kCorrupt && !read.error().where.empty());
 }
 
 /// Whatever the stream is, its checksums are right; a whole one is then read as the elements that it has.
@@ -70,7 +70,7 @@ void read_log(const fs::path& path) {
         (void)wire::read_zookeeper_txn(payload);
         return Result<void>();
     });
-    if (!read) ZABD_ASSERT(read.error().code == ErrorKind::kDamaged && !read.error().where.empty());
+    if (!read) ZABD_ASSERT(read.error().code == ErrorKind::kCorrupt && !read.error().where.empty());
 }
 
 /// What is written as a log reads as that log.

@@ -66,7 +66,7 @@ public:
         return std::make_unique<WrittenCheckpoint>(checkpointed_.state());
     }
     Result<std::vector<LogRecord>> read_log(Zxid after) override {
-        if (after < log_begin_) return failure(ErrorKind::kDamaged, "discarded");
+        if (after < log_begin_) return failure(ErrorKind::kCorrupt, "discarded");
         std::vector<LogRecord> records;
         for (auto next = history_.behind(after); next && records.size() < 20; next = history_.behind(*next))
             records.push_back({*next, history_.record(*next).txn});

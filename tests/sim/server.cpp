@@ -187,7 +187,7 @@ Start Server::start() {
         store_.close();
         stage_.trace.event("server {} does not start: {}", number(id()), Message{reason_.where});
         if (disk().cut()) sim::cut_power(disk(), stage_.random, stage_.faults);
-        return reason_.code == ErrorKind::kDamaged ? Start::kRefused : Start::kDied;
+        return reason_.code == ErrorKind::kCorrupt ? Start::kRefused : Start::kDied;
     }
     note_trouble(Duration(0));
     mesh_.server_up(id());
@@ -495,7 +495,7 @@ void Server::carry_out(core::DistrustData& output) {
     if (!set_back_) violated("I-DUR", fmt::format("server {} puts sound data aside: {}", number(id()), output.why));
     after(Duration(0), [this, why = output.why] {
         store_.distrust();
-        die({ErrorKind::kDamaged, why});
+        die({ErrorKind::kCorrupt, why});
     });
 }
 

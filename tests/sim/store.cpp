@@ -92,8 +92,8 @@ Result<Store::Opened> Store::open() {
     if (auto removed = remove_other_generations(); !removed) return std::unexpected(removed.error());
     const zab::Findings found{.fault = distrusted_ ? zab::Fault::kDistrusted : zab::Fault::kCorrupt,
                               .votes_alone = !options_.member};
-    auto opened = std::exchange(distrusted_, false) ? failure(ErrorKind::kDamaged, "distrusted") : open_generation();
-    if (!opened && opened.error().code == ErrorKind::kDamaged && zab::repair_for(found) == zab::Repair::kRefetch) {
+    auto opened = std::exchange(distrusted_, false) ? failure(ErrorKind::kCorrupt, "distrusted") : open_generation();
+    if (!opened && opened.error().code == ErrorKind::kCorrupt && zab::repair_for(found) == zab::Repair::kRefetch) {
         const auto why = opened.error().where;
         if (auto aside = quarantine(); !aside) return std::unexpected(aside.error());
         quarantined_ = why;

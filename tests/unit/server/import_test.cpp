@@ -174,7 +174,7 @@ TEST_CASE("a corrupt snapshot is replaced by an older one only if the log bridge
         spoil(work.file("snapshot.400000003"));
         const auto report = work.import();
         REQUIRE_FALSE(report);
-        CHECK(report.error().code == ErrorKind::kDamaged);
+        CHECK(report.error().code == ErrorKind::kCorrupt);
         CHECK_THAT(report.error().where, Catch::Matchers::ContainsSubstring("log.400000004") &&
                                              Catch::Matchers::ContainsSubstring("missing"));
         CHECK(work.untouched());
@@ -212,7 +212,7 @@ TEST_CASE("a corrupt record is refused with its place", "[server][import]") {
     write(work.file("log.32"), bytes);
     const auto report = work.import();
     REQUIRE_FALSE(report);
-    CHECK(report.error().code == ErrorKind::kDamaged);
+    CHECK(report.error().code == ErrorKind::kCorrupt);
     CHECK_THAT(report.error().where,
                Catch::Matchers::ContainsSubstring("log.32") && Catch::Matchers::ContainsSubstring("at byte 16"));
     CHECK(work.untouched());
@@ -225,7 +225,7 @@ TEST_CASE("transactions that are missing are noticed", "[server][import]") {
     SECTION("a log of its own") { fs::remove(work.file("log.1")); }
     const auto report = work.import();
     REQUIRE_FALSE(report);
-    CHECK(report.error().code == ErrorKind::kDamaged);
+    CHECK(report.error().code == ErrorKind::kCorrupt);
     CHECK_THAT(report.error().where,
                Catch::Matchers::ContainsSubstring("log.32") && Catch::Matchers::ContainsSubstring("missing"));
 }
@@ -300,7 +300,7 @@ TEST_CASE("epochs that cannot be are refused", "[server][import]") {
     if (what == "no number") write(work.file("currentEpoch"), "4x");
     const auto report = work.import();
     REQUIRE_FALSE(report);
-    CHECK(report.error().code == ErrorKind::kDamaged);
+    CHECK(report.error().code == ErrorKind::kCorrupt);
     CHECK_THAT(report.error().where, Catch::Matchers::ContainsSubstring("Epoch"));
     CHECK(work.untouched());
 }

@@ -102,7 +102,7 @@ TEST_CASE("images that do not fit together are corruption", "[server][restore]")
     c.spoil(told);
     const auto recovered = restored(told);
     REQUIRE_FALSE(recovered);
-    CHECK(recovered.error().code == ErrorKind::kDamaged);
+    CHECK(recovered.error().code == ErrorKind::kCorrupt);
     CHECK(recovered.error().where == c.error);
 }
 
@@ -111,6 +111,6 @@ TEST_CASE("another digest than the stored one is corruption", "[server][restore]
     told.images.nodes.back().record.version = 3;
     const auto recovered = restored(told);
     REQUIRE_FALSE(recovered);
-    CHECK(recovered.error().code == ErrorKind::kDamaged);
+    CHECK(recovered.error().code == ErrorKind::kCorrupt);
     CHECK(recovered.error().where.starts_with("checkpoint: the tree's digest is "));
 }

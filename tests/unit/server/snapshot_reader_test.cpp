@@ -21,7 +21,7 @@ public:
     Numbers(int count, bool breaks, std::atomic<int>& given) : count_(count), breaks_(breaks), given_(given) {}
     [[nodiscard]] Zxid zxid() const override { return Zxid{1}; }
     Result<bool> next(std::string& out, std::size_t) override {
-        if (given_ == count_ && breaks_) return failure(ErrorKind::kDamaged, "a page");
+        if (given_ == count_ && breaks_) return failure(ErrorKind::kCorrupt, "a page");
         if (given_ == count_) return false;
         out += std::to_string(given_++) + ",";
         return true;

@@ -37,7 +37,7 @@ public:
             return shell.open({.on_state = on_state, .on_record = on_record}, config_.checkpoint, {committed});
         };
         auto opened = open();
-        if (member && !opened && opened.error().code == ErrorKind::kDamaged) {  // as Runtime::open() does
+        if (member && !opened && opened.error().code == ErrorKind::kCorrupt) {  // as Runtime::open() does
             Repairs repairs;
             repairs.note(zab::Fault::kCorrupt, opened.error().where);
             REQUIRE(repairs.execute(config_, {}));

@@ -263,7 +263,7 @@ TEST_CASE("S-12: the checkpoint of another data directory is refused", "[storage
     write_all(options, {images_at(1, {node(1, "", {})})});
     options.identity = 2;
     const auto loaded = load(options);
-    CHECK(loaded.error.code == ErrorKind::kDamaged);
+    CHECK(loaded.error.code == ErrorKind::kCorrupt);
     CHECK_THAT(loaded.error.where, ContainsSubstring("belongs to another data directory"));
 }
 
@@ -278,7 +278,7 @@ TEST_CASE("S-22: a flipped bit in a record is told by its checksum", "[storage][
     for (auto at = content.find(needle); at != content.npos; at = content.find(needle, at + 1)) content[at] ^= 1;
     write_file(file, content);
     const auto loaded = load(options);
-    CHECK(loaded.error.code == ErrorKind::kDamaged);
+    CHECK(loaded.error.code == ErrorKind::kCorrupt);
     CHECK_THAT(loaded.error.where, ContainsSubstring(file.string()) && ContainsSubstring("at byte ") &&
                                        ContainsSubstring("fails its checksum"));
 }
@@ -293,7 +293,7 @@ TEST_CASE("S-22: a file that is no checkpoint, or cut short, is refused", "[stor
     SECTION("no checkpoint") { write_file(file, std::string(100'000, 'x')); }
     SECTION("cut short") { std::filesystem::resize_file(file, std::filesystem::file_size(file) / 2); }
     const auto loaded = load(options);
-    CHECK(loaded.error.code == ErrorKind::kDamaged);
+    CHECK(loaded.error.code == ErrorKind::kCorrupt);
     CHECK_THAT(loaded.error.where, ContainsSubstring(file.string()));
 }
 
@@ -444,7 +444,7 @@ TEST_CASE("S-22: a checkpoint without its head, or with another's, is refused", 
     }
     SECTION("another file") { write_file(head, "something else"); }
     const auto loaded = load(options);
-    CHECK(loaded.error.code == ErrorKind::kDamaged);
+    CHECK(loaded.error.code == ErrorKind::kCorrupt);
     CHECK_THAT(loaded.error.where, ContainsSubstring("its file head"));
 }
 

@@ -118,9 +118,9 @@ TEST_CASE("a format that is not ours is refused", "[storage][data_dir]") {
         {"later", "version 3\nanything\n", ErrorKind::kUnsupported, "version '3', but this zabd reads 2"},
         {"later, with the release to use", "version 3 (zabd 1.4 or later)\nanything\n", ErrorKind::kUnsupported,
          "version '3 (zabd 1.4 or later)', but this zabd reads 2"},
-        {"empty", "", ErrorKind::kDamaged, "is corrupt"},
-        {"cut short", "version 2\nholds state+log\niden", ErrorKind::kDamaged, "is corrupt"},
-        {"no number", "version 2\nholds state+log\nidentity xyz\n", ErrorKind::kDamaged, "is corrupt"},
+        {"empty", "", ErrorKind::kCorrupt, "is corrupt"},
+        {"cut short", "version 2\nholds state+log\niden", ErrorKind::kCorrupt, "is corrupt"},
+        {"no number", "version 2\nholds state+log\nidentity xyz\n", ErrorKind::kCorrupt, "is corrupt"},
     }));
     CAPTURE(c.name);
     const TemporaryDirectory directory;
@@ -148,7 +148,7 @@ TEST_CASE("S-12: directories that do not belong together are told", "[storage][d
     SECTION("the log's disk is not mounted") {
         fs::remove_all(log);
         const auto opened = DataDir::open(state, log);
-        CHECK(opened.error().code == ErrorKind::kDamaged);
+        CHECK(opened.error().code == ErrorKind::kCorrupt);
         CHECK_THAT(opened.error().where, ContainsSubstring("Is its disk mounted?"));
         CHECK_FALSE(fs::exists(log));
     }

@@ -122,7 +122,7 @@ TEST_CASE("Z-16: corruption to one slot loses nothing, and to both is an error",
     flip(damaged);
     const auto opened = HardStateFile::open(files, kPath, state_of(0));
     REQUIRE_FALSE(opened);
-    CHECK(opened.error().code == ErrorKind::kDamaged);
+    CHECK(opened.error().code == ErrorKind::kCorrupt);
     CHECK_THAT(opened.error().where, ContainsSubstring(kPath.string()));
 }
 
@@ -138,14 +138,14 @@ TEST_CASE("Z-16: an invalid slot of 0.2.0 may have been the newer one, so the ot
     CHECK(open_file(files)->current() == newer);
     content[30] ^= 1;
     files.put(kPath, content);
-    CHECK(HardStateFile::open(files, kPath, std::nullopt).error().code == ErrorKind::kDamaged);
+    CHECK(HardStateFile::open(files, kPath, std::nullopt).error().code == ErrorKind::kCorrupt);
 }
 
 TEST_CASE("Z-15: a hard state that should be there is not made anew", "[storage][hard_state]") {
     MemoryFileSystem files;
     const auto opened = HardStateFile::open(files, kPath, std::nullopt);
     REQUIRE_FALSE(opened);
-    CHECK(opened.error().code == ErrorKind::kDamaged);
+    CHECK(opened.error().code == ErrorKind::kCorrupt);
     CHECK(files.paths().empty());
 }
 

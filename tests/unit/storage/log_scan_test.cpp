@@ -166,7 +166,7 @@ TEST_CASE("S-09: what a weak checksum takes for the same is told apart", "[stora
     segment.content_[at] = static_cast<char>(segment.content_[at] + 1);
     segment.content_[at + 1] = static_cast<char>(segment.content_[at + 1] - 2);
     segment.content_[at + 2] = static_cast<char>(segment.content_[at + 2] + 1);
-    CHECK(scan(segment.content_).result.error().code == ErrorKind::kDamaged);
+    CHECK(scan(segment.content_).result.error().code == ErrorKind::kCorrupt);
 }
 
 TEST_CASE("S-09: a record whose checksum is right but which was never written there breaks the chain",
@@ -174,7 +174,7 @@ TEST_CASE("S-09: a record whose checksum is right but which was never written th
     auto other = SegmentBuilder().add({Zxid::of(0, 1), {"first", "secomd"}});
     auto segment = three_batches();
     segment.content_.replace(kBlockBytes, kBlockBytes, other.content_.substr(kBlockBytes, kBlockBytes));
-    CHECK(scan(segment.content_).result.error().code == ErrorKind::kDamaged);
+    CHECK(scan(segment.content_).result.error().code == ErrorKind::kCorrupt);
 }
 
 TEST_CASE("S-07: a last batch with any byte flipped is a torn tail", "[storage][log]") {
@@ -219,7 +219,7 @@ TEST_CASE("S-06 S-07: a byte flipped in a batch that a later one names durable i
     content[c.at] = static_cast<char>(content[c.at] ^ 1);
     const auto scanned = scan(content);
     REQUIRE_FALSE(scanned.result);
-    CHECK(scanned.result.error().code == ErrorKind::kDamaged);
+    CHECK(scanned.result.error().code == ErrorKind::kCorrupt);
     CHECK_THAT(scanned.result.error().where,
                ContainsSubstring("FILE: corrupt at byte " + std::to_string(c.reported) + ":"));
 }

@@ -150,7 +150,7 @@ TEST_CASE("S-06: corruption in an older segment is told with file and offset, an
         files.put(path, content);
         const auto calls = files.calls;
         const auto opened = open_and_replay(options);
-        CHECK(opened.error.code == ErrorKind::kDamaged);
+        CHECK(opened.error.code == ErrorKind::kCorrupt);
         CHECK_THAT(opened.error.where,
                    ContainsSubstring(path.string() + ": corrupt at byte " + std::to_string(kBlockBytes + 82)));
         CHECK(files.calls == calls);
@@ -176,13 +176,13 @@ TEST_CASE("S-12: a log that does not reach the checkpoint is corruption", "[stor
     MemoryFileSystem files;
     const auto options = segment_options(files);
     SECTION("it is gone") {
-        CHECK(open_and_replay(options, Zxid::of(0, 3)).error.code == ErrorKind::kDamaged);
+        CHECK(open_and_replay(options, Zxid::of(0, 3)).error.code == ErrorKind::kCorrupt);
         CHECK(files.paths().empty());
     }
     SECTION("it ends before") {
         fill(*open_and_replay(options).log, files, 1, 7);
         const auto opened = open_and_replay(options, Zxid::of(0, 8));
-        CHECK(opened.error.code == ErrorKind::kDamaged);
+        CHECK(opened.error.code == ErrorKind::kCorrupt);
         CHECK_THAT(opened.error.where,
                    ContainsSubstring("ends at zxid=0x7,") && ContainsSubstring("checkpoint is at zxid=0x8:"));
     }

@@ -82,7 +82,7 @@ TEST_CASE("a log is not truncated to what it does not have", "[storage][log]") {
     for (const auto zxid : {Zxid::of(0, 6), Zxid::of(1, 1), Zxid::of(2, 6), Zxid::of(3, 1)}) {
         const auto truncated = truncate(*log, files, zxid);
         REQUIRE_FALSE(truncated);
-        CHECK(truncated.error().code == ErrorKind::kDamaged);
+        CHECK(truncated.error().code == ErrorKind::kCorrupt);
         CHECK_THAT(truncated.error().where, ContainsSubstring("/log: cannot truncate the log to zxid="));
     }
     CHECK(log->zxid_last() == Zxid::of(2, 5));
@@ -102,7 +102,7 @@ TEST_CASE("Z-09: a truncation below what a checkpoint covers stops the server, a
 
     REQUIRE(truncate(*log, files, Zxid::of(0, 9)));
     const auto opened = open_segments(options, Zxid::of(0, 10));
-    CHECK(opened.error.code == ErrorKind::kDamaged);
+    CHECK(opened.error.code == ErrorKind::kCorrupt);
     CHECK_THAT(opened.error.where, ContainsSubstring("it ends at zxid=0x9, but the checkpoint is at zxid=0xa"));
 }
 
@@ -216,7 +216,7 @@ TEST_CASE("S-06: a later segment does not cut without proof", "[storage][log]") 
         content[kBlockBytes + 40] ^= 1;
         files.put(last, content);
         const auto opened = open_segments(options);
-        CHECK(opened.error.code == ErrorKind::kDamaged);
+        CHECK(opened.error.code == ErrorKind::kCorrupt);
         CHECK_THAT(opened.error.where, ContainsSubstring(last.string() + ": corrupt at byte 4096"));
     }
     SECTION("it continues another history") {
@@ -229,7 +229,7 @@ TEST_CASE("S-06: a later segment does not cut without proof", "[storage][log]") 
         content.replace(kBlockBytes, batch.size(), batch);
         files.put(last, content);
         const auto opened = open_segments(options);
-        CHECK(opened.error.code == ErrorKind::kDamaged);
+        CHECK(opened.error.code == ErrorKind::kCorrupt);
         CHECK_THAT(opened.error.where, ContainsSubstring("continues zxid=0xc of another history"));
     }
     SECTION("it has records, and so is no cut") {
@@ -243,7 +243,7 @@ TEST_CASE("S-06: a later segment does not cut without proof", "[storage][log]") 
         content.replace(kBlockBytes, batch.size(), batch);
         files.put(last, content);
         const auto opened = open_segments(options);
-        CHECK(opened.error.code == ErrorKind::kDamaged);
+        CHECK(opened.error.code == ErrorKind::kCorrupt);
     }
 }
 

@@ -79,7 +79,7 @@ TEST_CASE("Z-15 S-07 S-08: a member whose disk is corrupt starts empty, and says
     make_server(options, 9, 5);
     damage.make(zabd);
     const auto found = StoredServer(options).error;
-    CHECK(found.code == ErrorKind::kDamaged);
+    CHECK(found.code == ErrorKind::kCorrupt);
     CHECK_THAT(found.where, ContainsSubstring(damage.told));
     CHECK(put_aside(options).value() == zabd / "quarantine-1");
     {
@@ -104,7 +104,7 @@ TEST_CASE("S-13: a standalone server refuses to start on corruption, and changes
     options.member = false;
     flip_bit(directory.path() / "zabd/log/0000000000000001.log", 4300);
     const StoredServer server(options);
-    CHECK(server.error.code == ErrorKind::kDamaged);
+    CHECK(server.error.code == ErrorKind::kCorrupt);
     CHECK_FALSE(fs::exists(directory.path() / "zabd" / "quarantine-1"));
 }
 
@@ -113,10 +113,10 @@ TEST_CASE("what the visitor finds corrupt is corruption as well", "[storage][rec
     const auto options = options_for(directory.path());
     make_server(options, 9, 5);
     const StoredServer server(options, [](const CheckpointSummary& summary) -> Result<void> {
-        if (summary.present) return failure(ErrorKind::kDamaged, "the digest is another one");
+        if (summary.present) return failure(ErrorKind::kCorrupt, "the digest is another one");
         return {};
     });
-    CHECK(server.error.code == ErrorKind::kDamaged);
+    CHECK(server.error.code == ErrorKind::kCorrupt);
     CHECK(server.error.where == "the digest is another one");
 }
 
@@ -186,7 +186,7 @@ TEST_CASE("Z-15: a fresh directory has no history, and a lost hard state is corr
     }
     fs::remove(directory.path() / "zabd" / "hard-state");
     const StoredServer server(options);
-    CHECK(server.error.code == ErrorKind::kDamaged);
+    CHECK(server.error.code == ErrorKind::kCorrupt);
     CHECK_THAT(server.error.where, ContainsSubstring("hard-state: is missing"));
 }
 
@@ -239,7 +239,7 @@ TEST_CASE("killed at any call of the disk, a rewrite leaves all of the history o
                         ::_exit(replace_generation({options.data_root, options.log_root}, metadata, history) ? 0 : 1);
                     }).exit_code;
         const StoredServer server(options);
-        if (!server.storage.log && server.error.code == ErrorKind::kDamaged && exit_code == DiskCalls::kKilled)
+        if (!server.storage.log && server.error.code == ErrorKind::kCorrupt && exit_code == DiskCalls::kKilled)
             continue;
         REQUIRE(server.error.where == "");
         REQUIRE(server.nodes.at(NodeId::kRoot) == "new");

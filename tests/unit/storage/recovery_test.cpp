@@ -183,7 +183,7 @@ TEST_CASE("the file initialize marks the key of an empty member, and goes", "[st
 
 TEST_CASE("what the visitor refuses ends the recovery", "[storage][recovery]") {
     const TemporaryDirectory directory;
-    const auto refuse = [](const RecoveredState&, Checkpoint&) { return failure(ErrorKind::kDamaged, "refused"); };
+    const auto refuse = [](const RecoveredState&, Checkpoint&) { return failure(ErrorKind::kCorrupt, "refused"); };
     const auto opened = open_storage({.data_root = directory.path(), .log_root = {}},
                                      {.state = {}, .on_state = refuse, .on_record = {}});
     REQUIRE_FALSE(opened);

@@ -251,7 +251,7 @@ TEST_CASE("Z-12: a snapshot of a corrupt checkpoint never ends well", "[storage]
     std::string bytes;
     const auto next = source->next(bytes, 1 << 20);
     REQUIRE_FALSE(next);
-    CHECK(next.error().code == ErrorKind::kDamaged);
+    CHECK(next.error().code == ErrorKind::kCorrupt);
     wire::SnapshotDecoder decoder(1 << 20);
     std::vector<wire::SnapshotElement> elements;
     (void)decoder.feed(bytes, elements);

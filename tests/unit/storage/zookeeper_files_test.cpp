@@ -173,7 +173,7 @@ TEST_CASE("what is behind the first checksum may be there or not", "[storage][zo
     SECTION("a part that nobody knows") {
         const auto found = elements_of(scratch.put("snapshot.31", sealed(whole + "what")));
         REQUIRE_FALSE(found);
-        CHECK(found.error().code == ErrorKind::kDamaged);
+        CHECK(found.error().code == ErrorKind::kCorrupt);
     }
     SECTION("a digest that is not known is none") {
         const auto found = elements_of(kArchive / "standalone/version-2/snapshot.0");
@@ -200,7 +200,7 @@ TEST_CASE("a snapshot in which any byte is wrong is refused with file and place"
             CHECK(*found == *expected);  // the same content packed otherwise, or what says nothing, as a time does
             CHECK(name != "snapshot.31");
         } else {
-            CHECK(found.error().code == ErrorKind::kDamaged);
+            CHECK(found.error().code == ErrorKind::kCorrupt);
             CHECK_THAT(found.error().where,
                        Catch::Matchers::ContainsSubstring(name) && Catch::Matchers::ContainsSubstring("byte"));
         }
@@ -221,7 +221,7 @@ TEST_CASE("a snapshot that is cut off anywhere is refused", "[storage][zookeeper
             CHECK(name == "snapshot.31");
             CHECK(size == bytes.size() - kDigestPartBytes);  // as 3.5 wrote it
         } else {
-            CHECK(found.error().code == ErrorKind::kDamaged);
+            CHECK(found.error().code == ErrorKind::kCorrupt);
         }
     }
 }
@@ -240,7 +240,7 @@ TEST_CASE("lengths that cannot be are not believed", "[storage][zookeeper]") {
         CAPTURE(name);
         const auto found = elements_of(scratch.put(name, content));
         REQUIRE_FALSE(found);
-        CHECK(found.error().code == ErrorKind::kDamaged);
+        CHECK(found.error().code == ErrorKind::kCorrupt);
     }
 }
 
