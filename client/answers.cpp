@@ -66,9 +66,9 @@ bool decode_body(std::string_view body, NodeAcl& acl) {
 
 bool decode_body(std::string_view body, std::int32_t& count) {
     wire::CountReply reply;
-    const bool whole = read(body, reply);
+    const bool valid = read(body, reply);
     count = reply.count;
-    return whole;
+    return valid;
 }
 
 bool decode_body(std::string_view body, std::vector<std::string>& names) {

@@ -25,7 +25,8 @@ namespace {
 namespace asio = boost::asio;
 using boost::system::error_code;
 
-constexpr Millis kStrayPause{100};  // between two attempts to delete a node whose creation the caller did not learn of
+constexpr Millis kOrphanRetryPause{
+    100};  // between two attempts to delete a node whose creation the caller did not learn of
 
 std::string new_guid(ProtectedName form) {
     auto guid = random_id();
@@ -36,7 +37,7 @@ std::string new_guid(ProtectedName form) {
 
 /// Sends a request as Client does, but for coroutines that may outlive the Client.
 template <class Result>
-auto ask(const std::shared_ptr<Engine>& engine, Request request) {
+auto send_request(const std::shared_ptr<Engine>& engine, Request request) {
     using Token = asio::as_tuple_t<asio::use_awaitable_t<>>;
     Token token = kAsValue;
     return asio::async_initiate<Token, Completion<Result>>(
@@ -63,7 +64,7 @@ public:
           guid_(new_guid(form)),
           acl_(options.acl ? *options.acl : open_acl()),
           options_(options),
-          asked_{.op = wire::OpCode::kCreate, .path = engine_->chroot() + path} {
+          description_{.op = wire::OpCode::kCreate, .path = engine_->chroot() + path} {
         const auto slash = path.rfind('/') + 1;
         parent_ = slash <= 1 ? "/" : path.substr(0, slash - 1);
         path_ = path.substr(0, slash) + guid_ + path.substr(slash);
@@ -80,11 +81,11 @@ public:
             co_return co_await self.create_or_find(data);
         } catch (const boost::system::system_error& failure) {
             if (self.in_doubt_ || may_have_been_applied(failure.code())) {
-                asio::co_spawn(self.engine_->executor(), remove_stray(self), asio::detached);
+                asio::co_spawn(self.engine_->executor(), remove_orphan(self), asio::detached);
             }
             // The last attempt was not sent, but an earlier one was, and may have been applied.
             const bool lost = self.in_doubt_ && failure.code() == Errc::kNotSent;
-            fail(*self.engine_, self.asked_,
+            fail(*self.engine_, self.description_,
                  lost ? error_code(make_error_code(Errc::kConnectionLoss)) : failure.code());
         }
     }
@@ -110,7 +111,7 @@ private:
 
     asio::awaitable<Outcome> create_one(const std::string& data) const {
         const RequestMaker maker(engine_->chroot());
-        auto [error, created] = co_await ask<Created>(engine_, maker.create(path_, data, options_));
+        auto [error, created] = co_await send_request<Created>(engine_, maker.create(path_, data, options_));
         co_return Outcome(error, Twins{std::move(created), {}});
     }
 
@@ -121,14 +122,15 @@ private:
         of_twin.mode = twin_mode_;
         Multi both;
         both.create(path_, data, options_).create(twin_path_, data, of_twin);
-        auto [error, results] = co_await ask<std::vector<MultiResult>>(engine_, maker.multi(both, call));
+        auto [error, results] = co_await send_request<std::vector<MultiResult>>(engine_, maker.multi(both, call));
         if (!error && results.size() != both.size()) error = make_error_code(Errc::kMarshallingError);
         if (error) co_return Outcome(error, Twins());
         Twins created{{std::move(results[0].path), results[0].stat}, std::move(results[1].path)};
         if (created.node.stat.czxid != Zxid{}) co_return Outcome(error, std::move(created));
         in_doubt_ = true;  // many servers send no Stat in a multi, and reading it may fail
         const ReadOptions read{.timeout = options_.timeout};
-        const auto [unread, stat] = co_await ask<std::optional<Stat>>(engine_, maker.exists(created.node.path, read));
+        const auto [unread, stat] =
+            co_await send_request<std::optional<Stat>>(engine_, maker.exists(created.node.path, read));
         created.node.stat = stat.value_or(Stat());
         co_return Outcome(unread, std::move(created));
     }
@@ -138,13 +140,14 @@ private:
     asio::awaitable<Outcome> find(Millis timeout) const {
         const RequestMaker maker(engine_->chroot());
         const ReadOptions options{.linearizable = true, .timeout = timeout};
-        const auto [error, children] = co_await ask<Children>(engine_, maker.children(parent_, options));
+        const auto [error, children] = co_await send_request<Children>(engine_, maker.children(parent_, options));
         Twins found;
         for (const auto& name : children.names) {
             const auto path = child(name);
             if (name.starts_with(std::string(kTwinPrefix) + guid_)) found.twin = path;
             if (!name.starts_with(guid_)) continue;
-            auto [failed, stat] = co_await ask<std::optional<Stat>>(engine_, maker.exists(path, {.timeout = timeout}));
+            auto [failed, stat] =
+                co_await send_request<std::optional<Stat>>(engine_, maker.exists(path, {.timeout = timeout}));
             if (failed) co_return Outcome(failed, Twins());
             if (stat) found.node = {path, *stat};
         }
@@ -156,20 +159,20 @@ private:
         const std::array paths{found.node.path, found.twin};
         for (const auto& path : paths) {
             if (path.empty()) continue;
-            const auto [error] = co_await ask<void>(engine_, maker.remove(path, {}));
+            const auto [error] = co_await send_request<void>(engine_, maker.remove(path, {}));
             if (error && error != Errc::kNoNode) co_return error;
         }
         co_return error_code();
     }
 
     /// Tries to delete the nodes until they are gone, or until an error that a retry cannot mend.
-    static asio::awaitable<void> remove_stray(ProtectedCreate self) {
+    static asio::awaitable<void> remove_orphan(ProtectedCreate self) {
         asio::steady_timer pause(self.engine_->executor());
         for (;;) {
             auto [error, found] = co_await self.find(Millis(0));
             if (!error) error = co_await self.remove(found);
-            if (!is_retryable(error) || self.engine_->protocol().over()) co_return;
-            pause.expires_after(kStrayPause);
+            if (!is_retryable(error) || self.engine_->protocol().terminated()) co_return;
+            pause.expires_after(kOrphanRetryPause);
             co_await pause.async_wait(kAsValue);
         }
     }
@@ -182,7 +185,7 @@ private:
     std::string guid_;
     AclList acl_;
     CreateOptions options_;
-    RequestDescription asked_;
+    RequestDescription description_;
     std::string parent_;
     std::string path_;
     std::string twin_path_;  // empty: there is no twin
@@ -213,30 +216,30 @@ asio::awaitable<Twins> protected_twins(std::shared_ptr<Engine> engine, const std
 
 asio::awaitable<void> make_path(std::shared_ptr<Engine> engine, std::string path, CreateMode mode, AclList acl) {
     const RequestMaker below_chroot(engine->chroot());
-    const auto [unknown, stat] = co_await ask<std::optional<Stat>>(engine, below_chroot.exists(path, {}));
+    const auto [unknown, stat] = co_await send_request<std::optional<Stat>>(engine, below_chroot.exists(path, {}));
     const RequestDescription asked{.op = wire::OpCode::kCreate, .path = engine->chroot() + path};
     if (unknown) fail(*engine, asked, unknown);
     if (mode != CreateMode::kPersistent && mode != CreateMode::kContainer) fail(*engine, asked, Errc::kBadArguments);
     if (stat) co_return;
     // Go up to the first ancestor that exists (the chroot's own nodes included), then down again. So the client sends
     // no request for higher nodes, which it may have no permission for.
-    const auto whole = engine->chroot() + (path == "/" ? "" : path);
+    const auto full_path = engine->chroot() + (path == "/" ? "" : path);
     const RequestMaker from_root("");
-    auto end = whole.size();
+    auto end = full_path.size();
     for (;;) {
         const CreateOptions options{.mode = end > engine->chroot().size() ? mode : CreateMode::kPersistent,
                                     .acl = &acl};
         const auto [error, created] =
-            co_await ask<Created>(engine, from_root.create(whole.substr(0, end), {}, options));
+            co_await send_request<Created>(engine, from_root.create(full_path.substr(0, end), {}, options));
         if (error == Errc::kConnectionLoss) continue;  // created or not: the next attempt shows it
-        const auto above = whole.rfind('/', end - 1);
+        const auto above = full_path.rfind('/', end - 1);
         if (error == Errc::kNoNode && above != 0) {
             end = above;
             continue;
         }
         if (error && error != Errc::kNodeExists) fail(*engine, asked, error);
-        if (end == whole.size()) co_return;
-        end = std::min(whole.find('/', end + 1), whole.size());
+        if (end == full_path.size()) co_return;
+        end = std::min(full_path.find('/', end + 1), full_path.size());
     }
 }
 

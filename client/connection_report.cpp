@@ -17,7 +17,7 @@ void ConnectionReport::connected(const Host& host) {
     connections_.add();
 }
 
-void ConnectionReport::greeted(State state, SessionId session, Millis timeout) {
+void ConnectionReport::established(State state, SessionId session, Millis timeout) {
     error_.set({});
     const auto mode = state == State::kConnectedReadOnly ? " (read-only)" : "";
     log("connected to " + server() + mode + ": session " + hex(session) + ", timeout " +

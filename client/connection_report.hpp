@@ -27,7 +27,7 @@ public:
     void unreachable(const Host& host, const std::string& why);
     void connected(const Host& host);
     /// `state`: kConnected, kConnectedReadOnly, or what has followed them since.
-    void greeted(State state, SessionId session, Millis timeout);
+    void established(State state, SessionId session, Millis timeout);
     /// Call it before the calls of that connection are completed, because their errors quote the cause.
     void lost(const std::string& why);
     /// After any end of a connection.
@@ -40,6 +40,9 @@ public:
     [[nodiscard]] std::string error() const { return error_.get(); }
     /// Sets the counters of connections.
     void add_counts(Counters& counters) const;
+
+    // The name of earlier releases.
+    void greeted(State state, SessionId session, Millis timeout) { established(state, session, timeout); }
 
 private:
     void set_error(const std::string& server, const std::string& why);

@@ -24,7 +24,7 @@ asio::awaitable<std::optional<Login>> Dialer::dial(Host host, std::size_t round,
     auto login = co_await prepare_login(host);
     if (!login) co_return std::nullopt;
     const bool connected = co_await connect(host, round, owner);
-    if (!connected || protocol_.over()) co_return std::nullopt;
+    if (!connected || protocol_.terminated()) co_return std::nullopt;
     up_ = true;
     report_.connected(host);
     co_return login;
@@ -45,7 +45,7 @@ asio::awaitable<std::optional<Login>> Dialer::prepare_login(const Host& host) {
     if (!options_.sasl) co_return Login();
     const auto begun = std::make_shared<Result<Login>>();
     auto step = run_in_background([begun, sasl = *options_.sasl, host] { *begun = begin_login(sasl, host.name); },
-                                  [this] { return protocol_.over(); });
+                                  [this] { return protocol_.terminated(); });
     const bool finished = co_await std::move(step);
     if (!finished) co_return std::nullopt;
     auto& login = *begun;
@@ -60,10 +60,10 @@ asio::awaitable<bool> Dialer::connect(const Host& host, std::size_t round, const
         if (refused) report_failure(host, refused.message());
         co_return !refused;
     }
-    auto lookup = resolve(host, [this] { return protocol_.over(); }, options_.connect_timeout);
+    auto lookup = resolve(host, [this] { return protocol_.terminated(); }, options_.connect_timeout);
     auto found = co_await std::move(lookup);
     if (found.error) report_failure(host, found.cause);
-    if (found.error || protocol_.over()) co_return false;
+    if (found.error || protocol_.terminated()) co_return false;
     // If the first of several addresses does not reply, the attempt times out there. So each round starts with another
     // address.
     auto& endpoints = found.endpoints;
@@ -94,7 +94,7 @@ void Dialer::start_timeout(const std::shared_ptr<void>& owner) {
 }
 
 void Dialer::report_failure(const Host& host, const std::string& why) {
-    if (!protocol_.over()) report_.unreachable(host, why);
+    if (!protocol_.terminated()) report_.unreachable(host, why);
 }
 
 }  // namespace zabd::client

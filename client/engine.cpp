@@ -34,7 +34,8 @@ constexpr Millis kProbePauseMax{60'000};
 Instant now() { return instant_of(std::chrono::steady_clock::now()); }
 
 /// What no retry can heal. Only the start is judged: later a file may be missing for a moment, while it is renewed.
-std::optional<std::string> mistake_in(std::string_view connection_string, const Options& options, Channel& channel) {
+std::optional<std::string> find_config_error(std::string_view connection_string, const Options& options,
+                                             Channel& channel) {
     if (const auto parsed = ConnectionString::parse(connection_string); !parsed) return parsed.error().where;
     if (options.tls)
         if (const auto loaded = channel.load(*options.tls); !loaded) return "TLS: " + loaded.error().where;
@@ -62,9 +63,9 @@ Engine::Engine(Executor executor, std::string_view connection_string, const Opti
       move_timer_(executor_),
       input_(kInputBytes) {
     if (target_.tls && !options_.tls) options_.tls.emplace();
-    if (const auto mistake = mistake_in(connection_string, options_, dialer_.channel())) {
-        bad_ = Errc::kBadArguments;
-        report_.misconfigured(*mistake);
+    if (const auto problem = find_config_error(connection_string, options_, dialer_.channel())) {
+        config_error_ = Errc::kBadArguments;
+        report_.misconfigured(*problem);
     }
 }
 
@@ -106,7 +107,7 @@ void Engine::run_tasks() {
 
 void Engine::submit(Request request, std::unique_ptr<Call> call, std::shared_ptr<Protocol::Number> number) {
     post([this, request = std::move(request), call = std::move(call), number = std::move(number)]() mutable {
-        const auto refusal = bad_ ? bad_ : protocol_.refusal(request);
+        const auto refusal = config_error_ ? config_error_ : protocol_.refusal(request);
         if (refusal) return call->finish(refusal, {});
         const auto given = protocol_.submit(std::move(request), std::move(call), now());
         if (number) *number = given;
@@ -171,8 +172,8 @@ Counters Engine::counters() const {
 std::error_code Engine::end_reason() const {
     if (protocol_.state() == State::kClosed) return Errc::kClosed;
     if (protocol_.state() == State::kAuthFailed) return Errc::kAuthFailed;
-    if (protocol_.over()) return Errc::kSessionExpired;
-    return bad_;
+    if (protocol_.terminated()) return Errc::kSessionExpired;
+    return config_error_;
 }
 
 void Engine::finish_waiters() {
@@ -225,26 +226,26 @@ void Engine::drop_waiting() {
 
 asio::awaitable<void> Engine::keep_connected() {
     owner_.claim();  // not earlier: a daemon may make its client before it forks
-    while (!bad_ && !protocol_.over()) {
+    while (!config_error_ && !protocol_.terminated()) {
         if (rotation_.round_has_failed()) {
             const auto duration = rotation_.backoff(now(), protocol_.session_timeout());
             co_await dialer_.pause(duration);
-            if (protocol_.over()) break;
+            if (protocol_.terminated()) break;
             rotation_.restore_given();
         }
         const auto host = rotation_.next(now());
         auto attempt = dialer_.dial(host, rotation_.round(), shared_from_this());
         auto login = co_await std::move(attempt);
         close_if_inherited();
-        if (!login || protocol_.over()) continue;
+        if (!login || protocol_.terminated()) continue;
         const auto timeout = rotation_.handshake_timeout(protocol_.session_timeout());
-        greeted_ = false;
+        established_ = false;
         protocol_.connected(now(), std::move(*login));
         wait_for_input();
         after_input();
         // A server that accepts the connection but does not reply is as useless as one that does not accept it.
         co_await dialer_.pause(timeout);
-        if (dialer_.up() && !protocol_.greeted()) lose_connection("no reply to the connect request");
+        if (dialer_.up() && !protocol_.established()) lose_connection("no reply to the connect request");
         while (dialer_.up()) co_await dialer_.pause(kProbePauseMax);
     }
     // Calls may still wait for events of a Watch. drop_waiting() releases them when this coroutine is destroyed.
@@ -319,8 +320,8 @@ void Engine::write_output() {
 
 void Engine::after_input() {
     if (dialer_.up() && protocol_.fault()) lose_connection(protocol_.fault());
-    if (dialer_.up() && protocol_.greeted() && !std::exchange(greeted_, true))
-        report_.greeted(protocol_.state(), protocol_.session().id, protocol_.session_timeout());
+    if (dialer_.up() && protocol_.established() && !std::exchange(established_, true))
+        report_.established(protocol_.state(), protocol_.session().id, protocol_.session_timeout());
     if (dialer_.up() && protocol_.served()) rotation_.served();
     if (members_watch_) follow_members();
     write_output();
@@ -382,7 +383,7 @@ asio::awaitable<void> Engine::look_for_quorum() {
         const auto hosts = rotation_.hosts();
         for (const auto& host : hosts) {
             if (protocol_.state() != State::kConnectedReadOnly) break;
-            auto question = ask_word(host, "isro", kProbeTimeout, options_.tls);
+            auto question = send_four_letter_word(host, "isro", kProbeTimeout, options_.tls);
             const auto answer = co_await std::move(question);
             if (answer.text != "rw" || protocol_.state() != State::kConnectedReadOnly) continue;
             rotation_.prefer(host);

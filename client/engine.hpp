@@ -119,8 +119,8 @@ private:
     Executor executor_;
     Options options_;
     std::string servers_;
-    std::error_code bad_;      // set if the connection string is invalid
-    ConnectionString target_;  // without hosts if the connection string is invalid
+    std::error_code config_error_;  // set if the connection string is invalid
+    ConnectionString target_;       // without hosts if the connection string is invalid
     Protocol protocol_;
     HostRotation rotation_;
     ConnectionReport report_;
@@ -134,7 +134,7 @@ private:
     boost::asio::steady_timer move_timer_;
     Instant timer_at_ = Instant::max();
     std::atomic<SessionId> resumable_ = SessionId::kNone;
-    bool greeted_ = false;      // the server has replied to the connect request, and this has been logged
+    bool established_ = false;  // the server has replied to the connect request, and this has been logged
     bool ended_ = false;        // keep_connected() has ended normally, after the client was closed
     bool write_waits_ = false;  // until the socket is writable again
     bool looking_for_quorum_ = false;

@@ -33,7 +33,7 @@ public:
     }
 
     /// Call it once for each event. ZooKeeper's events may have no zxid, and then none is a repetition.
-    [[nodiscard]] bool has_come_before(Zxid zxid) {
+    [[nodiscard]] bool is_duplicate(Zxid zxid) {
         if (zxid == kZxidUnknown) return false;
         if (rearmings_ == 0) {
             if (zxid != last_.zxid) last_ = {zxid, 0};
@@ -45,6 +45,9 @@ public:
         --known_.count;
         return true;
     }
+
+    // The name of earlier releases.
+    [[nodiscard]] bool has_come_before(Zxid zxid) { return is_duplicate(zxid); }
 
 private:
     struct Events {

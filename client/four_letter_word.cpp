@@ -22,8 +22,8 @@ namespace asio = boost::asio;
 using asio::ip::tcp;
 
 /// Outlives a caller that has given up.
-struct Conversation {
-    Conversation(const asio::any_io_executor& executor, Millis timeout)
+struct WordQuery {
+    WordQuery(const asio::any_io_executor& executor, Millis timeout)
         : channel(executor), deadline(executor, timeout), lookup_timeout(timeout) {}
 
     void stop() {
@@ -37,62 +37,61 @@ struct Conversation {
     Millis lookup_timeout;
     bool stopped = false;
     bool finished = false;
-    WordAnswer answer;
+    FourLetterWordReply answer;
 };
 
-asio::awaitable<boost::system::error_code> converse(Conversation& with, const Host& host, const std::string& word,
-                                                    std::size_t bytes_max) {
-    auto lookup = resolve(host, [&with] { return with.stopped; }, with.lookup_timeout);
+asio::awaitable<boost::system::error_code> send_and_receive(WordQuery& query, const Host& host, const std::string& word,
+                                                            std::size_t bytes_max) {
+    auto lookup = resolve(host, [&query] { return query.stopped; }, query.lookup_timeout);
     const auto found = co_await std::move(lookup);
     if (found.error) co_return found.error;
-    auto error = co_await with.channel.connect(found.endpoints);
+    auto error = co_await query.channel.connect(found.endpoints);
     if (error) co_return error;
-    if (with.tls) {
-        const auto encrypted = co_await with.channel.encrypt(*with.tls, host.name);
+    if (query.tls) {
+        const auto encrypted = co_await query.channel.encrypt(*query.tls, host.name);
         if (!encrypted) {
-            with.answer.cause = "TLS: " + encrypted.error().where;
+            query.answer.cause = "TLS: " + encrypted.error().where;
             co_return asio::error::connection_aborted;
         }
     }
-    with.channel.write_some(word, error);  // a new connection has room for a word
+    query.channel.write_some(word, error);  // a new connection has room for a word
     std::array<char, 4096> buffer{};
-    for (auto& text = with.answer.text; !error && text.size() < bytes_max;) {
-        const auto room = std::span(buffer).first(std::min(buffer.size(), bytes_max - text.size()));
-        text.append(buffer.data(), with.channel.read_some(room, error));
+    for (auto& text = query.answer.text; !error && text.size() < bytes_max;) {
+        const auto space = std::span(buffer).first(std::min(buffer.size(), bytes_max - text.size()));
+        text.append(buffer.data(), query.channel.read_some(space, error));
         if (error != asio::error::would_block) continue;
-        const auto [ended] = co_await with.channel.socket().async_wait(tcp::socket::wait_read, kAsValue);
+        const auto [ended] = co_await query.channel.socket().async_wait(tcp::socket::wait_read, kAsValue);
         error = ended;
     }
     if (error == asio::error::eof) error.clear();
-    if (error) with.answer.cause = with.channel.explain(error);
+    if (error) query.answer.cause = query.channel.explain(error);
     co_return error;
 }
 
-asio::awaitable<void> hold(std::shared_ptr<Conversation> conversation, Host host, std::string word,
-                           std::size_t bytes_max) {
-    conversation->answer.error = co_await converse(*conversation, host, word, bytes_max);
-    conversation->finished = true;
-    conversation->deadline.cancel();
+asio::awaitable<void> run_query(std::shared_ptr<WordQuery> query, Host host, std::string word, std::size_t bytes_max) {
+    query->answer.error = co_await send_and_receive(*query, host, word, bytes_max);
+    query->finished = true;
+    query->deadline.cancel();
 }
 
 }  // namespace
 
-bool WordAnswer::answered() const {
+bool FourLetterWordReply::answered() const {
     return !error && !text.empty() && text.find("not in the whitelist") == std::string::npos &&
            text.find("not currently serving") == std::string::npos;
 }
 
-asio::awaitable<WordAnswer> ask_word(Host host, std::string word, Millis timeout, std::optional<Tls> tls,
-                                     std::size_t bytes_max) {
+asio::awaitable<FourLetterWordReply> send_four_letter_word(Host host, std::string word, Millis timeout,
+                                                           std::optional<Tls> tls, std::size_t bytes_max) {
     const auto executor = co_await asio::this_coro::executor;
-    const auto conversation = std::make_shared<Conversation>(executor, timeout);
-    conversation->tls = std::move(tls);
-    auto holding = hold(conversation, std::move(host), std::move(word), bytes_max);
-    asio::co_spawn(executor, std::move(holding), asio::detached);
-    if (!conversation->finished) co_await conversation->deadline.async_wait(kAsValue);
-    if (conversation->finished) co_return std::move(conversation->answer);
-    conversation->stop();
-    co_return WordAnswer{asio::error::timed_out, {}};
+    const auto query = std::make_shared<WordQuery>(executor, timeout);
+    query->tls = std::move(tls);
+    auto running = run_query(query, std::move(host), std::move(word), bytes_max);
+    asio::co_spawn(executor, std::move(running), asio::detached);
+    if (!query->finished) co_await query->deadline.async_wait(kAsValue);
+    if (query->finished) co_return std::move(query->answer);
+    query->stop();
+    co_return FourLetterWordReply{asio::error::timed_out, {}};
 }
 
 std::map<std::string, std::string> fields_of(std::string_view text, std::string_view separator) {

@@ -12,10 +12,11 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace zabd::client {
 
-struct WordAnswer {
+struct FourLetterWordReply {
     boost::system::error_code error;
     std::string text;
     std::string cause{};  // of the error, if TLS knows more than its code tells
@@ -28,10 +29,18 @@ struct WordAnswer {
 
 /// The answer, cut off after `bytes_max`. asio::error::timed_out after `timeout`, even if the lookup of the host's name,
 /// which cannot be interrupted, takes longer.
-boost::asio::awaitable<WordAnswer> ask_word(Host host, std::string word, Millis timeout, std::optional<Tls> tls = {},
-                                            std::size_t bytes_max = 1 << 20);
+boost::asio::awaitable<FourLetterWordReply> send_four_letter_word(Host host, std::string word, Millis timeout,
+                                                                  std::optional<Tls> tls = {},
+                                                                  std::size_t bytes_max = 1 << 20);
 
 /// Parses lines of "key<separator>value". The separator is ": " for "srvr" and "\t" for "mntr".
 [[nodiscard]] std::map<std::string, std::string> fields_of(std::string_view text, std::string_view separator);
+
+// The names of earlier releases.
+using WordAnswer = FourLetterWordReply;
+inline auto ask_word(Host host, std::string word, Millis timeout, std::optional<Tls> tls = {},
+                     std::size_t bytes_max = 1 << 20) {
+    return send_four_letter_word(std::move(host), std::move(word), timeout, std::move(tls), bytes_max);
+}
 
 }  // namespace zabd::client

@@ -24,19 +24,19 @@ public:
     explicit Heartbeat(Millis requested) : timeout_(requested) {}
 
     void connected(Instant now) {
-        heard_ = spoke_ = now;
+        last_received_ = last_sent_ = now;
         pinged_.reset();
     }
     /// The server has accepted the connect request, which is all that was sent on this connection.
     void granted(Millis timeout) {
         ZABD_ASSERT(timeout > Millis(0));
         timeout_ = timeout;
-        known_heard_ = spoke_;
+        last_acknowledged_ = last_sent_;
     }
-    void received(Instant now) { heard_ = now; }
-    void sent(Instant now) { spoke_ = now; }
+    void received(Instant now) { last_received_ = now; }
+    void sent(Instant now) { last_sent_ = now; }
     /// The server has replied to a request that was made at `asked`.
-    void answered(Instant asked) { known_heard_ = std::max(known_heard_.load(), asked); }
+    void answered(Instant asked) { last_acknowledged_ = std::max(last_acknowledged_.load(), asked); }
 
     [[nodiscard]] bool ping_due(Instant now) const { return !pinged_ && now >= ping_at(); }
     void pinged(Instant now) {
@@ -49,22 +49,22 @@ public:
         pinged_.reset();
     }
     /// When server_is_silent() becomes true, unless bytes are received before.
-    [[nodiscard]] Instant silent_at() const { return heard_ + timeout() * 2 / 3; }
+    [[nodiscard]] Instant silent_at() const { return last_received_ + timeout() * 2 / 3; }
     [[nodiscard]] bool server_is_silent(Instant now) const { return now >= silent_at(); }
     /// When ping_due() or server_is_silent() becomes true, unless bytes are sent or received before.
     [[nodiscard]] Instant next_wakeup() const { return pinged_ ? silent_at() : std::min(silent_at(), ping_at()); }
 
     [[nodiscard]] Millis timeout() const { return timeout_; }
-    [[nodiscard]] Instant session_deadline() const { return known_heard_.load() + timeout(); }
+    [[nodiscard]] Instant session_deadline() const { return last_acknowledged_.load() + timeout(); }
 
 private:
-    [[nodiscard]] Instant ping_at() const { return spoke_ + timeout() / 3; }
+    [[nodiscard]] Instant ping_at() const { return last_sent_ + timeout() / 3; }
 
     std::atomic<Millis> timeout_;
-    Instant heard_{};                     // when the last bytes were received
-    Instant spoke_{};                     // when the last bytes were sent
-    std::optional<Instant> pinged_;       // when the ping was made that has no reply yet
-    std::atomic<Instant> known_heard_{};  // when the latest request was made that the server has replied to
+    Instant last_received_{};                   // when the last bytes were received
+    Instant last_sent_{};                       // when the last bytes were sent
+    std::optional<Instant> pinged_;             // when the ping was made that has no reply yet
+    std::atomic<Instant> last_acknowledged_{};  // when the latest request was made that the server has replied to
 };
 
 }  // namespace zabd::client

@@ -9,7 +9,7 @@
 namespace zabd::client {
 namespace {
 
-constexpr int kBackoffsPerAbsence = 4;
+constexpr int kBackoffsPerOutage = 4;
 constexpr int kBackoffsPerSession = 4;
 
 Millis doubled(Millis time, std::size_t times) { return time * (std::int64_t{1} << std::min<std::size_t>(times, 20)); }
@@ -17,13 +17,13 @@ Millis doubled(Millis time, std::size_t times) { return time * (std::int64_t{1} 
 }  // namespace
 
 HostRotation::HostRotation(const std::vector<Host>& given, const Options& options, std::uint64_t seed)
-    : options_(options), given_(given), members_(given), hosts_(given), random_(seed) {
+    : options_(options), configured_(given), members_(given), hosts_(given), random_(seed) {
     if (options_.shuffle_hosts) std::ranges::shuffle(hosts_, random_);
 }
 
 Host HostRotation::next(Instant now) {
     ZABD_ASSERT(next_ < hosts_.size());
-    if (attempts_++ == 0) away_since_ = now;
+    if (attempts_++ == 0) disconnected_since_ = now;
     if (preferred_) {
         const auto found = std::ranges::find(hosts_, *std::exchange(preferred_, std::nullopt));
         if (found != hosts_.end()) next_ = static_cast<std::size_t>(found - hosts_.begin());
@@ -51,19 +51,19 @@ Millis HostRotation::handshake_timeout(Millis session_timeout) const {
 /// at most a quarter of the time without a server, so that a short outage does not become much longer.
 Millis HostRotation::backoff(Instant now, Millis session_timeout) {
     ZABD_ASSERT(round_has_failed());
-    const auto away = std::max(now - away_since_, options_.backoff_min * kBackoffsPerAbsence);
+    const auto away = std::max(now - disconnected_since_, options_.backoff_min * kBackoffsPerOutage);
     return random_up_to(std::min({options_.backoff_max, doubled(options_.backoff_min, round()),
-                                  away / kBackoffsPerAbsence, session_timeout / kBackoffsPerSession}));
+                                  away / kBackoffsPerOutage, session_timeout / kBackoffsPerSession}));
 }
 
 void HostRotation::restore_given() {
-    for (const auto& host : given_)
+    for (const auto& host : configured_)
         if (std::ranges::count(hosts_, host) == 0) hosts_.push_back(host);
 }
 
 bool HostRotation::set_members(std::string_view config_text) {
-    ZABD_ASSERT(!given_.empty());
-    auto members = hosts_in(config_text, given_, options_.tls.has_value());
+    ZABD_ASSERT(!configured_.empty());
+    auto members = hosts_in(config_text, configured_, options_.tls.has_value());
     if (members.empty()) return false;
     // A client that is about to move counts as one of its next server.
     if (auto target = rebalanced(preferred_.value_or(current_), members_, members, random_))

@@ -51,14 +51,14 @@ private:
     [[nodiscard]] Millis random_up_to(Millis limit);
 
     const Options& options_;
-    std::vector<Host> given_;    // in the connection string
-    std::vector<Host> members_;  // as they were read last; before that, the given ones
+    std::vector<Host> configured_;  // in the connection string
+    std::vector<Host> members_;     // as they were read last; before that, the given ones
     std::vector<Host> hosts_;
     std::size_t next_ = 0;           // index in hosts_
     std::optional<Host> preferred_;  // to connect to next: it has a quorum, or too few clients
     Host current_;                   // of the last attempt
     std::size_t attempts_ = 0;       // since a server last served the client
-    Instant away_since_{};           // start of the first of these attempts
+    Instant disconnected_since_{};   // start of the first of these attempts
     std::mt19937_64 random_;
 };
 

@@ -26,7 +26,7 @@ private:
 };
 
 std::optional<std::string> MembersWatch::follow(Protocol& protocol, Instant now) {
-    if (!protocol.greeted()) return std::nullopt;
+    if (!protocol.established()) return std::nullopt;
     if (!std::exchange(listens_, true)) protocol.add_sink(*this);
     if (read_due_) read(protocol, now);
     return std::exchange(text_, std::nullopt);

@@ -45,7 +45,7 @@ Protocol::Protocol(const Options& options, std::string chroot)
       heartbeat_(options_.session_timeout),
       router_(std::move(chroot)) {}
 
-bool Protocol::over() const {
+bool Protocol::terminated() const {
     return state_ == State::kClosed || state_ == State::kAuthFailed ||
            (state_ == State::kLost && !options_.renew_session);
 }
@@ -65,7 +65,7 @@ Counters Protocol::counters() const {
 std::error_code Protocol::refusal(const Request& request) const {
     if (closing_ || state_ == State::kClosed) return Errc::kClosed;
     if (state_ == State::kAuthFailed) return Errc::kAuthFailed;
-    if (over()) return Errc::kSessionExpired;
+    if (terminated()) return Errc::kSessionExpired;
     if (request.error) return request.error;
     if (request.frame.size() > options_.request_bytes_max) return Errc::kRequestTooLarge;
     if (queue_.size() >= options_.requests_max || queue_.bytes() + request.frame.size() > options_.queued_bytes_max) {
@@ -80,7 +80,7 @@ Protocol::Number Protocol::submit(Request request, std::unique_ptr<Call> call, I
     requests_.add();
     if (request.op != OpCode::kAuth) return queue_.submit(std::move(request), std::move(call), now, deadline);
     wire::InPlaceEncoder(request.frame.data()).put_int(kXidAuth);
-    if (greeted()) queue_.add_unmatched(request.frame);
+    if (established()) queue_.add_unmatched(request.frame);
     const auto number = queue_.new_number();
     identities_.add(number, std::move(request.frame), std::move(call), deadline);
     return number;
@@ -98,7 +98,7 @@ void Protocol::close(std::unique_ptr<Call> call, Instant now) {
     closing_ = true;
     const auto waiting = take_waiting();
     queue_.abandon();
-    if (greeted()) append_close(now);
+    if (established()) append_close(now);
     close_call_ = std::move(call);
     set_state(State::kClosed);
     for (const auto& each : waiting) each->finish(Errc::kClosed, {});
@@ -128,7 +128,7 @@ Calls Protocol::take_waiting() {
 void Protocol::drop_sink(EventSink& sink, Instant now) { remove_watches(router_.drop(sink), now); }
 
 void Protocol::remove_watches(const EventRouter::Removals& removals, Instant now) {
-    if (!greeted() || closing_) return;  // the next connection sets only the watches that are still in use
+    if (!established() || closing_) return;  // the next connection sets only the watches that are still in use
     for (const auto& [path, type] : removals) {
         // If another sink is just setting a watch of this path, the removal would remove that watch too. Then keep
         // both: an event without a receiver is better than a missing one.
@@ -149,7 +149,7 @@ void Protocol::set_state(State state) {
 void Protocol::connected(Instant now, Login login) {
     ZABD_ASSERT(phase_ == Phase::kDown);
     ZABD_ASSERT(preface_.empty());
-    phase_ = Phase::kGreeting;
+    phase_ = Phase::kHandshake;
     served_ = false;
     fault_ = nullptr;
     splitter_ = wire::FrameSplitter(options_.reply_bytes_max);
@@ -199,15 +199,15 @@ void Protocol::handle_login_reply(std::string_view frame, Instant now) {
 
 /// Final, as in ZooKeeper's clients: requests that need an identity must not be sent without it.
 void Protocol::fail_authentication(std::string why) {
-    refusal_ = std::move(why);
-    fault_ = refusal_.c_str();
+    auth_error_ = std::move(why);
+    fault_ = auth_error_.c_str();
     set_state(State::kAuthFailed);
     fail_all(Errc::kAuthFailed);
 }
 
 void Protocol::begin_requests(Instant now) {
-    ZABD_ASSERT(phase_ == Phase::kGreeting || phase_ == Phase::kLoggingIn);
-    phase_ = Phase::kGreeted;
+    ZABD_ASSERT(phase_ == Phase::kHandshake || phase_ == Phase::kLoggingIn);
+    phase_ = Phase::kEstablished;
     login_.reset();
     if (closing_) return append_close(now);
     identities_.append_frames(preface_);
@@ -237,7 +237,7 @@ void Protocol::receive(std::string_view bytes, Instant now) {
         const auto frame = splitter_.next();
         if (!frame) break;
         switch (phase_) {
-            case Phase::kGreeting: handle_connect_reply(*frame, now); break;
+            case Phase::kHandshake: handle_connect_reply(*frame, now); break;
             case Phase::kLoggingIn: handle_login_reply(*frame, now); break;
             default: handle_reply(*frame, now);
         }
@@ -298,7 +298,7 @@ void Protocol::handle_event(std::string_view body, Zxid zxid) {
         fault_ = "invalid watch event";
         return;
     }
-    if (!type || replay_.has_come_before(zxid) || closing_) return;
+    if (!type || replay_.is_duplicate(zxid) || closing_) return;
     events_.add();
     router_.send_event(*type, event->path, zxid);
 }
@@ -312,7 +312,7 @@ void Protocol::handle_auth_reply(std::error_code error) {
 
 std::string_view Protocol::to_send() const {
     if (!preface_.empty()) return preface_;
-    return greeted() ? queue_.to_send() : std::string_view();
+    return established() ? queue_.to_send() : std::string_view();
 }
 
 void Protocol::sent(std::size_t bytes, Instant now) {
@@ -324,7 +324,7 @@ void Protocol::sent(std::size_t bytes, Instant now) {
 }
 
 void Protocol::tick(Instant now) {
-    if (greeted()) {
+    if (established()) {
         if (heartbeat_.server_is_silent(now)) {
             fault_ = "nothing received for two thirds of the session timeout";
         } else if (!closing_ && heartbeat_.ping_due(now)) {
@@ -341,7 +341,7 @@ void Protocol::tick(Instant now) {
 
 Instant Protocol::next_wakeup() const {
     const auto deadline = queue_.size() != 0 || identities_.has_calls() ? first_deadline_ : Instant::max();
-    if (!greeted()) return deadline;
+    if (!established()) return deadline;
     // While closing, tick() sends no ping. The ping's time would stay in the past, and the shell's timer would spin.
     return std::min(deadline, closing_ ? heartbeat_.silent_at() : heartbeat_.next_wakeup());
 }

@@ -86,7 +86,7 @@ public:
     // Any thread may call these:
     [[nodiscard]] State state() const { return state_; }
     /// True if no request will ever be sent again: closed, refused credentials, or expired without renewal.
-    [[nodiscard]] bool over() const;
+    [[nodiscard]] bool terminated() const;
     [[nodiscard]] Session session() const { return session_.get(); }
     [[nodiscard]] Millis session_timeout() const { return heartbeat_.timeout(); }
     /// See Client::session_deadline().
@@ -96,7 +96,7 @@ public:
     [[nodiscard]] Counters counters() const;
     // Like all functions above this section, these may only be called on the client's strand:
     /// True once the server has replied to the connect request on this connection, and accepted the login.
-    [[nodiscard]] bool greeted() const { return phase_ == Phase::kGreeted; }
+    [[nodiscard]] bool established() const { return phase_ == Phase::kEstablished; }
     /// True once the server has sent anything after that. A server that accepts the session and then closes the
     /// connection is no better than one that does not accept connections.
     [[nodiscard]] bool served() const { return served_; }
@@ -104,8 +104,12 @@ public:
     /// To a request that was sent.
     [[nodiscard]] bool awaits_reply() const { return queue_.awaits_reply(); }
 
+    // The names of earlier releases.
+    [[nodiscard]] bool greeted() const { return established(); }
+    [[nodiscard]] bool over() const { return terminated(); }
+
 private:
-    enum class Phase : std::uint8_t { kDown, kGreeting, kLoggingIn, kGreeted };
+    enum class Phase : std::uint8_t { kDown, kHandshake, kLoggingIn, kEstablished };
 
     /// `numbers` are in ascending order.
     void cancel(const std::vector<Number>& numbers, std::error_code error);
@@ -127,7 +131,7 @@ private:
 
     Options options_;
     std::atomic<State> state_ = State::kConnecting;
-    std::string refusal_;  // why the state is kAuthFailed
+    std::string auth_error_;  // why the state is kAuthFailed
     bool closing_ = false;
     std::unique_ptr<Call> close_call_;
     Number close_number_ = 0;

@@ -149,9 +149,9 @@ RequestQueue::Rewound RequestQueue::rewind(bool retry_reads) {
     Rewound rewound;
     rewound.lost = extract_lost([&](const Entry& entry) {
         const bool left = entry.begin < sent_before;
-        const bool goes_on = entry.call && (!left || (entry.repeatable && retry_reads));
-        if (goes_on && left) ++rewound.repeated;
-        return !goes_on;
+        const bool resend = entry.call && (!left || (entry.repeatable && retry_reads));
+        if (resend && left) ++rewound.repeated;
+        return !resend;
     });
     return rewound;
 }

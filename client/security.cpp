@@ -25,7 +25,7 @@ constexpr bool kHasSecurity = true;
 #endif
 
 constexpr std::size_t kTlsRecordBytes = 16 << 10;
-constexpr const char* kLeftOut = "this program was built without it: set zabd_SECURITY in its CMake project";
+constexpr const char* kNotBuiltIn = "this program was built without it: set zabd_SECURITY in its CMake project";
 
 [[maybe_unused]] sasl::ClientOptions client_options(const Sasl& options) {
     sasl::ClientOptions own{
@@ -81,7 +81,7 @@ Result<void> Channel::load(const Tls& options) {
         }
         return {};
     }
-    return failure(ErrorKind::kUnsupported, kLeftOut);
+    return failure(ErrorKind::kUnsupported, kNotBuiltIn);
 }
 
 Result<void> Channel::begin_tls(const Tls& options, const std::string& host) {
@@ -154,7 +154,7 @@ std::string Channel::explain(const boost::system::error_code& error) {
 
 Result<void> check(const Sasl& options) {
     if constexpr (kHasSecurity) return sasl::check(client_options(options));
-    return failure(ErrorKind::kUnsupported, kLeftOut);
+    return failure(ErrorKind::kUnsupported, kNotBuiltIn);
 }
 
 Result<Login> begin_login(const Sasl& options, const std::string& host) {
@@ -164,7 +164,7 @@ Result<Login> begin_login(const Sasl& options, const std::string& host) {
         if (!first) return std::unexpected(first.error());
         return Login{std::move(exchange), std::move(first->token)};
     }
-    return failure(ErrorKind::kUnsupported, kLeftOut);
+    return failure(ErrorKind::kUnsupported, kNotBuiltIn);
 }
 
 }  // namespace zabd::client

@@ -39,14 +39,14 @@ public:
 class ErrorAsFailure {
 public:
     explicit ErrorAsFailure(const Request& request)
-        : asked_{.op = request.op, .path = request.path, .operations = request.operations, .timeout = request.timeout} {
-    }
+        : description_{
+              .op = request.op, .path = request.path, .operations = request.operations, .timeout = request.timeout} {}
 
     [[nodiscard]] std::exception_ptr operator()(std::error_code error, const Engine* engine,
                                                 const auto&... result) const {
         if (!error) return nullptr;
         return std::make_exception_ptr(
-            Failure(for_handler(error), text_of(asked_, engine, error, failed_index(result...))));
+            Failure(for_handler(error), text_of(description_, engine, error, failed_index(result...))));
     }
 
 private:
@@ -55,7 +55,7 @@ private:
         return failed_operation(results);
     }
 
-    RequestDescription asked_;
+    RequestDescription description_;
 };
 
 template <class Error>

@@ -52,27 +52,27 @@ void WatchRegistry::add(WatchKind kind, std::string_view path, EventSink& sink) 
 }
 
 std::vector<EventSink*> WatchRegistry::fire(EventType type, std::string_view path) {
-    Sinks told;
-    const auto tell = [&](WatchKind kind, std::string_view watched, bool spends) {
+    Sinks receivers;
+    const auto collect = [&](WatchKind kind, std::string_view watched, bool one_shot) {
         auto& paths = of(kind);
         const auto found = paths.find(watched);
         if (found == paths.end()) return;
-        for (auto* sink : found->second) add_once(told, sink);
-        if (spends) paths.erase(found);
+        for (auto* sink : found->second) add_once(receivers, sink);
+        if (one_shot) paths.erase(found);
     };
     const bool children = type == EventType::kChildrenChanged;
     if (!children) {
-        tell(WatchKind::kData, path, true);
-        tell(WatchKind::kExists, path, true);
+        collect(WatchKind::kData, path, true);
+        collect(WatchKind::kExists, path, true);
     }
-    if (children || type == EventType::kDeleted) tell(WatchKind::kChildren, path, true);
-    tell(WatchKind::kPersistent, path, false);
+    if (children || type == EventType::kDeleted) collect(WatchKind::kChildren, path, true);
+    collect(WatchKind::kPersistent, path, false);
     // Recursive watches do not get children events. The server sends one here if the path also has a one-shot watch of
     // its children.
     if (!children) {
-        for (const auto ancestor : with_ancestors(path)) tell(WatchKind::kRecursive, ancestor, false);
+        for (const auto ancestor : with_ancestors(path)) collect(WatchKind::kRecursive, ancestor, false);
     }
-    return told;
+    return receivers;
 }
 
 void WatchRegistry::forget_one_shots() {

@@ -49,7 +49,7 @@ asio::awaitable<std::optional<ServerId>> MemberProbes::ask_id(std::shared_ptr<Im
     if (before.answer && !before.answer->looking() && Clock::now() - before.checked < kIdAgeMax)
         co_return before.answer->id;
     const auto& at = impl->members.at(server);
-    auto question = client::ask_word({at.host, at.port}, "conf", kAnswerTimeout, {}, kProbeBytesMax);
+    auto question = client::send_four_letter_word({at.host, at.port}, "conf", kAnswerTimeout, {}, kProbeBytesMax);
     const auto answer = co_await std::move(question);
     co_return answer.answered() ? id_in_conf(answer.text) : std::nullopt;
 }

@@ -59,7 +59,7 @@ void parse_field(std::string_view name, std::string_view value, SrvrAnswer& answ
 
 boost::asio::awaitable<Probe> probe_with(const char* word, client::Host host, client::Millis timeout,
                                          std::optional<client::Tls> tls) {
-    auto question = client::ask_word(std::move(host), word, timeout, std::move(tls), kProbeBytesMax);
+    auto question = client::send_four_letter_word(std::move(host), word, timeout, std::move(tls), kProbeBytesMax);
     const auto reply = co_await std::move(question);
     if (reply.error) co_return Probe{.error = reply.message()};
     auto answer = parse_srvr(reply.text);

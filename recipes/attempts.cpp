@@ -25,16 +25,16 @@ namespace {
 
 constexpr Millis kRetryPauseMax{1'000};  // short, because other clients may wait for the result
 
-struct Ending {
+struct ShieldedWork {
     asio::steady_timer timer;  // expires with the work's end
-    bool reached = false;
+    bool finished = false;
     std::exception_ptr failure{};
 };
 
-asio::awaitable<void> await_end(std::shared_ptr<Ending> ending) {
-    co_await ending->timer.async_wait(client::kAsValue);
-    if (!ending->reached) throw boost::system::system_error(asio::error::operation_aborted);
-    if (ending->failure) std::rethrow_exception(ending->failure);
+asio::awaitable<void> await_end(std::shared_ptr<ShieldedWork> shielded) {
+    co_await shielded->timer.async_wait(client::kAsValue);
+    if (!shielded->finished) throw boost::system::system_error(asio::error::operation_aborted);
+    if (shielded->failure) std::rethrow_exception(shielded->failure);
 }
 
 }  // namespace
@@ -65,14 +65,14 @@ asio::awaitable<void> retry_in_session(std::string path, std::function<asio::awa
     });
 }
 
-asio::awaitable<void> see_through(const asio::any_io_executor& executor, asio::awaitable<void> work) {
-    auto ending = std::make_shared<Ending>(asio::steady_timer(executor, asio::steady_timer::time_point::max()));
-    asio::co_spawn(executor, std::move(work), [ending](const std::exception_ptr& failure) {
-        ending->reached = true;
-        ending->failure = failure;
-        ending->timer.expires_after(Millis{0});
+asio::awaitable<void> run_shielded(const asio::any_io_executor& executor, asio::awaitable<void> work) {
+    auto shielded = std::make_shared<ShieldedWork>(asio::steady_timer(executor, asio::steady_timer::time_point::max()));
+    asio::co_spawn(executor, std::move(work), [shielded](const std::exception_ptr& failure) {
+        shielded->finished = true;
+        shielded->failure = failure;
+        shielded->timer.expires_after(Millis{0});
     });
-    return await_end(std::move(ending));
+    return await_end(std::move(shielded));
 }
 
 bool is_retryable(const error_code& error) { return client::is_retryable(error); }

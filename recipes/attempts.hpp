@@ -25,8 +25,10 @@ boost::asio::awaitable<void> retry_in_session(
 
 /// Starts `work` in the background at once. The result waits for its end; cancelling ends that wait, not the work.
 /// An exception of the work goes to the one who waits.
-boost::asio::awaitable<void> see_through(const boost::asio::any_io_executor& executor,
-                                         boost::asio::awaitable<void> work);
+boost::asio::awaitable<void> run_shielded(const boost::asio::any_io_executor& executor,
+                                          boost::asio::awaitable<void> work);
+/// The name of earlier releases.
+inline constexpr auto& see_through = run_shielded;
 
 /// client::is_retryable(): whether a recipe retries after this error.
 [[nodiscard]] bool is_retryable(const boost::system::error_code& error);

@@ -14,8 +14,8 @@ asio::awaitable<std::optional<NodeData>> ConfigWatch::next() {
             auto node = co_await read();
             armed_ = true;
             const auto identity = node ? Identity(node->stat.czxid, node->stat.mzxid) : Identity();
-            if (given_ != identity) {
-                given_ = identity;
+            if (last_returned_ != identity) {
+                last_returned_ = identity;
                 co_return node;
             }
         }

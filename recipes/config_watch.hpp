@@ -43,8 +43,8 @@ private:
     client::Handle client_;
     std::string path_;
     client::Watch watch_;
-    bool armed_ = false;             // the watch is set and has not fired since
-    std::optional<Identity> given_;  // the state that the last next() returned
+    bool armed_ = false;                     // the watch is set and has not fired since
+    std::optional<Identity> last_returned_;  // the state that the last next() returned
 };
 
 }  // namespace zabd::recipes

@@ -140,7 +140,7 @@ asio::awaitable<bool> DoubleBarrier::leave_until(Deadline deadline) {
     std::optional<Names> others;
     for (;;) {
         const auto members = co_await list_members(deadline);
-        const bool standing = members.contains(own.name());
+        const bool present = members.contains(own.name());
         if (!others) {
             others = members;
             others->erase(std::string(own.name()));
@@ -150,7 +150,7 @@ asio::awaitable<bool> DoubleBarrier::leave_until(Deadline deadline) {
             co_await finish_round(own);
             co_return true;
         }
-        const bool lowest = standing && own.name() < *others->begin();
+        const bool lowest = present && own.name() < *others->begin();
         if (!lowest) co_await own.remove();
         const auto awaited = child_of(path_, lowest ? *others->rbegin() : *others->begin());
         const ReadOptions watched{.watch = &watch};

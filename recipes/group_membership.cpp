@@ -43,8 +43,8 @@ asio::awaitable<Group::Members> Group::next() {
             auto present = map_values(nodes, [this](const client::NodeData& node) {
                 return follow_ == Follow::kData ? node.stat.mzxid : node.stat.czxid;
             });
-            if (given_ != present) {
-                given_ = std::move(present);
+            if (last_returned_ != present) {
+                last_returned_ = std::move(present);
                 co_return map_values(nodes, [](const client::NodeData& node) { return node.data; });
             }
         }

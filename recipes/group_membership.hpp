@@ -74,7 +74,7 @@ private:
     bool following_data_ = false;  // the watch is persistent, and covers all nodes below the path
     bool armed_ = false;           // the watch is set and has not fired since
     /// The last result of next(): each member's id, and the zxid at which it was created or changed.
-    std::optional<std::map<std::string, Zxid>> given_{};
+    std::optional<std::map<std::string, Zxid>> last_returned_{};
 };
 
 }  // namespace zabd::recipes

@@ -35,7 +35,7 @@ bool ends_only_turn(const std::exception_ptr& failure, bool stopped) {
 }
 
 /// Calls the callback only when the turn runs, which a cancelled run() prevents, so that on_stopped follows every call.
-asio::awaitable<void> take_turn(const LeaderCallbacks& callbacks, const Grant& grant, bool& started) {
+asio::awaitable<void> run_callback(const LeaderCallbacks& callbacks, const Grant& grant, bool& started) {
     // The group starts us at once, and passes on no cancellation until it has started all.
     co_await asio::post(co_await asio::this_coro::executor, asio::use_awaitable);
     started = true;
@@ -69,7 +69,7 @@ asio::awaitable<void> LeaderSelector::run_once() {
     const auto executor = co_await asio::this_coro::executor;
     bool started = false;
     auto turn = asio::experimental::make_parallel_group(
-        asio::co_spawn(executor, take_turn(callbacks_, grant, started), asio::deferred),
+        asio::co_spawn(executor, run_callback(callbacks_, grant, started), asio::deferred),
         asio::co_spawn(executor, until_stopped(grant), asio::deferred));
     const auto [order, failure, unwatched] =
         co_await std::move(turn).async_wait(asio::experimental::wait_for_one(), asio::use_awaitable);

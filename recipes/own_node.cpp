@@ -81,7 +81,7 @@ void OwnNode::discard(client::Watch watch) noexcept {  // NOLINT(bugprone-except
 }
 
 asio::awaitable<void> OwnNode::remove(client::Watch watch) {
-    if (client_) co_await see_through(executor_, removal(std::move(watch)));
+    if (client_) co_await run_shielded(executor_, removal(std::move(watch)));
 }
 
 asio::awaitable<void> OwnNode::removal(client::Watch watch) {

@@ -131,7 +131,7 @@ asio::awaitable<void> PersistentEphemeral::Keeper::set_data(std::string data) {
 asio::awaitable<void> PersistentEphemeral::Keeper::close() {
     if (stopping_) co_return;
     stop();
-    co_await see_through(pause_.get_executor(), remove(shared_from_this()));
+    co_await run_shielded(pause_.get_executor(), remove(shared_from_this()));
 }
 
 asio::awaitable<void> PersistentEphemeral::Keeper::remove([[maybe_unused]] std::shared_ptr<Keeper> alive) {
@@ -179,8 +179,8 @@ asio::awaitable<void> PersistentEphemeral::Keeper::establish() {
         check(error);
         if (!stat) continue;
         if (owns(*stat)) break;
-        const bool taken_over = session_ == client_.session_id();
-        if (stat->ephemeral_owner == 0 || taken_over) fail(Errc::kNodeExists, path_);
+        const bool replaced = session_ == client_.session_id();
+        if (stat->ephemeral_owner == 0 || replaced) fail(Errc::kNodeExists, path_);
         if (leftover_ == Leftover::kReplace) {
             co_await replace(stat->version);
         } else {

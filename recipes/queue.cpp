@@ -160,8 +160,8 @@ asio::awaitable<std::optional<Messages>> QueueConsumer::try_take(const QueueEntr
         if (client::may_have_been_applied(error)) {
             // If the entry still exists, try again. If not, either this client or another one has deleted it, and there
             // is no way to find out which.
-            const auto [unknown, standing] = co_await client_.exists(path, {.linearizable = true}, as_value);
-            if (unknown || !standing) throw_if(error, path);
+            const auto [unknown, present] = co_await client_.exists(path, {.linearizable = true}, as_value);
+            if (unknown || !present) throw_if(error, path);
         } else if (!co_await retry_in_new_session(client_, error)) {
             throw_if(error, path);
         }

@@ -80,7 +80,7 @@ void QueueLock::add_removal(client::Multi& multi) const { multi.remove(mark_).re
 
 asio::awaitable<void> QueueLock::remove() {
     auto removal = std::exchange(removal_, nullptr);
-    if (removal) co_await see_through(executor_, retry_in_session(lock_, std::move(removal)));
+    if (removal) co_await run_shielded(executor_, retry_in_session(lock_, std::move(removal)));
 }
 
 }  // namespace zabd::recipes

@@ -54,17 +54,17 @@ asio::awaitable<std::optional<VersionedValue>> SharedValue::try_set(const Versio
     }
     for (;;) {
         const auto error = co_await write(attempt);
-        auto fate = error ? Fate::kConflict : Fate::kApplied;
+        auto outcome = error ? Outcome::kConflict : Outcome::kApplied;
         if (client::may_have_been_applied(error)) {
-            fate = co_await find_fate(attempt);
+            outcome = co_await find_outcome(attempt);
         } else if (co_await retry_in_new_session(client_, error)) {
-            fate = Fate::kNotApplied;
+            outcome = Outcome::kNotApplied;
         } else if (error != Errc::kBadVersion && error != Errc::kNoNode) {
             throw_if(error, path_);
         }
-        if (fate == Fate::kUnknown) throw_if(error, path_);
-        if (fate == Fate::kConflict) co_return std::nullopt;
-        if (fate == Fate::kApplied) break;
+        if (outcome == Outcome::kUnknown) throw_if(error, path_);
+        if (outcome == Outcome::kConflict) co_return std::nullopt;
+        if (outcome == Outcome::kApplied) break;
     }
     co_return VersionedValue{.data = std::move(data), .version = next_version(before.version)};
 }
@@ -82,19 +82,19 @@ asio::awaitable<client::Client::error_code> SharedValue::write(Attempt& attempt)
     co_return error;
 }
 
-asio::awaitable<SharedValue::Fate> SharedValue::find_fate(const Attempt& attempt) {
+asio::awaitable<SharedValue::Outcome> SharedValue::find_outcome(const Attempt& attempt) {
     if (!attempt.marker.empty()) {
         const auto [unknown, marker] = co_await client_.exists(attempt.marker, {.linearizable = true}, as_value);
-        if (unknown) co_return Fate::kUnknown;
-        if (marker) co_return Fate::kApplied;
+        if (unknown) co_return Outcome::kUnknown;
+        if (marker) co_return Outcome::kApplied;
         // If the session has expired, the marker is deleted with it. Then a missing marker proves nothing.
-        if (client_.session_id() == attempt.session) co_return Fate::kNotApplied;
+        if (client_.session_id() == attempt.session) co_return Outcome::kNotApplied;
     }
     const auto [missing, node] = co_await client_.get(path_, {.linearizable = true}, as_value);
-    if (missing) co_return Fate::kUnknown;
-    if (node.stat.version == attempt.version) co_return Fate::kNotApplied;
-    if (node.stat.version == next_version(attempt.version) && node.data != attempt.data) co_return Fate::kConflict;
-    co_return Fate::kUnknown;
+    if (missing) co_return Outcome::kUnknown;
+    if (node.stat.version == attempt.version) co_return Outcome::kNotApplied;
+    if (node.stat.version == next_version(attempt.version) && node.data != attempt.data) co_return Outcome::kConflict;
+    co_return Outcome::kUnknown;
 }
 
 asio::awaitable<VersionedValue> SharedValue::set(std::string data) {

@@ -64,11 +64,11 @@ public:
     boost::asio::awaitable<Change> update(Next next);
 
 private:
-    enum class Fate : std::uint8_t { kApplied, kNotApplied, kConflict, kUnknown };
+    enum class Outcome : std::uint8_t { kApplied, kNotApplied, kConflict, kUnknown };
     struct Attempt;
 
     boost::asio::awaitable<client::Client::error_code> write(Attempt& attempt);
-    boost::asio::awaitable<Fate> find_fate(const Attempt& attempt);
+    boost::asio::awaitable<Outcome> find_outcome(const Attempt& attempt);
 
     client::Handle client_;
     std::string path_;

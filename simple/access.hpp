@@ -20,7 +20,7 @@ namespace zabd::simple {
 /// Millis::max() would overflow the timers, which count nanoseconds.
 inline constexpr Millis kLimitMax = std::chrono::years(100);
 
-inline Millis usable(Millis limit) { return std::clamp(limit, Millis(0), kLimitMax); }
+inline Millis clamped(Millis limit) { return std::clamp(limit, Millis(0), kLimitMax); }
 
 inline client::AclList inner_acl(const std::vector<Acl>& acl) {
     client::AclList list;

@@ -15,8 +15,8 @@ namespace {
 
 client::Options inner_options(const Options& outer) {
     client::Options options{.session_timeout = std::min(outer.session_timeout, Millis(INT32_MAX)),
-                            .operation_timeout = usable(outer.operation_timeout),
-                            .connect_timeout = usable(outer.connect_timeout),
+                            .operation_timeout = clamped(outer.operation_timeout),
+                            .connect_timeout = clamped(outer.connect_timeout),
                             .log = outer.log,
                             .follow_members = outer.follow_members,
                             .on_callback_error = outer.on_callback_error};

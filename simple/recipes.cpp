@@ -69,7 +69,7 @@ GrantState Grant::state() const {
 
 GrantState Grant::changed(GrantState seen, Millis limit) const {
     const auto inner = static_cast<recipes::GrantState>(seen);
-    return outer_grant_state(translated([&] { return impl_->changed(inner, usable(limit)); }));
+    return outer_grant_state(translated([&] { return impl_->changed(inner, clamped(limit)); }));
 }
 
 void Grant::release() {
@@ -100,7 +100,7 @@ Lock::Lock(const Client& client, std::string path, const LockOptions& options)
 Grant Lock::acquire() { return impl_->outer(impl_->call(&recipes::Lock::acquire)); }
 
 std::optional<Grant> Lock::acquire(Millis limit) {
-    return impl_->outer(impl_->call(&recipes::Lock::acquire_within, usable(limit)));
+    return impl_->outer(impl_->call(&recipes::Lock::acquire_within, clamped(limit)));
 }
 
 std::optional<Grant> Lock::try_acquire() { return impl_->outer(impl_->call(&recipes::Lock::try_acquire)); }
@@ -133,7 +133,7 @@ Semaphore::Semaphore(const Client& client, const std::string& path, std::size_t 
 Grant Semaphore::acquire() { return impl_->outer(impl_->call(&recipes::Semaphore::acquire)); }
 
 std::optional<Grant> Semaphore::acquire(Millis limit) {
-    return impl_->outer(impl_->call(&recipes::Semaphore::acquire_within, usable(limit)));
+    return impl_->outer(impl_->call(&recipes::Semaphore::acquire_within, clamped(limit)));
 }
 
 // --- barriers --------------------------------------------------------------------------------------------------------
@@ -151,7 +151,7 @@ bool Barrier::remove() { return impl_->call(&recipes::Barrier::remove); }
 
 void Barrier::wait() { impl_->call(&recipes::Barrier::wait); }
 
-bool Barrier::wait(Millis limit) { return impl_->call(&recipes::Barrier::wait_for, usable(limit)); }
+bool Barrier::wait(Millis limit) { return impl_->call(&recipes::Barrier::wait_for, clamped(limit)); }
 
 struct DoubleBarrier::Impl : Owned<recipes::DoubleBarrier> {
     using Owned::Owned;
@@ -163,7 +163,7 @@ struct DoubleBarrier::Impl : Owned<recipes::DoubleBarrier> {
         if (!alone) throw Error(Errc::kBadArguments, "another thread is entering or leaving as this member");
         if (call(&Recipe::inside) == enters)
             throw Error(Errc::kBadArguments, enters ? "the member is inside already" : "the member is not inside");
-        return call(enters ? &Recipe::enter_for : &Recipe::leave_for, usable(limit));
+        return call(enters ? &Recipe::enter_for : &Recipe::leave_for, clamped(limit));
     }
 
     std::mutex passing;

@@ -20,10 +20,10 @@ constexpr client::Millis kDiagnosis{1'000};
 /// Asks each server why there is no session, because the client reports only the last server's error.
 asio::awaitable<Failure> explain(std::string server, client::Millis timeout) {
     const auto parsed = parse_server(server);
-    std::vector<asio::awaitable<client::WordAnswer>> questions;
+    std::vector<asio::awaitable<client::FourLetterWordReply>> questions;
     questions.reserve(parsed.hosts.size());
     for (const auto& host : parsed.hosts)
-        questions.push_back(client::ask_word(host, "srvr", std::min(timeout, kDiagnosis)));
+        questions.push_back(client::send_four_letter_word(host, "srvr", std::min(timeout, kDiagnosis)));
     const auto answers = co_await all(std::move(questions));
     std::string text = fmt::format("no session within {} ms", timeout.count());
     for (std::size_t i = 0; i < answers.size(); ++i) {

@@ -46,12 +46,12 @@ asio::awaitable<std::optional<std::string>> ask_admn(const Context& context, cli
     const std::string word = "admn";
     const auto tls = context.client_options().tls;
     const auto timeout = context.settings.timeout;
-    const auto answer = co_await client::ask_word(host, word, timeout, tls, kAdmnBytesMax);
+    const auto answer = co_await client::send_four_letter_word(host, word, timeout, tls, kAdmnBytesMax);
     if (!answer.error || answer.error == asio::error::connection_reset) co_return answer.text;
     if (tls && answer.error != asio::error::timed_out) {
         // --tls-ca may be meant for the endpoint alone. An answer without TLS must not turn TLS off, though.
         const std::optional<client::Tls> none;
-        const auto plain = co_await client::ask_word(host, word, timeout, none, kAdmnBytesMax);
+        const auto plain = co_await client::send_four_letter_word(host, word, timeout, none, kAdmnBytesMax);
         if (client::fields_of(plain.text, ": ")["Protocols"].contains("https")) co_return plain.text;
     }
     co_return std::nullopt;

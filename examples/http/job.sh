@@ -46,7 +46,7 @@ stop_job() {
 lease_lasts() { ((SECONDS < kill_at - grace)); }
 revoke_lease() { if lease_lasts; then kill_at=$((SECONDS + grace)); fi; }
 # SIGPIPE ends only the subshell.
-tell_watchdog() { (echo "$job $kill_at $daemons_spared" >&"$watchdog") 2> /dev/null || true; }
+notify_watchdog() { (echo "$job $kill_at $daemons_spared" >&"$watchdog") 2> /dev/null || true; }
 
 watch_lease() {
     local line
@@ -72,7 +72,7 @@ start_job() {
     (
         trap - INT QUIT
         job=$BASHPID
-        tell_watchdog
+        notify_watchdog
         exec {watchdog}>&-
         export "${mark?}"
         exec "$@"
@@ -85,7 +85,7 @@ start_job() {
 job_result() {
     local code=0
     wait "$job" || code=$?
-    if ((code <= 128)); then daemons_spared=yes && tell_watchdog; fi
+    if ((code <= 128)); then daemons_spared=yes && notify_watchdog; fi
     if signal_job 0; then sleep 0.5 || true; fi     # for a `tee` to write its last lines
     trap - INT
     if [[ $interrupted ]] && ((code == 130)); then kill -INT $$; fi       # only then does a calling script end too

@@ -80,7 +80,7 @@ renew() {
     try 2 POST sessions/renew && lease_lasts || return 0
     [[ $status == 200 ]] || return 1
     note_renewal
-    [[ ! $job ]] || tell_watchdog
+    [[ ! $job ]] || notify_watchdog
     [[ $granted ]] && try 2 GET "raw/$granted" || return 0
     [[ $status != 404 ]]
 }

@@ -14,7 +14,7 @@ TEST_CASE("the cause names one of several servers, and stays until there is a se
     report.unreachable({"a"}, "refused");
     report.connected({"b"});
     CHECK(report.error() == "a:2181: refused");
-    report.greeted(State::kConnectedReadOnly, SessionId{0x1a}, Millis(9));
+    report.established(State::kConnectedReadOnly, SessionId{0x1a}, Millis(9));
     CHECK(report.error().empty());
     report.lost("reset");
     report.disconnected();

@@ -93,7 +93,7 @@ TEST_CASE("a refused session is lost, and a new one is asked for", "[client]") {
     CHECK(talk.protocol.fault() != nullptr);
     CHECK(*unsent == client::Errc::kNotSent);
     talk.disconnect();
-    CHECK(!talk.protocol.over());
+    CHECK(!talk.protocol.terminated());
     CHECK(talk.open().session == SessionId::kNone);
     talk.greet(granted(SessionId{0x52}));
     CHECK(listener.heard() == Strings{"state connected", "state suspended", "state lost", "state connected"});
@@ -125,7 +125,7 @@ TEST_CASE("without renewal the client is over with its session", "[client]") {
     const auto identity = talk.ask(talk.make.add_auth("digest", "a:b", {}));
     talk.open();
     talk.greet(refused());
-    CHECK(talk.protocol.over());
+    CHECK(talk.protocol.terminated());
     CHECK(*identity == client::Errc::kSessionExpired);
     CHECK(talk.protocol.refusal(talk.make.get("/a", {})) == client::Errc::kSessionExpired);
 }
@@ -181,7 +181,7 @@ TEST_CASE("credentials that are refused end the client", "[client]") {
     CHECK(*waiting == client::Errc::kAuthFailed);
     CHECK(talk.protocol.state() == State::kAuthFailed);
     CHECK(talk.protocol.fault() != nullptr);
-    CHECK(talk.protocol.over());
+    CHECK(talk.protocol.terminated());
     talk.disconnect();
     CHECK(talk.protocol.refusal(talk.make.get("/a", {})) == client::Errc::kAuthFailed);
 }
@@ -294,7 +294,7 @@ TEST_CASE("closing ends with the connection, or at once without one", "[client]"
     CHECK(closed->waits() == connected);
     talk.disconnect();
     CHECK(*closed == client::Errc{});
-    CHECK(talk.protocol.over());
+    CHECK(talk.protocol.terminated());
 }
 
 TEST_CASE("a client closed before it is greeted closes the session that it gets", "[client]") {
