@@ -5,18 +5,18 @@
 
 namespace zabd::server {
 
-void ClientShell::open(const net::ServerOptions& options) {
+void ClientShell::open(boost::asio::io_context& io, const net::ServerOptions& options) {
     ZABD_ASSERT(!server_);
-    server_.emplace(parts_.io, options, *this);
-    parts_.core.follow_send_buffers(
+    server_.emplace(io, options, *this);
+    core_.follow_send_buffers(
         [this] { return core::SendBufferUse{server_->queued_bytes_total(), server_->queued_bytes_max()}; });
-    listings_.emplace(parts_.io, parts_.core, *server_);
+    listings_.emplace(io, core_, *server_);
 }
 
 void ClientShell::close() {
     lookups_.clear();
     listings_.reset();
-    parts_.core.follow_send_buffers({});
+    core_.follow_send_buffers({});
     server_.reset();
 }
 
@@ -25,14 +25,14 @@ void ClientShell::connect(const LocalClient& client, net::Descriptor socket) {
     net::ConnectionImage fresh;
     fresh.socket = std::move(socket);
     const auto connection = server_->adopt(std::move(fresh), client.address);
-    parts_.core.give(core::ClientOpened{connection, client.address, 0, client.identities});
+    core_.give(core::ClientOpened{connection, client.address, 0, client.identities});
 }
 
 void ClientShell::look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler) {
     const ConnectionId connection{++lookup_id_last_};
     lookups_.emplace(connection, std::move(handler));
-    parts_.core.give(core::Lookup{{connection, client.address, 0, client.identities}, std::move(query), continues});
-    parts_.feed.settle();
+    core_.give(core::Lookup{{connection, client.address, 0, client.identities}, std::move(query), continues});
+    feed_.settle();
 }
 
 void ClientShell::execute(core::LookupAnswered& output) {
@@ -42,7 +42,7 @@ void ClientShell::execute(core::LookupAnswered& output) {
 }
 
 void ClientShell::execute(core::CheckSaslToken& output) {
-    if (parts_.core->is_connected(output.connection)) parts_.security.execute(output);  // it may have just closed
+    if (core_->is_connected(output.connection)) security_.execute(output);  // it may have just closed
 }
 
 void ClientShell::add_stats(ServerStats& stats) const {
@@ -62,41 +62,35 @@ void ClientShell::add_stats(ServerStats& stats) const {
 }
 
 void ClientShell::on_open(ConnectionId connection, std::string_view address, std::uint16_t port) {
-    parts_.core.give(core::ClientOpened{connection, address, port});
+    core_.give(core::ClientOpened{connection, address, port});
 }
 
 void ClientShell::on_certificate(ConnectionId connection, std::string_view subject) {
-    parts_.core.give(core::ClientCertificate{connection, subject});
+    core_.give(core::ClientCertificate{connection, subject});
 }
 
 void ClientShell::on_frame(ConnectionId connection, std::string_view frame) {
     bytes_received_ += wire::kFramePrefixBytes + frame.size();
-    parts_.core.give_frame({connection, frame});
+    core_.give_frame({connection, frame});
 }
 
 void ClientShell::on_sent(ConnectionId connection, std::size_t bytes) {
-    parts_.core.give(core::SentToClient{connection, bytes});
+    core_.give(core::SentToClient{connection, bytes});
 }
 
 void ClientShell::on_closed(ConnectionId connection) {
-    parts_.security.on_closed(connection);
-    parts_.core.give(core::ClientClosed{connection});
-}
-
-std::optional<std::size_t> ClientShell::word_argument_bytes(net::Word word) const {
-    const auto bytes = server::word_argument_bytes(word);
-    // A word that is not enabled is refused at once: the client may never send the argument.
-    return bytes && !word_enabled(word, parts_.config.words) ? 0 : bytes;
+    security_.on_closed(connection);
+    core_.give(core::ClientClosed{connection});
 }
 
 void ClientShell::on_word(ConnectionId connection, net::Word word, std::string_view argument) {
     ++words_received_;
     bytes_received_ += word.size() + argument.size();
-    parts_.execute_batch();
-    if (auto listing = parts_.words.listing(connection, word)) {
+    feed_.execute_batch();
+    if (auto listing = words_.listing(connection, word)) {
         listings_->add(connection, std::move(listing));
     } else {
-        server_->send(connection, parts_.words.answer(connection, word, argument));
+        server_->send(connection, words_.answer(connection, word, argument));
         server_->close_after_send(connection);
     }
     ++words_sent_;

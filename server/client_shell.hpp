@@ -9,7 +9,6 @@
 
 #include "core/core.hpp"
 #include "net/connection.hpp"
-#include "server/config/config.hpp"
 #include "server/core_driver.hpp"
 #include "server/core_feed.hpp"
 #include "server/monitor/event_log.hpp"
@@ -20,7 +19,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <optional>
 #include <string_view>
@@ -30,22 +28,12 @@ namespace zabd::server {
 
 class ClientShell final : public net::ConnectionEvents {
 public:
-    /// Of the runtime. All must outlive the shell.
-    struct Parts {
-        boost::asio::io_context& io;
-        const Config& config;
-        CoreDriver& core;  // gets the inputs directly, so that a frame costs no second virtual call
-        CoreFeed& feed;    // settles at the end of a turn
-        SecurityShell& security;
-        EventLog& event_log;
-        WordHandler& words;
-        /// Carries out the core's outputs, and writes to no socket. So it may be called while a word is handled.
-        std::function<void()> execute_batch;
-    };
-    explicit ClientShell(Parts parts) : parts_(std::move(parts)) {}
+    /// All arguments must outlive the shell.
+    ClientShell(CoreDriver& core, CoreFeed& feed, SecurityShell& security, EventLog& event_log, WordHandler& words)
+        : core_(core), feed_(feed), security_(security), event_log_(event_log), words_(words) {}
 
     /// Call it once, when the core exists. No port listens yet.
-    void open(const net::ServerOptions& options);
+    void open(boost::asio::io_context& io, const net::ServerOptions& options);
     /// Closes the ports and the sockets that are left, without further inputs for the core.
     void close();
     /// For the ports, and for handing the connections over.
@@ -55,7 +43,7 @@ public:
     void connect(const LocalClient& client, net::Descriptor socket);
     void look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler);
 
-    void execute(core::SendToClient& output) { server_->send(output.connection, parts_.core.bytes_of(output)); }
+    void execute(core::SendToClient& output) { server_->send(output.connection, core_.bytes_of(output)); }
     void execute(core::CloseClient& output) { server_->close_after_send(output.connection); }
     void execute(core::PauseClient& output) { server_->set_reading(output.connection, !output.paused); }
     void execute(core::AwaitSent& output) { server_->await_sent(output.connection); }
@@ -70,20 +58,26 @@ private:
     void on_open(ConnectionId connection, std::string_view address, std::uint16_t port) override;
     void on_certificate(ConnectionId connection, std::string_view subject) override;
     void on_frames_ahead(std::string_view bytes, std::span<const ConnectionId> senders) override {
-        parts_.core->expect(bytes, senders);
+        core_->expect(bytes, senders);
     }
     void on_frame(ConnectionId connection, std::string_view frame) override;
     void on_word(ConnectionId connection, net::Word word, std::string_view argument) override;
-    void on_refused(const net::Refusal& refusal) override { parts_.event_log.write(refusal, parts_.config); }
+    void on_refused(const net::Refusal& refusal) override { event_log_.write(refusal); }
     void on_sent(ConnectionId connection, std::size_t bytes) override;
-    [[nodiscard]] std::size_t frame_bytes_held() const override { return parts_.core->write_bytes(); }
-    void on_unread(ConnectionId connection) override { parts_.core.give(core::ClientUnread{connection}); }
-    void on_buffers_full(bool full) override { parts_.core.give(core::SendBuffersFull{full}); }
+    [[nodiscard]] std::size_t frame_bytes_held() const override { return core_->write_bytes(); }
+    void on_unread(ConnectionId connection) override { core_.give(core::ClientUnread{connection}); }
+    void on_buffers_full(bool full) override { core_.give(core::SendBuffersFull{full}); }
     void on_closed(ConnectionId connection) override;
-    [[nodiscard]] std::optional<std::size_t> word_argument_bytes(net::Word word) const override;
-    void on_turn_end() override { parts_.feed.settle(); }
+    [[nodiscard]] std::optional<std::size_t> word_argument_bytes(net::Word word) const override {
+        return words_.argument_bytes(word);
+    }
+    void on_turn_end() override { feed_.settle(); }
 
-    Parts parts_;
+    CoreDriver& core_;  // gets the inputs directly, so that a frame costs no second virtual call
+    CoreFeed& feed_;
+    SecurityShell& security_;
+    EventLog& event_log_;
+    WordHandler& words_;
     std::uint64_t words_received_ = 0;  // since start or srst
     std::uint64_t words_sent_ = 0;
     std::uint64_t bytes_received_ = 0;  // since start

@@ -14,6 +14,9 @@ public:
     /// Ends the batch: carries out the core's outputs. Do not call it while outputs are being carried out, nor while a
     /// client's frame or four-letter word is being handled.
     virtual void settle() = 0;
+    /// Ends the batch and executes the core's outputs, but writes to no socket. So it may be called while a four-letter
+    /// word is being handled.
+    virtual void execute_batch() = 0;
     /// The log must keep its records after this zxid, because a learner needs them (Core::log_needed).
     [[nodiscard]] virtual Zxid log_needed() const = 0;
 

@@ -124,9 +124,9 @@ private:
     // CoreFeed. The outputs are carried out when the batch ends.
     void give(const core::Input& input) override { core_.give(input); }
     void settle() override;
+    void execute_batch() override;
     [[nodiscard]] Zxid log_needed() const override { return core_->log_needed(); }
 
-    void execute_batch();
     void schedule_deferred_work();
     void send_now();
     void update_time();
@@ -179,9 +179,9 @@ private:
     RateLimitedLog warnings_;
     std::set<std::string> name_warnings_;  // that were logged
     MemoryShell memory_{config_, core_, warnings_};
-    EventLog event_log_{warnings_, config_.ensemble.has_value()};
+    EventLog event_log_{config_, warnings_};
     SecurityShell security_{io_, config_, *this, warnings_};
-    ClientShell clients_{{io_, config_, core_, *this, security_, event_log_, words_, [this] { execute_batch(); }}};
+    ClientShell clients_{core_, *this, security_, event_log_, words_};
     StorageShell storage_{io_, config_, *this};
     std::optional<PeerShell> peers_;  // in an ensemble only
     ReconfigShell reconfig_{io_, config_, *this};
@@ -221,7 +221,7 @@ Result<void> Runtime::Impl::listen(hot_restart::IncomingHandover taken) {
     options.descriptors_max = descriptors.clients;
     options.tls = security_.client_tls();
     if (auto* keys = security_.ticket_keys()) keys->merge(taken.handover.ticket_keys);
-    clients_.open(options);
+    clients_.open(io_, options);
     hot_restart_.emplace(take_over_parts());
     const auto step = [this](const core::Input& input) { core_.restore(input); };
     const bool inherits = !taken.handover.listening.empty();

@@ -58,7 +58,8 @@ void EventLog::write(const core::Event& event, Zxid applied) {
     if (event.kind == core::Event::Kind::kPeerRefused)
         warnings_.warn(LogTopic::kPeerRefused, event.detail, [&] { return event.detail; });
     if (const auto refusal = refusal_of(event))
-        warnings_.warn(*refusal, event.detail, [&] { return refusal_text(event, applied, member_); });
+        warnings_.warn(*refusal, event.detail,
+                       [&] { return refusal_text(event, applied, config_.ensemble.has_value()); });
 }
 
 void EventLog::write(const core::LimitHit& hit) {
@@ -68,10 +69,10 @@ void EventLog::write(const core::LimitHit& hit) {
     warnings_.warn(LogTopic::kClientLimit, key, [&] { return text_of(hit); });
 }
 
-void EventLog::write(const net::Refusal& refusal, const Config& config) {
+void EventLog::write(const net::Refusal& refusal) {
     if (refusal.reason == net::Refusal::Reason::kNotReading)
         ++limit_hits_.at(static_cast<std::size_t>(Limit::kNotReading));
-    warnings_.warn(kind_of(refusal), refusal.address, [&] { return text_of(refusal, net_options(config)); });
+    warnings_.warn(kind_of(refusal), refusal.address, [&] { return text_of(refusal, net_options(config_)); });
 }
 
 bool EventLog::may_log_slow_request() {

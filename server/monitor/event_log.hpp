@@ -16,20 +16,20 @@ namespace zabd::server {
 
 class EventLog {
 public:
-    /// `member`: of an ensemble. `recurring` outlives this.
-    EventLog(RateLimitedLog& warnings, bool member) : warnings_(warnings), member_(member) {}
+    /// The arguments must outlive the object.
+    EventLog(const Config& config, RateLimitedLog& warnings) : config_(config), warnings_(warnings) {}
 
     /// `applied`: the last transaction in this server's tree.
     void write(const core::Event& event, Zxid applied);
     void write(const core::LimitHit& hit);
-    void write(const net::Refusal& refusal, const Config& config);
+    void write(const net::Refusal& refusal);
     [[nodiscard]] const LimitHits& limit_hits() const { return limit_hits_; }
 
 private:
     [[nodiscard]] bool may_log_slow_request();
 
+    const Config& config_;
     RateLimitedLog& warnings_;
-    bool member_;
     LimitHits limit_hits_{};
     std::chrono::steady_clock::time_point second_began_{};
     unsigned slow_requests_ = 0;  // logged since then

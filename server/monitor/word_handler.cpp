@@ -24,43 +24,6 @@ ServerStats with_descriptors(ServerStats stats) {
     return stats;
 }
 
-}  // namespace
-
-WordHandler::WordHandler(const Config& config, const QueryContext& server, ResetStatistics reset)
-    : config_(config), server_(server), reset_(std::move(reset)), trace_mask_(kTraceMask) {}
-
-Listing WordHandler::listing(ConnectionId asker, std::string_view word) const {
-    const bool answered = word_enabled(word, config_.words) && word_answerable(word, server_.core().status());
-    return answered ? listing_for(word, asker, server_, config_) : Listing();
-}
-
-std::string WordHandler::answer(ConnectionId asker, std::string_view word, std::string_view argument) {
-    const auto& core = server_.core();
-    if (!word_enabled(word, config_.words)) return not_enabled_text(word);
-    if (!word_answerable(word, core.status())) return not_serving_text();
-    if (word == "ruok") return "imok";
-    if (word == "admn") return admn_text(config_.admin, admin_port_);
-    if (word == "hlth") return hlth_text(core.status(), server_.stats(), server_.health(std::chrono::seconds(1)));
-    if (word == "isro") return isro_text(core.status());
-    const auto self = config_.ensemble ? std::optional(config_.ensemble->self) : std::nullopt;
-    if (word == "srvr") return srvr_text(core.status(), server_.stats(), self);
-    if (word == "stat") return stat_text(core.status(), server_.stats(), asker).full_text(core.inspect().connections());
-    if (word == "mntr") return mntr_text(core.status(), with_descriptors(server_.stats()));
-    if (word == "conf") return conf_text(config_, server_.stats());
-    if (word == "cons") return cons_text(asker).full_text(core.inspect().connections());
-    if (word == "envi") return envi_text(environment());
-    if (word == "dirs") return dirs_text(server_.stats());
-    if (word == "wchs") return wchs_text(core.inspect().watch_counts());
-    if (word == "hash") return hash_text(core.inspect().digests());
-    if (word == "gtmk") return std::to_string(trace_mask_);
-    if (word == "stmk") return std::to_string(trace_mask_ = mask_of(argument));
-    const bool connections_only = word == "crst";
-    reset_(connections_only);
-    return connections_only ? "Connection stats reset.\n" : "Server stats reset.\n";
-}
-
-namespace {
-
 constexpr std::size_t kLinesPerSlice = 2000;
 constexpr std::size_t kPathBytesPerSlice = 256 << 10;
 constexpr std::size_t kConnectionsPerSlice = 500;
@@ -117,8 +80,7 @@ Listing connection_listing(ConnectionsText form) {
         };
 }
 
-}  // namespace
-
+/// Empty: the word has a short answer.
 Listing listing_for(std::string_view word, ConnectionId asker, const QueryContext& server, const Config& config) {
     if (const auto status = server.core().status(); status.connections > kConnectionsPerSlice) {
         if (word == "cons") return connection_listing(cons_text(asker));
@@ -127,6 +89,47 @@ Listing listing_for(std::string_view word, ConnectionId asker, const QueryContex
     if (word == "dump") return dump_listing(config.first_frame_timeout);
     if (word == "wchc") return by_session_listing();
     return word == "wchp" ? by_path_listing() : Listing();
+}
+
+}  // namespace
+
+WordHandler::WordHandler(const Config& config, const QueryContext& server, ResetStatistics reset)
+    : config_(config), server_(server), reset_(std::move(reset)), trace_mask_(kTraceMask) {}
+
+std::optional<std::size_t> WordHandler::argument_bytes(std::string_view word) const {
+    const auto bytes = word_argument_bytes(word);
+    // A word that is not enabled is refused at once: the client may never send the argument.
+    return bytes && !word_enabled(word, config_.words) ? 0 : bytes;
+}
+
+Listing WordHandler::listing(ConnectionId asker, std::string_view word) const {
+    const bool answered = word_enabled(word, config_.words) && word_answerable(word, server_.core().status());
+    return answered ? listing_for(word, asker, server_, config_) : Listing();
+}
+
+std::string WordHandler::answer(ConnectionId asker, std::string_view word, std::string_view argument) {
+    const auto& core = server_.core();
+    if (!word_enabled(word, config_.words)) return not_enabled_text(word);
+    if (!word_answerable(word, core.status())) return not_serving_text();
+    if (word == "ruok") return "imok";
+    if (word == "admn") return admn_text(config_.admin, admin_port_);
+    if (word == "hlth") return hlth_text(core.status(), server_.stats(), server_.health(std::chrono::seconds(1)));
+    if (word == "isro") return isro_text(core.status());
+    const auto self = config_.ensemble ? std::optional(config_.ensemble->self) : std::nullopt;
+    if (word == "srvr") return srvr_text(core.status(), server_.stats(), self);
+    if (word == "stat") return stat_text(core.status(), server_.stats(), asker).full_text(core.inspect().connections());
+    if (word == "mntr") return mntr_text(core.status(), with_descriptors(server_.stats()));
+    if (word == "conf") return conf_text(config_, server_.stats());
+    if (word == "cons") return cons_text(asker).full_text(core.inspect().connections());
+    if (word == "envi") return envi_text(environment());
+    if (word == "dirs") return dirs_text(server_.stats());
+    if (word == "wchs") return wchs_text(core.inspect().watch_counts());
+    if (word == "hash") return hash_text(core.inspect().digests());
+    if (word == "gtmk") return std::to_string(trace_mask_);
+    if (word == "stmk") return std::to_string(trace_mask_ = mask_of(argument));
+    const bool connections_only = word == "crst";
+    reset_(connections_only);
+    return connections_only ? "Connection stats reset.\n" : "Server stats reset.\n";
 }
 
 void Listings::add(ConnectionId connection, Listing listing) {

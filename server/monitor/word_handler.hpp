@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -26,9 +27,6 @@ namespace zabd::server {
 
 /// Appends the next slice of an answer. False: that was the last one.
 using Listing = std::function<bool(const core::Inspector& core, std::string& text)>;
-/// Empty: the word has a short answer.
-[[nodiscard]] Listing listing_for(std::string_view word, ConnectionId asker, const QueryContext& server,
-                                  const Config& config);
 
 class Listings {
 public:
@@ -57,6 +55,8 @@ public:
 
     void set_admin_port(std::uint16_t port) { admin_port_ = port; }
 
+    /// How many bytes to read after the word. nullopt: there is no such word.
+    [[nodiscard]] std::optional<std::size_t> argument_bytes(std::string_view word) const;
     /// If this is not empty, it is the answer, and answer() must not be called.
     [[nodiscard]] Listing listing(ConnectionId asker, std::string_view word) const;
     /// `asker` marks its own connection in lists.

@@ -12,6 +12,7 @@ namespace {
 struct MuteRuntime final : CoreFeed, QueryContext {
     void give(const core::Input& input) override { driver.give(input); }
     void settle() override { driver.end_batch(); }
+    void execute_batch() override { ++batches; }
     [[nodiscard]] Zxid log_needed() const override { return {}; }
     [[nodiscard]] const core::Core& core() const override { return *driver; }
     [[nodiscard]] ServerStats stats() const override { return {}; }
@@ -22,6 +23,7 @@ struct MuteRuntime final : CoreFeed, QueryContext {
     void look_up(const LocalClient&, core::TreeQuery, bool, LookupHandler) override {}
 
     CoreDriver driver;
+    int batches = 0;
 };
 
 }  // namespace
@@ -33,12 +35,11 @@ TEST_CASE("a word ends the batch, and a reset of the statistics keeps the count 
     MuteRuntime runtime;
     runtime.driver.open({}, {});
     RateLimitedLog warnings;
-    EventLog event_log(warnings, false);
+    EventLog event_log(config, warnings);
     SecurityShell security(io, config, runtime, warnings);
-    int batches = 0;
     WordHandler words(config, runtime, [](bool) {});
-    ClientShell shell({io, config, runtime.driver, runtime, security, event_log, words, [&] { ++batches; }});
-    shell.open({});
+    ClientShell shell(runtime.driver, runtime, security, event_log, words);
+    shell.open(io, {});
     REQUIRE(shell.server().listen("127.0.0.1", 0));
     const auto stats = [&] {
         ServerStats now;
@@ -50,7 +51,7 @@ TEST_CASE("a word ends the batch, and a reset of the statistics keeps the count 
     client.connect({boost::asio::ip::address_v4::loopback(), shell.server().port()});
     client.write_some(boost::asio::buffer("ruok", 4));
     while (stats().words_sent == 0) io.run_one();
-    CHECK(batches == 1);
+    CHECK(runtime.batches == 1);
     CHECK(stats().words_received == 1);
     shell.reset_statistics();
     CHECK(stats().words_received == 0);

@@ -57,6 +57,7 @@ public:
         if (std::holds_alternative<core::HardStateSaved>(input)) ++states_saved;
     }
     void settle() override {}
+    void execute_batch() override {}
     [[nodiscard]] Zxid log_needed() const override { return kZxidUnknown; }
 
     void append(Zxid zxid) {
