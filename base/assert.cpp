@@ -8,7 +8,7 @@
 namespace zabd {
 namespace {
 
-/// SIGALRM ends the process if nobody reads its last words.
+/// SIGALRM ends the process if writing the message blocks.
 constexpr unsigned kPrintSecondsMax = 3;
 
 }  // namespace

@@ -9,7 +9,7 @@ namespace zabd {
 /// Writes `what` to standard error and aborts. For a broken invariant or a failed disk: later results would be unsafe.
 /// If nobody reads standard error, the process ends after a few seconds.
 [[noreturn]] void fatal(std::string_view what);
-/// The same, when the system gives no more memory. It allocates none itself.
+/// Like fatal(), for a failed allocation. It allocates no memory itself.
 [[noreturn]] void out_of_memory();
 
 [[noreturn]] void assertion_failed(const char* condition, const char* file, int line);

@@ -1,7 +1,7 @@
 // An immutable, reference-counted byte string, for example a znode's data.
 //
 // Null      and empty are different values, as on the wire. Both own no memory.
-// Threads   copies may be used and destroyed in different threads. Shared content never changes.
+// Threads   thread-safe: copies may be used and destroyed in different threads. Shared content never changes.
 #pragma once
 
 #include "base/prefetch.hpp"
@@ -56,7 +56,7 @@ public:
         for (int offset = 0; offset <= 128; offset += 64)
             zabd::prefetch(reinterpret_cast<const char*>(block_) + offset);
     }
-    /// Prefetches the count of users, before a copy or destruction.
+    /// Prefetches the reference count, before a copy or destruction.
     void prefetch_count() const { prefetch_to_write(block_); }
 
 private:

@@ -20,8 +20,9 @@ struct HardState {
     Epoch current_epoch = 0;   // the epoch whose initial history is in the log. Never above accepted_epoch
     bool has_history = false;  // log and checkpoint hold all that this server ever acknowledged
     ClusterSecret secret{};
-    /// Set if the checkpoint was made from a snapshot that a ZooKeeper server wrote while transactions went on. Such a
-    /// checkpoint is a state only together with the log up to here. kZxidUnknown: the leader has not said yet how far.
+    /// Set if the checkpoint was made from a snapshot that a ZooKeeper server wrote while transactions were being
+    /// applied. Such a checkpoint is consistent only together with the log up to here. kZxidUnknown: the leader has not
+    /// said yet how far.
     Zxid fuzzy_until{};
     /// That snapshot may also contain transactions that never committed: no leader has confirmed it yet.
     bool provisional = false;

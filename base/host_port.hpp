@@ -26,7 +26,7 @@ namespace zabd {
 
 /// True for an IPv4 or IPv6 address, false for a name. Takes no brackets.
 [[nodiscard]] bool is_ip_address(std::string_view text);
-/// Neither that nor empty.
+/// True if `host` is neither an IP address nor empty.
 [[nodiscard]] bool is_host_name(std::string_view host);
 /// True for localhost, 127.0.0.0/8 and ::1, also when mapped into IPv6. False for any other name, whatever it resolves
 /// to.

@@ -12,7 +12,7 @@ public:
 
     enum class Use {
         kPart,   // only what is touched takes memory
-        kWhole,  // one page fault, and one piece for the processor and the disk, if the kernel has a huge page
+        kWhole,  // one page fault, and contiguous for CPU and disk, if the kernel has a huge page
     };
     explicit HugePage(Use use);
 

@@ -1,4 +1,4 @@
-// A hint to the processor that memory will be used soon.
+// A hint to the CPU that memory will be used soon.
 #pragma once
 
 #include <cstddef>
@@ -11,10 +11,10 @@ inline constexpr auto prefetch = [](const void* address) {
     asm volatile("");  // g++ takes a function that only prefetches for one without effect, and drops its calls
 };
 
-/// For memory that another processor may have in its cache too.
+/// For memory that another CPU may have in its cache too.
 inline void prefetch_to_write(const void* address) {
 #ifdef __x86_64__
-    asm volatile("prefetchw (%0)" : : "r"(address));  // the builtin emits it only for a named processor
+    asm volatile("prefetchw (%0)" : : "r"(address));  // the builtin emits it only for a specific target CPU
 #else
     __builtin_prefetch(address, 1);
     asm volatile("");

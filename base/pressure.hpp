@@ -1,4 +1,4 @@
-// How urgently the consumer of a bounded queue needs its producers to slow down.
+// Backpressure: how urgently the consumer of a bounded queue needs its producers to slow down.
 #pragma once
 
 #include <cstdint>

@@ -15,7 +15,7 @@ enum class ErrorKind {
     kUnsupported,  // well-formed, but of a kind or version that we do not handle
     kBadConfig,    // a configuration value that cannot be used
     kIo,           // the operating system returned an error; the text contains errno
-    kNoSpace,      // no room on the disk
+    kNoSpace,      // no free disk space
     kInUse,        // held by another process
 
     kDamaged = kCorrupt,  // former name, which user programs still use

@@ -1,6 +1,6 @@
-// A queue in one block of memory, for what each request passes through.
+// A ring buffer, for the queues that every request passes through.
 //
-// Purpose   A std::deque allocates for every few elements, and the processor cannot foresee where its next block is.
+// Purpose   A std::deque allocates for every few elements, and the CPU cannot predict where its next block is.
 // Memory    None before the first element. The block doubles when it is full.
 // Validity  Elements move when the ring grows. So the argument of push_back() must not be one of them.
 //           An iterator is an index: it survives push_back(), and means another element after pop_front().

@@ -26,7 +26,7 @@ namespace zabd {
     return text.starts_with("\xef\xbb\xbf") ? text.substr(3) : text;
 }
 
-/// With small letters instead of capitals, in ASCII.
+/// Converts ASCII letters to lower case.
 [[nodiscard]] std::string lowered(std::string_view text);
 
 /// Compares without regard to case, in ASCII.

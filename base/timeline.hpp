@@ -1,5 +1,5 @@
-// Which leadership wrote which transactions. Zxids alone do not say that: data that were copied or rolled back go on
-// with the same zxids as the original. zab/branches.hpp compares.
+// Timelines record which leadership wrote which transactions. Zxids alone cannot, because a copied or rolled-back data
+//           directory reuses the zxids of the original. zab/branches.hpp compares timelines.
 #pragma once
 
 #include "base/ids.hpp"

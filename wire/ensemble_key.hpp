@@ -16,9 +16,9 @@ void mark_as_new(ClusterSecret& key);
 /// The same, with this number for the ensemble.
 void mark_as_new(ClusterSecret& key, std::uint64_t number);
 
-/// The key with the first 16 bytes of `random`. The ensemble's number stays.
+/// Key rotation: replaces the first 16 bytes with those of `random`. The ensemble's number stays.
 [[nodiscard]] ClusterSecret renewed(ClusterSecret key, const ClusterSecret& random);
-/// Whether one key is the other, or was renewed from it.
+/// Whether the keys are equal, or one was rotated from the other.
 [[nodiscard]] bool of_one_ensemble(const ClusterSecret& one, const ClusterSecret& other);
 /// The last eight bytes, with or without a mark.
 [[nodiscard]] std::uint64_t key_number(const ClusterSecret& key);

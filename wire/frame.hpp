@@ -23,7 +23,7 @@ public:
 
     /// The bytes must stay valid until next() returns nullopt. Then it has copied the unfinished rest.
     void feed(std::string_view bytes);
-    /// The next whole frame without its prefix; nullopt if more bytes are needed or the stream has failed.
+    /// The next complete frame without its prefix; nullopt if more bytes are needed or the stream has failed.
     std::optional<std::string_view> next();
 
     [[nodiscard]] bool failed() const { return failed_bytes_.has_value(); }

@@ -1,5 +1,5 @@
-// What a server says of its own health. The core makes the record, the shells add to its warnings, and /readyz, zabctl,
-// the page and the metrics display it.
+// A server's health record. The core builds it, the shells add warnings, and /readyz, zabctl, the admin UI and the
+// metrics display it.
 //
 // Format    Lines of "Name: value", after those of srvr (docs/monitoring.md). A reader skips names that it does not know.
 // Public    Whoever reaches a client port can read it. So texts name no file, no setting's value and no hidden node.
@@ -19,7 +19,7 @@
 
 namespace zabd::wire {
 
-/// kOther, here and below: of a later release.
+/// In both enums, kOther stands for a kind that a later release has added.
 enum class RefusalKind : std::uint8_t { kNotServing, kStalled, kDisk, kMemory, kOther };
 inline constexpr std::array<std::string_view, 4> kRefusalNames{"not_serving", "stalled", "disk", "memory"};
 
@@ -70,9 +70,9 @@ struct HealthRecord {
     std::vector<Learner> learners{};   // of a leader: those that are synchronised
     std::set<ServerId> differing{};    // members that had another digest at the same zxid
     std::set<ServerId> unheard{};      // voters that do not answer on the election port
-    std::optional<Refusal> refusal{};  // nullopt: it takes writes
-    std::vector<Warning> warnings{};   // what will hurt next
-    bool checking = false;             // the warnings about files are being renewed: ask again for these
+    std::optional<Refusal> refusal{};  // nullopt: it accepts writes
+    std::vector<Warning> warnings{};   // problems that need attention soon
+    bool checking = false;             // the files are being rechecked: ask again for their warnings
 
     /// Each returns nullptr if there is none.
     [[nodiscard]] const Learner* learner(ServerId server) const;
@@ -82,7 +82,7 @@ struct HealthRecord {
 };
 
 [[nodiscard]] std::string health_lines(const HealthRecord& record);
-/// nullopt: the text has no record, or not its end. Findings are reduced to printable ASCII.
+/// nullopt: the text has no record, or a truncated one. Findings are reduced to printable ASCII.
 [[nodiscard]] std::optional<HealthRecord> parse_health_lines(std::string_view text);
 
 }  // namespace zabd::wire

@@ -287,7 +287,7 @@ void decode(Decoder& in, T& value) {
 template <class T>
 std::optional<T> decoded(std::string_view in) {
     Decoder decoder(in);
-    std::optional<T> value(T{});  // filled in place: a copy of fields that were just written stalls the processor
+    std::optional<T> value(T{});  // filled in place: a copy of fields that were just written stalls the CPU
     decode(decoder, *value);
     if (decoder.failed()) value.reset();
     return value;

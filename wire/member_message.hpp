@@ -1,5 +1,5 @@
-// Questions between zabd members about their clients and figures, and the answers. They travel in pieces on the election
-// port, to members that have announced it in their report (member_report.hpp, docs/zab.md).
+// Queries between zabd members about their clients and metrics, and the replies. They travel in pieces on the election
+// port, to members that have announced support in their report (member_report.hpp, docs/zab.md).
 #pragma once
 
 #include "base/ids.hpp"

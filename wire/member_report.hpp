@@ -10,7 +10,7 @@
 
 namespace zabd::wire {
 
-/// How far a member has come.
+/// A member's position in the history.
 struct Standing {
     std::int64_t ensemble = 0;
     std::int64_t epoch = 0;  // the current one. 0: not known
@@ -19,12 +19,12 @@ struct Standing {
     static void fields(auto& self, auto&& visit) { visit(self.ensemble, self.epoch, self.zxid); }
 };
 
-/// The largest state that servers have memory for, in bytes. 0: any.
+/// Memory budgets: the largest state that servers can hold, in bytes. 0: unlimited.
 struct MemoryShares {
     std::int64_t own = 0;
-    std::int64_t smallest_voter = 0;  // that the sender knows of, and its share
+    std::int64_t smallest_voter = 0;  // the known voter with the smallest budget, and that budget
     std::int64_t smallest = 0;
-    std::int64_t reach = 0;  // by the memory that the sender has free now. Sent late, where 0.3.0 does not read
+    std::int64_t reach = 0;  // based on the sender's free memory now. Appended where 0.3.0 does not read
 
     static void fields(auto& self, auto&& visit) { visit(self.own, self.smallest_voter, self.smallest); }
     friend bool operator==(const MemoryShares&, const MemoryShares&) = default;
@@ -37,7 +37,7 @@ struct MemberReport {
     Zxid sample_zxid{};  // the last one at which all members keep their digest
     std::int64_t sample_digest = 0;
     bool confirmed = false;  // a majority has the sender's digest
-    bool damaged = false;    // the sender's files are
+    bool damaged = false;    // the sender's files are corrupt
     // After the fields, where 0.2.0 does not read:
     MemoryShares memory{};
     bool takes_messages = true;  // member_message.hpp
@@ -49,9 +49,9 @@ struct MemberReport {
     }
 };
 
-/// For the end of a frame on the election port.
+/// Encodes the report as the trailer of a frame on the election port.
 [[nodiscard]] std::string report_trailer(const MemberReport& report);
-/// Removes it from the frame. nullopt: there is none.
+/// Removes the trailer from the frame and decodes it. nullopt: there is none.
 std::optional<MemberReport> cut_report(std::string_view& frame);
 
 }  // namespace zabd::wire

@@ -80,15 +80,15 @@ struct LearnerInfo {
     bool too_old = false;  // it has sent no such version: ZooKeeper before 3.5
     bool zabd = false;     // the sender is zabd: one ACK or COMMIT may cover several transactions
     // The rest is sent by zabd only:
-    bool no_history = false;  // its disk is empty or was damaged: do not count it until it has synchronised
+    bool no_history = false;  // its disk is empty or was corrupt: do not count it until it has synchronised
     bool mixed = false;       // it knows of a ZooKeeper server in the ensemble
     /// Its history begins with a snapshot that may contain uncommitted transactions. It cannot truncate these.
     bool provisional = false;
     bool intact = false;         // its disk has everything that it ever acknowledged, even if that is nothing
     bool knows_alive = false;    // it understands ALIVE, and answers it
     std::uint64_t ensemble = 0;  // ensemble of its history. 0: it has no history, or does not know
-    bool reconfigures = false;   // it follows changes of the members
-    bool multi_address = false;  // it takes lines with several addresses
+    bool reconfigures = false;   // it supports reconfiguration
+    bool multi_address = false;  // it accepts lines with several addresses
     std::uint8_t priority = 0;   // zabd.leaderPriority
     /// Up to its current epoch. If present, it also understands the clocks in ALIVE.
     std::optional<RecordedEpochs> recorded{};
@@ -102,7 +102,7 @@ struct LeaderInfo {
     std::optional<ClusterSecret> secret;  // the key of session passwords. Present if the leader is zabd
     bool mixed = false;                   // zabd only: it knows of a ZooKeeper server in the ensemble
     bool forms_new = false;               // zabd only: nothing was ever logged in this ensemble
-    bool withholds_secret = false;        // the leader is zabd, but the link is not fit for the key
+    bool withholds_secret = false;        // the leader is zabd, but omits the key because the link lacks TLS
     /// Up to the new epoch. If there are any, it also understands Revalidation::claim.
     RecordedEpochs recorded{};
     Lineage lineage{};      // as the leader has stored it; sent only with the key

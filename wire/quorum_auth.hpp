@@ -1,4 +1,5 @@
-// The packet of a SASL login between servers: after the hello on the election port, and first on the quorum port.
+// The packet of SASL authentication between servers: after the hello on the election port, and first on the quorum
+// port.
 //
 // Format    8 bytes of magic, an int for the status, and a buffer with the token. No length stands before it.
 #pragma once

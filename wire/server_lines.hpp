@@ -1,4 +1,4 @@
-// The members of an ensemble as text: the lines server.N, group.N, weight.N and version. They stand in zoo.cfg, in
+// The members of an ensemble as text: the lines server.N, group.N, weight.N and version. They appear in zoo.cfg, in
 // /zookeeper/config, in reconfig requests and in packets between servers.
 //
 // Errors    ErrorKind::kBadConfig. The text about a single line continues a sentence that begins with this line.
@@ -27,7 +27,7 @@ struct Endpoint {
 /// 0.0.0.0 and the like: every address of a machine, and so none that another machine could dial.
 [[nodiscard]] bool is_wildcard(std::string_view host);
 
-/// Of one server. So many of the longest hosts fit into the hello of an election link.
+/// Per server. This many host names of maximum length fit into the hello of an election link.
 inline constexpr std::size_t kAddressesMax = 7;
 
 /// Where a server listens for the others, in one of its networks.

@@ -15,7 +15,7 @@ namespace zabd::wire {
 
 inline constexpr std::size_t kZookeeperTxnBytesMax = 0xfffff;  // the default of jute.maxbuffer
 
-/// What the ZooKeeper servers of an ensemble take.
+/// What the ZooKeeper servers of an ensemble accept.
 struct ZookeeperDialect {
     bool create2_in_multi = false;
     std::size_t request_bytes_max = kZookeeperTxnBytesMax;  // their jute.maxbuffer

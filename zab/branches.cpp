@@ -22,7 +22,7 @@ const Timeline* find_writer(const Timelines& timelines, Zxid zxid) {
 Relation classify_surplus(const Branch& branch, const Timeline& writer, const Timeline& successor) {
     // A snapshot of ZooKeeper may have counter 0, which names no transaction.
     if (branch.committed > successor.after && branch.committed.counter() != 0) return Relation::kForked;
-    // A server alone commits what it logs.
+    // A standalone server commits everything that it logs.
     if (writer.alone) return branch.last.counter() == kOpenEnd ? Relation::kTail : Relation::kForked;
     // Only an election shows that a proposal never committed. A sole voter may judge only its own.
     return successor.alone || (successor.sole_voter && !writer.sole_voter) ? Relation::kForked : Relation::kTail;

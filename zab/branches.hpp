@@ -1,4 +1,4 @@
-// The test of lineage: how two sets of transactions relate, by the timelines that wrote them (base/timeline.hpp).
+// Detects forks (split brain): compares two histories by the timelines that wrote them (base/timeline.hpp).
 //
 // Why it holds  A leader proposes only when a quorum has stored its timeline, and each later leader descends from a
 //               member of that quorum. So a timeline that wrote anything is in the chain of every later leader, and
@@ -16,11 +16,11 @@
 
 namespace zabd::zab {
 
-/// Of our branch to theirs.
+/// How our branch relates to theirs.
 enum class Relation : std::uint8_t {
     kSame,
     kBehind,  // theirs continues ours
-    kTail,    // the same, but for proposals at our end that never committed
+    kTail,    // like kBehind, but ours ends with proposals that never committed
     kAhead,   // theirs is behind ours, or has such a tail
     kForked,  // each has transactions that the other lacks, and clients may have seen both
     kUnknown,
@@ -35,16 +35,17 @@ enum class Relation : std::uint8_t {
 [[nodiscard]] TimelineId writer_of(const Timelines& timelines, Zxid zxid);
 /// With `next` at the end, and at most kTimelinesMax long.
 [[nodiscard]] Timelines extended(Timelines timelines, const Timeline& next);
-/// The current epoch, without those of a sole voter that wrote nothing. No quorum has vouched for them, so they must not
-/// outrank the transactions that an ensemble has committed meanwhile.
+/// The current epoch, not counting epochs in which a sole voter wrote nothing. No quorum has confirmed those, so they
+/// must not outrank transactions that an ensemble has committed meanwhile.
 [[nodiscard]] Epoch effective_epoch(const Branch& branch, Epoch current);
-/// What the leader of this epoch has, and all that it may still propose.
+/// The branch of this epoch's leader, including every transaction that it may still propose.
 [[nodiscard]] Branch epoch_branch(Timelines timelines, Epoch epoch);
 
 /// "zxid=… on timeline=…", for the operator.
 [[nodiscard]] std::string branch_text(const Branch& branch);
-/// `archived`: the ends of the archive's branches of our history. Whoever serves must include one, or zxids would be
-/// given out twice. Empty: ours does. Else the text continues a sentence that begins with the name of our data.
+/// Detects data that were rolled back. `archived` has the ends of the archived branches of our history. A serving
+/// member must include one of them, or it would reuse zxids. Returns "" if ours does, and otherwise the rest of a
+/// sentence that begins with the name of our data.
 [[nodiscard]] std::string why_behind_archive(const Branch& ours, std::span<const Branch> archived);
 
 }  // namespace zabd::zab

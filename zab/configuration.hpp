@@ -1,6 +1,6 @@
-// One version of the members of an ensemble, checked; and the version that a reconfig request makes of it.
+// A validated version of the ensemble's membership, and the new version that a reconfig request produces.
 //
-// Errors    ErrorKind::kBadConfig, in whole sentences.
+// Errors    ErrorKind::kBadConfig, in complete sentences.
 #pragma once
 
 #include "base/result.hpp"
@@ -19,7 +19,7 @@ namespace zabd::zab {
 
 /// The voters, observers, groups and weights of any ensemble, also of one whose lines zabd itself would refuse.
 Result<Membership> quorums_of(const wire::EnsembleLines& lines);
-/// The same, if zabd can run with these lines.
+/// Like quorums_of(), but fails if zabd cannot run with these lines.
 Result<Membership> membership_of(const wire::EnsembleLines& lines);
 
 /// Whether each server can dial each other one, as far as the lines tell.
@@ -35,8 +35,8 @@ struct Configuration {
     [[nodiscard]] Zxid version() const { return lines.version; }
 };
 
-/// The members after the request, whose condition on the version is not looked at. ErrorKind::kMalformed: a server that
-/// shall leave is not named by a number.
+/// The membership after the request. The caller checks the request's expected version. ErrorKind::kMalformed: a leaving
+/// server is not given by its number.
 Result<Configuration> changed(const wire::EnsembleLines& members, const wire::ReconfigRequest& request, Zxid version);
 
 /// The new members in a reconfig transaction, as text. nullopt: it is another transaction.

@@ -1,11 +1,12 @@
-// Whether this member may go on with the data that it has. It acts on what peer_reports.hpp concludes.
+// Decides whether this member may keep using its data, from the reports of its peers (peer_reports.hpp).
 //
-// Old copy  What a member has reported is committed and on its disk. If it starts with less than another member
-//           remembers of it, it was rolled back, and may have lost what it acknowledged (hazard Z-15). Reports come
-//           before their notification, so it knows before it has counted a vote of that member.
+// Stale     Whatever a member has reported is committed and on its disk. If it starts with less than a peer remembers,
+//           its data directory was rolled back and may have lost acknowledged writes (hazard Z-15). A report precedes
+//           its notification, so the member finds out before it counts that peer's vote.
 // Claimed   A sole voter asks nobody before it leads. If it has always been alone, and an ensemble with another leader
 //           has it as a member, then it has lost or rolled back its data and runs on an outdated zoo.cfg.
-// Repair    of damaged files or of a tree that differs: once a day at most. Their cause may stay, and each one takes room.
+// Repair    Corrupt files or a diverged tree are repaired at most once a day, because the cause may persist and each
+//           repair uses disk space.
 // End       DistrustData comes once at most. From then on the member takes part in no election.
 // Effects   none. Time is an argument.
 #pragma once
@@ -31,11 +32,11 @@ public:
     void on(const ElectionMessage& message, Outputs& out);
     /// Another kind of server may be at the end of the next link.
     void on(const ElectionLink& link) { reporting_.erase(link.peer); }
-    /// A round of the review. Members that report get a report.
+    /// Compares the reports of this interval, and sends ours to the members that send theirs.
     void on(Instant now, const LocalDigests& own, bool serving, Outputs& out);
 
     [[nodiscard]] bool distrusts() const { return distrusts_; }
-    /// Why this member must stop serving at once, and stay out with its data. Empty: it need not.
+    /// Why this member must stop serving at once and keep its data untouched, or "".
     [[nodiscard]] const std::string& claim() const { return claim_; }
     [[nodiscard]] const PeerReports& peer_reports() const { return reports_; }
 

@@ -1,11 +1,11 @@
-// What a server knows about its disk: which writes it still waits for, and whether there is room.
+// Tracks a server's pending disk writes, and whether its disk has free space.
 //
 // Order     The shell answers saves of the hard state in the order in which they were asked for, each one once. The
 //           same holds for rewrites of the log, which are truncations and installations of a snapshot. So counting is
 //           enough.
-// Members   A save that carries other members is pending until it and all saves before it are done. Later saves do not
-//           prolong that.
-// Effects   It has none. Time is an argument, in Replica::uptime().
+// Members   A save that changes the membership is pending until it and all earlier saves are done. Later saves do not
+//           extend that.
+// Effects   none. Time is an argument, in Replica::uptime().
 #pragma once
 
 #include "base/time.hpp"
@@ -16,13 +16,14 @@ namespace zabd::zab {
 class DiskState {
 public:
     void begin_save() { ++saves_pending_; }
-    /// The save that was begun last carries other members.
+    /// Marks the most recent save as a membership change.
     void mark_members();
     void begin_rewrite() { ++rewrites_pending_; }
 
     void finish_save(Instant now);
     void finish_rewrite(Instant now);
-    /// The disk has finished a write, has got one after having none, or works while the shell delays its reports.
+    /// Restarts the stall timer: a write has finished, an idle disk has been given one, or the shell is delaying the
+    /// reports of a working disk.
     void note_progress(Instant now);
     void on(const LogSpaceLow& log) { log_space_low_ = log.low; }
     void on(const DiskFull& disk) { full_ = disk.full; }
@@ -34,7 +35,7 @@ public:
     [[nodiscard]] Instant progress_at() const { return progress_at_; }
     /// See LogSpaceLow.
     [[nodiscard]] bool log_space_low() const { return log_space_low_; }
-    /// There is no room for new transactions.
+    /// There is no disk space for new transactions.
     [[nodiscard]] bool full() const { return full_; }
 
 private:

@@ -29,8 +29,7 @@ bool known_to_differ(Id one, Id other) {
 /// For the case that only one of the two has an ensemble's number.
 bool foreign_without_number(const HistoryIdentity& own, std::int64_t epoch, const wire::Notification& received) {
     const auto other = received.zabd ? received.zabd->ensemble : 0;
-    // The other never had a ZooKeeper server beside it, as we had. So we were not in its ensemble, unless we have its
-    // key.
+    // The peer was never in a mixed ensemble, but we were. So we belong to its ensemble only if we have its key.
     if (other > kLegacyEnsemble && own.key != 0 && own.key != other) return true;
     if (epoch <= 0 || received.epoch <= 0 || received.zxid < 0) return false;
     return (own.ensemble == 0 ? received.epoch - epoch : epoch - received.epoch) > kRestoreEpochGap;

@@ -1,13 +1,14 @@
-// The ids of a whole history. They decide where timelines cannot (branches.hpp): beside ZooKeeper and releases before
-// 0.4.0, before the first write after a restore, and if two chains do not overlap.
+// Cluster IDs, which identify an entire history. They decide where timelines cannot (branches.hpp): with ZooKeeper and
+// releases before 0.4.0, before the first write after a restore, and if two timeline chains do not overlap.
 //
-// Ensemble  All versions announce the number in the key, if the key was marked when the ensemble formed. A server that
-//           took over ZooKeeper's files announces 1, and one that ever had a ZooKeeper server beside it 0.
+// Ensemble  All releases announce the number in the session key, if the key was marked when the ensemble formed. A
+//           server that was migrated in place from ZooKeeper's files announces 1. One that was ever in a mixed ensemble
+//           announces 0.
 // History   Where that number does not tell histories apart, the hard state has an id of its own (base/lineage.hpp). A
-//           restore draws it. A migrated ensemble takes the number of its key, once a quorum has that key and no
-//           ZooKeeper server is a member. 0.2.0 neither stores nor announces this id.
-// Neither   A server with neither id stays out of an ensemble that never had a ZooKeeper server, unless it has that
-//           ensemble's key. It also stays out if the ensemble is more than kRestoreEpochGap ahead.
+//           restore picks it at random. A migrated ensemble takes the number of its key, once a quorum has that key and
+//           no ZooKeeper server is a member. 0.2.0 neither stores nor announces this id.
+// Neither   A server with neither id refuses to join an ensemble that never had a ZooKeeper server, unless it has that
+//           ensemble's key. It also refuses if the ensemble is more than kRestoreEpochGap ahead.
 // Siblings  Members that were restored from one state by several commands may have different ids. As long as one has
 //           logged nothing it has nothing to lose, so it may take a sibling's id. But it votes for no sibling with
 //           records: that may be a member which was missed when the same backup was restored again.
@@ -26,13 +27,14 @@ inline constexpr Epoch kRestoreEpochGap = 500;
 
 /// `last`, here and below: the last zxid of the log. 0: there is no history, or its ensemble is unknown.
 [[nodiscard]] std::uint64_t ensemble_id(const HardState& state, Zxid last);
-/// With the id by which operators and backups know the history, if it has one yet.
+/// The stored lineage, with the id that operators and backups use for the history, if it has one yet.
 [[nodiscard]] Lineage lineage_of(const HardState& state, Zxid last);
-/// The id that a server without one gives its history, when it serves and has its leader's key. None: it is not due.
+/// The id to assign to a history that has none, once the server serves and has its leader's key. kNone: no id is to be
+/// assigned.
 [[nodiscard]] HistoryId id_due(const HardState& state, Zxid last);
 /// The id in this server's reports (peer_reports.hpp); 0: it has none yet.
 [[nodiscard]] std::int64_t reported_id(const HardState& state);
-/// Whether that is `id`, or would be if these data had got their id.
+/// Whether reported_id() is `id`, or will be once this history is given its id.
 [[nodiscard]] bool known_as(const HardState& state, std::int64_t id);
 /// Stores what a zabd leader has sent with its history.
 void adopt_identity(HardState& state, const ClusterSecret& key, const Lineage& leaders);
@@ -47,11 +49,12 @@ struct HistoryIdentity {
 };
 [[nodiscard]] HistoryIdentity identity_of(const HardState& state, Zxid last);
 
-enum class HistoryMatch : std::uint8_t { kSame, kSibling, kForeign };  // the first also if nothing speaks against it
-/// Of the sender of a notification. `epoch`: our current one.
+enum class HistoryMatch : std::uint8_t { kSame, kSibling, kForeign };  // kSame also without evidence
+/// Compares our history with that of a notification's sender. `epoch`: our current epoch.
 [[nodiscard]] HistoryMatch match_history(const HistoryIdentity& own, std::int64_t epoch,
                                          const wire::Notification& received);
-/// Are both known, and different? Then a server with the one history would lose it to a leader of the other.
+/// Whether both IDs are known and differ. A server with one of these histories would lose it by following a leader with
+/// the other.
 [[nodiscard]] bool foreign(const HistoryIdentity& one, const HistoryIdentity& other);
 
 /// Our disk dates from when the ensemble was new, and we have not synchronised since. So it holds everything that we

@@ -1,7 +1,7 @@
 // The inputs and outputs of a Participant.
 //
-// Order     carry outputs out in the order given: first in, first out, for the log, for the hard state and for each
-//           link. Report what the disk did in the order in which it was asked for.
+// Order     execute outputs in the order given: first in, first out for the transaction log, for the hard state and for
+//           each link. Report disk completions in the order of their requests.
 // Links     a link is one connection on the quorum port, between a learner and its leader. Its id is never reused.
 //           Inputs that still come from a closed link are ignored.
 #pragma once
@@ -32,7 +32,7 @@ struct Logged {
     Zxid zxid;
     Bytes txn;
 };
-/// Before Start: what the process knew whose place this one takes.
+/// Before Start, in a hot restart: state from the previous process.
 struct Inherited {
     wire::RecordedEpochs recorded;
 };
@@ -47,11 +47,12 @@ struct Submit {
 /// Leader: check that a quorum still follows us, at some moment after this input. Answered by Confirmed, in order;
 /// never answered if we are no longer the leader.
 struct Confirm {};
-/// Leader: hand leadership over to a follower. Everything proposed so far is finished first, and no new transaction is
+/// Leader: transfer leadership to a follower. Everything proposed so far is finished first, and no new transaction is
 /// accepted meanwhile. If no follower has our whole history within one tick, we continue to lead. Ignored if no
 /// follower could become the leader.
 struct StepDown {};
-/// Leader: all members get another key for session passwords. Ignored unless Participant::why_cannot_rotate_key() is empty.
+/// Leader: rotate the key for session passwords on all members. Ignored unless Participant::why_cannot_rotate_key() is
+/// empty.
 struct RotateKey {
     ClusterSecret random{};
 };
@@ -66,18 +67,19 @@ struct LogTruncated {
 };
 /// The disk works, but the shell delays its LogDurable reports so that the checkpoint can catch up. Not a stalled disk.
 struct LogReportsDelayed {};
-/// The log has too little room to record where sessions are attached, or enough again. A leader that cannot hand over to
-/// a member with room ends its epoch, and one that begins in this state announces an epoch without records.
+/// Whether the transaction log is too short of space to record session attachments. If so, a leader that cannot
+/// transfer leadership to a member with free space ends its epoch, and a new leader announces an epoch without such
+/// records.
 struct LogSpaceLow {
     bool low = false;
 };
 
-/// The core has not applied all that was delivered yet: deliver no more for now. `held` = false: go on.
+/// Backpressure from the core, which has not applied all delivered transactions yet. `held` = false resumes deliveries.
 struct HoldDeliveries {
     bool held = false;
 };
 
-/// The disk has no room left for the log or the checkpoint, beyond what is reserved. Or it has again.
+/// Whether the disk is out of space for the transaction log or the checkpoint, beyond what is reserved.
 struct DiskFull {
     bool full = true;
 };
@@ -96,19 +98,18 @@ struct HardStateSaved {};
 struct LinkOpened {
     LinkId link{};
     bool dialled = false;  // true: we connected, for DialLeader; false: a learner connected to us
-    bool exposed =
-        false;  // not encrypted, though this server's links shall be: the key of session passwords stays off it
+    bool exposed = false;  // unencrypted although TLS is configured: never send the session key on it
 };
 /// The last DialLeader failed.
 struct DialFailed {};
 struct LinkClosed {
     LinkId link{};
 };
-/// Bytes came on the link, and no whole packet yet.
+/// Part of a packet has arrived on the link.
 struct LinkActive {
     LinkId link{};
 };
-/// The peer reads more slowly than we send: too much is waiting on the link. `congested` = false: no longer.
+/// Backpressure on a link: the peer reads more slowly than we send. `congested` = false ends it.
 struct LinkCongested {
     LinkId link{};
     bool congested = false;
@@ -141,7 +142,8 @@ struct SnapshotInstalled {
 struct ElectionMessage {
     ServerId from{};
     wire::Notification notification;
-    /// The sender has not proved that it is a member. It can only claim a sole voter (consistency_check.hpp).
+    /// The sender has not authenticated as a member. Its message can only stop a stale sole voter
+    /// (consistency_check.hpp).
     bool unauthenticated = false;
 };
 /// The election connection to a voter: `up` = true when there is one, false when dialling was refused or it broke.
@@ -150,7 +152,7 @@ struct ElectionLink {
     bool up = false;
 };
 
-/// Before the notification that it came with, if any.
+/// A peer's report. If it arrived with a notification, this input comes first.
 struct ReportReceived {
     ServerId from{};
     wire::MemberReport report;
@@ -160,7 +162,7 @@ struct HeartbeatReceived {
     ServerId from{};
     std::string_view data;  // valid during the step
 };
-/// Learner: these sessions were heard, in the form of an answer to PING. Requires Participant::reports_touches().
+/// Learner: these sessions were touched, in the form of an answer to PING. Requires Participant::reports_touches().
 struct ReportTouches {
     Bytes touches;
 };
@@ -172,7 +174,7 @@ struct DigestSample {
 /// Every kReportInterval: what this member compares with the reports of the others.
 struct LocalDigests {
     std::vector<DigestSample> digests;  // ascending, up to the last state that is durable here
-    bool damaged = false;               // its files are
+    bool damaged = false;               // this member's files are corrupt
     wire::MemoryShares memory{};
 };
 inline constexpr Millis kReportInterval{500};
@@ -231,19 +233,20 @@ struct SendNotification {
 struct SendReport {
     ServerId to{};
 };
-/// The same for the copy of an ALIVE.
+/// Send the copy of an ALIVE, under the same condition.
 struct SendHeartbeat {
     ServerId to{};
     Bytes data;
 };
-/// This member must not go on with its data: stop it, and start it without them or not at all.
+/// This member's data are unsafe to use. Stop it, and either restart it without them or leave it down.
 struct DistrustData {
     enum class Cause : std::uint8_t { kStaleDirectory, kCorruption, kDigestMismatch } cause{};
     std::string why;
 };
 
-/// The snapshot was written while transactions were being applied: it is a consistent state only together with the
-/// transactions that follow it up to NEWLEADER.
+/// The payload of a SNAP packet whose snapshot is fuzzy: it was written while transactions were being applied, and is
+/// consistent only with the transactions that follow up to NEWLEADER. ZooKeeper neither writes nor reads this payload,
+/// so a learner treats every snapshot from a ZooKeeper leader as fuzzy.
 inline constexpr std::string_view kFuzzySnapshot = "zabd fuzzy";
 
 /// Leader: open a checkpoint for this learner. Answered by SnapshotOpened; then SNAP and StreamSnapshot follow.
@@ -300,9 +303,9 @@ struct LearnerChanged {
     bool zabd = false;
     Zxid committed_known{};  // if up to date: it knows that all up to here is committed. COMMITs follow for the rest
 };
-/// The committed or the proposed members are others now: see Participant::members().
+/// The committed or the proposed membership has changed: see Participant::members().
 struct MembersChanged {};
-/// Clients have not been served for a while. Comes again, ever more rarely.
+/// Clients have not been served for a while. Repeated at growing intervals.
 struct Unserved {
     std::string why;
 };
@@ -311,7 +314,7 @@ struct Note {
     std::string text;
     bool warning = false;  // else information
 };
-/// The same, for an error on which the operator must act.
+/// A log line for an error on which the operator must act.
 struct Alarm {
     std::string text;
 };

@@ -10,7 +10,7 @@
 namespace zabd::zab {
 namespace {
 
-constexpr Millis kNotifyInterval{1000};  // between two calls of a leader to absent members
+constexpr Millis kNotifyInterval{1000};  // between a leader's announcements to absent members
 constexpr std::uint64_t kSilentRoundsPerProbe = 6;
 
 }  // namespace

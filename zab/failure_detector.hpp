@@ -1,14 +1,15 @@
-// What a server that has a role asks the other members on the election port, and what it concludes from their answers.
+// Decides when a leader or learner should leave its role early, by polling the other members on the election port.
 //
-// Backing   From the end of our election until the connections that it should lead to, we ask whether the others stand
-//           behind its winner. If too few do, the role ends (failure_detector.hpp).
-// Silence   A learner that misses its leader and a leader that misses its quorum ask the voters. They leave their role
-//           if a quorum has given the leader up, or has been answering for Options::silence (failure_detector.hpp).
-// Absent    A leader tells absent members where it is, because one that was away may know none of the others any more.
-// Unheard   Voters that serve send each other reports. If those of one stay out, we call it, which also renews a broken
-//           link. So a blocked election port shows before an election needs it.
-// ZooKeeper ends an election, or repeats its vote, only after a silence. So one that looks for a leader hears none of this
-//           from a voter. It gets answers to its own notifications.
+// Support   Between the end of an election and the quorum connections that should follow, we ask whether the others
+//           support its winner. If too few do, the role ends (WinnerSupport).
+// Silence   A learner that misses its leader's heartbeats, or a leader that misses its quorum's, polls the voters. It
+//           leaves its role if a quorum has abandoned the leader, or has been reachable for Options::silence (PreVote).
+// Absent    A leader announces itself to absent members, because a member that was down may no longer know any of the
+//           others.
+// Unheard   Serving voters exchange reports. If a voter's reports stop, we probe it, which also reconnects a broken
+//           link. So a blocked election port is noticed before an election needs it.
+// Mixed     ZooKeeper ends an election, or resends its vote, only after a quiet period. So a voter sends none of these
+//           polls to a LOOKING ZooKeeper server, and only answers its notifications.
 #pragma once
 
 #include "base/ids.hpp"
@@ -30,13 +31,14 @@
 
 namespace zabd::zab {
 
-/// Which voters still stand behind a server that was elected and does not serve yet.
+/// Tracks which voters still support an election's winner that does not serve yet.
 ///
-/// Why       an election ends at each voter by itself, from votes that may be out of date. So a winner may wait for voters
-///           that have begun the next round or follow another server, and a voter for a winner that never took itself for
-///           one. Until they are connected, both ask the others, and give up after a second instead of init_limit.
-/// Counting  a zabd server counts if it has lately said that it follows that server, or leads. A ZooKeeper server does not
-///           answer, so its vote in the deciding round counts until it says something else.
+/// Why       Each voter ends an election on its own, from votes that may be stale. So a winner may wait for voters that
+///           have started the next round or follow another server, and a voter may wait for a winner that never
+///           considered itself elected. Until they are connected, both poll the others, and time out after a second
+///           instead of init_limit.
+/// Counting  A zabd server counts if it has recently reported that it follows the winner, or is the winner and leads. A
+///           ZooKeeper server does not answer polls, so its vote in the deciding round counts until it sends another.
 /// Effects   none. Time is an argument.
 class WinnerSupport {
 public:
@@ -45,7 +47,7 @@ public:
     /// `timeout`: how long an answer counts, and how long the first one may take.
     explicit WinnerSupport(Millis timeout) : timeout_(timeout) {}
 
-    /// What another server says about itself, at any time.
+    /// Records another server's notification. Call it in every phase.
     void on(Instant now, const ElectionMessage& message);
     /// Our election has ended.
     void begin(Instant now, ServerId winner, std::int64_t round);
@@ -55,7 +57,7 @@ public:
     /// The others have had the time to answer.
     [[nodiscard]] bool due(Instant now) const { return now - begun_at_ > timeout_; }
     [[nodiscard]] std::set<ServerId> supporters(Instant now) const;
-    /// By its last message.
+    /// Judged by the server's last notification.
     [[nodiscard]] bool is_zabd(ServerId server) const;
 
 private:
@@ -74,28 +76,29 @@ private:
     Instant ask_at_{};
 };
 
-/// Whether a server that misses its leader, or a leader that misses its quorum, can gain anything by leaving its role.
+/// Decides whether an election could succeed, before a learner that misses its leader or a leader that misses its
+/// quorum leaves its role. It has the purpose of Raft's pre-vote.
 ///
-/// Why       a server whose machine has stopped, or whose cable is cut, closes no connection. sync_limit notices it after
-///           many seconds. A learner that has not heard its leader for Options::silence may itself be the one that is cut
-///           off, so it asks all voters, and leaves the leader at once only if a quorum misses it too. If it does not
-///           even reach a quorum, no election could succeed. So it stays, and a stall costs no epoch.
+/// Why       A server that has lost power or its network closes no connection, and sync_limit expires only after many
+///           seconds. But a learner that has not heard its leader for Options::silence may itself be partitioned. So it
+///           polls all voters, and leaves at once only if a quorum misses the leader too. If it cannot even reach a
+///           quorum, no election could succeed. Then it keeps its role, so that a stall does not cost an epoch.
 /// Counting  a voter misses the leader if it says so, or if it follows another leader or none. An answer counts for
 ///           kFresh. ZooKeeper's servers and older versions do not answer: with too many of them, sync_limit decides.
 /// Effects   none. Time is an argument.
 class PreVote {
 public:
     static constexpr Millis kPollInterval{100};
-    static constexpr Millis kFresh{350};  // three questions, one of which may be late
+    static constexpr Millis kFresh{350};  // three polls, one of which may be late
 
     PreVote(ServerId self, Membership membership) : self_(self), membership_(std::move(membership)) {}
 
-    /// What another server says about itself.
+    /// Records another server's notification.
     void on(Instant now, const ElectionMessage& message);
     /// Whether to ask now. True at most every kPollInterval.
     [[nodiscard]] bool asks(Instant now);
-    /// We miss this leader. Does a quorum, too? Only voters that have left it count if we are the leader, or after
-    /// an outage of the whole network: then the others may hear it again in a moment.
+    /// Whether a quorum misses this leader, as we do. If we are the leader, or the whole network was just down, only
+    /// voters that have already left it count, because the others may hear it again in a moment.
     [[nodiscard]] bool by_quorum(Instant now, ServerId leader) const;
     /// For how long a quorum has been answering. Call it at every tick until contact_restored().
     [[nodiscard]] Millis quorum_reachable_for(Instant now);
@@ -125,14 +128,14 @@ public:
     /// The arguments outlive this.
     FailureDetector(const Replica& replica, Voter& voter);
 
-    /// What another server says about itself, at any time.
+    /// Records another server's notification. Call it in every phase.
     void on(Instant now, const ElectionMessage& message);
     void on(const ElectionLink& link) { looking_zookeepers_.erase(link.peer); }
-    /// The committed members are others now.
+    /// Call it when the committed membership has changed.
     void update_members();
     /// Our election has ended.
     void begin(Instant now, ServerId winner);
-    /// At every tick. They return why the role must end; nullopt: it goes on.
+    /// Call one of these at every tick. It returns why the role must end, or nullopt.
     [[nodiscard]] std::optional<std::string> check(Instant now, const Leader& leader, Outputs& out);
     [[nodiscard]] std::optional<std::string> check(Instant now, Learner& learner, Outputs& out);
 
@@ -142,7 +145,7 @@ public:
     void probe_silent_voters(bool serving, Outputs& out);
     [[nodiscard]] std::set<ServerId> unheard() const;
 
-    /// By its last message.
+    /// Judged by the server's last notification.
     [[nodiscard]] bool is_zabd(ServerId server) const { return support_.is_zabd(server); }
 
 private:

@@ -7,7 +7,7 @@
 namespace zabd::zab {
 namespace {
 
-/// Link ids begin anew in each process, so the token has the time too.
+/// Link ids restart in each process, so the token also includes the time.
 std::int64_t token_of(Instant opened, LinkId link) {
     const auto ms = static_cast<std::uint64_t>(opened.time_since_epoch().count());
     return static_cast<std::int64_t>((ms << 16) + std::to_underlying(link));

@@ -1,7 +1,8 @@
-// The ALIVE packets of one quorum link, in both directions.
+// The heartbeats (ALIVE packets) of one quorum link, in both directions. Only zabd servers exchange them.
 //
-// Two ways  ALIVE on the quorum link waits after all data that were sent before it. So a copy goes over the election
-//           link, and the receiver takes whichever comes first. Copies may get lost; the quorum link loses nothing.
+// Two ways  On the quorum link an ALIVE suffers head-of-line blocking behind earlier data. So a copy goes over the
+//           election link, and the receiver takes whichever comes first. Copies may get lost; the quorum link loses
+//           nothing.
 // Identity  A copy counts only if it has the token that ALIVEs on this quorum link have. A peer that sends no token
 //           gets no copies.
 // Order     next() returns no ALIVE twice, and none after a later one. It skips none that has a report of touched
@@ -24,9 +25,10 @@
 
 namespace zabd::zab {
 
-/// The core gets the time every 100 ms if nothing else happens, so this is how often ALIVE is sent at most.
+/// The shortest interval between two ALIVEs. An idle core is stepped only every 100 ms, and then sends them less often.
 inline constexpr Millis kHeartbeatInterval{50};
-/// With a peer that does not know wire::Alive: the data of a learner's ALIVE while its disk is full. Else there are none.
+/// The payload of a learner's ALIVE while its disk is full, if the peer does not understand wire::Alive. Otherwise such
+/// a peer gets an empty payload.
 inline constexpr std::string_view kDiskFull = "full";
 
 class Heartbeats {
@@ -44,7 +46,7 @@ public:
     /// Call it after each of the two above, until it returns nullopt.
     [[nodiscard]] std::optional<wire::Alive> next();
 
-    /// The peer reads all fields of wire::Alive, and takes copies.
+    /// The peer reads all fields of wire::Alive, and accepts copies.
     [[nodiscard]] bool peer_is_current() const { return peer_token_.has_value(); }
 
 private:
@@ -58,13 +60,14 @@ private:
     std::map<std::int64_t, wire::Alive> copies_;  // by number
 };
 
-/// Proof that a link has worked in both directions at some time. Hearing a peer proves little: its packets may have
-/// waited in the network, or for a process that was stopped.
+/// Proves that a link worked in both directions at a known time; leases rest on this. Receiving a packet is not enough,
+/// because it may have been delayed in the network or while a process was paused.
 ///
-/// Rule      each ALIVE has its sender's clock, and the echo of the last clock that the sender got. So an echo of time t
-///           shows that the peer has heard us, on this link, at t or later. Clocks are never compared with each other.
-/// Leader    it sets its echoes back to when a quorum last confirmed it. So a learner of a leader that is cut off is
-///           confirmed no longer than that leader.
+/// Rule      Each ALIVE carries its sender's clock and echoes the last clock that the sender received. So an echo of
+///           time t shows that the peer has heard us, on this link, at t or later. Clocks are never compared with each
+///           other.
+/// Leader    A leader backdates its echoes to when a quorum last confirmed it. So the lease of a learner never outlasts
+///           that of a partitioned leader.
 /// Effects   none. Time is an argument.
 class ClockEcho {
 public:

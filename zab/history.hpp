@@ -46,7 +46,7 @@ public:
 
     /// The record that follows `after`, if the window has it. Valid until the next change.
     [[nodiscard]] const LogRecord* next(Zxid after) const;
-    /// The records after this one will be copied soon, one by one. The log's thread has used them last.
+    /// Prefetches the records after this one, which will soon be copied in order. The log's thread touched them last.
     void expect_next(Zxid after) const;
     /// Drops the oldest records of the window, none above `up_to`, until the others take at most `bytes_max`.
     void trim(std::size_t bytes_max, Zxid up_to);

@@ -7,7 +7,7 @@ namespace {
 
 constexpr Millis kSampleEvery{50};
 constexpr int kDecay = 10;
-constexpr Millis kPeakMax{6000};  // so a member is forgiven within a minute
+constexpr Millis kPeakMax{6000};  // so a peak decays within a minute
 
 }  // namespace
 

@@ -1,4 +1,4 @@
-// How far a member is behind its ensemble, in time. docs/zab.md lists what depends on it.
+// Replication lag: how far a member is behind its ensemble, in time. docs/zab.md lists what depends on it.
 //
 // Current   The age of the oldest committed transaction that the member has not finished, or the time for which it has
 //           had work and finished none, whichever is longer. A backlog that the whole quorum shares is not committed,
@@ -21,13 +21,14 @@ public:
     static constexpr Millis kSlow{1000};
     /// A member with less recent lag keeps up.
     static constexpr Millis kNegligible{200};
-    /// Assumed of a learner that has just joined, and may be restarting again and again. It decays within 3 s.
+    /// The initial recent lag of a learner that has just joined, because it may be in a crash loop. It decays within 3
+    /// s.
     static constexpr Millis kUnproven{500};
 
     struct Progress {
         Zxid committed;     // by the ensemble
         Zxid finished;      // by the member
-        Millis stalled{0};  // it has had work for so long, and finished none
+        Millis stalled{0};  // how long pending work has made no progress
     };
     /// At every tick.
     void measure(Instant now, const Progress& progress);

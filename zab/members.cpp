@@ -10,7 +10,7 @@
 namespace zabd::zab {
 namespace {
 
-/// Of a text that was checked when it came from outside.
+/// Parses a text that was validated when it was received.
 Configuration trusted(std::string_view text) {
     auto members = Configuration::parse(text);
     if (!members) fatal("cannot read the members of the ensemble: " + members.error().where);
@@ -146,7 +146,7 @@ MembersConflict members_conflict(const wire::EnsembleLines& recorded, const Conf
         if (!dynamic) return membership.has_quorums_of(*former) ? kNone : kReconfigIgnored;
         return dynamic->version == recorded.version && *dynamic != recorded ? kVersionReused : kNone;  // the newer win
     }
-    // An observer commits nothing, and a single server leaves nobody behind.
+    // An observer commits nothing, and a former standalone server has no peers to omit.
     if (!membership.votes(self) || recorded.servers.size() == 1) return kNone;
     std::set<ServerId> left_out;
     for (const auto voter : former->voters())

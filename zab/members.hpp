@@ -1,11 +1,12 @@
-// The members of the ensemble as this server knows them: the committed ones, and a change that is under way.
+// The ensemble's membership as this server knows it: the committed one, and a reconfiguration in progress.
 //
 // Source    Shraer, Reed, Malkhi, Junqueira: Dynamic Reconfiguration of Primary/Backup Clusters (2012); docs/zab.md.
 // Committed their version only grows. They may be newer than our log: other servers tell us of them.
 // Proposed  a reconfig transaction in our log that we do not know to be committed. Or members that NEWLEADER announced
 //           without such a transaction: the first version of an ensemble, or a change inside a ZooKeeper's snapshot.
 //           There is one at most, because a leader proposes a change only when the one before is committed.
-// Own line  a file may have 0.0.0.0 for its own server, which no other could dial. Their files have its addresses.
+// Own line  a server's file may give its own address as 0.0.0.0, which no peer can dial. The peers' files have its real
+//           addresses.
 // Fixed     without reconfiguration the members are those of the options, and every change is ignored.
 #pragma once
 
@@ -36,23 +37,24 @@ public:
     [[nodiscard]] const Configuration& committed() const { return committed_; }
     [[nodiscard]] const std::optional<Configuration>& proposed() const { return proposed_; }
     [[nodiscard]] const Configuration& latest() const { return proposed_ ? *proposed_ : committed_; }
-    /// During a change, a quorum is one of the old members and of the new ones at once.
+    /// The joint configuration: during a reconfiguration, a quorum needs a quorum of both the old and the new members.
     [[nodiscard]] const Membership& joint() const { return joint_; }
     /// Grows with every change of the above.
     [[nodiscard]] std::uint64_t revision() const { return revision_; }
     /// For the hard state: all that a start cannot find in the log. Fixed members have version 0.
     [[nodiscard]] std::string stored() const;
 
-    /// Whether these are older members with other quorums. A server that goes by them must not lead us.
+    /// Whether ours supersedes this membership, which is older and has different quorums. A server that uses it must
+    /// not lead us.
     [[nodiscard]] bool supersede(std::string_view config_text) const;
-    /// Whether these are a sole voter's first members, while ours have a version and other voters. It has forgotten the
-    /// ensemble, and gave itself that version.
+    /// Whether this is a sole voter's first membership, while ours has a version and other voters. Such a server has
+    /// forgotten the ensemble and assigned that version itself.
     [[nodiscard]] bool is_stale_sole_voter(std::string_view config_text) const;
 
     /// The members of our file under their first version, with our addresses in place of a wildcard if we know them.
     [[nodiscard]] Configuration first_version(Zxid version) const;
 
-    /// Another server goes by these members.
+    /// Learns our own addresses from the membership that another server uses.
     void note_own_line(std::string_view config_text);
     /// A transaction enters our log. If it has invalid members, nothing changes.
     Result<void> log(Zxid zxid, std::string_view txn);
@@ -81,12 +83,11 @@ private:
 
 // Whether a server may start with the members of its configuration, given those that its data have recorded.
 //
-// Rule      Members change in the way in which they were made. Those with a version change only by a reconfig. Those
-//           from a file change with the file, unless it leaves out a quorum of them: that quorum could go on
-//           committing, and the history would fork.
+// Rule      A membership with a version changes only by a reconfig. One from a file changes with the file, unless the
+//           new file omits a quorum of the old voters: that quorum could keep committing, which is split brain.
 // Limits    Servers are compared by number, because addresses may change. A file may add any number of voters.
 
-/// In Members::stored().
+/// Separates the committed from the announced membership in Members::stored().
 inline constexpr std::string_view kBeforeAnnounced = "\n\n";
 
 struct ConfiguredMembers {

@@ -27,7 +27,7 @@ public:
     Membership(const std::map<ServerId, std::int64_t>& group_of_voter, const std::map<ServerId, std::int64_t>& weights,
                std::set<ServerId> observers = {});
 
-    /// The members of both. A quorum is one of each.
+    /// The joint configuration: it has the members of both, and needs a quorum of each.
     static Membership joint(const Membership& one, const Membership& other);
 
     [[nodiscard]] const std::set<ServerId>& voters() const { return voters_; }

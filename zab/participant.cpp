@@ -22,7 +22,7 @@ namespace zabd::zab {
 
 namespace {
 
-/// When to say why clients are not served: some seconds after it began, and then ever more rarely.
+/// Schedules the log line that says why clients are not served: first after a few seconds, then at growing intervals.
 class UnservedReport {
 public:
     static constexpr Millis kFirst{5000};
@@ -325,7 +325,8 @@ void Participant::Impl::on(const ElectionLink& link, Outputs& out) {
     consistency_check.on(link);
     failure_detector.on(link);
     voter.on(now, link, out);
-    // A ZooKeeper server with quorum.auth.enableSasl says nothing until it sees whether our first bytes are a login.
+    // A ZooKeeper server with quorum.auth.enableSasl sends nothing until it sees whether our first bytes begin SASL
+    // authentication.
     if (link.up && serving && replica.hard_state().mixed()) notify(link.peer, out);
     if (learner && !link.up && link.peer == learner->leader()) learner->on_leader_lost();
 }

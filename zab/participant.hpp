@@ -2,10 +2,10 @@
 //
 // Source    Junqueira, Reed, Serafini: Zab (DSN 2011), in the form of ZooKeeper 3.5 and later: docs/zab.md.
 // Effects   none. Events come in through step(); work to be done goes out through `out`, in order (events.hpp).
-// Disk      packets that must wait for the disk are held back in here. The shell only carries outputs out in order.
-// Alone     a standalone server leads from the start, on the same code path: its own disk is the quorum. It
-//           keeps its epoch across restarts and continues to count; shortly before the counter runs out it goes on with
-//           counter 1 of the next epoch.
+// Disk      packets that must wait for the disk are held back in here. The shell only executes outputs in order.
+// Alone     a standalone server leads from the start, on the same code path: its own disk is the quorum. It keeps its
+//           epoch across restarts and continues to count; shortly before the counter runs out it rolls over to counter
+//           1 of the next epoch.
 // Errors    none returned. An invalid or unexpected packet closes the peer's link; a broken invariant aborts.
 // Time      an argument of every step; only differences count.
 // Invariants delivered <= committed. Only a learner that serves delivers what is not durable in its own log. Nothing
@@ -29,7 +29,7 @@
 
 namespace zabd::zab {
 
-/// Highest counter that is used in an epoch. The rest is room for transactions that may be in flight.
+/// Highest counter that is used in an epoch. The rest is reserved for transactions that may be in flight.
 inline constexpr Counter kCounterMax = 0xffffffff - (Counter{1} << 20);
 /// Epochs are signed numbers on the wire. No server accepts this one, as there would be no epoch for the next leader.
 inline constexpr Epoch kEpochMax = 0x7fffffff;
@@ -45,8 +45,8 @@ struct Options {
     Millis tick{2000};
     int init_limit = 10;  // ticks without progress that discovery and synchronisation may last
     int sync_limit = 5;   // ticks that a peer may be silent, or a member lag
-    /// The same for a zabd server that a quorum misses, and for a quorum of them that its leader misses. They tell each
-    /// other ten times a second that they are alive. 0: only sync_limit counts.
+    /// The heartbeat timeout between zabd servers, which send ten heartbeats a second. It applies to a leader that a
+    /// quorum misses, and to a quorum that its leader misses. 0: only sync_limit applies.
     Millis silence{700};
     Counter counter_max = kCounterMax;        // lower in tests
     std::size_t window_bytes_max = 32 << 20;  // of records kept in memory for learners that lag a little
@@ -55,13 +55,13 @@ struct Options {
     std::function<Millis()> zookeeper_delay{};
     bool reconfigurable = false;     // the members may change. The first ones are those of `config_text`
     bool standalone_enabled = true;  // false: a single voter is an ensemble, and elects itself
-    bool multi_address = false;      // this server takes lines with several addresses
+    bool multi_address = false;      // this server accepts lines with several addresses
     wire::ZookeeperDialect zookeeper{};
     std::uint8_t priority = 0;  // of the voters that are up to date, one with the highest shall lead
-    bool repairs = true;  // damaged files, or a tree that differs from the majority's, are a reason for DistrustData
-    std::optional<Instant> repaired_at{};  // when they last were
+    bool repairs = true;        // corrupt files, or a tree that differs from the majority's, cause DistrustData
+    std::optional<Instant> repaired_at{};  // when that last happened
 
-    bool serves_read_only = false;  // without a role, so a partitioned member gains by leaving it
+    bool serves_read_only = false;  // read-only mode needs no role, so a partitioned member should leave its own
     /// Random, and another at each start. 0: this server keeps no timelines, like releases before 0.4.0.
     std::uint64_t timeline_seed = 0;
     std::vector<Branch> archived{};  // at the start: see why_behind_archive()
@@ -88,7 +88,7 @@ struct LearnerStatus {
     bool observes = false;
     bool up_to_date = false;     // synchronised
     Zxid acked{};                // durable in its log. Observers do not report this: last one sent
-    bool multi_address = false;  // it takes lines with several addresses, or is ZooKeeper, which does not say
+    bool multi_address = false;  // it accepts lines with several addresses; assumed of ZooKeeper
     Millis lag{0};
     LinkId link{};
     bool checks_lines = false;  // see wire::LearnerInfo
@@ -106,7 +106,7 @@ public:
     /// Appends to `out`.
     void step(Instant now, const Input& input, std::vector<Output>& out);
 
-    /// Leader: Submit is allowed now. Not while the members change, or the epoch or the leadership is being handed over.
+    /// Leader: Submit is allowed now. It is not during a reconfiguration, an epoch rollover or a leadership transfer.
     [[nodiscard]] bool accepts() const;
     /// Leader: the zxid of the next Submit.
     [[nodiscard]] Zxid next_zxid() const;
@@ -117,7 +117,7 @@ public:
     [[nodiscard]] std::string why_not_serving() const;
     /// See DiskFull.
     [[nodiscard]] bool disk_full() const;
-    /// We do not serve, and our data are worse than stale: the ensemble serves another history.
+    /// We do not serve because the ensemble serves a different history. Our data are not merely stale.
     [[nodiscard]] bool diverged() const;
     /// We lead, and have heard a quorum within the last tick.
     [[nodiscard]] bool hears_quorum() const;
@@ -127,14 +127,15 @@ public:
     [[nodiscard]] std::set<ServerId> unheard() const;
     /// See Replica::uptime().
     [[nodiscard]] Instant uptime() const;
-    /// Our own.
+    /// This server's replication lag.
     [[nodiscard]] const Lag& lag() const;
     /// We have lagged by half of sync_limit, and have not served with less since. Clients should not wait for us.
     [[nodiscard]] bool lagging() const;
     /// Learner: our leader expects touched sessions through ReportTouches, and not in the answers to its PINGs.
     [[nodiscard]] bool reports_touches() const;
     /// The latest time at which we are known to have served in the ensemble's newest epoch, and to have been heard by
-    /// its leader (heartbeats.hpp). Beside servers that do not echo our clock it is an estimate. At first, the start.
+    /// its leader (heartbeats.hpp). With peers that do not echo our clock it is an estimate. Initially it is the start
+    /// time.
     [[nodiscard]] Instant confirmed_at() const;
     /// The epochs up to our current one whose leaders have recorded attachments.
     [[nodiscard]] const wire::RecordedEpochs& recorded() const;
@@ -145,9 +146,9 @@ public:
     [[nodiscard]] const LogRecord* record_after(Zxid zxid) const;
     [[nodiscard]] const Members& members() const;
     [[nodiscard]] const PeerReports& peer_reports() const;
-    /// Leader: why these members could not go on now; empty: they could.
+    /// Leader: why this membership would have no working quorum now, or "".
     [[nodiscard]] std::string why_cannot_reconfigure(const Membership& next) const;
-    /// Leader: a learner that would not follow a change of the members.
+    /// Leader: a learner that does not support reconfiguration.
     [[nodiscard]] std::optional<ServerId> learner_with_fixed_members() const;
     [[nodiscard]] Zxid zxid_proposed() const;  // last one in our log, durable or not
     [[nodiscard]] Zxid zxid_durable() const;

@@ -1,8 +1,7 @@
-// What members tell each other of their states, and what one concludes about its own (docs/zab.md).
+// The state reports that members exchange, and what this member concludes from them about its own data (docs/zab.md).
 //
-// Memory    A report tells its receiver how far the sender last knew it to be.
-// Odd one   A member whose digest differs from that of a majority, which agrees within itself and has the same history,
-//           has the wrong tree.
+// Position  A report tells its receiver the last position that the sender saw it at, which exposes a rollback.
+// Digests   If a majority with the same history agrees on a digest and this member has another, its tree has diverged.
 // Effects   none. Time passes in rounds.
 #pragma once
 
@@ -20,7 +19,7 @@ namespace zabd::zab {
 class PeerReports {
 public:
     static constexpr int kFreshRounds = 4;        // an older report does not count
-    static constexpr int kRepairDelayRounds = 6;  // longer, so that two members with damage hear of each other first
+    static constexpr int kRepairDelayRounds = 6;  // longer, so that two corrupt members hear of each other first
 
     struct Own {
         wire::Standing standing{};            // empty while this member does not serve
@@ -38,16 +37,16 @@ public:
 
     /// How many members had our digest, or another one, at the last zxid that could be compared.
     [[nodiscard]] std::size_t count(bool agreeing) const;
-    /// The latter, each with that zxid.
+    /// The members with a different digest, each with the zxid of the comparison.
     [[nodiscard]] std::map<ServerId, Zxid> differing() const;
-    /// What the server has last said of its memory, however long ago: it must be able to come back. If this
-    /// process has never heard it: what others say of it. 0: nothing.
+    /// The memory budget that the server last reported, however long ago, because it must be able to rejoin. If this
+    /// process has never heard from it, the budget that others have relayed. 0: unknown.
     [[nodiscard]] std::uint64_t state_bytes_max_of(ServerId server) const;
     /// See wire::MemoryShares. 0 unless the server serves with this one.
     [[nodiscard]] std::uint64_t memory_reach_of(ServerId server) const;
     /// Whether each of them has announced czxid conditions in its last report, however long ago.
     [[nodiscard]] bool all_check_czxids(const std::set<ServerId>& servers) const;
-    /// This member is damaged or the odd one, and a majority without it is well.
+    /// This member is corrupt or has diverged, and a majority without it is healthy.
     [[nodiscard]] bool needs_repair() const { return rounds_to_repair_ <= 0; }
 
 private:
@@ -66,7 +65,7 @@ private:
     ServerId self_;
     Own own_;
     std::map<ServerId, Peer> peers_;
-    std::map<ServerId, std::uint64_t> relayed_budgets_;  // memory shares
+    std::map<ServerId, std::uint64_t> relayed_budgets_;  // memory budgets
     int rounds_to_repair_ = kRepairDelayRounds;
 };
 

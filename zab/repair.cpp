@@ -31,12 +31,12 @@ Repair repair_for(const Findings& found) {
     // Only a sole voter commits all that it has logged.
     if (found.votes_alone && found.copy != IntactCopy::kNone) return Repair::kRewrite;
     if (found.fault == Fault::kSuspect) return Repair::kLeave;
-    // Not left to the others: the same job may have removed their files.
+    // Do not rely on the other members: the same cleanup job may have removed their files too.
     if (found.copy == IntactCopy::kInMemory) return Repair::kRewrite;
     return found.votes_alone ? Repair::kRefuse : Repair::kRefetch;
 }
 
-/// The current epoch vouches only for a log that has lost nothing.
+/// The current epoch is meaningful only if the log is intact.
 Epoch RecoverySource::epoch() const { return std::max(log_intact ? hard_state.current_epoch : 0, last.epoch()); }
 
 std::expected<std::size_t, SourceConflict> best_recovery_source(std::span<const RecoverySource> sources) {

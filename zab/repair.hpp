@@ -1,7 +1,8 @@
-// What is done about data that cannot be used as they are. A start, a server that has closed its data, `zabd recover`
-// and the simulator report what they found, and carry out the answer.
+// The policy for corrupt or otherwise unusable data. Startup, a server that has closed its data, `zabd recover` and the
+// simulator each report their findings, and execute the repair that is returned.
 //
-// Order     First what loses nothing, then what the other voters make good. What may lose writes is the operator's.
+// Order     A lossless local repair comes first, then a resynchronisation from the other voters. Anything that may lose
+//           writes is left to the operator.
 // Effects   none.
 #pragma once
 
@@ -17,12 +18,12 @@ namespace zabd::zab {
 
 enum class Fault : std::uint8_t {
     kCorrupt,     // a start cannot read the files
-    kSuspect,     // a running server has found corruption, which a start may never meet
+    kSuspect,     // a running server has found corruption that startup might not read
     kRemoved,     // somebody has removed or replaced files of a running server
-    kDistrusted,  // by the verdict of consistency_check.hpp, which covers the memory too
+    kDistrusted,  // by consistency_check.hpp; the state in memory is affected too
 };
 
-/// Where everything still is that the server has acknowledged.
+/// Where an intact copy of everything that the server has acknowledged still exists.
 enum class IntactCopy : std::uint8_t {
     kNone,
     kInFiles,   // as one state, in which proposals cannot be told from commits
@@ -46,19 +47,19 @@ enum class Repair : std::uint8_t {
 };
 [[nodiscard]] Repair repair_for(const Findings& found);
 
-/// What is left of a history in one directory.
+/// What one data directory can contribute to disaster recovery.
 struct RecoverySource {
     HardState hard_state{};  // the default if it is lost
     Zxid last{};
     Zxid committed{};         // as far as the files show
     bool tree_intact = true;  // the server had exactly this state, though perhaps not last
-    bool log_intact = true;   // and nothing after it
+    bool log_intact = true;   // its log has lost nothing after that state
 
     [[nodiscard]] Epoch epoch() const;
     [[nodiscard]] Branch branch() const { return {hard_state.timelines, last, committed}; }
 };
 
-/// Two survivors between which only the operator can choose.
+/// Two sources between which only the operator can choose.
 struct SourceConflict {
     std::size_t one = 0;
     std::size_t other = 0;
@@ -66,8 +67,8 @@ struct SourceConflict {
     friend bool operator==(const SourceConflict&, const SourceConflict&) = default;
 };
 
-/// Which one begins the new history. A tree that a server really had comes before one with holes. Then as in an
-/// election: the highest epoch, and within it the highest zxid. Among equals the first. Requires at least one.
+/// Chooses the source of the new history. An intact tree is preferred to one with missing nodes. Then the highest epoch
+/// and zxid win, as in an election, and the first among equals. Requires at least one source.
 [[nodiscard]] std::expected<std::size_t, SourceConflict> best_recovery_source(std::span<const RecoverySource> sources);
 
 }  // namespace zabd::zab

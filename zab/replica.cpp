@@ -128,7 +128,7 @@ void Replica::save_members(Outputs& out) {
     if (!members_.fixed()) out.emplace_back(MembersChanged{});
     auto state = hard_state_;
     state.members = members_.stored();
-    // A file may be wrong. Its members are saved with the current epoch, when a quorum has gone by them.
+    // A file may be wrong. So its membership is saved only with the current epoch, once a quorum has used it.
     const bool only_of_file = !state.members.empty() && wire::version_in(state.members) == Zxid{} &&
                               wire::version_in(hard_state_.members) == Zxid{};
     if (only_of_file || state.members == hard_state_.members) return;

@@ -3,12 +3,12 @@
 // Rule      a record is delivered when it is committed, in zxid order. Unless deliver_early() allows otherwise, it must
 //           also be durable in our own log (hazard Z-14).
 // Disk      writes that were started in an earlier role count once they are done. settled(): no write is pending.
-// Members   when other members are committed, nothing is delivered or acknowledged until they are on disk. Else the
-//           checkpoint could pass their transaction, or a restart could leave us with the former ones.
-// Timelines a record goes to the log only when the timeline that wrote it is on disk. Else a crash could leave it under
-//           the name of another one.
+// Members   after a new membership is committed, nothing is delivered or acknowledged until it is on disk. Otherwise
+//           the checkpoint could pass the reconfig transaction, or a restart could bring back the old membership.
+// Timelines a record is appended to the log only once the timeline that wrote it is on disk. Otherwise a crash could
+//           leave it attributed to another timeline.
 // Invariants delivered <= committed <= last of the history; durable <= last of the history. The current epoch is not
-//           above the accepted one, and neither ever falls. Only a snapshot takes back what is committed.
+//            above the accepted one, and neither ever decreases. Only a snapshot lowers the committed zxid.
 #pragma once
 
 #include "base/time.hpp"
@@ -48,23 +48,24 @@ public:
     [[nodiscard]] Zxid delivered() const { return delivered_; }
     [[nodiscard]] std::size_t in_flight() const { return in_flight_; }
     [[nodiscard]] Millis ticks(int count) const { return options_.tick * count; }
-    /// How long this process has been running, but for pauses: when it was stopped or starved itself, the others have
-    /// not been silent, and its disk has not been slow.
+    /// How long this process has run, excluding pauses. Timeouts use this clock, so that time in which the process was
+    /// stopped or starved of CPU does not count against its peers or its disk.
     [[nodiscard]] Instant uptime() const { return uptime_; }
     void advance_uptime(Instant now) { uptime_ += std::min(now - std::exchange(now_, now), kPauseMin); }
-    /// Of our history as it is now; see ensemble_id.hpp.
+    /// The identity of our current history; see ensemble_id.hpp.
     [[nodiscard]] HistoryIdentity identity() const;
     /// With the last zxid, it ranks our history in elections and promises.
     [[nodiscard]] Epoch epoch_in_votes() const;
 
-    /// Those of our leader, or ours as the leader. The hard state gets them with the current epoch, or with the first
-    /// record or snapshot that needs them.
+    /// The timelines of our leader, or ours as the leader. The hard state gets them with the current epoch, or with the
+    /// first record or snapshot that needs them.
     [[nodiscard]] const Timelines& leaders_timelines() const { return leaders_timelines_; }
     void follow_timelines(Timelines timelines) { leaders_timelines_ = std::move(timelines); }
     /// We lead, and our first transaction will have this zxid.
     [[gnu::cold]] void begin_timeline(Zxid first);
 
-    /// They end with our current epoch, or there are none. Only in memory: after a restart the others tell us.
+    /// The recorded epochs, which end with our current epoch or are empty. They are not persisted: after a restart we
+    /// learn them from our peers.
     [[nodiscard]] const wire::RecordedEpochs& recorded() const { return recorded_; }
     void set_recorded(const wire::RecordedEpochs& epochs) {
         recorded_ = epochs.last == hard_state_.current_epoch ? epochs : wire::RecordedEpochs{};
@@ -75,7 +76,7 @@ public:
     /// How long the disk has made no progress although writes are pending, in uptime().
     [[nodiscard]] Millis stalled() const { return settled() ? Millis(0) : uptime_ - disk_.progress_at(); }
     [[nodiscard]] const Lag& lag() const { return lag_; }
-    /// Too far to begin serving. Twice as far ends a role.
+    /// We lag too much to begin serving. Twice as much ends a role.
     [[nodiscard]] bool lags_far() const { return lag_.current() > ticks(options_.sync_limit) / 2; }
     /// At every tick. See Lag::Progress.
     void measure_lag(Zxid committed, Zxid finished) { lag_.measure(uptime_, {committed, finished, stalled()}); }
@@ -110,8 +111,8 @@ public:
     void note_epoch(Epoch accepted) { epoch_noted_ = std::max(epoch_noted_, accepted); }
     [[nodiscard]] Epoch epoch_noted() const { return epoch_noted_; }
     void on(const HoldDeliveries& hold) { deliveries_held_ = hold.held; }
-    /// Committed records need not wait for our own disk, as long as that has room and the window holds all that it
-    /// lacks. A quorum has them, and we vote only when we have them too.
+    /// Lets committed records be delivered before our own fsync, as long as the disk has space and the window holds all
+    /// records that are not durable. This is safe because a quorum has them, and we vote only once we have them too.
     void deliver_early(bool early) { delivers_early_ = early; }
     /// Delivers all records that are due, unless deliveries are held.
     void deliver(Outputs& out);
@@ -127,10 +128,10 @@ public:
     [[nodiscard]] std::uint64_t next_tag() { return ++tag_last_; }
 
 private:
-    /// The core gets the time at least every 100 ms. What is longer was a pause.
+    /// The core is stepped at least every 100 ms, so a longer gap is a pause.
     static constexpr Millis kPauseMin{150};
 
-    /// If the hard state lacks the timeline of this zxid.
+    /// Saves the leader's timelines if the hard state lacks the one of this zxid.
     void save_timelines_for(Zxid zxid, Outputs& out);
     void deliver_up_to(Zxid bound, Outputs& out);
     void deliver(const LogRecord& record, Outputs& out);

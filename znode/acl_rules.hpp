@@ -57,12 +57,12 @@ private:
 
     Identities who_;
     std::size_t comparisons_ = 0;
-    std::unique_ptr<Index> index_;  // once they are many
+    std::unique_ptr<Index> index_;  // built once there have been many comparisons
 };
 
 /// What an ACL may name besides world, auth, digest and ip.
 struct AclSchemes {
-    bool x509 = false;  // only where clients can show certificates: elsewhere such an entry would lock everybody out
+    bool x509 = false;  // only with mTLS: otherwise such an entry would lock everybody out
     bool sasl = false;  // likewise
 };
 

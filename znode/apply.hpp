@@ -3,8 +3,8 @@
 // Pure      the same transactions in the same order give the same state and the same changes on every server and in
 //           every replay.
 // Errors    a request that fails does so in prepare, and arrives here as an error transaction. A transaction that does
-//           not fit the tree is a broken invariant and aborts (but see Fit). So apply() returns false only for bytes
-//           that do not decode or an unknown type: damage, or a newer version's log.
+//           not fit the tree is a broken invariant and aborts (but see ApplyMode). So apply() returns false only for
+//           bytes that do not decode or an unknown type: corruption, or a newer version's log.
 // Borrowing Changes contains views into the transaction's bytes and into itself. They are valid until the bytes are
 //           gone or the next apply().
 #pragma once
@@ -73,10 +73,10 @@ struct State {
     void check_invariants() const;
 };
 
-/// The bytes are a transaction. It may still not fit the state.
+/// Whether the bytes decode as a transaction. It may still be inapplicable to the state.
 [[nodiscard]] bool decodes(const wire::TxnHeader& header, std::string_view body);
 
-/// How well the tree fits the transaction that is applied to it.
+/// What apply() may assume about the tree.
 enum class ApplyMode : std::uint8_t {
     kExact,  // the tree is as the previous transaction left it
     /// The tree comes from a snapshot that was written while transactions were being applied, as ZooKeeper does it: any
@@ -103,15 +103,15 @@ enum class Author : std::uint8_t {
 [[nodiscard]] bool apply(const wire::TxnHeader& header, std::string_view body, State& state, Changes& changes,
                          ApplyMode mode = ApplyMode::kExact, Author author = Author::kByDigest);
 
-/// Applies the end of a session in slices, to a tree that fits exactly. All slices together have the effect of apply().
+/// Applies the end of a session in slices, in ApplyMode::kExact. All slices together have the effect of apply().
 /// Between two of them the tree holds half a transaction, which nobody may see.
 class SessionEnd {
 public:
     /// The transaction must decode, and `body` must outlive the object.
     SessionEnd(const wire::TxnHeader& header, std::string_view body, const State& state);
 
-    /// Removes ephemerals until they are `nodes_max`, or their paths have `bytes_max`. Clears `changes` first.
-    /// True: this was the last slice.
+    /// Removes up to `nodes_max` ephemerals, and stops early once their paths total `bytes_max`. Clears `changes`
+    /// first. True: this was the last slice.
     bool apply_slice(State& state, Changes& changes, std::size_t nodes_max, std::size_t bytes_max);
     [[nodiscard]] const wire::TxnHeader& header() const { return header_; }
 

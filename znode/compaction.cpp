@@ -11,7 +11,7 @@ namespace {
 constexpr std::size_t kSlotsPerNode = 32;     // so many free slots are passed in the time that one node takes
 constexpr std::size_t kBytesPerSlot = 64;     // so many bytes are copied in the time of one slot
 constexpr std::size_t kPathBytesPerSlot = 4;  // a path may have a level for every two bytes
-/// Larger data have pages of their own, which went back when they were freed.
+/// Larger data have pages of their own, which return to the system when they are freed.
 constexpr std::size_t kReallocatedBytesMax = 16 << 10;
 
 }  // namespace
@@ -76,7 +76,7 @@ std::size_t Compaction::move(NodeStore& store, Inventory& inventory, Slot from, 
     return kSlotsPerNode + node.child_count() + path.size() / kPathBytesPerSlot;
 }
 
-/// Whatever has named the node's former slot names the new one.
+/// Points all links to the node's old slot at the new one.
 void Compaction::relink(NodeStore& store, Slot from, Slot to) {
     const Node& node = store.at(to);
     auto& first = store.at(node.parent).details_->first_child;

@@ -18,11 +18,11 @@ namespace zabd::znode {
 
 class Compaction {
 public:
-    /// Does about as much as it takes to move so many nodes. True: the pass is over. See Tree::compact().
+    /// Does about as much work as moving `nodes` nodes. True: the pass is complete. See Tree::compact().
     bool advance(NodeStore& store, Inventory& inventory, std::size_t nodes);
 
 private:
-    /// Each returns its effort, in slots that could have been looked at instead.
+    /// Each returns its cost, in units of scanning one slot.
     static std::size_t pass_one_slot(NodeStore& store, Inventory& inventory);
     static std::size_t move(NodeStore& store, Inventory& inventory, Slot from, Slot to);
     static std::size_t reallocate(NodeStore& store, Inventory& inventory, Slot slot);

@@ -1,4 +1,4 @@
-// The ephemeral nodes of a tree by their sessions, with running counts, so that no question needs a walk.
+// The ephemeral nodes of a tree by their sessions, with running counts, so that no query needs a walk.
 #pragma once
 
 #include "base/ids.hpp"
@@ -14,7 +14,7 @@
 
 namespace zabd::znode {
 
-/// Of a session's ephemerals, or a change of that.
+/// The totals of a session's ephemerals, or a delta of them.
 struct EphemeralUsage {
     std::int64_t count = 0;
     std::int64_t path_bytes = 0;

@@ -1,4 +1,5 @@
-// What a tree knows of its nodes without walking them: how many bytes they take, and which of them end by themselves.
+// A tree's secondary indexes and size totals: how many bytes the nodes use, and which of them are deleted
+// automatically.
 //
 // Contents  The ephemerals by session, the containers, and the TTL nodes that have no children, by deadline. The nodes
 //           that have used 1% of their sequence counter or more, which takes 21 million creates.
@@ -21,12 +22,11 @@
 
 namespace zabd::znode {
 
-/// What a node takes in memory besides name and data: its slot and its place in the index. And what it takes more if it
-/// is not persistent.
+/// A node's memory besides name and data (its slot and index entry), and the extra for a node that is not persistent.
 inline constexpr std::size_t kNodeBytes = sizeof(Node) + 20;
 inline constexpr std::size_t kOwnedNodeBytes = 64;
 
-/// What so many bytes of a name or of data take on the heap, on average.
+/// The average heap usage of a name or of data of this size.
 [[nodiscard]] constexpr std::uint64_t heap_bytes(std::uint64_t bytes) {
     return bytes == 0 ? 0 : 16 + bytes + bytes / 8;
 }
@@ -67,7 +67,7 @@ public:
     [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
     [[nodiscard]] std::uint64_t memory_bytes() const { return memory_bytes_; }
 
-    /// O(n). `recomputed` has been given the same nodes as they are now, and no changes.
+    /// O(n). `recomputed` was built from scratch from the same nodes.
     void check_against(const Inventory& recomputed) const;
 
 private:

@@ -29,7 +29,7 @@ constexpr std::array<std::string_view, 3> kTenantKinds{"address", "identity", "s
 
 auto bad_rule(std::string why) { return failure(ErrorKind::kBadConfig, std::move(why)); }
 
-/// Removes it from `text`. Empty: there is none.
+/// Removes and returns the first word of `text`, or "".
 std::string_view pop_word(std::string_view& text) {
     text = trimmed(text);
     const auto word = text.substr(0, text.find_first_of(" \t"));

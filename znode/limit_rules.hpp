@@ -1,12 +1,14 @@
-// Limits for tenants, as operators write them: in zoo.cfg, and one to a line in the node kLimitsPath.
+// Rate limits and other limits for tenants, as operators write them: in zoo.cfg, and one to a line in the node
+// kLimitsPath.
 //
 //   batch=requests=1000 bytes=1048576 for address 10.1.0.0/16
 //   everybody=sessions=50 watches=100000 for address *
 //   users=ephemerals=1000 for identity digest:*
 //   jobs=requests=200 ephemerals=5000 for subtree /jobs
 //
-// Tenant    all that a rule's last words match share its limits. With * each address, or each identity of the scheme,
-//           is a tenant of its own. Those words reach to the end of the line, so they may contain blanks.
+// Tenant    all clients or paths that a rule's "for" clause matches share its limits. With *, each address or each
+//           identity of the scheme is a separate tenant. The clause extends to the end of the line, so it may contain
+//           spaces.
 // Digests   are named by their user. Anybody may claim a user with any password, so each password is a tenant of its
 //           own.
 // Errors    ErrorKind::kBadConfig, with a sentence that says what is wrong. Text from the rule is escaped in it.
@@ -35,8 +37,8 @@ struct LimitRule {
     std::string tenant;  // "10.1.0.0/16", "sasl:bob", "/jobs"
 
     // nullopt: no limit. A rate is at least 1.
-    std::optional<std::uint64_t> requests{};  // a second
-    std::optional<std::uint64_t> bytes{};     // a second, of requests and their replies
+    std::optional<std::uint64_t> requests{};  // per second
+    std::optional<std::uint64_t> bytes{};     // per second, of requests and their replies
     std::optional<std::uint64_t> sessions{};  // not for a subtree
     std::optional<std::uint64_t> watches{};   // paths that a connection watches
     std::optional<std::uint64_t> ephemerals{};
@@ -57,21 +59,21 @@ struct ParsedLimitRules {
     LimitRules rules;
     std::optional<std::string> fault;  // of the first line that was left out, with its number
 };
-/// The data of kLimitsPath. Empty lines and those that begin with '#' say nothing.
+/// Parses the data of kLimitsPath. Empty lines and those that begin with '#' are ignored.
 [[nodiscard]] ParsedLimitRules parse_limit_rules(std::string_view text);
 [[nodiscard]] std::string text_of(const LimitRules& rules);
 
-/// For a rule of an address or an identity: the tenants of it that a client belongs to, each by a text that tells it
-/// from the others. That text may hold the hash of a password.
+/// For an address or identity rule: the keys of the tenants that a client belongs to. A key may contain a password
+/// hash.
 [[nodiscard]] std::vector<std::string> tenants_of(const LimitRule& rule, Identities who);
 
 // Sets or removes one rule in the data of kLimitsPath (limit_rules.hpp). For zabctl and the admin endpoint.
 //
 // Lines     A rule that is set takes the place of the old one, or else comes last. Further rules of that name are
 //           dropped. All other lines stay as they are, also comments and lines that do not parse.
-// Races     The caller writes the result with the version that it has read, and starts again after a conflict.
+// Races     The caller writes the result with the version that it has read, and retries after a conflict.
 
-/// How often a caller starts again. Each conflict means that another operator's change has been made.
+/// How often a caller retries. Each conflict means that another operator's change has been made.
 inline constexpr int kLimitChangeAttemptsMax = 100;
 
 struct LimitChange {

@@ -121,7 +121,7 @@ public:
     [[nodiscard]] std::uint32_t child_count() const { return details().child_count; }
     [[nodiscard]] Slot first_child() const { return details().first_child; }
     [[nodiscard]] bool plain() const { return plain_; }
-    /// Those of a plain node have no digest.
+    /// For a plain node the digest is not set.
     [[nodiscard]] NodeDetails details() const {
         if (!plain_) return *details_;
         return {.mzxid = czxid, .pzxid = czxid, .ctime_ms = ctime_ms_, .mtime_ms = ctime_ms_};

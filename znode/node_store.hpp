@@ -5,8 +5,8 @@
 //           Only compaction.hpp gives slots back, and moves nodes for that.
 // Paths     are not stored. A node with the right hash is verified by comparing names up to the root, so a hash
 //           collision only costs time. The hash mixes 128 bits, so colliding paths can only be found by a search.
-// Sums      a node with many descendants has running sums of them. Any other has only their number, and a question
-//           walks them. So the sums take next to no memory.
+// Sums      a node with many descendants has running sums of them. Any other has only their number, and a query walks
+//           them. So the sums take next to no memory.
 #pragma once
 
 #include "znode/node.hpp"
@@ -36,7 +36,7 @@ struct HashedPath {
     std::uint32_t hash;
 };
 
-/// Of a set of nodes, or a change of that. A decrease wraps around.
+/// Totals over a set of nodes, or a delta of them. A decrease wraps around.
 struct NodeSums {
     std::uint32_t nodes = 0;
     std::uint32_t ephemerals = 0;
@@ -69,7 +69,7 @@ public:
     /// Both look at kMany nodes at most.
     [[nodiscard]] NodeSums sums_below(const Node& node) const;
     [[nodiscard]] std::uint64_t child_name_bytes(const Node& node) const;
-    /// Of the list of its children on the wire.
+    /// The encoded size of the node's list of children.
     [[nodiscard]] std::uint64_t child_list_bytes(const Node& node) const {
         return node.child_count() * sizeof(std::int32_t) + child_name_bytes(node);
     }
@@ -125,14 +125,15 @@ private:
     /// nullptr: the node has few descendants.
     [[nodiscard]] const Summary* summary_of(const Node& node) const;
     void add_summary(Slot slot);
-    /// The children of `parent` have changed so, and are linked accordingly.
+    /// Updates the sums after a change among the children of `parent`, whose links are already up to date.
     void count_change(Slot parent, NodeSums change, std::uint64_t name_bytes);
     void note_child_list(Slot parent, std::uint64_t child_count);
     [[nodiscard]] bool has_path(const Node& node, std::string_view path) const;
     Slot allocate_slot();
 
     StableArray<Node> nodes_;
-    /// By slot, as a node has no room for it. Below kMany: their number. Else kMany plus an index of summaries_.
+    /// The number of descendants by slot, because Node has no space for it. From kMany on, the value is kMany plus an
+    /// index into summaries_.
     StableArray<std::uint32_t> descendants_;
     std::vector<Summary> summaries_;
     std::vector<std::uint32_t> free_summaries_;

@@ -4,7 +4,7 @@
 //           cleared when leadership is lost.
 // Undo      the changes of one transaction see each other, and are kept or undone together. So a multi that fails
 //           halfway leaves no trace, not even in sequence counters.
-// Paths     are whole; the root is "/".
+// Paths     are absolute; the root is "/".
 // Memory    grows with the proposals in flight.
 #pragma once
 
@@ -44,11 +44,11 @@ struct PendingNode {
     std::shared_ptr<const wire::AclList> acl_in_flight;  // set by a proposal in flight: the list has no id yet
 };
 
-/// The ephemerals that proposals in flight create or delete, by session. A part of the overlay (overlay.hpp).
+/// The ephemerals that proposals in flight create or delete, by session.
 ///
 /// Order     changes come in the order of their zxids. The oldest leave when they are applied, the newest when they are
 ///           undone.
-/// Cost      O(1) for each change. A session's changes are chained, so a question about one session looks at no other's.
+/// Cost      O(1) for each change. A session's changes are chained, so a query for one session looks at no other's.
 class PendingEphemerals {
 public:
     struct Change {

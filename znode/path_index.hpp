@@ -38,11 +38,11 @@ public:
         return kNoSlot;
     }
     void add(std::uint32_t hash, Slot slot);
-    /// Makes room for so many entries, which is cheapest while there are none.
+    /// Reserves capacity, which is cheapest while the table is empty.
     void reserve(std::size_t entries);
     /// The entry must exist.
     void remove(std::uint32_t hash, Slot slot);
-    /// Gives up one bucket if there are far more than the entries need. False: there are not.
+    /// Removes one bucket if the table is sparse. False: it is not.
     bool shrink();
     /// find(hash) will be called soon.
     void prefetch(std::uint32_t hash) const { zabd::prefetch(&buckets_[bucket_of(hash)]); }
@@ -60,7 +60,7 @@ private:
         std::array<Slot, 7> slots;
         std::uint32_t overflow = kNone;  // index of the next bucket; only a full one has it, and it is not empty
 
-        /// A bit for each entry with this hash. It has no branch, because the processor could not foresee any.
+        /// A bit for each entry with this hash. Branch-free, because the CPU could not predict the branches.
         [[nodiscard]] unsigned places_of(std::uint32_t hash) const {
 #ifdef __SSE2__
             const auto four_from = [&](std::size_t first) {

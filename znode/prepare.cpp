@@ -221,7 +221,7 @@ private:
     [[nodiscard]] std::int64_t owner_of(OpCode op, const Creation& creation) const;
     [[nodiscard]] bool over_quota(std::string_view path, QuotaDelta delta);
     [[nodiscard]] bool may_add_details(std::string_view path, const PendingNode& node);
-    /// False: there is no room for so many bytes more.
+    /// False: this growth would exceed the memory budget.
     [[nodiscard]] bool grow(std::string_view path, std::uint64_t bytes);
     [[nodiscard]] bool may_change(std::string_view path);
     void hit(Limit limit, std::string_view path) { prepared_.limit = limit, prepared_.path = path; }
@@ -398,7 +398,8 @@ bool Checker::may(std::int32_t permission, const PendingNode& node) {
     return permissions_.allow(overlay_.acl_of(node), permission);
 }
 
-/// The limits bind other clients, so only who may change the members may change them. /zookeeper is open to all.
+/// The limits bind other clients, so changing them needs the permission to reconfigure. The ACL of /zookeeper cannot
+/// protect them, because it is open to all.
 bool Checker::may_change(std::string_view path) {
     if (path != kLimitsPath) return true;
     const auto members = overlay_.find(kConfigPath);
@@ -413,13 +414,13 @@ bool Checker::over_quota(std::string_view path, QuotaDelta delta) {
     return refused;
 }
 
-/// A tree at the end of its share stays writable, as long as there is memory.
+/// A tree that has reached its memory budget stays writable until memory really runs out.
 bool Checker::may_add_details(std::string_view path, const PendingNode& node) {
     const bool plain = node.owner == kPersistentOwner && node.version == 0 && node.aversion == 0 && node.creations == 0;
     return !context_.memory_exhausted || !plain || grow(path, sizeof(NodeDetails));
 }
 
-/// The operator may need a limit for a tenant just when that has filled the memory.
+/// The limits node is exempt, because the operator may need to limit the very tenant that has filled the memory.
 bool Checker::grow(std::string_view path, std::uint64_t bytes) {
     if (prepared_.growth_bytes + bytes > context_.growth_bytes_max && path != kLimitsPath)
         return hit(Limit::kMemory, path), false;

@@ -44,11 +44,11 @@ struct WriteContext {
     Zxid zxid;
     WallTime time{};
     Identities identities;
-    /// Then the first change of a node fails too, because it adds NodeDetails.
+    /// If set, even the first change of a node fails, because it allocates NodeDetails.
     bool memory_exhausted = false;
-    /// By so many bytes of memory the state may grow. An operation that needs more fails with SystemError.
+    /// What remains of the memory budget. An operation that needs more fails with SystemError.
     std::uint64_t growth_bytes_max = std::numeric_limits<std::uint64_t>::max();
-    /// Lowers PrepareOptions::txn_bytes_max, for servers that take less.
+    /// Lowers PrepareOptions::txn_bytes_max, for servers with a lower limit.
     std::size_t txn_bytes_max = std::numeric_limits<std::size_t>::max();
     bool mixed = false;  // a ZooKeeper server is a member
 };

@@ -2,7 +2,7 @@
 //
 // Contract  Nodes are added in order of their ids, and fill the slots of a new store from the first one on. No node is
 //           removed or moved meanwhile.
-// Errors    A record may come from a damaged file, so one that does not fit is refused by value.
+// Errors    A record may come from a corrupt file, so an invalid one is refused by value.
 // Memory    One id for each node. The last parent and its path are kept, because the next node often has the same.
 #pragma once
 

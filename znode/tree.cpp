@@ -256,7 +256,7 @@ void Tree::set_digest(NodeDetails& details, std::uint32_t digest) {
 
 Slot Tree::add(const HashedPath& path, Slot parent, NewNode&& values) {
     ZABD_ASSERT(values.id >= next_id_);
-    // First the digest, while the processor fetches what store_.prefetch() has asked for.
+    // First the digest, while the CPU fetches what store_.prefetch() has asked for.
     values.details.digest = compute_digest(path.path, values.data.view(), values.czxid, values.details);
     const Slot slot = store_.add(path, parent, base_name(path.path));
     if (slot == kNoSlot) return slot;

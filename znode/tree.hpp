@@ -68,7 +68,7 @@ public:
     [[nodiscard]] std::size_t ephemeral_count_of(SessionId session) const;
     /// Bytes of all paths and data; the root's path is "/".
     [[nodiscard]] std::uint64_t approximate_bytes() const { return inventory_.bytes(); }
-    /// What the nodes take in memory, within about a fifth, without slots that are free.
+    /// The nodes' memory usage, accurate to about 20%, without free slots.
     [[nodiscard]] std::uint64_t memory_bytes() const { return inventory_.memory_bytes(); }
     [[nodiscard]] std::uint64_t digest() const { return digest_; }
     [[nodiscard]] NodeId next_id() const { return next_id_; }
@@ -107,7 +107,8 @@ public:
 
     /// Recovery, optional: so many nodes will follow.
     void expect_restored(std::size_t nodes);
-    /// Recovery: adds a node. Call it in order of ids; the parent must exist. False if the node does not fit (damage).
+    /// Recovery: adds a node. Call it in order of ids; the parent must exist. False if the node is inconsistent with
+    /// the tree (corruption).
     [[nodiscard]] bool restore(const NodeRecord& record, Bytes data);
     /// Recovery: all ids below `next` have been used.
     void restore_next_id(NodeId next);

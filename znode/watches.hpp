@@ -6,8 +6,8 @@
 // Order     the watchers of a path are in ascending order of connections: the same history gives the same output.
 // Bounds    the caller limits the number of watches, and removes those of a connection that has gone.
 // Cost      an event costs one pass over its path, and one step for each watcher of that path if any of their watches
-//           fires once. Persistent watchers cost nothing here: they are reported as an Audience. The table grows by one
-//           bucket at a time.
+//           fires once. Persistent watchers cost nothing here: they are reported as a WatcherGroup. The table grows by
+//           one bucket at a time.
 #pragma once
 
 #include "base/assert.hpp"
@@ -98,7 +98,7 @@ public:
 
     /// The connections that have a persistent watch of one kind on one path. Valid while revision() stays the same.
     enum class WatcherGroup : std::uint64_t {};
-    /// Who is to be told of an event. A connection may be there more than once.
+    /// The connections to notify of an event. One may appear more than once.
     struct Fired {
         std::vector<ConnectionId> once;  // their standard watches are removed
         std::vector<WatcherGroup> groups;
@@ -120,7 +120,7 @@ public:
     [[nodiscard]] std::size_t count() const { return count_; }          // pairs of path and connection, in both tables
     [[nodiscard]] std::size_t count_of(ConnectionId connection) const;  // paths that the connection watches
     [[nodiscard]] std::uint64_t memory_bytes() const { return memory_bytes_; }  // roughly
-    /// Of the data table, which is all that the four-letter words show.
+    /// Counts of the data watch table, the only one that the four-letter words show.
     struct DataCounts {
         std::size_t connections = 0;
         std::size_t paths = 0;
@@ -147,13 +147,13 @@ private:
     struct Watcher {
         ConnectionId connection = ConnectionId::kNone;
         std::uint32_t place = 0;  // index of the path in Owner::paths
-        Kinds kinds = 0;          // 0: it has gone. Erasing it at once would move all after it
+        Kinds kinds = 0;          // 0: a tombstone, because erasing would shift all later watchers
     };
     struct Path {
         std::string text;
         std::vector<Watcher> watchers;           // empty: the slot is free
         std::array<std::uint32_t, 4> by_kind{};  // how many watchers have each WatchKind
-        std::uint32_t gone = 0;                  // how many have none
+        std::uint32_t gone = 0;                  // number of tombstones
         Slot next_free = kNoSlot;
 
         [[nodiscard]] bool any(Kinds kinds) const;
@@ -169,7 +169,7 @@ private:
     void add_group(Slot slot, WatchKind kind, Fired& fired) const;
     void change_kinds(Slot slot, Watcher& watcher, Kinds kinds);
     void count_kinds(Slot slot, Owner& owner, Kinds before, Kinds after);
-    /// After watchers have gone. References to the path and to its watchers are invalid then.
+    /// Removes tombstones if there are many. Invalidates references to the path and its watchers.
     void sweep(Slot slot);
 
     StableArray<Path> paths_;

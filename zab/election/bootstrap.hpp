@@ -1,4 +1,4 @@
-// When a voter without a history may take part in an election.
+// Decides when a voter without a history may take part in an election, above all to bootstrap a new ensemble.
 //
 // Rule      its disk may have lost transactions that it acknowledged, so other voters do not count it until it has
 //           synchronised (hazard Z-15). It takes part nevertheless in the election of a leader

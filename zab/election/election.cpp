@@ -12,11 +12,11 @@ namespace {
 using wire::Notification;
 using wire::PeerState;
 
-constexpr Millis kFinalizeWait{200};    // to wait for a better vote, from the last one on
+constexpr Millis kFinalizeWait{200};    // how long to wait for a better vote after the last one
 constexpr Millis kSuccessorTime{1000};  // for our successor to be heard and elected
 constexpr Millis kSendPauseFirst{200};
 constexpr Millis kSendPauseMax{400};
-constexpr Millis kVoteLifetime{1000};  // of a zabd server, which repeats it more often
+constexpr Millis kVoteLifetime{1000};  // of a zabd server's vote, which it resends more often
 static_assert(2 * kSendPauseMax < kVoteLifetime && kVoteLifetime < Bootstrap::kAbsence);
 
 std::int64_t number(ServerId server) { return static_cast<std::int64_t>(server); }
@@ -26,7 +26,7 @@ Epoch epoch_in(const Notification& received) {
     return received.epoch > 0 && received.epoch < kEpochMax ? static_cast<Epoch>(received.epoch) : 0;
 }
 
-/// A leader that no quorum has followed yet still does. Without us it may never have one.
+/// A leader whose epoch is not established still needs votes: without ours it may never get a quorum.
 bool wants_votes(const Notification& received) {
     return received.state == PeerState::kLooking ||
            (received.state == PeerState::kLeading && received.zabd && !received.zabd->established);
@@ -195,7 +195,7 @@ Vote Election::best_vote() const {
     return best;
 }
 
-/// By us, or by so many voters of this round that the rest are no quorum.
+/// Whether we refuse the candidate, or so many voters of this round do that the rest are not a quorum.
 bool Election::refused(ServerId candidate) const {
     std::set voters{self_};
     for (const auto& [voter, heard] : tally_.votes()) voters.insert(voter);
@@ -358,7 +358,8 @@ void Election::tick(Instant now, std::vector<Output>& out) {
     send_at_ = now + send_pause_;
 }
 
-/// Else we might stay with a candidate that died before the others heard it, and that they will never vote for.
+/// Otherwise we might keep voting for a candidate that died before the others heard it, and that they will never vote
+/// for.
 void Election::forget_silent_voters(Instant now, std::vector<Output>& out) {
     bool forgotten = false;
     for (const auto voter : tally_.candidates()) {

@@ -1,24 +1,23 @@
 // Fast leader election: every voter sends its vote to all voters until a quorum agrees on a leader.
 //
 // Source    ZooKeeper's fast leader election (docs/zab.md). The vote with the higher epoch wins, then the higher zxid,
-//           then the higher server id.
-// Differences from ZooKeeper:
-//           1. A round is decided as soon as a quorum agrees and every other voter has voted in this round or cannot be
-//              reached. Only while a voter is missing do we wait for better votes. ZooKeeper always waits.
+//           then the higher server id. Differences from ZooKeeper:
+//           1. A round is decided as soon as a quorum agrees and every other voter has voted in this round or is
+//              unreachable. We wait for better votes only while a voter is missing. ZooKeeper always waits.
 //           2. We vote only for a server that we heard ourselves in this round. Other voters may have a connection to
-//              it while we have none (hazard Z-56).
-//              A zabd server that has been silent for a second counts as not heard.
-//           3. Between equal histories, room on the disk and the priority count before the server id (ranking.hpp).
+//              it while we have none (hazard Z-56). A zabd server that has been silent for a second counts as not
+//              heard.
+//           3. Between equal histories, free disk space and priority count before the server id (ranking.hpp).
 // Rounds    a vote counts only in its own round (tally.hpp). After a decision our vote stays until the next round.
 // Disk      a voter whose disk does not finish its writes cannot vote. It says so, and nobody waits for it.
 // Successor a leader that stepped down first votes for the follower that it chose as its successor: for 1 s, or
 //           until the link to that follower breaks. Then it votes as usual.
 // Lost disk a voter without a history sends zxid -1. Nobody counts its vote, and it counts no votes, because its disk
 //           may have lost transactions that it acknowledged (hazard Z-15). Exceptions: bootstrap.hpp.
-// Foreign   a voter with a history follows no leader that would take it away (peer_timelines.hpp).
-// Members   only the committed ones elect. During a change their leader needs servers that have no vote yet, so these
-//           follow a server as soon as it says that it leads.
-// Lifetime  one object for the whole process: it answers voters that look for a leader also while we do not.
+// Foreign   a voter with a history follows no leader that would overwrite it (peer_timelines.hpp).
+// Members   only the committed membership elects. During a reconfiguration its leader needs servers that cannot vote
+//           yet, so these follow any server that reports that it leads.
+// Lifetime  one object for the life of the process, because it answers LOOKING voters even while we have a role.
 // Effects   none. Time is an argument.
 #pragma once
 
@@ -53,7 +52,7 @@ public:
     struct Begin {
         std::optional<Zxid> zxid;  // last one in our log. nullopt: we have no history that may be counted
         Epoch current_epoch = 0;
-        std::optional<ServerId> successor{};  // it has our whole history, and shall lead instead of us
+        std::optional<ServerId> successor{};  // the target of a leadership transfer; it has our entire history
         bool disk_is_new = true;  // without `zxid`: nothing on our disk says that there has ever been an ensemble
         HistoryIdentity identity{};
         bool disk_full = false;
@@ -67,17 +66,17 @@ public:
     void tick(Instant now, std::vector<Output>& out);
     /// We no longer lead or follow, and cannot vote yet. Until we begin a round or abstain, other voters hear nothing.
     void leave();
-    /// Our disk does not let us vote: the others need not wait.
+    /// Tells the other voters not to wait for us, because our disk is stalled.
     void abstain(std::vector<Output>& out);
 
-    /// The committed members, where they may change. Not during a round.
+    /// Sets the committed membership, if reconfiguration is enabled. Must not be called during a round.
     void set_members(const Configuration& members);
 
     /// The leader elected in this round. Stays until the next round begins.
     [[nodiscard]] std::optional<ServerId> winner() const;
     /// After the decision, a quorum reported that it follows another server, which says that it leads.
     [[nodiscard]] bool superseded() const { return superseded_; }
-    /// See Kin.
+    /// See PeerTimelines::outvoted().
     [[nodiscard]] bool outvoted() const { return peer_timelines_.outvoted(); }
     /// We treat the ensemble as new: our empty log is its whole history.
     [[nodiscard]] bool forms_new() const { return standing_ == Standing::kNew; }
@@ -86,9 +85,9 @@ public:
     [[nodiscard]] Epoch epoch_reported() const { return epoch_reported_; }
     /// The winner's epoch is established, and our history is of its ensemble. Our notifications say so from here on.
     void established(Epoch epoch, const HistoryIdentity& identity);
-    /// As far as we know. Whole sentences.
+    /// The known reasons, in complete sentences.
     [[nodiscard, gnu::cold]] std::string why_no_leader(Instant now) const;
-    /// What we say to other voters now.
+    /// The notification that we currently send.
     [[nodiscard]] wire::Notification notification() const;
     [[nodiscard]] std::vector<ServerId> other_voters() const { return availability_.other_voters(); }
 
@@ -133,8 +132,8 @@ private:
 
     enum class Part : std::uint8_t { kTakes, kLeft, kAbstains } part_ = Part::kTakes;
     wire::PeerState state_ = wire::PeerState::kLooking;
-    bool established_ = false;  // the winner's epoch is
-    Vote own_;                  // for ourselves
+    bool established_ = false;  // the winner's epoch is established
+    Vote own_;                  // our vote for ourselves
     struct Successor {
         ServerId server{};
         Instant until{};

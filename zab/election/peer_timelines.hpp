@@ -1,14 +1,15 @@
-// Whose history the other voters have, compared with ours, by their last notifications (branches.hpp).
+// Compares our timelines with those in the other voters' last notifications (branches.hpp), to keep an election from
+// joining different clusters or forked histories.
 //
-// Foreign   By following a server of another ensemble, or of a forked branch, we would lose our history. It gets no
-//           vote, and we do not follow it.
-// Archive   Nor does a server that lacks what the archive has, be it we ourselves. A rightful leader lacks nothing that
-//           is committed.
-// Choice    If we are behind two branches, we could follow either. We pass over a candidate that the other branch leaves
-//           without a quorum, or our vote might be missing on both sides.
+// Foreign   Following a server with another cluster ID, or with a forked branch, would overwrite our history. So we
+//           neither vote for it nor follow it.
+// Archive   The same holds for any server that is behind the archive, including this one: a valid leader has every
+//           committed transaction.
+// Choice    If we are behind two forked branches, we could follow either. We skip a candidate that cannot get a quorum
+//           because of the fork, or both sides might lack our vote.
 // Sibling   A server that was restored from the same state by another command gets no vote once it has written.
 // Empty     A server without records has nothing to lose, so nobody is foreign to it.
-// Reports   The operator hears of each such server, and again after ten minutes at the earliest.
+// Reports   Each such server is logged, at most once in ten minutes.
 #pragma once
 
 #include "base/ids.hpp"
@@ -40,15 +41,15 @@ public:
     [[nodiscard]] bool may_lead(ServerId server) const { return !foreign(server) && !behind_archive(server); }
     /// Whether we may vote for the server that `vote` names. `own`: our vote for ourselves.
     [[nodiscard]] bool may_elect(const Vote& vote, const Vote& own) const;
-    /// A foreign server has last said that it serves.
+    /// A foreign server is serving, according to its last notification.
     [[nodiscard]] bool outvoted() const;
     /// nullptr: another server that has no timelines, or was not heard.
     [[nodiscard]] const Branch* branch_of(ServerId server) const;
-    /// Whether the voter would promise nothing to the candidate, as far as their timelines tell.
+    /// Whether the voter would refuse the candidate's epoch, judged by their timelines.
     [[nodiscard]] bool refuses(ServerId voter, ServerId candidate) const;
-    /// Whole sentences, each after a space: what keeps us from electing somebody.
+    /// What keeps us from electing a leader, as sentences that each begin with a space.
     [[nodiscard, gnu::cold]] std::string why_blocked() const;
-    /// Tells the operator if the server is foreign, or a sibling. Call it when the server gets no vote.
+    /// Logs a warning if the server is foreign, or a sibling. Call it when the server gets no vote.
     [[gnu::cold]] void report(Instant now, ServerId server, std::vector<Output>& out);
 
 private:

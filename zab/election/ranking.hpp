@@ -1,10 +1,10 @@
-// Which of two votes is the better one.
+// Orders votes.
 //
-// Order     The higher epoch wins, then the higher zxid, then the merit, then the higher server id. So a merit decides
-//           only between equal histories, and never costs a transaction.
-// Merit     A voter with room on its disk comes before one without, and then the higher priority wins. After 1 s
-//           without a decision merits do not count, as ZooKeeper does not know them.
-// Effects   It has none. Time is an argument.
+// Order     The higher epoch wins, then the higher zxid, then the preference, then the higher server id. So a
+//           preference decides only between equal histories, and never costs a transaction.
+// Ties      A voter with free disk space is preferred to one without, and then the higher priority wins. After 1 s
+//           without a decision preferences are ignored, because ZooKeeper does not know them.
+// Effects   none. Time is an argument.
 #pragma once
 
 #include "base/ids.hpp"
@@ -32,9 +32,9 @@ public:
 
     /// We begin a round.
     void begin(Instant now);
-    /// What a voter says of itself, or we of ourselves.
+    /// Records the preference that a voter reports, or our own.
     void note(ServerId voter, Preference preference) { preferences_[voter] = preference; }
-    /// True: merits have just stopped counting, so another vote may be the best one.
+    /// True: preferences have just stopped counting, so another vote may be the best one.
     [[nodiscard]] bool expire(Instant now);
 
     /// A vote for a server that may not lead beats none.
@@ -44,7 +44,7 @@ public:
 private:
     const Membership& membership_;
     std::map<ServerId, Preference> preferences_;
-    std::optional<Instant> counts_until_;  // nullopt: merits do not count any more
+    std::optional<Instant> counts_until_;  // nullopt: preferences do not count any more
 };
 
 }  // namespace zabd::zab

@@ -1,12 +1,12 @@
 // The votes that a server has heard, and the round that they belong to.
 //
 // Rounds    A vote counts only in the round in which it was cast. When we begin a round or join a newer one, all votes
-//           go. Rounds only grow, except that we take the round of a quorum that has a leader already.
-// Settled   Voters that follow or lead are kept apart, whatever their round: an ensemble that runs elected its leader
-//           in rounds that we may have missed.
-// Lookers   For each voter with a history we keep the last round in which it was looking. Only then may it get our
-//           vote.
-// Effects   It has none, and it knows no quorums.
+//           are discarded. Rounds only grow, except that we adopt the round of a quorum that has a leader already.
+// Settled   Voters that follow or lead are tracked separately, whatever their round: a running ensemble elected its
+//           leader in rounds that we may have missed.
+// Looking   For each voter with a history we keep the last round in which it was LOOKING. It is a candidate only in
+//           that round.
+// Effects   none. The caller checks for a quorum.
 #pragma once
 
 #include "base/ids.hpp"
@@ -44,9 +44,9 @@ public:
     void clear_votes() { votes_.clear(); }
     void note_settled(ServerId voter, const PeerVote& vote);
     void clear_settled() { settled_.clear(); }
-    /// The voter wants votes, as this notification of its own says.
+    /// Records from the voter's own notification that it is a candidate.
     void note_looking(ServerId voter, const wire::Notification& received);
-    /// The voter has fallen silent: it neither votes nor stands any more.
+    /// The voter has timed out: drops its vote and its candidacy.
     void forget(ServerId voter);
 
     [[nodiscard]] std::int64_t round() const { return round_; }

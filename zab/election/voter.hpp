@@ -1,14 +1,14 @@
-// When this server takes part in an election, with which history, and by which members. An observer is a voter here
-// too, although nobody counts its vote.
+// Drives this server's elections: when it takes part, with which history and with which membership. An observer uses
+// this class too, although its vote is not counted.
 //
-// Phases    It pauses, looks for a leader, and has a role, again and again. Attempts says how long the pause is. A
-//           standalone server never looks.
+// Phases    The server cycles through pausing, looking for a leader and having a role. ElectionBackoff sets the length
+//           of the pause. A standalone server never looks.
 // Disk      A vote promises a history that survives a power cut, so we look only when no write to the disk is pending.
 //           If that takes long we abstain, and the others do not wait for us (hazard Z-48).
 // History   We vote with the end of our log and our current epoch. If the disk may have lost transactions that we
 //           acknowledged, we report no history.
-// Members   The election goes by the committed members, and every notification has them. A server that hears of newer
-//           ones leaves its round, saves them, and looks again.
+// Members   The election uses the committed membership, which every notification carries. A server that learns of a
+//           newer one leaves its round, saves it, and starts a new round.
 #pragma once
 
 #include "base/ids.hpp"
@@ -28,12 +28,12 @@
 
 namespace zabd::zab {
 
-/// How often a server may try to lead or follow.
+/// Exponential backoff between a server's attempts to lead or follow.
 ///
-/// Rule      after an attempt that has failed, the next one begins no sooner than a pause after its beginning. The pause
-///           doubles with each failure in a row, and stays short enough for a healed network to be noticed soon.
-/// Failure   an attempt that never served; or that served in the same epoch as the one before, and not for long: something
-///           breaks the link each time. Any other end of a role is followed by an election at once.
+/// Rule      After a failed attempt, the next one starts no sooner than one pause after the failed one started. The
+///           pause doubles with each consecutive failure, up to a limit that still notices a healed network quickly.
+/// Failure   An attempt has failed if it never served, or if it served only briefly and in the same epoch as the
+///           previous one: then something keeps breaking the link. After any other attempt the election starts at once.
 class ElectionBackoff {
 public:
     static constexpr Millis kPauseFirst{50};
@@ -69,7 +69,7 @@ public:
     /// Who shall lead after a role has ended.
     struct NextLeader {
         std::optional<ServerId> successor{};   // chosen when we stepped down; we vote for it
-        std::optional<ServerId> designated{};  // by a leader that a change has removed: it leads without an election
+        std::optional<ServerId> designated{};  // named by a leader that a reconfig removed; needs no election
     };
     /// What a notification says besides our vote.
     struct NotificationFlags {
@@ -87,27 +87,28 @@ public:
     void tick(Instant now, Outputs& out);
     void notify(std::vector<ServerId> to, NotificationFlags flags, Outputs& out) const;
 
-    /// We have no role. Begins a round if that is due. Returns the winner when there is one, and then our role begins.
+    /// Call it while we have no role. Starts a round if one is due. Returns the winner once there is one; our role
+    /// begins then.
     [[nodiscard]] std::optional<ServerId> elect(Instant now, Outputs& out);
     /// Our role serves from here on.
     void serve(Epoch epoch);
-    /// Our history has got its id while we serve.
+    /// Call it when our history is given its id while we serve.
     void announce_identity();
     [[gnu::cold]] void end_role(Instant now, const NextLeader& next_leader);
-    /// True: the time is over in which a designated leader may gather its quorum.
+    /// True: the time for a designated leader to gather its quorum has just run out.
     [[nodiscard]] bool designation_expires(Instant now);
     /// True: our disk has kept us from the election for too long, and we have just said so.
     [[nodiscard]] bool abstain_if_late(Instant now, Outputs& out);
-    /// We have no role, and take part in no election any more.
+    /// Withdraws from all further elections. Requires that we have no role.
     void withdraw(Outputs& out);
 
-    /// True: the committed members are others now, and the election has got them.
+    /// Passes the committed membership to the election. True: it has changed.
     [[nodiscard]] bool update_members();
-    /// True: the sender goes by older members, and it is time to tell it ours.
+    /// True: the sender has an older membership, and it is time to send it ours.
     [[nodiscard]] bool corrects(Instant now, const wire::Notification& received);
     /// The sender's members, if they are newer than ours and of our ensemble.
     [[nodiscard]] std::optional<Configuration> newer_members(const wire::Notification& received) const;
-    /// We have no role.
+    /// Adopts and saves a newer membership. Requires that we have no role.
     void learn(Instant now, Configuration members, Outputs& out);
 
     [[nodiscard]] const Election& election() const { return election_; }
@@ -118,7 +119,7 @@ public:
     /// Our disk may have lost transactions that we acknowledged, or holds a fuzzy snapshot without the records that
     /// make it consistent.
     [[nodiscard]] bool no_history() const;
-    /// Whole sentences.
+    /// In complete sentences.
     [[nodiscard, gnu::cold]] std::string why_no_leader(Instant now) const;
 
 private:

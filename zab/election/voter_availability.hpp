@@ -1,10 +1,9 @@
-// Which voters take no part in an election, and why.
+// Tracks which voters take no part in an election, and why.
 //
-// Excused   Nobody waits for the vote of a voter that cannot be reached, or that has said that its disk keeps it from
-//           voting.
-// Astray    A voter whose vote is for a server that is no voter for us has other server lines. That only goes into
-//           reports.
-// Return    Any message from a voter ends all three states. The caller then notes what the message says.
+// Waiting   An election does not wait for a voter that is unreachable, or that abstains because its disk is stalled.
+// Mismatch  A voter that votes for a server which is not a voter here has different server lines. This is only reported
+//           to the operator.
+// Return    Any message from a voter clears all three states. The caller then records what that message says.
 #pragma once
 
 #include "base/ids.hpp"
@@ -39,9 +38,9 @@ public:
         return unreachable_.contains(voter) || abstaining_.contains(voter);
     }
     [[nodiscard]] std::vector<ServerId> other_voters() const;
-    /// As far as the others are the reason. Whole sentences. `config_text`: our server lines.
+    /// The reasons that lie with other voters, in complete sentences. `config_text`: our server lines.
     [[nodiscard, gnu::cold]] std::string why_no_leader(Instant now, std::string_view config_text) const;
-    /// We form a new ensemble without the absent voters.
+    /// The warning that we bootstrap a new ensemble without the absent voters.
     [[nodiscard, gnu::cold]] Note assumption(Instant now) const;
 
 private:

@@ -38,7 +38,7 @@ void Broadcast::add(Instant now, LearnerHandler& learner, Outputs& out) {
 
 Zxid Broadcast::next_zxid() const {
     const auto last = epoch_.proposed();
-    // An ensemble gets above the epoch of its restore by the election.
+    // After a restore an ensemble gets a higher epoch from its election. A standalone server has to pick one here.
     if (const auto& state = replica_.hard_state(); epoch_.alone() && state.lineage.unused(last))
         return Zxid::of(state.accepted_epoch + 1, 1);
     if (last.counter() < replica_.options().counter_max) return Zxid::of(last.epoch(), last.counter() + 1);
@@ -52,7 +52,7 @@ void Broadcast::propose(Instant now, const Submit& submit, Outputs& out) {
     ZABD_ASSERT(!replica_.members().proposed());
     ZABD_ASSERT(submit.zxid == next_zxid());
     ZABD_ASSERT(epoch_.alone() || submit.zxid.epoch() == epoch_.number());
-    // A standalone server has no election in which to begin one, and a start without a write needs none.
+    // A standalone server has no election, so its first write begins the timeline. A run without writes needs none.
     if (epoch_.alone() && (replica_.history().last() == epoch_.history_initial() || submit.zxid.counter() == 1))
         replica_.begin_timeline(submit.zxid);
     slow_commits_.proposed(now, submit.zxid);
@@ -98,7 +98,7 @@ void Broadcast::commit(Instant now, Outputs& out) {
     replica_.deliver(out);
 }
 
-// --- changes of the members ------------------------------------------------------------------------------------------
+// --- reconfiguration -------------------------------------------------------------------------------------------------
 
 void Broadcast::update_members() {
     for (auto& [link, learner] : learners_) {

@@ -1,7 +1,7 @@
 // The proposals of an established epoch, their ACKs, and their commits.
 //
-// Zxids     Proposals have our epoch, and counters that rise by 1 from 1. Only a standalone server goes on in another
-//           epoch.
+// Zxids     Proposals have our epoch, and counters that rise by 1 from 1. Only a standalone server rolls over into the
+//           next epoch.
 // Counting  Each up-to-date voter is durable up to one zxid, and so is our own log. What a quorum has is committed, so
 //           transactions commit in order (hazard Z-28). A voter stops counting when its link closes.
 // Members   A reconfig commits with a quorum of the old members and one of the new. Nothing else is proposed until
@@ -22,11 +22,11 @@
 
 namespace zabd::zab {
 
-/// Notices when writes take much longer than usual until a quorum has them on disk, and says whom the leader waited for.
+/// Warns when commit latency is much higher than usual, and names the servers that the leader waited for.
 ///
 /// Sampling  one transaction at a time, so this costs next to nothing under load.
-/// Usual     a slow average. The line comes when the quick average is kTimes as high and above kLeast, and not again for
-///           kPause.
+/// Usual     a slow-moving average. The warning is logged when the fast-moving average is kTimes as high and above
+///           kLeastMs, at most once per kPause.
 /// Effects   none. Time is an argument.
 class SlowCommits {
 public:

@@ -1,4 +1,5 @@
-// Answers Confirm: proof that a quorum still followed us at some moment after the request.
+// Answers Confirm: proves that a quorum still followed this leader at some time after the request, like Raft's
+// ReadIndex.
 //
 // Rule      A quorum must answer a ping that was sent after the request. Links are first in, first out, and a voter
 //           answers only the leader that it follows. So these voters still followed us after the request (hazard Z-34).
@@ -26,7 +27,7 @@ public:
     void check(Outputs& out);
     /// The link has closed. Call this before any other method.
     void forget(LinkId link) { round_.erase(link); }
-    /// Voters that came up to date since the round began may be needed for a quorum: begins it again with all of them.
+    /// Restarts the round to include voters that have synchronised since it began, because the quorum may need them.
     void include_newcomers(Outputs& out);
     /// We cannot lead any more, so nothing is confirmed from here on.
     void stop() { stopped_ = true; }

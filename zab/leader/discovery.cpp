@@ -21,7 +21,7 @@ namespace {
 Rejection against_learner(std::string why) { return {Rejection::Against::kLearner, std::move(why)}; }
 Rejection against_leader(std::string why) { return {Rejection::Against::kLeader, std::move(why)}; }
 
-/// For a leader whose voters are all present, but without a quorum that has a history.
+/// The data-loss alarm for when all voters are present, but those with a history are not a quorum.
 std::string loss_note(const std::set<ServerId>& voters, const std::set<ServerId>& with_history, Zxid last) {
     std::string empty;
     for (const auto voter : voters)
@@ -55,7 +55,7 @@ std::optional<Rejection> Discovery::admit(Instant now, LearnerHandler& learner, 
     ZABD_ASSERT(accepted < kEpochMax);
     if (auto rejection = examine(learner)) return rejection;
     const auto& members = replica_.members();
-    // Where members may change, every learner may become one.
+    // With reconfiguration enabled, any learner may become a member.
     const bool member = learner.votes() || members.joint().observers().contains(learner.server()) || !members.fixed();
     if (member && (!learner.info().zabd || learner.info().mixed)) note_zookeeper(now, out);
     if (epoch_.phase() == LeaderPhase::kCollecting) {
@@ -183,8 +183,8 @@ std::optional<Rejection> Discovery::handle_ack_epoch(Instant now, LearnerHandler
     const auto theirs = static_cast<Epoch>(current);
     const auto ours = replica_.epoch_in_votes();
     const auto initial = epoch_.history_initial();
-    // What a voter of only the proposed members has beyond our history is not committed: before it acknowledges anything
-    // under these members alone it saves them as committed, and then we would have refused it.
+    // If a server votes only in the proposed membership, its records beyond our history are uncommitted. It saves that
+    // membership as committed before it acknowledges anything under it alone, and then we would have refused it.
     const bool elects = replica_.members().committed().membership.may_lead(learner.server());
     if (elects && has_history && std::tuple(theirs, packet.zxid) > std::tuple(ours, initial)) {
         if (initial == Zxid{} && packet.zxid != Zxid{})
@@ -218,7 +218,8 @@ void Discovery::begin_sync(Instant now, Outputs& out) {
         if (learner.phase() == LearnerHandler::Phase::kWaiting) learners_.begin_sync(now, learner, out);
 }
 
-/// Members from a file have version 0, and the files of servers may differ. The first leader's get a version, and win.
+/// A membership from a file has version 0, and the servers' files may differ. The first leader gives its own a version,
+/// so that it prevails.
 void Discovery::announce_first_version(Outputs& out) {
     auto& members = replica_.members();
     if (members.fixed() || members.latest().version() != Zxid{}) return;

@@ -1,4 +1,4 @@
-// How a leader gets its epoch, and which learners it admits to it.
+// The leader's side of discovery: chooses the new epoch and admits learners to it.
 //
 // Epoch     We collect the accepted epochs of a quorum, take the next epoch and save it. Then a quorum must promise to
 //           follow in it, and its synchronisation begins. Later learners are synchronised as soon as they have
@@ -8,7 +8,8 @@
 //           counts only if all voters are present and none knows that it lost its log.
 // History   The epoch begins with our history. So no voter counts whose history is newer, and no learner is admitted
 //           whose history is of another ensemble.
-// Errors    What a learner sends may be anything. The caller gets an Objection, and carries it out.
+// Errors    A learner's input is not trusted. If it is unacceptable, the caller gets a Rejection, and drops the learner
+//           or stops leading.
 #pragma once
 
 #include "base/ids.hpp"
@@ -28,7 +29,7 @@ namespace zabd::zab {
 
 struct Rejection {
     enum class Against : std::uint8_t { kLearner, kLeader } against{};
-    /// Against a learner, it continues a sentence that begins with its name. Else it says why we cannot lead.
+    /// For kLearner, the rest of a sentence that begins with the learner's name. For kLeader, why we cannot lead.
     std::string why;
 };
 
@@ -38,7 +39,7 @@ public:
     Discovery(Replica& replica, LeaderEpoch& epoch, Learners& learners)
         : replica_(replica), epoch_(epoch), learners_(learners) {}
 
-    /// Counts ourselves. An objection is against the leader.
+    /// Counts our own accepted epoch. A rejection here is always of the leader.
     [[nodiscard]] std::optional<Rejection> begin(Outputs& out);
     /// The learner has just introduced itself, and has accepted that epoch.
     [[nodiscard, gnu::cold]] std::optional<Rejection> admit(Instant now, LearnerHandler& learner, Epoch accepted,

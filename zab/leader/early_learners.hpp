@@ -38,7 +38,7 @@ public:
 
     /// We shall not lead: closes all links.
     void refuse(std::vector<Output>& out);
-    /// We lead: hands all links over.
+    /// We lead: returns all waiting links and forgets them.
     [[nodiscard]] std::map<LinkId, Waiting> take() { return std::exchange(waiting_, {}); }
     [[nodiscard]] std::size_t size() const { return waiting_.size(); }
 

@@ -16,7 +16,7 @@ using wire::PacketType;
 
 namespace {
 
-/// Why no leader can take a learner with this FOLLOWERINFO; empty: it is valid.
+/// Why no leader can accept a learner with this FOLLOWERINFO; empty: it is valid.
 std::string why_invalid(const wire::LearnerInfo& info, Epoch accepted, ServerId self) {
     const auto server = server_id(info.server);
     if (!server) return "has the number " + std::to_string(info.server) + ", which no server can have";
@@ -125,7 +125,7 @@ void Leader::handle(Instant now, LearnerHandler& learner, const wire::QuorumPack
             learner.liveness().on_alive(packet.data.view());
             return process_heartbeats(now, learner, out);
         case PacketType::kPing:
-            // Before that it is no answer: the learner reports that it is still loading.
+            // Before UPTODATE, a PING does not answer ours: the learner reports that it is still loading.
             if (!learner.up_to_date()) return epoch_.note_progress(now);
             learner.liveness().count_answer();
             confirmations_.check(out);

@@ -1,15 +1,15 @@
-// A leader, from its election until it cannot lead any more. It passes each input to the part that it concerns, drops
-// learners that break the protocol, and decides when to give up.
+// The leader role, from the election until this server can no longer lead. It dispatches each input to its parts, drops
+// learners that violate the protocol, and decides when the role ends.
 //
 // Parts     Each uses only those before it. LeaderEpoch has the phase. Learners has a LearnerHandler for each link.
 //           Discovery gets the epoch and admits learners. Broadcast proposes and commits. Confirmations answers
-//           Confirm. LeadershipTransfer ends the epoch in good order.
+//           Confirm. LeadershipTransfer ends the epoch gracefully.
 // Sync      Each learner gets the records that it lacks, then NEWLEADER. When a quorum has ACKed that, our history is
 //           committed and we begin to serve.
-// End       failure() is set if a voter's link ends and we hear no quorum without it; a silent learner's link ends
-//           after sync_limit ticks. It is set if we lag by as much, or are slow while a quorum without us is not
-//           (hazards Z-34, Z-48), and when a hand-over is complete. The first reason stays, and no packet is handled
-//           after it.
+// End       failure() is set if a voter's link closes and we hear no quorum without it; a silent learner's link is
+//           closed after sync_limit ticks. It is also set if we lag by that much, if we are slow while a quorum without
+//           us is not (hazards Z-34, Z-48), and when a leadership transfer is complete. The first reason is kept, and
+//           no packet is handled afterwards.
 #pragma once
 
 #include "base/ids.hpp"
@@ -60,7 +60,7 @@ public:
     [[nodiscard]] const std::optional<std::string>& failure() const { return failure_; }
     [[nodiscard]] const LeaderEpoch& epoch() const { return epoch_; }
     [[nodiscard]] const Learners& learners() const { return learners_; }
-    /// Whole sentences.
+    /// In complete sentences.
     [[nodiscard, gnu::cold]] std::string why_not_serving() const;
     [[nodiscard]] bool accepts() const;
     [[nodiscard]] Zxid next_zxid() const { return broadcast_.next_zxid(); }

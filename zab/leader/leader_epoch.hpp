@@ -1,4 +1,5 @@
-// The epoch of a leader, and the phases in which it is established. The leader's other parts read here where it stands.
+// The epoch of a leader, and the phases in which it is established. The leader's other parts read the current phase
+// here.
 //
 // Phases    They follow each other in order, and none is left out. A standalone server serves from the start, in the
 //           epoch of its history.
@@ -7,7 +8,7 @@
 // Serving   The epoch is established when a quorum has ACKed NEWLEADER. We belong to that quorum: our initial history
 //           and the current epoch are durable. The initial history is committed from then on (hazard Z-26).
 // Counting  A quorum is a set of voters, never a number (hazard Z-27).
-// Effects   It has none: the caller saves the hard state. Time is an argument.
+// Effects   none: the caller saves the hard state. Time is an argument.
 #pragma once
 
 #include "base/ids.hpp"
@@ -58,7 +59,7 @@ public:
     [[nodiscard]] bool may_serve() const { return established() && replica_.delivered() >= history_initial_; }
     /// 0 until it is chosen.
     [[nodiscard]] Epoch number() const { return number_; }
-    /// They end with this epoch, or there are none.
+    /// The recorded epochs, which end with this one or are empty.
     [[nodiscard]] const wire::RecordedEpochs& recorded() const { return recorded_; }
     /// The last zxid of the history that we began with.
     [[nodiscard]] Zxid history_initial() const { return history_initial_; }
@@ -66,13 +67,13 @@ public:
     /// it.
     [[nodiscard]] Zxid proposed() const;
     [[nodiscard]] Zxid committed_for_learners() const;
-    /// The counter has run out, so the ensemble needs another epoch.
+    /// The zxid counter has run out, so the ensemble needs a new epoch.
     [[nodiscard]] bool counter_exhausted() const {
         return !alone_ && proposed().counter() >= replica_.options().counter_max;
     }
     /// The committed members do not let us lead.
     [[nodiscard]] bool removed() const;
-    /// The leader of the members that this transaction has brought. nullopt: it is no committed reconfig of this epoch.
+    /// The leader that this reconfig transaction designated. nullopt: it is not a committed reconfig of this epoch.
     [[nodiscard]] std::optional<ServerId> leader_after(Zxid zxid) const;
     /// After a change that has removed us: the server that we named to our learners as their leader.
     [[nodiscard]] std::optional<ServerId> designated() const;

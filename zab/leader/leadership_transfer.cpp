@@ -9,7 +9,7 @@
 namespace zabd::zab {
 namespace {
 
-constexpr Millis kTransferCooldown{10'000};  // after an attempt to step down by ourselves
+constexpr Millis kTransferCooldown{10'000};  // after an automatic attempt to step down
 
 }  // namespace
 

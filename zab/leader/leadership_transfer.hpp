@@ -1,12 +1,12 @@
-// How a leader ends its epoch in good order: when it steps down, when its counter has run out, or when a change of the
-// members has removed it.
+// Ends a leader's epoch gracefully: when it steps down, when the zxid counter is exhausted, or when a reconfiguration
+// has removed it.
 //
-// End       In each case it first delivers everything that it has proposed.
-// Successor A leader steps down only in favour of a follower that has its whole history. If there is none within a
+// End       In each case the leader first delivers everything that it has proposed.
+// Successor A leader transfers leadership only to a follower that has its entire history. If there is none within a
 //           tick, it continues to lead.
-// Full disk It wants to step down as soon as a follower is up to date whose disk is not full.
-// Priority  It also wants to if a follower with a higher priority is up to date, and has not lagged recently.
-// Pause     After one such attempt it makes no other for ten seconds.
+// Full disk A leader with a full disk starts a transfer as soon as a follower with free disk space is up to date.
+// Priority  A leader also starts one if a follower with a higher priority is up to date, and has not lagged recently.
+// Cooldown  These automatic attempts are at least ten seconds apart.
 #pragma once
 
 #include "base/ids.hpp"
@@ -31,26 +31,26 @@ public:
     [[nodiscard]] bool possible() const;
     /// While this holds, nothing may be proposed.
     [[nodiscard]] bool stepping_down() const { return step_down_by_.has_value(); }
-    /// Our last own attempt to step down was not long ago.
+    /// The last automatic attempt is too recent for another.
     [[nodiscard]] bool cooling_down(Instant now) const { return now < attempt_at_; }
     /// After we stepped down: the follower that has our whole history and shall lead next.
     [[nodiscard]] std::optional<ServerId> successor() const { return successor_; }
 
-    /// Our disk is full. True: we shall step down, and the operator is told why.
+    /// Requires that our disk is full. True: the caller should step down, and the reason has been logged.
     [[nodiscard]] bool wanted_for_disk_space(Instant now, Outputs& out);
-    /// True: we shall step down for a follower with a higher priority, and the operator is told why.
+    /// True: the caller should step down for a follower with a higher priority, and the reason has been logged.
     [[nodiscard]] bool wanted_for_priority(Instant now, Outputs& out);
     void step_down(Instant now);
-    /// Why the leadership ends now; nullopt: it goes on.
+    /// Why the leadership ends now; nullopt: it continues.
     [[nodiscard]] std::optional<std::string> finish();
-    /// Stops stepping down if that has taken too long.
+    /// Aborts a transfer that has timed out.
     void tick(Instant now, Outputs& out);
 
 private:
     const Replica& replica_;
     const LeaderEpoch& epoch_;
     const Learners& learners_;
-    Instant attempt_at_{};  // when we may try again to step down by ourselves
+    Instant attempt_at_{};  // the earliest time for the next automatic attempt
     std::optional<Instant> step_down_by_;
     std::uint8_t priority_wanted_ = 0;  // of the successor, at least
     std::optional<ServerId> successor_;

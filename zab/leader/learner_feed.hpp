@@ -1,4 +1,4 @@
-// The records on their way to one learner: what it was sent, which COMMITs it still lacks, and what it has
+// The replication progress of one learner: the records sent to it, the COMMITs that it still lacks, and what it has
 // acknowledged.
 //
 // Cursor    We keep only the last zxid that it was sent. Later records come from the window in memory, or from the log.
@@ -31,9 +31,9 @@ public:
     LearnerFeed(Replica& replica, const LeaderEpoch& epoch, LinkId link)
         : replica_(replica), epoch_(epoch), link_(link) {}
 
-    /// Its FOLLOWERINFO or OBSERVERINFO says what it understands.
+    /// Records the capabilities from the learner's FOLLOWERINFO or OBSERVERINFO.
     void introduce(const wire::LearnerInfo& info, bool observes);
-    /// It has become a voter. If it observes and can follow a change of the members, it gets proposals from here on.
+    /// The learner has become a voter. An observer that supports reconfiguration gets proposals from here on.
     void promote() { observes_ = observes_ && !reconfigures_; }
     /// After DIFF, TRUNC or the snapshot it has all records up to this one.
     void place(Zxid cursor);
@@ -49,7 +49,8 @@ public:
     [[nodiscard]] bool send_read(const LogRead& read, Outputs& out);
     /// Sends COMMITs for what is committed by now.
     void send_commits(Outputs& out);
-    /// Before a snapshot, which hides the changes of the members in it.
+    /// Sends the committed membership. A snapshot needs this first, because it hides the reconfig transactions that it
+    /// covers.
     void send_members(Outputs& out) const;
 
     /// False: it was not sent this record, and the ACK does not count.
@@ -59,7 +60,7 @@ public:
     /// The last record that it was sent, or had before.
     [[nodiscard]] Zxid cursor() const { return cursor_; }
     [[nodiscard]] Zxid acked() const { return acked_; }
-    /// On this link, whatever the members say.
+    /// Whether it is an observer on this link, regardless of the membership.
     [[nodiscard]] bool observes() const { return observes_; }
     /// The tag of a ReadLog for it; 0: none is pending.
     [[nodiscard]] std::uint64_t reading() const { return reading_; }
@@ -87,7 +88,7 @@ private:
     LinkId link_;
     Stage stage_ = Stage::kIdle;
     bool zabd_ = false;
-    bool reconfigures_ = false;  // it is zabd, and follows changes of the members
+    bool reconfigures_ = false;  // it is zabd, and supports reconfiguration
     bool observes_ = false;
     bool congested_ = false;
     Zxid cursor_;

@@ -70,7 +70,7 @@ void LearnerHandler::send_leader_info(Instant now, Instant confirmed_at, Outputs
     if (info_.recorded) ours.recorded = epoch_.recorded();
     phase_ = Phase::kPromised;
     send(PacketType::kLeaderInfo, start_of(epoch_.number()), encoded_info(ours), out);
-    send_alive(now, {confirmed_at}, out);  // so that it misses us if we stop now
+    send_alive(now, {confirmed_at}, out);  // so that it notices if we fail now
 }
 
 void LearnerHandler::send_key(Outputs& out) const {
@@ -180,7 +180,7 @@ void LearnerHandler::finish_sync(Instant now, Instant confirmed_at, Outputs& out
     send_records(now, out);
 }
 
-// --- signs of life ---------------------------------------------------------------------------------------------------
+// --- heartbeats ------------------------------------------------------------------------------------------------------
 
 void LearnerHandler::ping(Outputs& out) {
     ZABD_ASSERT(phase_ >= Phase::kCatchingUp);  // no packet may get into a snapshot

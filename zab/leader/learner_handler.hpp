@@ -4,9 +4,9 @@
 //           packet fits the phase, and drops the learner if it does not. Here the phase is asserted.
 // Order     A learner hears of the epoch after our own promise is on disk. It is synchronised after a quorum has
 //           promised, and gets UPTODATE after the epoch is established.
-// Votes     It votes if the members say so, old or new, and if it gets proposals on this link. A follower that loses
-//           its vote goes on getting proposals, and its ACKs do not count.
-// Parts     LearnerFeed has its records and ACKs, and LearnerLiveness its signs of life.
+// Votes     The learner votes if it is a voter in the old or the new membership, and gets proposals on this link. A
+//           follower that loses its vote still gets proposals, but its ACKs do not count.
+// Parts     LearnerFeed has its records and ACKs, and LearnerLiveness its heartbeats.
 #pragma once
 
 #include "base/bytes.hpp"
@@ -72,20 +72,20 @@ public:
     void ping(Outputs& out);
 
     void on(Instant now, const LinkCongested& congested, Outputs& out);
-    /// The members may be others now.
+    /// Call it when the membership may have changed.
     void update_members();
     void send_alive(Instant now, const QuorumContact& quorum, Outputs& out);
-    /// Takes the ALIVEs that liveness() has received, and passes their reports on to the core.
+    /// Processes the ALIVEs that liveness() has received, and passes their reports on to the core.
     void process_heartbeats(Instant now, Outputs& out);
     /// At every tick.
     void measure_lag();
-    /// A second LEADERINFO carries the renewed key.
+    /// A second LEADERINFO carries the rotated key.
     void send_key(Outputs& out) const;
 
     [[nodiscard]] LinkId link() const { return link_; }
     [[nodiscard]] Phase phase() const { return phase_; }
     [[nodiscard]] bool up_to_date() const { return phase_ == Phase::kUpToDate; }
-    /// From kUpToDate on: by its ACKs, and by what it reports.
+    /// Valid from kUpToDate on. Measured from the learner's ACKs and from its own reports.
     [[nodiscard]] const Lag& lag() const { return lag_; }
     /// From kInfo on.
     [[nodiscard]] ServerId server() const { return static_cast<ServerId>(info_.server); }
@@ -102,7 +102,8 @@ public:
     /// It is an up-to-date voter that may lead.
     [[nodiscard]] bool could_succeed() const;
     [[nodiscard]] LearnerStatus status() const;
-    /// Why we give it up; empty: we do not. Like the next one, this continues a sentence that begins with its name.
+    /// Why the leader must drop this learner, or "". This and the next function return the rest of a sentence that
+    /// begins with the learner's name.
     [[nodiscard]] std::string why_lost(Instant now) const;
     /// Why it would not acknowledge a proposal soon; empty: it would.
     [[nodiscard, gnu::cold]] std::string why_not_ready(Instant now) const;
@@ -123,8 +124,8 @@ private:
     bool promised_before_ = false;
     Zxid last_;  // of its log. kZxidUnknown: it has none that it may keep
     Lag lag_;
-    Zxid finished_;          // by it, at the last tick
-    Instant finished_at_{};  // when that last rose, or was all that it was sent; in Replica::uptime()
+    Zxid finished_;          // the learner's position at the last tick
+    Instant finished_at_{};  // when finished_ last advanced or was at the cursor; in Replica::uptime()
     Zxid timed_;             // the proposal whose ACK is being timed; 0: none
     Instant timed_since_{};
     Summary ack_ms_;  // this and the next: see LearnerStatus

@@ -1,10 +1,10 @@
-// When a leader last heard one learner, and what the learner has answered.
+// The leader's view of one learner's liveness: when it was last heard, and which pings and heartbeats it has answered.
 //
-// Silence   Every learner may be silent for a number of ticks. One that knows ALIVE speaks ten times a second, so it
-//           counts as silent after Options::silence. That time is measured in Replica::uptime(): our own pause is not
-//           its silence.
+// Silence   Any learner times out after a number of ticks. One that supports ALIVE sends ten heartbeats a second, so it
+//           counts as silent after Options::silence. That time is measured in Replica::uptime(), so that our own pauses
+//           do not count against the learner.
 // Pings     A link is first in, first out, so the n-th answer belongs to the n-th ping. Surplus answers do not count.
-// Effects   It has none. Time is an argument.
+// Effects   none. Time is an argument.
 #pragma once
 
 #include "base/bytes.hpp"
@@ -19,7 +19,7 @@
 
 namespace zabd::zab {
 
-/// What a leader tells each learner of its quorum.
+/// The leader's contact with its quorum, as sent to each learner.
 struct QuorumContact {
     Instant confirmed_at{};    // when a quorum last followed us. No echo confirms a later time
     bool partitioned = false;  // we do not hear one now
@@ -33,7 +33,7 @@ public:
         note_activity(now);
     }
 
-    /// Its FOLLOWERINFO says what it understands.
+    /// Records the capabilities from the learner's FOLLOWERINFO.
     void introduce(const wire::LearnerInfo& info);
     /// A packet has come, or a part of one.
     void note_activity(Instant now);
@@ -42,7 +42,7 @@ public:
     /// The data of its ALIVE, from the quorum link or from the election link. Call next_alive() afterwards.
     void on_alive(std::string_view data);
     void on_heartbeat(std::string_view data);
-    /// Takes its next ALIVE, so confirmed_at() may rise.
+    /// Consumes the next ALIVE, which may advance confirmed_at().
     [[nodiscard]] std::optional<wire::Alive> next_alive(Instant now);
     void count_ping() { ++pings_sent_; }
     void count_answer();

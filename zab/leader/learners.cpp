@@ -53,7 +53,7 @@ void Learners::begin_sync(Instant now, LearnerHandler& learner, Outputs& out) co
 
 void Learners::note_unreadable(Zxid after) { unreadable_after_ = std::max(unreadable_after_, std::optional(after)); }
 
-// --- signs of life ---------------------------------------------------------------------------------------------------
+// --- heartbeats ------------------------------------------------------------------------------------------------------
 
 void Learners::keep_alive(Instant now, Outputs& out) {
     if (now - ping_at_ >= replica_.options().tick / 2) {
@@ -160,7 +160,7 @@ bool Learners::quorum_lags_less(Millis lag) const {
     return epoch_.established() && membership().has_quorum(ahead);
 }
 
-/// Room on the disk counts first, then being fast, then the priority, then the server id.
+/// Free disk space counts first, then low lag, then priority, then the server id.
 std::optional<ServerId> Learners::best_successor(std::uint8_t priority_min) const {
     const LearnerHandler* best = nullptr;
     const auto rank = [](const LearnerHandler& learner) {

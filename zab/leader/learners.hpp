@@ -1,8 +1,9 @@
-// All learners of a leader, and what follows from them together: who is there, who is heard, and who could lead next.
+// All learners of a leader, and the questions about them as a group: which are connected, whether a quorum is alive,
+// and which could lead next.
 //
-// Order     They are kept in the order of their links, so that outputs do not depend on chance.
+// Order     They are kept in the order of their links, so that outputs are deterministic.
 // Servers   A server has one link at most. The caller closes the older link before it introduces a newer one.
-// Hearing   A voter counts towards the quorum that we hear once it has ACKed NEWLEADER. We always count ourselves.
+// Quorum    A voter counts towards the live quorum once it has ACKed NEWLEADER. We always count ourselves.
 // Mixed     The ensemble is mixed from the moment that a ZooKeeper server is seen, until all members are connected and
 //           are zabd. An absent member may still be a ZooKeeper server.
 #pragma once
@@ -76,7 +77,8 @@ public:
     [[nodiscard]] bool quorum_lags_less(Millis lag) const;
     /// Of the followers with our whole history, and at least that priority, the one that would win an election.
     [[nodiscard]] std::optional<ServerId> best_successor(std::uint8_t priority_min) const;
-    /// Before the epoch is established: who is missing, and who is loading. Whole sentences, each after a space.
+    /// Before the epoch is established: the voters that are missing or still loading, as sentences that each begin with
+    /// a space.
     [[nodiscard, gnu::cold]] std::string waiting_for() const;
 
     // For Participant's status; see there.

@@ -17,7 +17,7 @@ namespace zabd::zab {
 
 struct SyncPlan {
     enum class Kind : std::uint8_t { kDiff, kTrunc, kSnap } kind = Kind::kSnap;
-    // Both of DIFF and TRUNC only: a snapshot's are known when it is opened.
+    // These two are set only for DIFF and TRUNC. For a snapshot they are known once it is opened.
     Zxid zxid;    // of the packet
     Zxid cursor;  // the learner's last zxid after the packet; the leader sends what follows
     friend bool operator==(const SyncPlan&, const SyncPlan&) = default;

@@ -85,7 +85,8 @@ void LeaderLink::reject(const char* packet) {
     fail_by_leader(std::string("sent an unexpected or malformed ") + packet);
 }
 
-/// Other leaders do not say what they have heard. One without ALIVE speaks only twice a tick.
+/// A leader that does not echo our clock counts from when we last heard it. One without ALIVE sends a packet only twice
+/// a tick.
 Instant LeaderLink::confirmed_at(Instant now) const {
     if (echo_.exists()) return echo_.confirmed_at().value_or(Instant::min());
     return sends_heartbeats_ ? heard_ : std::min(heard_ + replica_.options().tick / 2, now);

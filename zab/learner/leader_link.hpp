@@ -1,4 +1,5 @@
-// A learner's link to its leader: when it last heard the leader, and why it gives the link up.
+// A learner's link to its leader: sends packets and heartbeats, tracks when the leader was last heard, and records why
+// the link failed.
 //
 // Lifetime  A learner has one link. When that fails, the role ends, and a new election decides whom to follow.
 // Silence   A zabd leader sends ALIVE ten times a second, and we answer. Silence is measured twice: by the clock, and
@@ -35,7 +36,8 @@ public:
     void reset_timeout(Instant now) { heard_ = now; }
     /// The data of the leader's ALIVE.
     void on_alive(Instant now, std::string_view data, Outputs& out);
-    /// The same, from the election link. It says nothing about this link, so it does not end the silence.
+    /// The copy of an ALIVE from the election link. It proves nothing about the quorum link, so it does not reset the
+    /// timeout.
     void on_heartbeat(Instant now, std::string_view data, Outputs& out);
     /// Requires accepts_touches().
     void send_touches(Instant now, std::string_view touches, Outputs& out);

@@ -132,8 +132,8 @@ void Learner::tick(Instant now, bool serving, Outputs& out) {
                    std::to_string(limit.count()) + (syncing ? " ms (initLimit)" : " ms (syncLimit)"));
 }
 
-/// A zabd leader sends ALIVE as soon as it has our FOLLOWERINFO, but not during a snapshot. The longer that has taken,
-/// the more a new link would cost.
+/// A zabd leader sends ALIVE as soon as it has our FOLLOWERINFO, but not during a snapshot. The timeout grows with the
+/// time spent on the snapshot, because a reconnect would have to repeat that work.
 void Learner::check_link() {
     const auto silence = replica_.options().silence;
     const bool expects_alive = promise_.zabd_leader() && promise_.phase() == Promise::Phase::kInfoSent;

@@ -1,12 +1,12 @@
-// A follower or an observer, from dialling its leader until it loses it. It passes each packet to the part that it
-// concerns, and decides when to give up.
+// The follower or observer role, from dialling the leader until losing it. It dispatches each packet to its parts, and
+// decides when the role ends.
 //
-// Parts     Each uses only those before it. LeaderLink is the link. Promise is discovery. Intake takes the leader's
-//           history.
+// Parts     Each uses only those before it. LeaderLink is the link. Promise does discovery. ReplicationReceiver
+//           receives the leader's history.
 // Timeouts  Until we ACK NEWLEADER, the leader may be silent for init_limit ticks since the last progress; afterwards
 //           for sync_limit ticks.
-// Silence   misses_leader() says when a zabd leader has stopped sending ALIVE, or misses its quorum. Inquiry decides
-//           whether we leave it before sync_limit.
+// Silence   misses_leader() says when a zabd leader has stopped sending ALIVE, or misses its quorum. FailureDetector
+//           decides whether we leave it before sync_limit.
 // Lag       We leave if we lag by sync_limit ticks, or by init_limit before we serve. We begin to serve only with less
 //           than half of sync_limit.
 #pragma once
@@ -60,9 +60,9 @@ public:
 
     /// Why we cannot follow this leader any more; nullopt while we can.
     [[nodiscard]] const std::optional<std::string>& failure() const { return link_.failure(); }
-    /// Whole sentences.
+    /// In complete sentences.
     [[nodiscard, gnu::cold]] std::string why_not_serving() const;
-    /// By the committed members.
+    /// According to the committed membership.
     [[nodiscard]] Role role() const;
     [[nodiscard]] ServerId leader() const { return link_.leader(); }
     [[nodiscard]] LinkId link() const { return link_.id(); }

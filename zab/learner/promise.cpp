@@ -45,7 +45,7 @@ void Promise::send_info(bool observes, Outputs& out) {
 void Promise::handle_leader_info(const wire::QuorumPacket& packet, bool up_to_date, Outputs& out) {
     ZABD_ASSERT(!up_to_date || phase_ == Phase::kGiven);
     const auto info = wire::decode_leader_info(packet.data.view());
-    if (up_to_date && secret_ && info && info->secret && info->secret != secret_) {  // a renewed key
+    if (up_to_date && secret_ && info && info->secret && info->secret != secret_) {  // a rotated key
         auto state = replica_.hard_state();
         secret_ = state.secret = *info->secret;
         return replica_.save(state, out);
@@ -69,7 +69,8 @@ void Promise::handle_leader_info(const wire::QuorumPacket& packet, bool up_to_da
     recorded_ = info->recorded;
     replica_.set_mixed(!zabd_ || info->mixed, out);
     auto state = replica_.hard_state();
-    // Before the first record: with a sibling's records under our own id, we would stay apart from it after a crash.
+    // Adopt the id before the first record. If we crashed with a sibling's records under our own id, we could never
+    // rejoin it.
     if (secret_ && state.lineage.unused(replica_.history().last())) state.lineage.id = lineage_.id;
     counts_ = epoch_ > state.accepted_epoch;
     if (!counts_ && state == replica_.hard_state()) return send_ack_epoch(out);

@@ -1,4 +1,4 @@
-// A learner's side of discovery: it says who it is, learns the leader's epoch, and promises to follow in it.
+// The learner's side of discovery: it identifies itself, learns the leader's epoch, and promises to follow in it.
 //
 // Order     The accepted epoch is on disk before ACKEPOCH (hazard Z-17). We promise no epoch below one that we have
 //           accepted or have records of.
@@ -7,8 +7,8 @@
 //           here, and no earlier: if this leader fails before, the ensemble must not use its key. There are two
 //           exceptions, both saved with the promise: the key of a new ensemble, and the leader's history id if we have
 //           written nothing since a restore.
-// Forks     We promise nothing to a leader whose timelines do not continue our branch. Elections avoid such leaders, but
-//           go by messages that may be old. This check is the one on which safety rests.
+// Forks     We promise nothing to a leader whose timelines do not continue our branch. Elections avoid such leaders,
+//           but rely on messages that may be stale. Safety rests on this check.
 // Errors    A LEADERINFO that we cannot accept fails the link.
 #pragma once
 
@@ -48,7 +48,7 @@ public:
 
     /// The link has opened.
     void send_info(bool observes, Outputs& out);
-    /// If we are `up_to_date`, a second LEADERINFO may bring a renewed key.
+    /// If we are `up_to_date`, a second LEADERINFO may bring a rotated key.
     [[gnu::cold]] void handle_leader_info(const wire::QuorumPacket& packet, bool up_to_date, Outputs& out);
     /// The accepted epoch is on disk.
     void send_ack_epoch(Outputs& out);
@@ -69,7 +69,7 @@ private:
     LeaderLink& link_;
     bool no_history_;
     bool forms_new_;
-    bool zabd_;  // the leader is
+    bool zabd_;  // the leader is zabd
     Phase phase_ = Phase::kDialling;
     Epoch epoch_ = 0;
     bool counts_ = false;                  // it is our first promise for that epoch

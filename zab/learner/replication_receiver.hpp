@@ -1,6 +1,7 @@
-// The leader's history on its way into a learner's replica: first by DIFF, TRUNC or SNAP, then record by record.
+// The learner's side of synchronisation and broadcast: receives the leader's history, first by DIFF, TRUNC or SNAP and
+// then record by record.
 //
-// Begin     It takes nothing before our promise is given, and nothing of a later epoch than the one that we promised.
+// Begin     It accepts nothing before our ACKEPOCH, and nothing from a later epoch than the one that we promised.
 // Order     The history, then the current epoch, are durable before the ACK of NEWLEADER. A record is durable before
 //           its ACK (hazards Z-01, Z-02).
 // Commits   Nothing received before UPTODATE counts as committed, whatever COMMITs say, because a ZooKeeper leader
@@ -52,11 +53,12 @@ public:
     /// PROPOSAL or INFORM.
     void handle_proposal(const wire::QuorumPacket& packet, Outputs& out);
     void handle_commit(Zxid zxid, Outputs& out);
-    /// An ALIVE says what is committed. On a thin link it comes long before the COMMIT, which waits after proposals.
+    /// Commits what the leader's last ALIVE reports as committed. On a slow link that arrives long before the COMMIT,
+    /// which is queued after proposals.
     void follow_alive(Outputs& out);
     /// The commit of a reconfig, which names the leader of the new members.
     void handle_activation(const wire::QuorumPacket& packet, Outputs& out);
-    /// MEMBERS has the committed ones, NEWLEADER the latest that the leader knows.
+    /// MEMBERS carries the committed membership, and NEWLEADER the latest that the leader knows.
     [[gnu::cold]] void handle_members(const wire::QuorumPacket& packet, Outputs& out);
     void handle_newleader(const wire::QuorumPacket& packet, Outputs& out);
     void handle_up_to_date(Outputs& out);
