@@ -11,6 +11,7 @@
 #include "server/core_driver.hpp"
 #include "server/core_feed.hpp"
 #include "server/data_access.hpp"
+#include "server/hot_restart/receiver.hpp"
 #include "server/hot_restart/shell.hpp"
 #include "server/maintenance/maintenance_shell.hpp"
 #include "server/maintenance/repairs.hpp"
@@ -79,7 +80,9 @@ public:
     void stop() {
         asio::post(io_, [this] { drain(); });
     }
-    [[nodiscard]] std::uint16_t port() const { return hot_restart_->client_port(); }
+    [[nodiscard]] std::uint16_t port() {
+        return receiver_ && receiver_->port() != 0 ? receiver_->port() : clients_.server().port();
+    }
     void set_observer(RuntimeObserver& observer) { observer_ = &observer; }
 
     [[nodiscard]] Queries& queries() { return queries_; }
@@ -150,7 +153,9 @@ private:
     void join_ensemble();
 
     void run_query(Queries::Query& query);
-    [[nodiscard]] hot_restart::HotRestartShell::Parts take_over_parts();
+    [[nodiscard]] std::string hot_restart_objection() const;
+    void listen_for_successors();
+    void advance_hot_restart();
     void on_ready();
     void end_without_closing_clients();
     void start_ticking();
@@ -197,6 +202,8 @@ private:
     ServiceManager& service_manager_ = process_.service_manager;
     ReloadSignals reloads_{io_, service_manager_, config_.hot_restart_timeout};
     std::unique_ptr<LocalListener> role_listener_;
+    std::optional<hot_restart::HotRestartReceiver> receiver_;   // while the clients are still the predecessor's
+    std::optional<hot_restart::SuccessorListener> successors_;  // from then on
     std::optional<hot_restart::HotRestartShell> hot_restart_;
     std::optional<hot_restart::OutgoingHandover> outgoing_;
     Result<void> outcome_;
@@ -222,47 +229,24 @@ Result<void> Runtime::Impl::listen(hot_restart::IncomingHandover taken) {
     options.tls = security_.client_tls();
     if (auto* keys = security_.ticket_keys()) keys->merge(taken.handover.ticket_keys);
     clients_.open(io_, options);
-    hot_restart_.emplace(take_over_parts());
-    const auto step = [this](const core::Input& input) { core_.restore(input); };
+    hot_restart_.emplace(config_, *core_, *this, clients_.server(), storage_, memory_);
     const bool inherits = !taken.handover.listening.empty();
-    if (inherits)
-        if (auto inherited = hot_restart_->inherit(std::move(taken), step); !inherited) return inherited;
+    if (inherits) {
+        auto adopted = hot_restart::adopt_clients(std::move(taken), config_, core_, clients_.server());
+        if (!adopted) return std::unexpected(adopted.error());
+        receiver_ = std::move(*adopted);
+    }
     if (auto opened = client_ports_.open(clients_.server(), inherits); !opened) return opened;
     return peers_ ? peers_->listen() : Result<void>();
 }
 
-hot_restart::HotRestartShell::Parts Runtime::Impl::take_over_parts() {
-    const auto objection = [this]() -> std::string {
-        if (found_corruption() && votes_alone(config_))
-            return "its files are corrupt. Stop it, so that it writes them anew";
-        return client_ports_.must_move() ? "it does not listen where its line says" : "";
-    };
-    const auto on_end = [this](Result<void> outcome) {
-        if (!outcome && peers_) outcome.error().where += peers_->obstacles();
-        outcome_ = std::move(outcome);
-        end_without_closing_clients();
-    };
-    return {io_,
-            config_,
-            *core_,
-            *this,
-            clients_.server(),
-            storage_,
-            memory_,
-            reloads_,
-            service_manager_,
-            objection,
-            [this] { return process_.check_reopening(); },
-            [this] { on_ready(); },
-            on_end};
-}
-
 void Runtime::Impl::on_ready() {
+    listen_for_successors();
     const auto on_hangup = [this] {
         if (observer_) observer_->on_hangup();
     };
     reloads_.start(on_hangup, [this] {
-        const auto why = hot_restart_->why_unsupported();
+        const auto why = hot_restart::why_unsupported(service_manager_);
         return why.empty() ? process_.on_restart() : failure(ErrorKind::kUnsupported, why);
     });
     process_.on_ready();
@@ -407,7 +391,8 @@ void Runtime::Impl::execute_batch() {
     if (const auto& audited = core_.outputs().audited; !audited.empty() && observer_) observer_->on_audited(audited);
     core_.end_batch();
     if (shutdown_.drain_begun()) asio::post(io_, [this] { close_once_drained(); });
-    hot_restart_->on_batch_end();
+    if (receiver_ || hot_restart_->has_preload() || hot_restart_->is_sending())
+        asio::post(io_, [this] { advance_hot_restart(); });
     if (core_->has_work() || memory_.has_work()) schedule_deferred_work();
 }
 
@@ -466,8 +451,7 @@ void Runtime::Impl::execute(core::MembersChanged&) {
 }
 
 void Runtime::Impl::move_client_ports() {
-    if (client_ports_.must_move() && !shutdown_.drain_begun() && !hot_restart_->is_receiving() &&
-        !hot_restart_->is_sending())
+    if (client_ports_.must_move() && !shutdown_.drain_begun() && !receiver_ && !hot_restart_->is_sending())
         client_ports_.move(clients_.server());
 }
 
@@ -520,14 +504,49 @@ ServerStats Runtime::Impl::stats() const {
     return stats;
 }
 
+// --- hot restart -----------------------------------------------------------------------------------------------------
+
+std::string Runtime::Impl::hot_restart_objection() const {
+    if (found_corruption() && votes_alone(config_))
+        return "its files are corrupt. Stop it, so that it writes them anew";
+    return client_ports_.must_move() ? "it does not listen where its line says" : "";
+}
+
+void Runtime::Impl::listen_for_successors() {
+    const auto on_preload = [this](hot_restart::Successor successor) {
+        const auto process = successor.process();
+        if (hot_restart_->begin_preload(std::move(successor), hot_restart_objection()))
+            reloads_.extend_deadline(process);
+    };
+    const auto on_handover = [this](hot_restart::Successor successor) {
+        hot_restart_->begin_handover(std::move(successor), hot_restart_objection(), process_.check_reopening);
+    };
+    successors_.emplace(io_, config_.data_dir, service_manager_, on_preload, on_handover);
+}
+
+void Runtime::Impl::advance_hot_restart() {
+    if (!shutdown_.running()) return;
+    if (!receiver_) {
+        if (hot_restart_->advance(hot_restart_objection())) end_without_closing_clients();
+        return;
+    }
+    const auto confirmed = receiver_->advance(hot_restart_->serves(), [this] { on_ready(); });
+    if (!confirmed) {
+        outcome_ = std::unexpected(confirmed.error());
+        if (peers_) outcome_.error().where += peers_->obstacles();
+        return end_without_closing_clients();
+    }
+    if (*confirmed) receiver_.reset();
+}
+
 // --- end -------------------------------------------------------------------------------------------------------------
 
 Result<void> Runtime::Impl::run() {
     role_listener_ = answer_role_queries(io_, config_.data_dir, process_.problems, [this] {
         const auto status = core_->status();
-        return status.serving && !hot_restart_->is_receiving() ? std::string(state_name(status.state)) : std::string();
+        return status.serving && !receiver_ ? std::string(state_name(status.state)) : std::string();
     });
-    hot_restart_->start();
+    if (!receiver_) on_ready();
     service_manager_.status(!config_.ensemble      ? "standalone"
                             : votes_alone(config_) ? "leading"
                                                    : "looking for a leader");
@@ -545,7 +564,7 @@ Result<void> Runtime::Impl::run() {
 }
 
 bool Runtime::Impl::reopen(DataAccess::Work work) {
-    if (!shutdown_.running() || hot_restart_->is_receiving()) return false;
+    if (!shutdown_.running() || receiver_) return false;
     shutdown_.plan_reopening(std::move(work));
     drain();
     return true;
@@ -554,7 +573,7 @@ bool Runtime::Impl::reopen(DataAccess::Work work) {
 void Runtime::Impl::drain() {
     if (!shutdown_.begin_drain(steady_clock::now() + (config_.ensemble ? kMemberDrainMax : kDrainMax))) return;
     hot_restart_->cancel();
-    if (hot_restart_->is_receiving()) return end_without_closing_clients();
+    if (receiver_) return end_without_closing_clients();
     if (!shutdown_.reopens()) service_manager_.stopping();
     reloads_.kill_child();
     clients_.server().stop_accepting();
@@ -573,7 +592,7 @@ void Runtime::Impl::close_once_drained() {
 
 void Runtime::Impl::finish() {
     const ServiceManager::TimeoutExtension extension(service_manager_);
-    hot_restart_->stop_listening();
+    successors_.reset();
     role_listener_.reset();
     data_.stop();
     settle();  // the last turn may not have ended, and a learner has applied what it has yet to append

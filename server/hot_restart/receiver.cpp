@@ -1,6 +1,9 @@
 #include "server/hot_restart/receiver.hpp"
 
+#include "base/assert.hpp"
+
 #include <fmt/format.h>
+#include <spdlog/spdlog.h>
 
 #include <utility>
 #include <vector>
@@ -37,6 +40,31 @@ Result<bool> HotRestartReceiver::advance(bool serves, const std::function<void()
     predecessor_.confirm();
     server_->resume(std::move(*listening));
     return true;
+}
+
+Result<std::optional<HotRestartReceiver>> adopt_clients(IncomingHandover taken, const Config& config,
+                                                        CoreDriver& driver, net::ClientServer& server) {
+    auto& handover = taken.handover;
+    ZABD_ASSERT(!handover.listening.empty());
+    const auto handed = handover.clients.size();
+    std::optional<HotRestartReceiver> receiver;
+    if (taken.predecessor) {
+        auto begun = HotRestartReceiver::begin(std::move(*taken.predecessor), handover, config, server);
+        if (!begun) return std::unexpected(begun.error());
+        receiver = std::move(*begun);
+    }
+    if (handover.zxid == driver->zxid_applied()) {
+        driver.restore(core::Inherited{handover.recorded});
+    } else {  // watches would miss events, or get them twice
+        std::erase_if(handover.clients, [](const HandedClient& one) { return !one.client.watches.empty(); });
+    }
+    for (auto& [connection, client] : handover.clients) {
+        const auto id = server.adopt(std::move(connection), client.address);
+        driver.restore(core::ClientTakenOver{id, std::move(client)});
+    }
+    spdlog::info("took over clients={} of {}", handover.clients.size(), handed);
+    if (!receiver) server.resume(std::move(handover.listening));
+    return receiver;
 }
 
 }  // namespace zabd::server::hot_restart

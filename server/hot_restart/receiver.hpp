@@ -10,12 +10,14 @@
 #include "base/result.hpp"
 #include "net/connection.hpp"
 #include "server/config/config.hpp"
+#include "server/core_driver.hpp"
 #include "server/hot_restart/inherited_port.hpp"
 #include "server/hot_restart/predecessor.hpp"
 
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <optional>
 
 namespace zabd::server::hot_restart {
 
@@ -40,5 +42,10 @@ private:
     milliseconds timeout_;
     std::chrono::steady_clock::time_point deadline_;
 };
+
+/// Passes the client port and the clients to `server` and to the core, which must not have started yet. nullopt: they
+/// come from an earlier runtime of this process, so no predecessor waits for a confirmation.
+Result<std::optional<HotRestartReceiver>> adopt_clients(IncomingHandover taken, const Config& config,
+                                                        CoreDriver& driver, net::ClientServer& server);
 
 }  // namespace zabd::server::hot_restart

@@ -1,8 +1,10 @@
 #include "server/hot_restart/successor.hpp"
 
 #include "base/assert.hpp"
+#include "server/hot_restart/processes.hpp"
 
 #include <fmt/format.h>
+#include <spdlog/spdlog.h>
 #include <unistd.h>
 
 #include <span>
@@ -64,6 +66,39 @@ LocalLink::Outcome Successor::await_confirmation(const Handover& handover) {
 void Successor::signal(int number) const {
     ZABD_ASSERT(peer_.process > 0);  // 0 would mean this process's own group
     ::kill(peer_.process, number);
+}
+
+std::string why_unsupported(const ServiceManager& service_manager) {
+    if (service_manager.lacks_notify_socket()) return "its service ends with it. Restart that, or give it Type=notify";
+    return why_unsupported(::getpid());
+}
+
+namespace {
+
+LocalListener::OnLink if_eligible(const ServiceManager& service_manager, SuccessorListener::Handler handler) {
+    return [&service_manager, handler = std::move(handler)](LocalLink link) {
+        Successor successor(std::move(link));
+        for (const auto& why : {successor.objection(), why_unsupported(service_manager)})
+            if (!why.empty()) return successor.refuse(why);
+        if (!service_manager.tracks(successor.process()))
+            return successor.refuse(
+                "it is a service, which ends with its own processes. Send SIGUSR2 to the running one");
+        handler(std::move(successor));
+    };
+}
+
+}  // namespace
+
+SuccessorListener::SuccessorListener(boost::asio::io_context& io, const std::filesystem::path& data_dir,
+                                     const ServiceManager& service_manager, Handler on_preload, Handler on_handover) {
+    if (auto opened =
+            LocalListener::open(io, kSocket, data_dir, if_eligible(service_manager, std::move(on_handover)))) {
+        handovers_ = std::move(*opened);
+    } else {
+        spdlog::warn("no other process can take this server's place while it runs: {}", opened.error().where);
+    }
+    preloads_ = LocalListener::open(io, kPreloadSocket, data_dir, if_eligible(service_manager, std::move(on_preload)))
+                    .value_or(nullptr);
 }
 
 }  // namespace zabd::server::hot_restart

@@ -5,10 +5,13 @@
 #include "server/hot_restart/handover.hpp"
 #include "server/hot_restart/protocol.hpp"
 #include "server/local_socket.hpp"
+#include "server/service_manager.hpp"
 
 #include <chrono>
 #include <csignal>
+#include <filesystem>
 #include <functional>
+#include <memory>
 #include <string>
 
 namespace zabd::server::hot_restart {
@@ -39,6 +42,23 @@ private:
 
     LocalLink link_;
     LocalLink::Peer peer_;
+};
+
+/// Why this process cannot be hot-restarted at all, given how it was started. Empty: it can.
+[[nodiscard]] std::string why_unsupported(const ServiceManager& service_manager);
+
+/// Listens on the two sockets of protocol.hpp until it is destroyed. It refuses a new process that could never replace
+/// this one, such as another user's, and passes all others to the handlers, on the thread of `io`.
+class SuccessorListener {
+public:
+    using Handler = std::function<void(Successor)>;
+    /// `service_manager` must outlive the object.
+    SuccessorListener(boost::asio::io_context& io, const std::filesystem::path& data_dir,
+                      const ServiceManager& service_manager, Handler on_preload, Handler on_handover);
+
+private:
+    std::unique_ptr<LocalListener> handovers_;
+    std::unique_ptr<LocalListener> preloads_;
 };
 
 }  // namespace zabd::server::hot_restart
