@@ -21,11 +21,11 @@ boost::asio::awaitable<bool> run_in_background(std::function<void()> work, std::
 struct Resolved {
     boost::system::error_code error{};  // operation_aborted if abandoned
     std::vector<boost::asio::ip::tcp::endpoint> endpoints{};
-    std::string cause{};  // of the error, for people
+    std::string cause{};  // a readable description of the error
 };
 
-/// If the resolver is slow or fails, gives its last good answer, unless it has said that the name no longer exists: the
-/// address may belong to another ensemble by now. Needs no thread for a numeric address.
+/// If the resolver is slow or fails, returns its last good answer, unless it has reported that the name no longer
+/// exists: the address may belong to another ensemble by now. Needs no thread for a numeric address.
 boost::asio::awaitable<Resolved> resolve(Host host, std::function<bool()> abandoned,
                                          std::chrono::milliseconds timeout = std::chrono::seconds(30));
 

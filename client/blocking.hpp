@@ -5,7 +5,7 @@
 //     std::cout << client.get("/greeting").data;
 //
 // Errors    Operations throw boost::system::system_error with the codes of error.hpp.
-// Threads   Any number of threads may call at the same time; requests are sent in the order of the calls. The client
+// Threads   Thread-safe. Requests are sent in the order of the calls. The client
 //           has a thread of its own that keeps the session alive and must not be blocked. A call from a coroutine or
 //           handler on that thread (see run()) throws std::logic_error.
 // Lifetime  close() and the destructor end the session, which takes at most a second. Calls that still wait fail with

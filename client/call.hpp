@@ -1,4 +1,4 @@
-// A caller's request, as the parts of the client know it while it waits.
+// The completion interface of a pending request.
 #pragma once
 
 #include "base/time.hpp"
@@ -42,7 +42,7 @@ using RequestNumber = std::uint64_t;
     return first;
 }
 
-/// The entries stay, without their calls.
+/// Moves the calls out of the entries, which stay in the list.
 [[nodiscard]] Calls take_calls_of(auto& entries) {
     Calls calls;
     for (auto& entry : entries)

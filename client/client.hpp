@@ -15,8 +15,8 @@
 // Once      Every operation completes exactly once, even if the client is closed or destroyed. Handlers are called
 //           neither from within the call nor from within the client's own work, so a handler may throw, or destroy the
 //           client.
-// Retries   If the connection breaks before the reply, the client repeats a read on the next connection (unless
-//           Options::retry_reads is false). It never repeats a write: the write completes with kConnectionLoss.
+// Retries   After a connection loss before the reply, the client retries a read on the next connection (unless
+//           Options::retry_reads is false). It never retries a write: the write completes with kConnectionLoss.
 //           Requests that were not sent yet wait for the next connection, up to their deadline. error.hpp says how to
 //           tell whether a write may have been applied.
 // Cancelling A call's cancellation slot ends the wait at once, with operation_aborted. If the request was already sent,
@@ -26,9 +26,9 @@
 //           When a server reports that the session has expired, every Watch gets State::kLost, and writes that were not
 //           sent yet complete with kNotSent. With Options::renew_session the client then starts a new session, in which
 //           it sends the waiting reads.
-// Threads   Any thread may call: the client works on a strand of the executor. Use recipes (recipes/) on the client's
-//           own executor, get_executor(). If one thread runs the io_context, that is this thread. For threads without
-//           Asio see blocking.hpp.
+// Threads   Thread-safe: the client works on a strand of the executor. Recipes (recipes/) are not: use them on the
+//           client's own executor, get_executor(). If one thread runs the io_context, that is this thread. For threads
+//           without Asio see blocking.hpp.
 // Lifetime  Destroying the client ends the session at the server, which deletes its ephemeral nodes. The destructor
 //           does not wait, so the executor must run for a moment longer. If session() was called, the session is left
 //           to its timeout instead, so that another client can resume it. Copies of the Handle may outlive the client:
@@ -200,7 +200,7 @@ public:
     auto get(std::string_view path, const ReadOptions& options = {}, Token&& token = {}) const {
         return start<NodeData>(maker().get(path, options), token);
     }
-    /// As get(), but tells null data from empty ones, as Java's client does.
+    /// As get(), but distinguishes null data from empty data, as Java's client does.
     template <boost::asio::completion_token_for<void(error_code, NullableData)> Token = Awaited>
     auto get_nullable(std::string_view path, const ReadOptions& options = {}, Token&& token = {}) const {
         return start<NullableData>(maker().get(path, options), token);
@@ -246,7 +246,7 @@ public:
         return start<void>(maker().sync(path, options), token);
     }
 
-    // --- the rest ---
+    // --- authentication and reconfiguration ---
 
     /// Adds an identity for this and all later connections of the client: ("digest", "user:password"). If the server
     /// refuses it, the client cannot be used any more (State::kAuthFailed).
@@ -364,12 +364,14 @@ private:
     using SignatureFor =
         std::conditional_t<detail::kThrows<std::remove_cvref_t<Token>>, detail::Thrown<Result>, Completion<Result>>;
 
-    /// Where an operation goes: to the engine, or to the executor that tells its handler that the Client is destroyed.
+    /// Where an operation goes: to the engine, or if the Client is destroyed, to an executor that completes it with
+    /// kClosed.
     struct Target {
         std::shared_ptr<Engine> engine;
         executor_type executor;
     };
-    /// That executor is the handler's own. A thread of Asio's pool could still use it after its context has ended.
+    /// Prefers the handler's own executor. A detour through Asio's system pool could use that executor after its
+    /// context has been destroyed.
     static Target target_of(const Weak& engine, const auto& handler) {
         if (auto alive = engine.lock()) return {std::move(alive), {}};
         const auto own = boost::asio::get_associated_executor(handler);

@@ -25,11 +25,11 @@ public:
     ClientThread& operator=(const ClientThread&) = delete;
     ~ClientThread();
 
-    /// This process was forked after the thread had started.
+    /// Whether this process was forked after the thread had started.
     [[nodiscard]] bool inherited() const;
-    /// Throws kClosed if so.
+    /// Throws kClosed if inherited().
     void refuse_forked_child() const;
-    /// The caller runs on the thread.
+    /// Whether the caller runs on the client's thread.
     [[nodiscard]] bool is_current() const;
 
     [[nodiscard]] Client& client();

@@ -25,8 +25,7 @@ namespace {
 namespace asio = boost::asio;
 using boost::system::error_code;
 
-constexpr Millis kOrphanRetryPause{
-    100};  // between two attempts to delete a node whose creation the caller did not learn of
+constexpr Millis kOrphanRetryPause{100};  // an orphan is a node whose creation the caller did not learn of
 
 std::string new_guid(ProtectedName form) {
     auto guid = random_id();
@@ -53,9 +52,9 @@ auto send_request(const std::shared_ptr<Engine>& engine, Request request) {
     throw Failure(error, text_of(asked, &engine, error));
 }
 
-/// Creates a node whose name has a guid, and finds it again if the connection was lost before the reply. One look after
-/// the reconnection is enough: once the session has moved to a new connection, the ensemble refuses requests from the
-/// old one, so a create that has not been applied by then never will be.
+/// Creates a node whose name has a guid, and finds it again if the connection was lost before the reply. One lookup
+/// after the reconnection is enough: once the session has moved to a new connection, the ensemble refuses requests from
+/// the old one, so a create that has not been applied by then never will be.
 class ProtectedCreate {
 public:
     ProtectedCreate(std::shared_ptr<Engine> engine, const std::string& path, const CreateOptions& options,
@@ -165,7 +164,7 @@ private:
         co_return error_code();
     }
 
-    /// Tries to delete the nodes until they are gone, or until an error that a retry cannot mend.
+    /// Tries to delete the nodes until they are gone, or until an error that is not retryable.
     static asio::awaitable<void> remove_orphan(ProtectedCreate self) {
         asio::steady_timer pause(self.engine_->executor());
         for (;;) {
@@ -200,7 +199,7 @@ asio::awaitable<Created> node_of(asio::awaitable<Twins> creation) {
 
 }  // namespace
 
-// These two are no coroutines, because the ACL that the options point to must be read during the call.
+// These two are not coroutines, because the ACL that the options point to must be read during the call.
 asio::awaitable<Created> protected_create(std::shared_ptr<Engine> engine, const std::string& path, std::string data,
                                           const CreateOptions& options, ProtectedName form) {
     return node_of(ProtectedCreate::run(ProtectedCreate(std::move(engine), path, options, form), std::move(data)));

@@ -1,8 +1,9 @@
-// What the program learns of the client's connections: the server, the cause for the texts of errors, counts, and lines
-// for Options::log.
+// Connection diagnostics: the current server, the cause of the last failure for error messages, counters, and lines for
+// Options::log.
 //
-// Cause     It stays until a server has granted a session. It begins with the server's name if the client has several.
-// Threads   Any thread may call server(), error() and add_counts(). The rest runs on the client's strand.
+// Cause     The cause is kept until a server has granted a session. It begins with the server's name if the client has
+//           several.
+// Threads   server(), error() and add_counts() are thread-safe. The rest runs on the client's strand.
 #pragma once
 
 #include "client/counters.hpp"
@@ -19,20 +20,20 @@ namespace zabd::client {
 
 class ConnectionReport {
 public:
-    /// Both must outlive the object.
+    /// Both arguments must outlive the object.
     ConnectionReport(const Options& options, const HostRotation& rotation) : options_(options), rotation_(rotation) {}
 
     /// The settings are invalid, so there will be no connection.
     void misconfigured(const std::string& why) { error_.set(why); }
     void unreachable(const Host& host, const std::string& why);
     void connected(const Host& host);
-    /// `state`: kConnected, kConnectedReadOnly, or what has followed them since.
+    /// `state`: kConnected, kConnectedReadOnly, or a later state if it has already changed.
     void established(State state, SessionId session, Millis timeout);
     /// Call it before the calls of that connection are completed, because their errors quote the cause.
     void lost(const std::string& why);
-    /// After any end of a connection.
+    /// Call it whenever a connection ends.
     void disconnected() { server_.set({}); }
-    /// After lost(), when it is known how many requests are repeated.
+    /// Call it after lost(), once the number of retried requests is known.
     void log_loss(const std::string& server, const std::string& why, std::uint64_t repeated) const;
 
     /// Empty without a connection.

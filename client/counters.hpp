@@ -1,4 +1,4 @@
-// Counts of a client's work since it was made, for metrics. They only grow.
+// The client's metrics: monotonic counters since its construction.
 #pragma once
 
 #include <atomic>
@@ -13,8 +13,8 @@ struct Counters {
     std::uint64_t sessions_lost = 0;
     std::uint64_t requests = 0;           // calls of operations, those of recipes included
     std::uint64_t answers = 0;            // replies, the server's errors included
-    std::uint64_t requests_repeated = 0;  // reads that were sent again on another connection
-    std::uint64_t events = 0;             // events of watches
+    std::uint64_t requests_repeated = 0;  // reads that were retried on another connection
+    std::uint64_t events = 0;             // watch events
     std::uint64_t bytes_sent = 0;
     std::uint64_t bytes_received = 0;
 };

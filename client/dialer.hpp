@@ -1,8 +1,8 @@
-// Opens the client's connections, one at a time: the first step of the login, the server's name, TCP, and TLS.
+// Opens the client's connections, one at a time: the first SASL step, the DNS lookup, TCP, and the TLS handshake.
 //
-// Deadline  Options::connect_timeout for the name, and again for TCP and TLS together. The login's step has none.
-// End       hang_up() ends a pause or an attempt early. Once the protocol is over, no attempt succeeds and no failure
-//           is reported.
+// Deadline  Options::connect_timeout applies to the lookup, and again to TCP and TLS together. The SASL step has none.
+// End       hang_up() ends a pause or an attempt early. Once the protocol has terminated, no attempt succeeds and no
+//           failure is reported.
 // Threads   the client's strand only. One coroutine at a time may use dial() and pause(), which share a timer.
 #pragma once
 
@@ -36,7 +36,7 @@ public:
     boost::asio::awaitable<void> pause(Millis duration);
     void hang_up();
 
-    /// From a successful dial() until hang_up().
+    /// True from a successful dial() until hang_up().
     [[nodiscard]] bool up() const { return up_; }
     [[nodiscard]] Channel& channel() { return channel_; }
 

@@ -33,7 +33,8 @@ constexpr Millis kProbePauseMax{60'000};
 
 Instant now() { return instant_of(std::chrono::steady_clock::now()); }
 
-/// What no retry can heal. Only the start is judged: later a file may be missing for a moment, while it is renewed.
+/// Finds configuration errors, which are not retryable. It runs only at construction, because later a file may be
+/// missing briefly during a certificate or key rotation.
 std::optional<std::string> find_config_error(std::string_view connection_string, const Options& options,
                                              Channel& channel) {
     if (const auto parsed = ConnectionString::parse(connection_string); !parsed) return parsed.error().where;
@@ -365,7 +366,8 @@ void Engine::follow_members() {
     });
 }
 
-/// No write may lose its reply. So new requests wait for the next server, and we leave when the others are answered.
+/// No write may lose its reply. So new requests wait for the next server, and the client disconnects once those in
+/// flight are answered.
 void Engine::move_when_answered() {
     if (move_ == Move::kDue && protocol_.to_send().empty()) move_ = Move::kLeaving;
     if (move_ == Move::kLeaving && !protocol_.awaits_reply())

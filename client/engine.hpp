@@ -3,9 +3,9 @@
 // Loop      waits until the socket is readable, reads into a buffer and passes the bytes to Protocol. All requests that
 //           are ready are sent once per turn of the loop, in one write.
 // Parts     Inbox holds the calls, and Waiters those that wait for a session. HostRotation chooses the server, with
-//           MembersWatch. Dialer connects to it, and ConnectionReport says how that went.
+//           MembersWatch. Dialer connects to it, and ConnectionReport records the result.
 // Lifetime  shared by the Client and by tasks that are queued on the executor. Watches have weak references.
-// Threads   any thread may call. Calls go into an inbox, and all work is done on a strand of the executor.
+// Threads   Thread-safe. Calls go into an inbox, and all work is done on a strand of the executor.
 #pragma once
 
 #include "client/call.hpp"
@@ -80,7 +80,7 @@ public:
     [[nodiscard]] Counters counters() const;
     /// Why the client cannot be used any more; no error if it can.
     [[nodiscard]] std::error_code end_reason() const;
-    /// This process was forked after the client had begun to connect.
+    /// Whether this process was forked after the client had begun to connect.
     [[nodiscard]] bool inherited() const { return owner_.inherited(); }
 
 private:

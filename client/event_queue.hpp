@@ -14,7 +14,7 @@
 
 namespace zabd::client {
 
-/// Any thread may call, except for the functions that only the engine calls.
+/// Thread-safe, except for the functions that only the engine calls.
 class EventQueue final : public EventSink, public std::enable_shared_from_this<EventQueue> {
 public:
     using Handler = boost::asio::any_completion_handler<Watch::Signature>;

@@ -1,4 +1,4 @@
-// Recognises the watch events that a server sends a second time after a reconnect.
+// Detects duplicate watch events after a reconnect.
 //
 // zabd sends persistent watches all events since our last reply again, because it cannot know which of them had arrived
 // before the connection was lost. They come in the same order, and before the reply that sets the watches. So it is
@@ -21,18 +21,18 @@ public:
         rearmings_ = 0;
         known_ = last_;
     }
-    /// The client sends so many requests that set its watches again. Until their last reply, events may be repeated.
+    /// The client sends this number of setWatches requests. Until their last reply, events may be duplicates.
     void rearm(std::size_t requests) {
         ZABD_ASSERT(rearmings_ == 0);
         rearmings_ = requests;
     }
-    /// One of these requests has its reply. True if it was the last one. A reply to no request is ignored.
+    /// One of these requests has its reply. True if it was the last one. An unexpected reply is ignored.
     [[nodiscard]] bool rearmed() {
         if (rearmings_ == 0) return false;
         return --rearmings_ == 0;
     }
 
-    /// Call it once for each event. ZooKeeper's events may have no zxid, and then none is a repetition.
+    /// Call it once for each event. ZooKeeper's events may have no zxid, and then none is a duplicate.
     [[nodiscard]] bool is_duplicate(Zxid zxid) {
         if (zxid == kZxidUnknown) return false;
         if (rearmings_ == 0) {
@@ -57,7 +57,7 @@ private:
 
     std::size_t rearmings_ = 0;  // without a reply yet
     Events last_;
-    Events known_;  // last_ when this connection began, less those that have come again
+    Events known_;  // last_ when this connection began, minus the duplicates seen since
 };
 
 }  // namespace zabd::client

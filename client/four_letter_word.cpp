@@ -21,7 +21,7 @@ namespace {
 namespace asio = boost::asio;
 using asio::ip::tcp;
 
-/// Outlives a caller that has given up.
+/// Shared with the coroutine, which may outlive a caller that has timed out.
 struct WordQuery {
     WordQuery(const asio::any_io_executor& executor, Millis timeout)
         : channel(executor), deadline(executor, timeout), lookup_timeout(timeout) {}
@@ -54,7 +54,7 @@ asio::awaitable<boost::system::error_code> send_and_receive(WordQuery& query, co
             co_return asio::error::connection_aborted;
         }
     }
-    query.channel.write_some(word, error);  // a new connection has room for a word
+    query.channel.write_some(word, error);  // four bytes always fit into a new socket's send buffer
     std::array<char, 4096> buffer{};
     for (auto& text = query.answer.text; !error && text.size() < bytes_max;) {
         const auto space = std::span(buffer).first(std::min(buffer.size(), bytes_max - text.size()));

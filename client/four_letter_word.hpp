@@ -1,5 +1,5 @@
-// A server's four-letter words ("srvr", "ruok", "mntr", "conf"), which need no session and no quorum. For zabctl and the
-// admin endpoint.
+// A server's four-letter words ("srvr", "ruok", "mntr", "conf"), which need no session and no quorum. For zabctl and
+// the admin endpoint.
 #pragma once
 
 #include "client/hosts.hpp"
@@ -19,16 +19,16 @@ namespace zabd::client {
 struct FourLetterWordReply {
     boost::system::error_code error;
     std::string text;
-    std::string cause{};  // of the error, if TLS knows more than its code tells
+    std::string cause{};  // details of the error, such as those from TLS; may be empty
 
-    /// Of the error.
+    /// The error message.
     [[nodiscard]] std::string message() const { return cause.empty() ? error.message() : cause; }
-    /// Also false if the word is not in the server's whitelist, or if the server does not serve requests.
+    /// False after an error, if the word is not in the server's whitelist, or if the server does not serve requests.
     [[nodiscard]] bool answered() const;
 };
 
-/// The answer, cut off after `bytes_max`. asio::error::timed_out after `timeout`, even if the lookup of the host's name,
-/// which cannot be interrupted, takes longer.
+/// Returns the reply, truncated to `bytes_max`. Fails with asio::error::timed_out after `timeout`, even if the lookup
+/// of the host's name, which cannot be interrupted, takes longer.
 boost::asio::awaitable<FourLetterWordReply> send_four_letter_word(Host host, std::string word, Millis timeout,
                                                                   std::optional<Tls> tls = {},
                                                                   std::size_t bytes_max = 1 << 20);

@@ -1,11 +1,11 @@
-// The times of a session: when to ping, when to leave a silent server, and until when the session surely lives.
+// Session timing: when to ping, when to disconnect from an unresponsive server, and the earliest possible expiry.
 //
 // Effects   none. The time is an argument.
-// Rules     The client pings after a third of the session's timeout without sending, with one ping at a time. It leaves
-//           after two thirds without receiving, so that one third remains to find another server.
-// Deadline  A reply proves only that the server heard the request, at some time after it was made. So the deadline
+// Rules     The client pings after a third of the session's timeout without sending, with one ping at a time. It
+//           disconnects after two thirds without receiving, so that one third remains to find another server.
+// Deadline  A reply proves only that the server received the request, at some time after it was made. So the deadline
 //           counts from when the request was made, not from the reply.
-// Threads   Any thread may call timeout() and session_deadline().
+// Threads   timeout() and session_deadline() are thread-safe.
 #pragma once
 
 #include "base/assert.hpp"
@@ -43,7 +43,7 @@ public:
         ZABD_ASSERT(!pinged_);
         pinged_ = now;
     }
-    /// Ignores a reply to no ping.
+    /// Ignores the reply if no ping is outstanding.
     void ping_answered() {
         if (pinged_) answered(*pinged_);
         pinged_.reset();
@@ -64,7 +64,7 @@ private:
     Instant last_received_{};                   // when the last bytes were received
     Instant last_sent_{};                       // when the last bytes were sent
     std::optional<Instant> pinged_;             // when the ping was made that has no reply yet
-    std::atomic<Instant> last_acknowledged_{};  // when the latest request was made that the server has replied to
+    std::atomic<Instant> last_acknowledged_{};  // when the latest answered request was made
 };
 
 }  // namespace zabd::client

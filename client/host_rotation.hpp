@@ -1,9 +1,9 @@
 // Which server the client tries next, and how long it pauses first.
 //
 // Effects   none. The time is an argument, and random choices follow from the seed.
-// Rounds    The servers take turns. After each full round in which none has served the client, it pauses.
-// Members   replace the servers of the connection string. Those come back after a round that has failed, because all
-//           members that we know may have been replaced while we were away.
+// Rounds    The client tries the servers round-robin. After each full round without success, it backs off.
+// Members   The members in /zookeeper/config replace the servers of the connection string. Those are added again after
+//           a failed round, because all known members may have been replaced while the client was disconnected.
 #pragma once
 
 #include "base/time.hpp"
@@ -24,7 +24,7 @@ public:
     /// `options` must outlive the object. If `given` is empty, only hosts() may be called.
     HostRotation(const std::vector<Host>& given, const Options& options, std::uint64_t seed);
 
-    /// In the order of their turns.
+    /// The servers, in the order in which they are tried.
     [[nodiscard]] const std::vector<Host>& hosts() const { return hosts_; }
     /// Begins an attempt to connect.
     [[nodiscard]] Host next(Instant now);

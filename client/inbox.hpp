@@ -1,9 +1,9 @@
-// The calls of all threads on their way to the client's strand.
+// The queue that carries calls from any thread to the client's strand.
 //
 // Order     Tasks are taken in the order in which they were added.
 // Wake-ups  Of all tasks between two calls of take(), only the first asks for a wake-up. So a burst of calls costs one
 //           post to the executor, and its requests leave in one write.
-// Threads   Any thread may call.
+// Threads   Thread-safe.
 #pragma once
 
 #include <functional>
@@ -17,7 +17,7 @@ class Inbox {
 public:
     using Task = std::move_only_function<void()>;
 
-    /// True: the caller must see to it that take() is called.
+    /// True: the caller must schedule a call of take().
     [[nodiscard]] bool add(Task task) {
         const std::scoped_lock lock(mutex_);
         tasks_.push_back(std::move(task));

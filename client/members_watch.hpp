@@ -1,8 +1,9 @@
 // Reads /zookeeper/config, and again whenever it may have changed. For Options::follow_members.
 //
-// Effects   Protocol calls the watch in the middle of its work, so there it only takes notes. follow() acts on them.
+// Effects   Protocol calls the watch in the middle of its work, so the callbacks only record what happened. follow()
+//           acts on it.
 // Lifetime  It belongs to a shared_ptr. From its first read on it is a sink of one Protocol, and must live as long as
-//           that gets inputs.
+//           that Protocol gets inputs.
 #pragma once
 
 #include "base/time.hpp"

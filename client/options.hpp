@@ -1,4 +1,4 @@
-// The settings of a client. They are fixed when it is made.
+// The settings of a client. They are fixed at construction.
 #pragma once
 
 #include "client/types.hpp"
@@ -13,22 +13,22 @@ namespace zabd::client {
 
 /// Files are PEM or PKCS12. They are read again for a new connection if they have changed.
 struct Tls {
-    std::string ca{};           // file of the authorities that servers' certificates come from; empty: the machine's
-    std::string certificate{};  // file of the client's own, which is its x509 identity; empty: none
-    std::string key{};          // file of its private key, unless that is in `certificate`
-    std::string password{};     // of that key
-    std::string ca_password{};  // if `ca` is PKCS12
-    std::string server_name{};  // that servers' certificates must be for; empty: the host in the connection string
+    std::string ca{};           // CA file for verifying servers; empty: the system's trust store
+    std::string certificate{};  // client certificate file for mTLS, and the x509 identity; empty: none
+    std::string key{};          // private key file, unless the key is in `certificate`
+    std::string password{};     // password of the private key
+    std::string ca_password{};  // password of `ca`, if it is PKCS12
+    std::string server_name{};  // expected name in server certificates; empty: the host that is dialled
     bool check_server_name = true;
 };
 
-/// The client logs in on each connection, before anything else. If a server refuses it, the state is kAuthFailed.
+/// The client authenticates on each connection, before any request. If authentication fails, the state is kAuthFailed.
 struct Sasl {
     bool kerberos = false;       // GSSAPI; false: DIGEST-MD5
     std::string user{};          // for Kerberos the principal; empty: that of the keytab or the ticket cache
     std::string password{};      // for DIGEST-MD5
-    std::string keytab{};        // empty: use the tickets that kinit has got
-    std::string ticket_cache{};  // empty: the user's
+    std::string keytab{};        // empty: use the tickets from kinit
+    std::string ticket_cache{};  // empty: the user's default cache
     std::string server_principal = "zookeeper/_HOST";  // _HOST: the host in the connection string
 };
 
@@ -45,7 +45,7 @@ struct Options {
     std::optional<Session> session{};  // an existing session to resume; State::kLost if it has expired
     bool renew_session = true;         // start a new session when the server reports that the current one has expired
     bool allow_read_only = false;      // accept a server without a quorum, and keep looking for one that has a quorum
-    bool retry_reads = true;           // repeat reads whose connection broke before the reply
+    bool retry_reads = true;           // retry unanswered reads after a connection loss
     bool shuffle_hosts = true;         // try the servers in random order
     std::size_t request_bytes_max = 1'048'575;  // the server's jute.maxbuffer: it closes the connection above this
     std::size_t reply_bytes_max = 64u << 20;    // the client closes the connection on a larger reply
@@ -59,8 +59,8 @@ struct Options {
     /// Watch /zookeeper/config, and use its members in place of the connection string. When they change, the clients
     /// that must move for an even load do so, each at a random time within a quarter of its session's timeout.
     bool follow_members = false;
-    /// Gets an exception that leaves `log` or a completion handler of a BlockingClient, on that callback's thread.
-    /// If empty, the exception is logged to standard error.
+    /// Gets an exception that escapes from `log` or a completion handler of a BlockingClient, on that callback's
+    /// thread. If empty, the exception is logged to standard error.
     std::function<void(std::exception_ptr)> on_callback_error{};
     /// If set, it makes each connection, in place of TCP and TLS. It returns a connected stream socket, which the
     /// client then owns, or -1 with errno set. It must neither block nor fork.

@@ -5,8 +5,8 @@
 // Fork         The child has copies of our objects, but not their threads, and their mutexes may be locked for ever. It
 //              must neither use nor destroy them: see ProcessOwner and immortal().
 // Exit         Our static objects are never destroyed, because the program's destructors and our threads may need them.
-// Callbacks    An exception that has no caller to go to goes to report_callback_error().
-// Threads      Any thread may call.
+// Callbacks    An exception that no caller can catch is passed to report_callback_error().
+// Threads      Thread-safe.
 #pragma once
 
 #include <atomic>
@@ -33,7 +33,7 @@ private:
     sigset_t before_{};
 };
 
-/// With signals blocked. If the thread calls fork(), the child has none blocked.
+/// Starts a thread with signals blocked. If the thread calls fork(), the child has none blocked.
 [[nodiscard]] std::thread start_thread(std::function<void()> work);
 
 /// Returns the result of `open`: a descriptor with close-on-exec, or -1 with errno. A forked child finds an unconnected

@@ -83,7 +83,7 @@ public:
 
     // --- state ---
 
-    // Any thread may call these:
+    // These are thread-safe:
     [[nodiscard]] State state() const { return state_; }
     /// True if no request will ever be sent again: closed, refused credentials, or expired without renewal.
     [[nodiscard]] bool terminated() const;
@@ -95,13 +95,14 @@ public:
     /// All counters except those of connections.
     [[nodiscard]] Counters counters() const;
     // Like all functions above this section, these may only be called on the client's strand:
-    /// True once the server has replied to the connect request on this connection, and accepted the login.
+    /// True once the server has replied to the connect request on this connection, and SASL authentication, if any, has
+    /// succeeded.
     [[nodiscard]] bool established() const { return phase_ == Phase::kEstablished; }
     /// True once the server has sent anything after that. A server that accepts the session and then closes the
     /// connection is no better than one that does not accept connections.
     [[nodiscard]] bool served() const { return served_; }
     [[nodiscard]] std::size_t waiting() const { return queue_.size(); }
-    /// To a request that was sent.
+    /// Whether a request that was sent has no reply yet.
     [[nodiscard]] bool awaits_reply() const { return queue_.awaits_reply(); }
 
     // The names of earlier releases.

@@ -42,7 +42,7 @@ std::optional<std::string_view> null_if_empty(std::string_view text, bool wanted
     return wanted && text.empty() ? std::nullopt : std::optional<std::string_view>(text);
 }
 
-/// During an upgrade the client's own server checks them, so the sync brings it up to date.
+/// During a rolling upgrade the client's own server checks the conditions, so a sync first brings it up to date.
 void add_czxid_conditions(Request& request, const std::vector<wire::CzxidCondition>& conditions) {
     request.frame.append(wire::encoded(conditions)).append(wire::kCzxidMark);
     request.after_sync = true;

@@ -27,7 +27,7 @@ struct Request {
     wire::OpCode op{};
     std::string frame{};  // header (with xid 0) and body, without the length in front
     std::error_code error{};
-    bool repeatable = false;  // safe to send again after a lost connection
+    bool repeatable = false;  // safe to retry after a connection loss
     bool after_sync = false;  // send a sync of `path` first; if the sync fails, a read fails with its error
     Millis timeout{0};        // 0: the client's default
     std::string path{};       // includes the chroot; empty for operations without a path, or with several

@@ -2,10 +2,10 @@
 //
 // Effects   none. A call that must be completed is returned to the caller.
 // Bytes     A request's bytes stay in one buffer until its reply. So requests that were not sent yet, or may be
-//           repeated, are sent on the next connection without being encoded again.
+//           retried, are sent on the next connection without being encoded again.
 // Sent      Once its first byte is sent, a request stays until its reply or the end of the connection, even if it is
 //           cancelled: the server must get all of it.
-// Guards    A request with `after_sync` follows a sync, its guard. Both are repeated or dropped together. If the guard
+// Guards    A request with `after_sync` follows a sync, its guard. Both are retried or dropped together. If the guard
 //           fails, a read fails with the guard's error. A write has its own result.
 #pragma once
 
@@ -31,7 +31,7 @@ namespace zabd::client {
 class RequestQueue {
 public:
     RequestQueue() = default;
-    /// Xids go on after `last_xid`. After the highest comes 1, because negative ones have special meanings.
+    /// Xids continue after `last_xid`. After the highest comes 1, because negative ones have special meanings.
     explicit RequestQueue(Xid last_xid) : last_xid_(last_xid) {}
 
     /// Queues a caller's request.
@@ -80,8 +80,8 @@ public:
         Calls lost;                // of the requests that the server may or may not have executed
         std::size_t repeated = 0;  // requests that are sent a second time
     };
-    /// After the end of a connection. Keeps for the next one the callers' requests that were not sent, and with
-    /// `retry_reads` also those that are repeatable.
+    /// Call it when a connection has ended. Keeps for the next connection the callers' requests that were not sent, and
+    /// with `retry_reads` also those that are repeatable.
     [[nodiscard]] Rewound rewind(bool retry_reads);
     /// The session has expired, and nothing was sent on this connection. Removes all requests, except with `keep_reads`
     /// the repeatable ones, and returns their calls.
@@ -89,7 +89,7 @@ public:
 
     [[nodiscard]] std::size_t size() const { return entries_.size(); }
     [[nodiscard]] std::size_t bytes() const { return stream_.size(); }
-    /// To a request that was sent.
+    /// Whether a request that was sent has no reply yet.
     [[nodiscard]] bool awaits_reply() const { return !entries_.empty() && was_sent(entries_.front()); }
     /// Whether a reply will set a watch of this path for a sink that still listens.
     [[nodiscard]] bool arms(std::string_view path, const EventRouter& router) const;

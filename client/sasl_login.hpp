@@ -1,7 +1,8 @@
-// The client's side of a SASL login on one connection. It runs between the connect reply and all other requests.
+// The client's side of SASL authentication on one connection. It runs between the connect reply and all other requests.
 //
 // Effects   steps the exchange. Its first step, which may wait for a KDC, was done before (security.hpp).
-// End       The login has succeeded when our side needs no further token, and the server has accepted our last one.
+// End       Authentication has succeeded when our side needs no further token, and the server has accepted our last
+//           one.
 #pragma once
 
 #include "base/result.hpp"
@@ -17,7 +18,7 @@ class Exchange;
 
 namespace zabd::client {
 
-/// A SASL login that is ready to be sent.
+/// A SASL exchange whose first token is ready to be sent.
 struct Login {
     std::shared_ptr<sasl::Exchange> exchange{};  // after its first step; null: the client does not log in
     std::string first_token{};

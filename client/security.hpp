@@ -1,5 +1,5 @@
-// The client's use of TLS and SASL. A project that builds the library from its sources has them only if it asks for them
-// (subproject.cmake); else encrypt() and begin_login() fail and say so.
+// The client's use of TLS and SASL. A project that builds the library from its sources has them only if it asks for
+// them (subproject.cmake); else encrypt() and begin_login() fail and say so.
 #pragma once
 
 #include "base/result.hpp"
@@ -22,7 +22,7 @@ class Stream;
 
 namespace zabd::client {
 
-/// A socket for one connection after the other, each with or without TLS.
+/// A socket that is reused for successive connections, each with or without TLS.
 class Channel {
 public:
     explicit Channel(const boost::asio::any_io_executor& executor) : socket_(executor) {}
@@ -35,7 +35,7 @@ public:
     /// In place of connect(): see Options::open_socket.
     boost::system::error_code open(const std::function<int()>& open_socket,
                                    const boost::asio::ip::tcp& protocol = boost::asio::ip::tcp::v4());
-    /// To wait. It must be non-blocking for all that follows, as it is after connect().
+    /// The socket, for async_wait(). The functions below need it to be non-blocking, as it is after connect().
     [[nodiscard]] boost::asio::ip::tcp::socket& socket() { return socket_; }
     /// Reads the files, unless they are unchanged since the last call.
     Result<void> load(const Tls& options);
@@ -44,11 +44,11 @@ public:
     void close();
 
     std::size_t read_some(std::span<char> buffer, boost::system::error_code& error);
-    /// The next read_some() may have bytes although the socket has none.
+    /// Whether the next read_some() may return buffered TLS data although the socket has none.
     [[nodiscard]] bool more() const;
     /// May take bytes and still report would_block. Then call it again when the socket is writable, even without bytes.
     std::size_t write_some(std::string_view bytes, boost::system::error_code& error);
-    /// What an error of these calls means.
+    /// Describes an error of these calls.
     [[nodiscard]] std::string explain(const boost::system::error_code& error);
 
 private:
@@ -61,10 +61,10 @@ private:
     std::string unwritten_;  // TLS has begun to send these, so they can no longer be withdrawn
 };
 
-/// What is wrong with the settings, as far as neither a server nor a KDC is needed to tell.
+/// Validates the settings, without contacting a server or a KDC.
 [[nodiscard]] Result<void> check(const Sasl& options);
 
-/// Does the first step. Kerberos may wait for its KDC.
+/// Runs the first step of the SASL exchange. Kerberos may wait for its KDC.
 [[nodiscard]] Result<Login> begin_login(const Sasl& options, const std::string& host);
 
 }  // namespace zabd::client

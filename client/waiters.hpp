@@ -1,7 +1,7 @@
 // The calls that wait until the client has a session.
 //
 // Effects   Only finish() completes calls: each once, in the order in which they were added.
-// Threads   Any thread may call new_number(). The rest runs on the client's strand.
+// Threads   new_number() is thread-safe. The rest runs on the client's strand.
 #pragma once
 
 #include "base/time.hpp"

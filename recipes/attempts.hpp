@@ -1,4 +1,4 @@
-// Retries of background work: errors as values, and growing pauses.
+// Retries of background work: errors as values, and exponential backoff.
 #pragma once
 
 #include "client/client.hpp"
@@ -24,7 +24,7 @@ boost::asio::awaitable<void> retry_in_session(
     std::string path, std::function<boost::asio::awaitable<boost::system::error_code>()> attempt);
 
 /// Starts `work` in the background at once. The result waits for its end; cancelling ends that wait, not the work.
-/// An exception of the work goes to the one who waits.
+/// An exception of the work is rethrown by that wait.
 boost::asio::awaitable<void> run_shielded(const boost::asio::any_io_executor& executor,
                                           boost::asio::awaitable<void> work);
 /// The name of earlier releases.
@@ -37,8 +37,8 @@ inline constexpr auto& see_through = run_shielded;
 
 boost::asio::awaitable<void> pause_for(client::Millis time);
 
-/// Random pauses up to a limit that doubles from 50 ms to 5 s. They are random so that clients which failed at the same
-/// time do not retry at the same time.
+/// Exponential backoff with jitter: random pauses up to a limit that doubles from 50 ms to 5 s. They are random so that
+/// clients which failed at the same time do not retry at the same time.
 class Backoff {
 public:
     Backoff() = default;

@@ -11,7 +11,7 @@
 // Promises  wait() returns when there is no node, or when the node that it first saw has been removed, even if the
 //           barrier is set again at once. It does not miss a set() that returned before wait() was called.
 // Failure   wait() continues after a lost connection, and then reads the node again. set() and remove() throw if their
-//           reply is lost (client::may_have_been_applied() tells). You may then call them again, if no other client
+//           reply is lost (see client::may_have_been_applied()). You may then call them again, if no other client
 //           sets or removes the barrier.
 // Lifetime  A Barrier may outlive the client; its functions then fail with kClosed.
 #pragma once

@@ -6,7 +6,7 @@
 //     }                                                       // released here
 //
 // Meaning   Each class works like the recipe of the same name: lock.hpp, leader_latch.hpp, queue.hpp, tree_cache.hpp.
-// Threads   Any number of threads may use one object at the same time.
+// Threads   Thread-safe: any number of threads may use one object at the same time.
 // Lifetime  All objects may outlive the client. They then fail with kClosed, and grants are lost.
 #pragma once
 
@@ -41,7 +41,7 @@ public:
     [[nodiscard]] bool revocation_requested() const;
     /// Releases the grant, and returns when its node is deleted.
     void release();
-    /// False: the node is not deleted after `limit`. The attempts go on in the background.
+    /// False: the node is not deleted after `limit`. The client keeps retrying in the background.
     [[nodiscard]] bool release(client::Millis limit);
 
 private:

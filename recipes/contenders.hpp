@@ -8,11 +8,12 @@
 //             <32 hex>__lock__N, <32 hex>__rlock__N             kazoo
 //             x-<session>-N, n_N                                the lock and election of ZooKeeper's own recipes
 //           Nodes with any other name are ignored.
-// Twins     Curator and kazoo order no name alike, so a contender that both must respect has two nodes, which one
-//           transaction creates: its own in Curator's form, and
+// Twins     No name is ordered in the same way by Curator and kazoo, so a contender that both must respect has two
+//           nodes, which one transaction creates: its own in Curator's form, and
 //             twin_c_<uuid>-__lock__-0000000000, or with __rlock__
-//           Curator sorts a twin after all contenders, and this library, also that of 0.2.0, waits for none. kazoo and
-//           go-zk sort this name first, which is right unless one of theirs is ahead. See fitting_twin() for that case.
+//           Curator sorts a twin after all contenders, and this library, also that of 0.2.0, never waits for a twin.
+//           kazoo and go-zk sort this name first, which is right unless one of theirs is ahead. See fitting_twin() for
+//           that case.
 // Order     by N, which comes from the parent's signed 32-bit counter. After 2147483647 numbers become negative and may
 //           repeat; then only the nodes' czxids tell which node was created first.
 #pragma once

@@ -42,8 +42,9 @@ public:
 
     /// Must not be called while inside.
     boost::asio::awaitable<void> enter();
-    /// False: too few members arrived within `timeout`, and this member's node is deleted again. If the barrier has opened
-    /// with this member, the result is true, unless no server answers: then the others go on as if the member had died.
+    /// False: too few members arrived within `timeout`, and this member's node is deleted again. If the barrier has
+    /// opened with this member, the result is true, unless no server answers: then the others continue as if the member
+    /// had died.
     boost::asio::awaitable<bool> enter_for(client::Millis timeout);
     /// Must only be called while inside. Afterwards this member is outside, even if leave() throws.
     boost::asio::awaitable<void> leave();

@@ -4,8 +4,8 @@
 //     co_await fenced_set(client, grant, "/account", "17");       // fence.hpp
 //     co_await grant.release();
 //
-// Token     The czxid of the contender's node. It never changes. A later grant of the same lock has a higher token, so
-//           a resource that remembers the highest token can refuse writes of former holders.
+// Token     The fencing token is the czxid of the contender's node. It never changes. A later grant of the same lock
+//           has a higher token, so a resource that remembers the highest token can refuse writes of former holders.
 // State     A process may be paused until its session has expired, and no lock service can prevent that. So a grant
 //           reports what the client knows:
 //             held       the session is alive, as far as the client knows
@@ -16,7 +16,7 @@
 // Released  by release(), or in the background when the grant is destroyed or overwritten. Only its own node is
 //           deleted.
 // Lifetime  A grant is lost when its client is closed. It can be moved, but not copied.
-// Threads   As for its client.
+// Threads   Not thread-safe: use it on its client's executor, or use a BlockingGrant (blocking.hpp).
 #pragma once
 
 #include "client/client.hpp"

@@ -36,7 +36,7 @@ bool ends_only_turn(const std::exception_ptr& failure, bool stopped) {
 
 /// Calls the callback only when the turn runs, which a cancelled run() prevents, so that on_stopped follows every call.
 asio::awaitable<void> run_callback(const LeaderCallbacks& callbacks, const Grant& grant, bool& started) {
-    // The group starts us at once, and passes on no cancellation until it has started all.
+    // Yield first: the parallel group forwards no cancellation until it has started all its operations.
     co_await asio::post(co_await asio::this_coro::executor, asio::use_awaitable);
     started = true;
     co_await callbacks.on_started(grant);

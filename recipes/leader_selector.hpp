@@ -15,9 +15,9 @@
 // Caution   A callback that ignores the cancellation continues without a grant; only the fencing token can stop its
 //           writes. A process that was stopped for long may also do one more step before the callback is cancelled. So
 //           check held() before each action that two clients must not do at the same time.
-// Failure   An exception of the callback ends run(), after on_stopped was called. Errors that may pass by themselves
-//           (an expired session, a lost connection, no quorum, an overloaded server) do not: run() tries again after a
-//           pause, in a new session if needed. A callback that throws kFenced has only lost its turn.
+// Failure   An exception of the callback ends run(), after on_stopped was called. Retryable errors
+//           (an expired session, a lost connection, no quorum, an overloaded server) do not: run() retries with
+//           backoff, in a new session if needed. A callback that throws kFenced has only lost its turn.
 // Ending    Cancel run(). It cancels the callback, waits for its end, and calls on_stopped.
 #pragma once
 

@@ -62,7 +62,8 @@ asio::awaitable<bool> enter_queue(Handle client, std::string path, LockOptions o
 
 asio::awaitable<QueuePlace> await_turn(Handle client, std::string node, Deadline deadline, ReplaceTwin replace,
                                        AwaitDeletion wait) {
-    // A kazoo client that only tries the lock leaves if it sees our new twin. Without this wait, neither would get the lock.
+    // A kazoo client that only tries the lock leaves if it sees our new twin. Without this wait, neither would get the
+    // lock.
     constexpr client::Millis kKazooGrace{200};
     const std::string path(parent_of(node));
     const auto path_of = [&](std::string_view name) { return name.empty() ? std::string() : child_of(path, name); };

@@ -1,5 +1,6 @@
-// The algorithm of lock_queue.hpp, which the server's HTTP endpoint runs too. A caller brings only its own ways to
-// write the contender's nodes and to wait. So `client` need not have the contender's session, but must see its writes.
+// The algorithm of lock_queue.hpp, which the server's HTTP endpoint runs too. The caller supplies the functions that
+// write the contender's nodes and that wait. So `client` need not have the contender's session, but must see its
+// writes.
 #pragma once
 
 #include "recipes/lock_queue.hpp"
@@ -16,13 +17,13 @@ boost::asio::awaitable<std::vector<Contender>> in_queue_order(client::Handle cli
                                                               std::vector<std::string> names);
 boost::asio::awaitable<std::vector<Contender>> read_contenders(client::Handle client, std::string path);
 
-/// Calls `create` until it succeeds. If that throws because `path` is missing or its sequence counter is exhausted, creates
-/// `path` anew. False: `wait` gave up before the counter could be reset.
+/// Calls `create` until it succeeds. If that throws because `path` is missing or its sequence counter is exhausted,
+/// creates `path` anew. False: `wait` timed out before the counter could be reset.
 using CreateContender = std::function<boost::asio::awaitable<void>()>;
 boost::asio::awaitable<bool> enter_queue(client::Handle client, std::string path, LockOptions options,
                                          Deadline deadline, CreateContender create, AwaitDeletion wait);
 
-/// What the last reading of the queue has shown. The path of a node that does not exist is empty.
+/// The contender's position when the queue was last read. The path of a node that does not exist is empty.
 struct QueuePlace {
     enum class State : std::uint8_t { kFirst, kBehind, kGone, kMixed } state = State::kGone;
     std::string twin{};
@@ -30,7 +31,7 @@ struct QueuePlace {
     std::string blocker{};  // the node that the contender waits for
 };
 
-/// Waits until the contender `node` holds the lock, or cannot get it. kBehind: `wait` gave up. The node stays.
+/// Waits until the contender `node` holds the lock, or cannot get it. kBehind: `wait` timed out. The node stays.
 using ReplaceTwin = std::function<boost::asio::awaitable<void>(std::string former, std::string twin)>;
 boost::asio::awaitable<QueuePlace> await_turn(client::Handle client, std::string node, Deadline deadline,
                                               ReplaceTwin replace, AwaitDeletion wait);

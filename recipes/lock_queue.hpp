@@ -48,8 +48,8 @@ struct LockOptions {
     std::string identifier{};
     Flavor flavor = Flavor::kBoth;
     client::AclList acl{};  // of the nodes that it creates; empty: open to everybody
-    /// Creates missing ancestors of the path as containers, which the server deletes when they are empty, with any data.
-    /// Has no effect with Flavor::kKazoo, whose path stays.
+    /// Creates missing ancestors of the path as containers, which the server deletes when they have no children, even
+    /// if they hold data. Has no effect with Flavor::kKazoo, whose path stays.
     bool container_parents = false;
 };
 

@@ -4,7 +4,7 @@
 // Deleting  is retried after each retryable error, until the node is gone or its session has expired. It never
 //           deletes another client's node: the name contains a random id, or a number that the server gives only once.
 // Lifetime  The deletion runs in the background, and may outlive this object and the client.
-// Threads   As for the client.
+// Threads   Not thread-safe: use it on the client's executor.
 #pragma once
 
 #include "client/client.hpp"
@@ -39,7 +39,7 @@ public:
     boost::asio::awaitable<void> replace_twin(std::string twin, std::string data, client::AclList acl);
 
     /// Deletes the node in the background. A second call has no effect. `watch` is closed after the deletion, which
-    /// spends its watches of these nodes and so saves the requests to remove them.
+    /// triggers its one-shot watches of these nodes and so saves the requests to remove them.
     void discard(client::Watch watch = {}) noexcept;
     /// Deletes the node, and returns when it is gone. Cancelling ends the wait, not the deletion. Errors: kNoAuth.
     boost::asio::awaitable<void> remove(client::Watch watch = {});

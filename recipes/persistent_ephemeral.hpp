@@ -14,8 +14,8 @@
 //           for the node's end instead. Two living objects must not use the same path: the one whose node is replaced
 //           while its session lives stops with kNodeExists. So does an object that finds a node which is not ephemeral.
 // Failure   If a reply is lost, the client reads the node to find out what happened. After retryable errors it
-//           retries, with growing pauses. Any other error (kNoAuth, kNodeExists, ...) stops it, and established() and
-//           set_data() throw that error.
+//           retries, with exponential backoff. Any other error (kNoAuth, kNodeExists, ...) stops it, and established()
+//           and set_data() throw that error.
 // Lifetime  It works in the background on the client's executor. If it outlives the client, it stops with kClosed.
 //           close() deletes the node and waits until it is gone. The destructor sends the same request without waiting;
 //           if that request is lost with the connection, the node stays until the session ends. Unless present(), it

@@ -28,8 +28,8 @@
 //           idle consumers of a queue. If consumers use claim(), each start and end of a claim wakes them too.
 //           Curator's layout has no queue of waiting consumers that would avoid this.
 // Failure   Consumers continue after a lost connection. put() throws if its reply is lost
-//           (client::may_have_been_applied() tells), and never repeats the request itself, because the entry's name has
-//           no room for an id by which the client could find the entry.
+//           (see client::may_have_been_applied()), and never retries the request itself, because the entry's name
+//           cannot carry an id by which the client could find the entry.
 // Counter   After 2^31 entries, put() fails with kBadArguments until the queue is empty (sequence_reset.hpp).
 // Lifetime  Producers, consumers and claims may outlive the client; their functions then fail with kClosed.
 #pragma once

@@ -25,7 +25,7 @@ asio::awaitable<std::optional<QueueLock>> QueueLock::acquire(client::Handle clie
     const auto options = with_acl(acl, CreateMode::kEphemeral);
     client::Multi multi;
     multi.create(lock, {}, options).create(mark, {}, options);
-    QueueLock own(client, lock, mark);  // already now: the nodes may come about although this ends by an exception
+    QueueLock own(client, lock, mark);  // deletes the nodes if they are created and this function then throws
     for (;;) {
         const auto [error, results] = co_await client.multi(multi, {}, as_value);
         if (!error) break;

@@ -8,9 +8,9 @@
 //           <path>-__lock__, the leases are <path>/<32 hex>, and the data of <path> are N: kazoo's Semaphore. No
 //           layout suits both, so Flavor::kBoth means Curator's.
 // Leases    A lease is a Grant. A later lease has a higher token.
-// Order     A lease is valid once fewer than N earlier leases exist. So the lock only keeps waiting clients in line, and a
-//           client whose time is up takes a free lease without it. kazoo's leases have no numbers and need the lock:
-//           while one is free, a client waits up to a second for the lock, whatever its limit.
+// Order     A lease is valid once fewer than N earlier leases exist. So the lock only keeps waiting clients in line,
+//           and a client whose time is up takes a free lease without it. kazoo's leases have no numbers and need the
+//           lock: while one is free, a client waits up to a second for the lock, whatever its limit.
 // No herd   Only the contender that holds the lock watches the leases.
 // Limit     All clients of one path must use the same N. kazoo's layout detects a difference (kLimitDiffers), Curator's
 //           does not.

@@ -47,7 +47,7 @@ asio::awaitable<VersionedValue> SharedValue::get() {
 
 asio::awaitable<std::optional<VersionedValue>> SharedValue::try_set(const VersionedValue& before, std::string data) {
     Attempt attempt{.version = before.version, .data = data};
-    OwnNode marker;  // deletes it however this ends
+    OwnNode marker;  // deletes the marker on every way out of this function
     if (options_.traced) {
         attempt.marker = child_of(path_, "_c_" + client::random_id());
         marker = OwnNode(client_, {.path = attempt.marker, .stat = {}});

@@ -18,7 +18,7 @@
 // Bounds    A tree above nodes_max or bytes_max stops the cache with std::errc::no_buffer_space. If the program does
 //           not take events, events_max of them are kept. After that all are dropped, and one kLagged event takes their
 //           place: look at the copy again.
-// Failure   After errors that is_retryable() the cache retries, with growing pauses. Any other error stops it, and ready()
+// Failure   After retryable errors the cache retries with exponential backoff. Any other error stops it, and ready()
 //           and next() throw that error. Nodes that this client has no permission to read are missing in the copy.
 // Lifetime  It works in the background on the client's executor, from its construction until close() or its
 //           destruction. If it outlives the client, it stops with kClosed.

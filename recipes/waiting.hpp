@@ -35,12 +35,12 @@ inline constexpr Deadline kNoWait{};
 [[nodiscard]] inline bool has_passed(Deadline deadline) { return Deadline::clock::now() >= deadline; }
 
 /// Throws this error. The exception's text names the path, if there is one. It takes no std::error_code, because
-/// operation_aborted that has been one no longer equals itself.
+/// operation_aborted no longer compares equal after a conversion to that type and back.
 [[noreturn]] void fail(const boost::system::error_code& error, const std::string& path = {});
 void throw_if(const boost::system::error_code& error, const std::string& path = {});
 
 /// Call it with the error of a read. If the read failed only because the session expired, waits for the new session and
-/// returns true: repeat the read. Throws if there will be no new session. With a deadline, timeouts are retried too,
+/// returns true: retry the read. Throws if there will be no new session. With a deadline, timeouts are retried too,
 /// until unless_unreachable() cancels the caller.
 boost::asio::awaitable<bool> retry_in_new_session(client::Handle client, boost::system::error_code error,
                                                   Deadline deadline = kNever);
@@ -74,8 +74,8 @@ boost::asio::awaitable<T> unless_unreachable(client::Handle client, Deadline dea
     co_return result;
 }
 
-/// The acquire_within() of a recipe that has `acquire_until(deadline)`. A limit of zero means try_acquire(), which throws
-/// if there is no server.
+/// The acquire_within() of a recipe that has `acquire_until(deadline)`. A limit of zero means try_acquire(), which
+/// throws if there is no server.
 auto acquire_with_limit(const client::Handle& client, client::Millis limit, auto acquire_until) {
     const auto deadline = deadline_in(limit);
     return unless_unreachable(client, limit > client::Millis{0} ? deadline : kNever, acquire_until(deadline));

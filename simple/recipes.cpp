@@ -79,7 +79,7 @@ void Grant::release() {
         if (error.code() == Errc::kClosed) return;
         throw;
     }
-    throw Error(Errc::kOperationTimeout, "release " + path() + ": not deleted yet; the client goes on trying");
+    throw Error(Errc::kOperationTimeout, "release " + path() + ": not deleted yet; the client keeps retrying");
 }
 
 // --- locks -----------------------------------------------------------------------------------------------------------
@@ -156,7 +156,7 @@ bool Barrier::wait(Millis limit) { return impl_->call(&recipes::Barrier::wait_fo
 struct DoubleBarrier::Impl : Owned<recipes::DoubleBarrier> {
     using Owned::Owned;
 
-    /// The recipe asserts what this refuses.
+    /// Throws on misuse, for which the recipe itself would abort with an assertion.
     bool pass(bool enters, Millis limit) {
         using Recipe = recipes::DoubleBarrier;
         const std::unique_lock alone(passing, std::try_to_lock);

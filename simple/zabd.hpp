@@ -5,13 +5,15 @@
 //     if (auto grant = lock.acquire(std::chrono::seconds(5))) client.set(*grant, "/report", "done");
 //
 // Meaning   A thin layer over client/blocking.hpp and the recipes of the same names, whose headers have the details.
-// Errors    Everything throws Error. Reads are repeated after a lost connection, and writes never.
-// Threads   Each call waits for its result. Any number of threads may use one object at the same time.
+// Errors    Everything throws Error. After a connection loss the client retries reads, but never writes.
+// Threads   Thread-safe: any number of threads may use one object at the same time. Each call blocks until it is done.
 // Lifetime  Copies of a Client share its session, which ends with close() or with the last copy. All other objects may
 //           outlive it: they then fail with kClosed, and grants are lost. An object that was moved from may only be
 //           assigned or destroyed.
-// Limits    A recipe's time limit is for waiting for other clients. What is free is granted even with a limit of zero.
-// Fork      In a forked child, inherited objects act as if the client were closed. The parent's session is not affected.
+// Limits    A recipe's time limit is for waiting for other clients. A free lock or lease is granted even with a limit
+//           of zero.
+// Fork      In a forked child, inherited objects act as if the client were closed. The parent's session is not
+//           affected.
 // Linking   zabd::simple in CMake, zabd-simple in pkg-config. The library exports nothing but this namespace.
 #pragma once
 
@@ -53,7 +55,7 @@ enum class Errc {
     kAuthFailed = -115,
     kClosed = -116,
     kQuotaExceeded = -125,
-    kNotSent = -1001,  // it had no effect
+    kNotSent = -1001,  // the request was never sent, so it had no effect
     kRequestTooLarge = -1002,
     kMixedContenders = 1,  // clients of both Curator and kazoo use the lock, and ignore each other
     kContenderGone = 2,    // the session expired during the wait for a grant, or its node was deleted
@@ -67,9 +69,9 @@ public:
     Error(Errc code, const std::string& text) : std::runtime_error(text), code_(code) {}
 
     [[nodiscard]] Errc code() const noexcept { return code_; }
-    /// The same call may succeed later: the cause was the connection, the session, or the state of the servers.
+    /// True if the same call may succeed later: the cause was the connection, the session, or the state of the servers.
     [[nodiscard]] bool is_retryable() const noexcept;
-    /// The client cannot know whether the write took effect.
+    /// True if the client cannot know whether the write took effect.
     [[nodiscard]] bool may_have_been_applied() const noexcept;
     /// The name of earlier releases.
     [[nodiscard]] bool may_pass() const noexcept { return is_retryable(); }
@@ -82,12 +84,12 @@ private:
 
 /// Files are PEM or PKCS12. They are read again for a new connection if they have changed.
 struct Tls {
-    std::string ca{};           // file of the authorities that servers' certificates come from; empty: the machine's
-    std::string certificate{};  // file of the client's own; empty: none
-    std::string key{};          // file of its private key, unless that is in `certificate`
-    std::string password{};     // of that key
-    std::string ca_password{};  // if `ca` is PKCS12
-    std::string server_name{};  // that servers' certificates must be for; empty: the host in the connection string
+    std::string ca{};           // CA file for verifying servers; empty: the system's trust store
+    std::string certificate{};  // client certificate file for mTLS; empty: none
+    std::string key{};          // private key file, unless the key is in `certificate`
+    std::string password{};     // password of the private key
+    std::string ca_password{};  // password of `ca`, if it is PKCS12
+    std::string server_name{};  // expected name in server certificates; empty: the host that is dialled
     bool check_server_name = true;
 };
 
@@ -95,8 +97,8 @@ struct Sasl {
     bool kerberos = false;       // false: DIGEST-MD5
     std::string user{};          // for Kerberos the principal; empty: that of the keytab or the ticket cache
     std::string password{};      // for DIGEST-MD5
-    std::string keytab{};        // empty: use the tickets that kinit has got
-    std::string ticket_cache{};  // empty: the user's
+    std::string keytab{};        // empty: use the tickets from kinit
+    std::string ticket_cache{};  // empty: the user's default cache
     std::string server_principal = "zookeeper/_HOST";  // _HOST: the host in the connection string
 };
 
@@ -109,7 +111,7 @@ struct Options {
     bool follow_members = false;  // use the servers of /zookeeper/config in place of the connection string
     /// Gets a line for each connection that is established, refused or lost. It must not block or use the client.
     std::function<void(const std::string& line)> log{};
-    /// Gets an exception that leaves `log` or the callback of a watch, on that callback's thread.
+    /// Gets an exception that escapes from `log` or the callback of a watch, on that callback's thread.
     /// If empty, the exception is logged to standard error.
     std::function<void(std::exception_ptr)> on_callback_error{};
 };
@@ -165,7 +167,7 @@ private:
 enum class State : std::uint8_t {
     kConnected,
     kSuspended,  // no connection; the session and its ephemeral nodes may or may not still exist
-    kLost,       // they are gone; kConnected follows, with a new session
+    kLost,       // session expired, ephemeral nodes deleted; kConnected follows, with a new session
     kClosed,     // final, also after a server has refused the credentials
 };
 
@@ -184,7 +186,7 @@ struct Event {
 };
 
 /// Calls its callback until it is destroyed, also in later sessions of the client. Each watch has a thread of its own,
-/// so a callback may take long and use the client. If it throws, the watch goes on, and any exception other than
+/// so a callback may take long and use the client. If it throws, the watch stays active, and any exception other than
 /// kClosed goes to Options::on_callback_error.
 class Watch {
 public:
@@ -231,7 +233,7 @@ public:
 
     Node get(std::string_view path);
     std::optional<Stat> exists(std::string_view path);
-    /// Names, in no particular order.
+    /// The children's names, in no particular order.
     std::vector<std::string> children(std::string_view path);
     std::vector<Acl> get_acl(std::string_view path);
     /// Later reads see every write that any client had a reply to before this call.
@@ -263,17 +265,17 @@ public:
     Grant& operator=(Grant&&) noexcept;
     ~Grant();
 
-    /// Higher for each later grant of the same path. A process may be paused until its grant is lost, so let a resource
-    /// refuse lower tokens than it has seen.
+    /// The fencing token, which is higher for each later grant of the same path. A process may be paused until its
+    /// grant is lost, so let a resource refuse lower tokens than it has seen.
     [[nodiscard]] std::uint64_t token() const;
-    /// Of its node.
+    /// The path of the grant's node.
     [[nodiscard]] const std::string& path() const;
     [[nodiscard]] GrantState state() const;
     [[nodiscard]] bool held() const { return state() == GrantState::kHeld; }
     /// Waits until the state differs from `seen`, for `limit` at most, and returns the state.
     [[nodiscard]] GrantState changed(GrantState seen, Millis limit) const;
-    /// Returns when the node is gone. Has no effect on a grant that is lost. After kOperationTimeout, as without a server,
-    /// the client goes on trying in the background.
+    /// Returns when the node is gone. Has no effect on a grant that is lost. After kOperationTimeout, for example if no
+    /// server is reachable, the client keeps retrying in the background.
     void release();
 
 private:
@@ -283,21 +285,21 @@ private:
     std::unique_ptr<Impl> impl_;
 };
 
-/// Whose clients respect the nodes. A semaphore cannot suit both, and takes kBoth for kCurator.
+/// Which library's locks the nodes are compatible with. A semaphore cannot suit both, and treats kBoth as kCurator.
 enum class Flavor : std::uint8_t { kCurator, kKazoo, kBoth };
 
 struct LockOptions {
     std::string identifier{};  // what others see of this contender; empty: the host's name
     Flavor flavor = Flavor::kBoth;
     std::vector<Acl> acl{};  // of the nodes that it creates; empty: open to everybody
-    /// Creates missing ancestors of the path as containers, which the server deletes when they are empty, with any data.
-    /// Has no effect with Flavor::kKazoo, whose path stays.
+    /// Creates missing ancestors of the path as containers, which the server deletes when they have no children, even
+    /// if they hold data. Has no effect with Flavor::kKazoo, whose path stays.
     bool container_parents = false;
 };
 /// The name of earlier releases.
 using ContestOptions = LockOptions;
 
-/// Fair, and not re-entrant: each acquire() is a contender of its own.
+/// A fair distributed lock. It is not re-entrant: each acquire() is a separate contender.
 class Lock {
 public:
     Lock(const Client& client, std::string path, const LockOptions& options = {});
@@ -305,9 +307,9 @@ public:
     [[nodiscard]] Grant acquire();
     /// nullopt if it was not acquired within `limit`. Zero means try_acquire(), also for the classes below.
     [[nodiscard]] std::optional<Grant> acquire(Millis limit);
-    /// Only if it is free.
+    /// Acquires the lock only if it is free; nullopt if it is not.
     [[nodiscard]] std::optional<Grant> try_acquire();
-    /// Identifiers: the holders first, then those that wait, in their order.
+    /// The contenders' identifiers: the holders first, then those that wait, in their order.
     std::vector<std::string> contenders();
 
 private:
@@ -317,7 +319,7 @@ private:
     std::shared_ptr<Impl> impl_;
 };
 
-/// Readers share it, and a writer has it alone. Both wait in one queue.
+/// A lock that is shared among readers and exclusive for a writer. Both wait in one queue.
 class ReadWriteLock {
 public:
     ReadWriteLock(const Client& client, const std::string& path, const LockOptions& options = {});
@@ -330,8 +332,8 @@ private:
     Lock write_;
 };
 
-/// The candidate that has waited longest leads, until it releases or loses its grant. Then call lead() again. Its
-/// nodes are those of Curator's LeaderLatch; Curator's LeaderSelector respects a Lock instead.
+/// Leader election. The candidate that has waited longest leads, until it releases or loses its grant. Then call lead()
+/// again. Its nodes are those of Curator's LeaderLatch; Curator's LeaderSelector respects a Lock instead.
 class Election {
 public:
     Election(const Client& client, std::string path, const LockOptions& options = {});
@@ -339,14 +341,14 @@ public:
     [[nodiscard]] Grant lead() { return queue_.acquire(); }
     /// nullopt if it does not lead within `limit`; it then is no candidate any more.
     [[nodiscard]] std::optional<Grant> lead(Millis limit) { return queue_.acquire(limit); }
-    /// Identifiers, the leader's first.
+    /// The candidates' identifiers, the leader's first.
     std::vector<std::string> candidates() { return queue_.contenders(); }
 
 private:
     Lock queue_;
 };
 
-/// At most `leases_max` grants at a time. All clients of a path must give the same number.
+/// A semaphore with at most `leases_max` grants at a time. All clients of a path must give the same number.
 class Semaphore {
 public:
     Semaphore(const Client& client, const std::string& path, std::size_t leases_max, const LockOptions& options = {});
@@ -361,7 +363,7 @@ private:
 
 // --- barriers --------------------------------------------------------------------------------------------------------
 
-/// While it is set, wait() blocks. It stays when its setter's session ends.
+/// While the barrier is set, wait() blocks. It stays set when the session that set it ends.
 class Barrier {
 public:
     Barrier(const Client& client, std::string path, const std::vector<Acl>& acl = {});

@@ -1,4 +1,5 @@
-// Start it several times: one copy leads and numbers the jobs, and another goes on when that one is killed or paused.
+// Start it several times: one copy leads and numbers the jobs, and another becomes leader when that one is killed or
+// paused.
 //
 //     scheduler SERVERS LAST_JOB
 #include <zabd/zabd.hpp>
