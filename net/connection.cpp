@@ -28,10 +28,9 @@ std::size_t slot_of(ConnectionId id) { return static_cast<std::uint64_t>(id) & (
 ConnectionId id_of(std::uint64_t serial, std::size_t slot) { return ConnectionId{serial << kSlotBits | slot}; }
 
 Admission::Limits limits_of(const ServerOptions& options) {
-    const auto rings = options.io_uring ? IoScheduler::kBatchesPerThread * options.io_threads : 0;
     return {.per_address_max = options.connections_per_address_max,
             .total_max = options.connections_max == 0 ? kSlotsMax : std::min(options.connections_max, kSlotsMax),
-            .descriptors_max = options.descriptors_max - std::min(rings, options.descriptors_max / 2)};
+            .descriptors_max = options.descriptors_max};
 }
 
 milliseconds sweep_interval(const ServerOptions& options) {

@@ -15,6 +15,7 @@
 
 #include <cerrno>
 #include <chrono>
+#include <filesystem>
 #include <list>
 #include <utility>
 
@@ -46,14 +47,30 @@ Accepted describe(int descriptor, const tcp::endpoint& peer) {
             .port = peer.port()};
 }
 
-}  // namespace
-
-LocalEnd local_end_of(const Descriptor& socket) {
+LocalEnd local_end_of(int descriptor) {
     tcp::endpoint own;
     auto size = static_cast<socklen_t>(own.capacity());
-    ::getsockname(socket.get(), own.data(), &size);
-    auto described = describe(socket.get(), own);
+    ::getsockname(descriptor, own.data(), &size);
+    if (own.data()->sa_family != AF_INET && own.data()->sa_family != AF_INET6) return {};
+    auto described = describe(descriptor, own);
     return {std::move(described.address), described.port};
+}
+
+}  // namespace
+
+LocalEnd local_end_of(const Descriptor& socket) { return local_end_of(socket.get()); }
+
+bool this_process_listens_on(std::uint16_t port) {
+    std::error_code error;
+    for (std::filesystem::directory_iterator entry{"/proc/self/fd", error}, end; !error && entry != end;
+         entry.increment(error)) {
+        const int descriptor = std::stoi(entry->path().filename());
+        int listens = 0;
+        socklen_t size = sizeof listens;
+        ::getsockopt(descriptor, SOL_SOCKET, SO_ACCEPTCONN, &listens, &size);
+        if (listens != 0 && port != 0 && local_end_of(descriptor).port == port) return true;
+    }
+    return false;
 }
 
 struct Listener::Impl : std::enable_shared_from_this<Impl> {

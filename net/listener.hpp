@@ -44,6 +44,8 @@ struct LocalEnd {
 };
 /// Where a TCP socket listens, or which address of this machine its peer has connected to.
 [[nodiscard]] LocalEnd local_end_of(const Descriptor& socket);
+/// On any address. Slow: it looks at all descriptors.
+[[nodiscard]] bool this_process_listens_on(std::uint16_t port);
 
 class Listener {
 public:

@@ -11,7 +11,6 @@
 #include <cerrno>
 #include <chrono>
 #include <expected>
-#include <filesystem>
 #include <system_error>
 #include <utility>
 
@@ -123,23 +122,6 @@ ListeningSockets no_port() {
 ListenCheck check_listening(const std::string& host, std::uint16_t port) {
     const auto sockets = bind_host(host, addresses_to_bind(host), port);
     return sockets ? ListenCheck() : sockets.error();
-}
-
-bool this_process_listens_on(std::uint16_t port) {
-    std::error_code error;
-    for (std::filesystem::directory_iterator entry{"/proc/self/fd", error}, end; !error && entry != end;
-         entry.increment(error)) {
-        const int descriptor = std::stoi(entry->path().filename());
-        int listens = 0;
-        socklen_t size = sizeof listens;
-        ::getsockopt(descriptor, SOL_SOCKET, SO_ACCEPTCONN, &listens, &size);
-        sockaddr_in6 address{};  // IPv4 has its port in the same place
-        size = sizeof address;
-        if (listens != 0) ::getsockname(descriptor, reinterpret_cast<sockaddr*>(&address), &size);
-        if ((address.sin6_family == AF_INET || address.sin6_family == AF_INET6) && ntohs(address.sin6_port) == port)
-            return true;
-    }
-    return false;
 }
 
 }  // namespace zabd::net

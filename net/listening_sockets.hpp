@@ -42,7 +42,5 @@ struct ListenCheck {
 
 /// Binds the port and releases it again, without listening.
 ListenCheck check_listening(const std::string& host, std::uint16_t port);
-/// On any address. Slow: it looks at all descriptors.
-[[nodiscard]] bool this_process_listens_on(std::uint16_t port);
 
 }  // namespace zabd::net

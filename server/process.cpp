@@ -101,13 +101,8 @@ unsigned cpu_limit() {
 
 std::uint64_t resident_bytes() { return resident().all; }
 
-std::uint64_t private_bytes() {
-    const auto bytes = resident();
-    return bytes.all - bytes.of_files;
-}
-
-std::uint64_t private_bytes_of(pid_t process) {
-    const auto bytes = resident(std::to_string(process));
+std::uint64_t private_bytes(pid_t process) {
+    const auto bytes = resident(process == 0 ? "self" : std::to_string(process));
     return bytes.all - bytes.of_files;
 }
 

@@ -26,9 +26,8 @@ void raise_descriptor_limit();
 [[nodiscard]] unsigned cpu_limit();
 /// Memory of this process that is in RAM. 0: unknown.
 [[nodiscard]] std::uint64_t resident_bytes();
-/// The same without pages of files, which the kernel takes back when it needs them.
-[[nodiscard]] std::uint64_t private_bytes();
-[[nodiscard]] std::uint64_t private_bytes_of(pid_t process);
+/// The same without pages of files, which the kernel takes back when it needs them. `process` 0: this one.
+[[nodiscard]] std::uint64_t private_bytes(pid_t process = 0);
 /// What the machine can give to programs without swapping. The highest number: unknown.
 [[nodiscard]] std::uint64_t available_bytes();
 /// Sets descriptors_open and descriptors_max. Too slow for every turn of the event loop: it lists all descriptors.

@@ -98,8 +98,7 @@ private:
         [[nodiscard]] ServerStats stats() const override { return impl_.stats(); }
         [[nodiscard]] wire::HealthRecord health(Millis age_max) const override {
             auto record = core().health(!impl_.config_.requires_authentication());
-            impl_.health_.complete(record, stats(), age_max);
-            impl_.warn_of_ports(record);
+            impl_.health_.complete(record, stats(), impl_.closed_ports(), age_max);
             return record;
         }
         void give(const core::Input& input) override {
@@ -160,7 +159,7 @@ private:
     void end_without_closing_clients();
     void start_ticking();
     void warn_of_own_name();
-    void warn_of_ports(wire::HealthRecord& record);
+    [[nodiscard]] HealthShell::ClosedPorts closed_ports();
     void reset_statistics(bool connections_only);
     [[nodiscard]] ServerStats stats() const;
     [[nodiscard]] bool found_corruption() const {
@@ -216,15 +215,15 @@ private:
 // --- start -----------------------------------------------------------------------------------------------------------
 
 Result<void> Runtime::Impl::listen(hot_restart::IncomingHandover taken) {
-    const auto descriptors = descriptor_budget(config_, descriptor_limit());
+    auto options = net_options(config_);
+    options.io_threads = io_threads(config_, cpu_limit());
+    const auto descriptors = descriptor_budget(config_, descriptor_limit(), options.io_threads);
     if (descriptors.overcommitted)
         spdlog::warn(
             "the limit of {} open files is too low for this configuration: connections can take the descriptors of the "
             "log. Raise ulimit -n",
             descriptor_limit());
     dns::limit_queries(std::max<std::size_t>(descriptors.lookups, 1));
-    auto options = net_options(config_);
-    options.io_threads = io_threads(config_, cpu_limit());
     options.descriptors_max = descriptors.clients;
     options.tls = security_.client_tls();
     if (auto* keys = security_.ticket_keys()) keys->merge(taken.handover.ticket_keys);
@@ -330,14 +329,9 @@ void Runtime::Impl::warn_of_own_name() {
     }
 }
 
-void Runtime::Impl::warn_of_ports(wire::HealthRecord& record) {
-    const auto warn = [&](const std::string& port) {
-        record.warnings.push_back(
-            {wire::WarningKind::kPort,
-             port + " is not listening. See this server's log: free the port, or correct the line"});
-    };
-    if (client_ports_.lacks_port() || !clients_.server().obstacle().empty()) warn("a client port");
-    if (peers_ && !peers_->obstacle().empty()) warn("its quorum or election port");
+HealthShell::ClosedPorts Runtime::Impl::closed_ports() {
+    return {.for_clients = client_ports_.lacks_port() || !clients_.server().obstacle().empty(),
+            .for_members = peers_ && !peers_->obstacle().empty()};
 }
 
 void Runtime::Impl::start_ticking() {

@@ -1,5 +1,6 @@
 #include "server/config/budgets.hpp"
 
+#include "net/io_scheduler.hpp"
 #include "server/config/listeners.hpp"
 
 #include <algorithm>
@@ -59,7 +60,7 @@ std::size_t budget_threads(const Config& config, std::size_t limit, DescriptorBu
 
 }  // namespace
 
-DescriptorBudget descriptor_budget(const Config& config, std::size_t limit) {
+DescriptorBudget descriptor_budget(const Config& config, std::size_t limit, std::size_t io_thread_count) {
     const auto own = std::min<std::size_t>(64, limit / 2);
     // Half of it is for the admin port, and a quarter for what its handlers open: sessions, files, calls of members.
     const auto http = std::clamp<std::size_t>(limit / 8, 16, 1280);
@@ -77,6 +78,8 @@ DescriptorBudget descriptor_budget(const Config& config, std::size_t limit) {
     others += budget_threads(config, limit, budget) + listening_names(config).size() * kDescriptorsPerNamedPort;
     budget.clients = std::max(limit - std::min(others, limit), limit / 8);
     budget.overcommitted = others + budget.clients > limit;
+    const auto rings = config.io_uring ? net::IoScheduler::kBatchesPerThread * io_thread_count : 0;
+    budget.clients -= std::min(rings, budget.clients / 2);
     return budget;
 }
 

@@ -40,6 +40,8 @@ struct DescriptorBudget {
     std::size_t lookups = 0;             // names that are queried at a time
     bool overcommitted = false;          // the limit is too low for the smallest shares
 };
-[[nodiscard]] DescriptorBudget descriptor_budget(const Config& config, std::size_t limit);
+/// `io_thread_count` affects only `clients`, from which the io_uring instances of these threads are deducted.
+[[nodiscard]] DescriptorBudget descriptor_budget(const Config& config, std::size_t limit,
+                                                 std::size_t io_thread_count = 0);
 
 }  // namespace zabd::server

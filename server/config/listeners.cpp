@@ -3,6 +3,7 @@
 #include "base/host_port.hpp"
 #include "base/text.hpp"
 #include "dns/lookup.hpp"
+#include "net/listener.hpp"
 #include "net/listening_sockets.hpp"
 #include "tls/endpoint.hpp"
 

@@ -52,9 +52,14 @@ void warn_of_space(HealthWarnings& warnings, std::string_view key, const std::fi
          fmt::format("the disk of {} has only {} MiB free. Free space, or enlarge it", key, space.available >> 20)});
 }
 
+void warn_of_port(HealthWarnings& warnings, const std::string& port) {
+    warnings.push_back({wire::WarningKind::kPort,
+                        port + " is not listening. See this server's log: free the port, or correct the line"});
+}
+
 }  // namespace
 
-void HealthShell::complete(wire::HealthRecord& record, const ServerStats& stats, Millis age_max) {
+void HealthShell::complete(wire::HealthRecord& record, const ServerStats& stats, ClosedPorts closed, Millis age_max) {
     collect_check();
     const bool fresh = files_ && std::chrono::steady_clock::now() - files_->checked_at <= age_max;
     if (!fresh && !running_.valid() && restart_check_) begin_check(stats);
@@ -66,6 +71,8 @@ void HealthShell::complete(wire::HealthRecord& record, const ServerStats& stats,
     if (stats.checks.corrupt)
         warnings.push_back({wire::WarningKind::kDamage, "its files are corrupt. See its log before you stop it"});
     if (files_) warnings.insert(warnings.end(), files_->warnings.begin(), files_->warnings.end());
+    if (closed.for_clients) warn_of_port(warnings, "a client port");
+    if (closed.for_members) warn_of_port(warnings, "its quorum or election port");
 }
 
 /// A rewrite of the checkpoint needs its size once more, and the log allocates a segment ahead.

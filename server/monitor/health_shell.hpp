@@ -25,12 +25,17 @@ public:
     /// Whether a new process would start and work with the files as they are now. Called on another thread, and
     /// must not throw.
     using RestartCheck = std::function<Result<void>()>;
+    /// Ports that are configured but not listening.
+    struct ClosedPorts {
+        bool for_clients = false;
+        bool for_members = false;
+    };
 
     explicit HealthShell(const Config& config) : config_(config) {}
 
     void set_restart_check(RestartCheck check) { restart_check_ = std::move(check); }
     /// Begins a check of the files if the last one is older than `age_max`.
-    void complete(wire::HealthRecord& record, const ServerStats& stats, Millis age_max);
+    void complete(wire::HealthRecord& record, const ServerStats& stats, ClosedPorts closed, Millis age_max);
     /// Before the data directory is closed, whose lock a check tries. It does not wait long for one that hangs.
     void stop();
 

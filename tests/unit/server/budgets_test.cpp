@@ -131,6 +131,14 @@ TEST_CASE("clients, HTTP and strangers together leave descriptors for the storag
     CHECK(descriptor_budget(config, 100).overcommitted);
 }
 
+TEST_CASE("the io_uring instances of I/O threads come out of the clients' descriptors", "[server][budgets]") {
+    Config config;
+    const auto all = descriptor_budget(config, 1024).clients;
+    CHECK(descriptor_budget(config, 1024, 3).clients == all - 6);
+    config.io_uring = false;
+    CHECK(descriptor_budget(config, 1024, 3).clients == all);
+}
+
 TEST_CASE("the threads of TLS, SASL and lookups come out of the clients' descriptors", "[server][budgets]") {
     Config config;
     const auto plain = descriptor_budget(config, 1024);
