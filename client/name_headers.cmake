@@ -46,3 +46,15 @@ zabd_forward_header(recipes/contest recipes/lock_queue)
 zabd_forward_header(recipes/number_form recipes/counter)
 zabd_forward_header(recipes/queue_claim recipes/queue)
 zabd_forward_header(recipes/signal recipes/waiting)
+zabd_forward_header(wire/election wire/election_packets)
+
+# These types have also left their namespace.
+zabd_write_if_changed("${headers}/wire/node_image.hpp" [[
+#pragma once
+
+#include "zabd/base/state_images.hpp"
+
+namespace zabd::wire {
+using zabd::AclId, zabd::AclImage, zabd::NodeImage, zabd::NodeRecord, zabd::SessionImage, zabd::StateImages;
+}
+]])

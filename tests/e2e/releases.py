@@ -11,6 +11,7 @@
     backup.tar.xz         a backup, likewise
     lone.cfg              keys of zoo.cfg that a lone server acts on; member.cfg: a member's
     settings.json         how that release understood both
+    headers.txt           the include paths and C++ names that it added (test_released_headers.py)
     routes.txt            the HTTP endpoint's routes, each with the status that it answers
 """
 
