@@ -120,7 +120,7 @@ Caller token_holder(AccessRole role, const std::string& name) {
 
 /// Refuses writes without the headers that protect against requests of other sites.
 std::optional<Refused> check_write(const http::Request& request, bool accepts_file) {
-    // As ZooKeeper's users send it. No form can have this type, so no page of another site can send it unasked.
+    // ZooKeeper's users upload files this way. No HTML form has this type, so a cross-site page needs a preflight.
     if (accepts_file && equal_but_for_case("application/octet-stream", request.header("content-type")))
         return std::nullopt;
     if (!has_script_header(request)) {
@@ -262,7 +262,7 @@ std::variant<Caller, Refused> Access::caller_of(const http::Request& request, Ac
     return caller;
 }
 
-/// Beside other credentials, a certificate may be that of a proxy, and so it does not count.
+/// If the request has other credentials, its client certificate is ignored, because it may belong to a proxy.
 void Access::add_connection_identities(Caller& caller, const http::Request& request) const {
     caller.address = request.remote_address;
     caller.identities.insert(caller.identities.begin(), {"ip", caller.address});
@@ -285,7 +285,7 @@ std::optional<Caller> Access::authenticated(std::string_view authorization) cons
         if (is_reader) return token_holder(AccessRole::kReader, "reader");
         return std::nullopt;
     }
-    const bool plain = scheme == "digest";  // ZooKeeper's form: user:password as it is
+    const bool plain = scheme == "digest";  // ZooKeeper's form: user:password, not encoded
     if (!plain && !equal_but_for_case("basic", scheme)) return std::nullopt;
     const auto digest = plain ? std::optional(std::string(given)) : from_base64(given);
     if (!digest || digest->find(':') == std::string::npos) return std::nullopt;

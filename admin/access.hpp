@@ -5,10 +5,11 @@
 // Host      The Host header must name this server. In a DNS rebinding attack, the name of a foreign site suddenly
 //           resolves to this machine, but the browser still sends that site's name. IP addresses cannot be rebound, so
 //           every address is accepted while the server listens on all interfaces.
-// Sites     There are no cookies and no CORS headers, so another site's page has no credentials to use and cannot read
-//           responses. Where no credentials are needed, Origin, Sec-Fetch-Site and a header that only scripts of the
-//           same origin can set protect against blind writes. A proxy may rewrite Host, so that the Origin of our own
-//           page looks foreign. That header proves the origin then, because no CORS preflight ever succeeds.
+// CSRF      There are no cookies and no CORS headers, so a cross-site page has no credentials to use and cannot read
+//           responses. Where no credentials are needed, three headers protect against blind writes: Origin,
+//           Sec-Fetch-Site, and X-Zabd-Request, which only same-origin scripts can set. A proxy may rewrite Host, so
+//           that the admin UI's Origin looks foreign. X-Zabd-Request then proves the origin, because no CORS preflight
+//           ever succeeds.
 // Secrets   are compared by their hashes in constant time, and always with all configured ones. Unknown user and wrong
 //           password give the same answer. After a failed login, further refusals to the same address are delayed;
 //           correct credentials are never delayed. Wrong passwords also count for a core::LoginLimit.
@@ -39,10 +40,10 @@ namespace zabd::admin {
 /// only one header passes on the others as the caller wrote them.
 class TrustedProxies {
 public:
-    /// Such as "10.0.0.7" and "fd00::/8".
+    /// `networks`: addresses and CIDR ranges, such as "10.0.0.7" and "fd00::/8".
     explicit TrustedProxies(const std::vector<std::string>& networks);
 
-    /// Spelled like the address of a socket. nullopt: a trusted proxy has written something that is no address.
+    /// The address in canonical form. nullopt: a trusted proxy's entry is not an IP address.
     [[nodiscard]] std::optional<std::string> caller_address(std::string peer, std::string_view forwarded_for) const;
 
 private:
@@ -59,17 +60,17 @@ struct Refused {
 
 class Access {
 public:
-    static constexpr std::size_t kAddressesMax = 1024;  // with failed logins; beyond that the oldest is forgotten
+    static constexpr std::size_t kAddressesMax = 1024;  // tracked for failed logins; the oldest is evicted
     static constexpr std::chrono::milliseconds kDelayMax{2000};
     static constexpr std::chrono::milliseconds kForgetAfter{60'000};
 
     explicit Access(const server::Config& config);
-    /// After a reconfig, which may have closed the last port for anonymous clients.
+    /// Call after a reconfiguration, which may have closed the last port for anonymous clients.
     void update_config(const server::Config& config);
 
     [[nodiscard]] const TrustedProxies& proxies() const { return proxies_; }
-    /// Refuses requests with a foreign Host header, and requests made by another site's page. nullopt: accepted.
-    /// `is_public`: any Origin may ask, as for the scripts of the page.
+    /// Refuses cross-site requests and those with a foreign Host header; returns nullopt if the request is accepted.
+    /// With `is_public`, any Origin is accepted, as for the scripts of the admin UI.
     [[nodiscard]] std::optional<Refused> check_site(const http::Request& request, bool is_public = false) const;
     /// Call after check_site(). Returns the authenticated caller if it has the role `needs`. AccessRole::kNobody: everybody
     /// is accepted, as an anonymous caller without a role. `accepts_file`: the body need not be JSON.
@@ -91,7 +92,7 @@ private:
     TrustedProxies proxies_;
     std::string super_digest_;
     std::string super_certificate_;
-    std::string digest_algorithm_;  // of ACLs and the super user. The lists of users always have SHA-1
+    std::string digest_algorithm_;  // for ACLs and the super user; the user lists always use SHA-1
     bool digest_identities_;
     AccessRole anonymous_role_;  // of callers without credentials
     core::LoginLimit login_limit_;

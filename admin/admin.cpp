@@ -45,7 +45,7 @@ constexpr std::size_t kMetricsConnectionsMax = 16;
 
 void log_failure(std::string_view why) { spdlog::error("admin: a request failed: {}", printable(why)); }
 
-/// A quarter of the descriptors is for connections that are told 503.
+/// A quarter of the descriptors is reserved for rejecting excess connections with 503.
 void fit_into(std::size_t descriptors, http::Options& options) {
     options.descriptors_max = descriptors;
     options.connections_max = std::min(options.connections_max, descriptors - descriptors / 4);
@@ -201,7 +201,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
     void start(std::uint16_t client_port) {
         if (endpoint && config.requires_authentication() && !config.admin.reads_need_credentials())
             spdlog::info("admin: clients must authenticate, so HTTP shows nodes only to callers with credentials");
-        const bool answers_members = config.admin.enabled && config.ensemble;  // also if its own port was in use
+        const bool answers_members = config.admin.enabled && config.ensemble;  // even if our HTTP port was in use
         if (!endpoint && !config.metrics.enabled && !answers_members) return;
         asio::post(io, [this] {
             slow_requests.open();
@@ -245,12 +245,12 @@ struct Admin::Impl final : public server::RuntimeObserver {
 
     // Members with timers and sockets are declared after the io_context, so they are destroyed before it. Coroutines
     // that are still suspended are destroyed with the io_context, not resumed.
-    server::Config config;  // its members and client port follow a reconfig
+    server::Config config;  // a reconfiguration updates its members and client port
     std::unique_ptr<AuditLog> audit;
     StageHistograms stages;
     asio::io_context io{1};
     std::optional<asio::executor_work_guard<asio::io_context::executor_type>> work{asio::make_work_guard(io)};
-    CallerSessions sessions;  // has more places than waiting_locks, whose requests keep one
+    CallerSessions sessions;  // larger than waiting_locks, because each lock wait holds a shared session
     LongPollLimiter waiting_locks{admin_options(config).connections_max / 2};
     LongPollLimiter waiting_reads{admin_options(config).connections_max / 4};
     HistoryFile history_file;

@@ -45,7 +45,7 @@ public:
     [[nodiscard]] std::uint16_t metrics_port() const;
     /// "http://127.0.0.1:8080/", to open in a browser. Empty: the endpoint does not listen.
     [[nodiscard]] std::string url() const;
-    /// Of the operator token that this server has created. Empty: there is none.
+    /// The file with the operator token that this server has generated. Empty: there is none.
     [[nodiscard]] std::string token_file() const;
 
 private:

@@ -46,7 +46,7 @@ boost::asio::awaitable<Answer> ask(server::Queries& queries, Query query) {
     });
 }
 
-/// The server's state, as many handlers need it: status of the core and figures of the runtime from the same moment.
+/// The core's status and the runtime's metrics, read in one query so that they are consistent.
 struct ServerReading {
     core::Status status;
     server::ServerStats figures;

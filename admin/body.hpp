@@ -36,7 +36,7 @@ inline constexpr const char* kBadCursor = "invalid cursor: use the value of next
 /// Parses the value of the parameter `session`. Throws BadRequest.
 [[nodiscard]] SessionId session_parameter(std::string_view text);
 
-/// About the memory that the JSON text takes when it is parsed and read. Many small values take far more than their text.
+/// Estimates the memory needed to parse and read the JSON text. Many small values need far more than their text.
 [[nodiscard]] std::size_t parsed_bytes(std::string_view text);
 
 /// The query parameters of a URL. Each must be known and occur once.
@@ -65,9 +65,9 @@ class Body {
 public:
     /// Throws BadRequest if the text is not a JSON object, repeats a member, or is nested deeper than kDepthMax.
     explicit Body(std::string_view text);
-    /// An object within a body. Messages put `name` before those of its members.
+    /// A nested object. Error messages prefix its members with `name`.
     explicit Body(nlohmann::json object, std::string name);
-    /// For a request that may do without a body.
+    /// For a request whose body is optional.
     [[nodiscard]] static Body or_empty(std::string_view text) { return Body(text.empty() ? "{}" : text); }
 
     static constexpr int kDepthMax = 8;
@@ -78,7 +78,7 @@ public:
     [[nodiscard]] std::optional<std::string> text(const std::string& name);
     [[nodiscard]] std::optional<Zxid> zxid(const std::string& name);
     /// {"format": "text" | "json" | "hex" | "base64", "value": "..."}. With json the value is text that must be valid
-    /// JSON. The members size and truncated of an answer may stay, unless the value is truncated.
+    /// JSON. The members size and truncated, copied from a response, are accepted unless the value is truncated.
     [[nodiscard]] std::optional<std::string> data(const std::string& name);
     /// [{"scheme": "digest", "id": "ben:...", "perms": "cdrwa"}, ...]
     [[nodiscard]] std::optional<wire::AclList> acl(const std::string& name);

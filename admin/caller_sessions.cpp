@@ -39,8 +39,8 @@ int socket_to_core(server::Queries& queries, const Caller& caller) {
     return ends[1];
 }
 
-/// The server judges a new session's identities and its tenants' limits at the first request. That should be no write,
-/// whose result would be unknown after the server has closed the connection.
+/// The server checks a new session's identities and tenant limits at its first request. That request should not be a
+/// write, whose outcome would be unknown if the server then closed the connection.
 void require_admitted(const std::error_code& first_result) {
     if (first_result == client::Errc::kSessionClosedRequireAuth || first_result == client::Errc::kAuthFailed)
         throw RequestFailed{error_reply(wire::ErrorCode::kSessionClosedRequireAuth, "")};
@@ -48,7 +48,7 @@ void require_admitted(const std::error_code& first_result) {
         fail_not_serving("the server did not admit the session: it has lost its quorum, or a limit is reached");
 }
 
-/// The client ends before the turn does.
+/// Member order matters: the client is destroyed before the slot is released.
 struct Attachment {
     std::shared_ptr<void> slot;
     CallerClient client;
@@ -89,7 +89,8 @@ struct CallerSessions::Slots {
     }
 
     std::multimap<SessionId, std::string> taken;  // with the caller's address
-    asio::steady_timer freed;  // cancelled when a turn ends; expires now and then, so that waiters see their deadlines
+    // Cancelled when a slot is released; also expires periodically, so that waiters check their deadlines.
+    asio::steady_timer freed;
 };
 
 CallerSessions::CallerSessions(asio::io_context& io, const server::Config& config, server::Queries& queries,
@@ -108,7 +109,7 @@ void CallerSessions::stop() {
     shared_.clear();
 }
 
-/// A client would notice only after its timeout.
+/// Fails fast without a quorum. The client would notice only after its timeout.
 asio::awaitable<core::Status> CallerSessions::require_serving() const {
     auto query = [](server::QueryContext& context) { return context.core().status(); };
     auto status = co_await ask(queries_, query);
@@ -130,7 +131,7 @@ CallerClient CallerSessions::connect(const Caller& caller, client::Options optio
 asio::awaitable<CallerClient> CallerSessions::shared(const Caller& caller) {
     const auto status = co_await require_serving();
     if (!shared_.contains(caller.identities)) {
-        // On a full disk, the reserve for sessions is for clients that can still read.
+        // On a full disk, keep the space reserved for sessions for clients that can still read.
         if (!status.has_room_for_writes) throw RequestFailed{error_reply(wire::ErrorCode::kSystemError, "")};
         evict_if_full();
         shared_.emplace(caller.identities, std::make_shared<Shared>(Shared{connect(caller, {})}));
@@ -185,7 +186,7 @@ asio::awaitable<CallerClient> CallerSessions::open(const Call& call, client::Mil
     auto client = connect(call.caller, {.session_timeout = timeout, .renew_session = false});
     const auto [error] = co_await client->sync("/", kAsValue);
     require_admitted(error);
-    opened_.emplace(client->session().id, call.caller.address);  // from session() on it outlives its client
+    opened_.emplace(client->session().id, call.caller.address);  // after session(), it outlives its client
     co_return client;
 }
 
@@ -193,7 +194,7 @@ asio::awaitable<CallerClient> CallerSessions::try_attach(const Call& call, Sessi
     co_await require_serving();
     const auto attachment = std::make_shared<Attachment>();
     attachment->slot = co_await acquire_slot(secret.session.id, call.caller.address);
-    // The caller may have repeated the request elsewhere long ago, and gone on.
+    // The caller may have retried at another member long ago, so this request may be stale.
     if (call.request.hung_up()) fail_not_serving("the caller has closed its connection; nothing was done");
     const auto timeout = std::min(std::max(secret.timeout, config_.session_timeout_min), config_.session_timeout_max);
     attachment->client =
@@ -212,7 +213,7 @@ asio::awaitable<CallerClient> CallerSessions::attach(const Call& call) {
     co_return client;
 }
 
-/// Client::close() does not tell whether it has succeeded. It fails if the owner takes the connection away.
+/// Client::close() does not report success, and it fails if the owner reconnects meanwhile. So check and retry.
 asio::awaitable<bool> CallerSessions::close(const Call& call, SessionSecret secret) {
     constexpr int kAttemptsMax = 8;
     for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {

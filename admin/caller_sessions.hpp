@@ -1,14 +1,16 @@
 // The sessions in which HTTP callers write. Each connection is a socket pair with the core at its other end, which knows
 // the caller's address and identities. So ACLs, limits, flow control and the audit log treat it like any client.
 //
-// Shared    Requests that name no session share one with all requests of the same identities. It is closed when it has
-//           been unused for kIdleMax, or when another caller needs its place.
-// Owned     A session of POST /api/v1/sessions is connected only during a *visit*: a request that brings its secret. So
-//           only its owner keeps it alive, and no member keeps anything that another one would need.
-// Turns     A session has one connection, so its visits here take turns, and nothing waits for long in one. A visit at
-//           another member takes the connection away, and a write in flight then fails with kConnectionLoss.
-// Bounds    kAttachedMax visits at a time, and half as many from one address, which a limit may slow down. Others wait for
-//           kOperationMax. This process has opened at most kOpenedMax owned sessions, and maxClientCnxns for one address.
+// Shared    Requests without X-Zabd-Session share one session per set of identities. It is closed after kIdleMax
+//           without use, or evicted for another caller.
+// Owned     A session from POST /api/v1/sessions is connected (attached) only while a request with its secret runs. So
+//           only its owner keeps it alive, and any member can serve the next request.
+// Order     A session has one connection, so its requests at this member run one at a time, and must not wait long
+//           while attached. A request at another member moves the session there; a write in flight then fails with
+//           kConnectionLoss.
+// Bounds    At most kAttachedMax sessions are attached. One address gets half of these slots, because it may be
+//           throttled and hold them for long. Further requests wait up to kOperationMax. This process keeps at most
+//           kOpenedMax owned sessions open, and maxClientCnxns per address.
 // Errors    A function that cannot return a connected client throws RequestFailed. Nothing was written then.
 // Threads   Used on the admin thread only. Arguments must outlive the coroutines.
 #pragma once
@@ -36,7 +38,7 @@ class Client;
 
 namespace zabd::admin {
 
-/// The secret of an HTTP session: all that any member needs to connect to it, as text that is safe in a header.
+/// The secret of an HTTP session: all that a member needs to attach it, as text that is safe in a header.
 ///
 /// Form      the session's id, its timeout in ms and its password, as 16 + 8 + 32 hex digits. Owners treat it as opaque.
 ///           The timeout is in it because a reconnect sets the timeout anew, and a member that lags may not know it.
@@ -50,7 +52,7 @@ struct SessionSecret {
     [[nodiscard]] std::string text() const;
 };
 
-/// Keep it while an operation runs. A visit lasts that long.
+/// Hold it while an operation runs. An owned session stays attached until the last copy is released.
 using CallerClient = std::shared_ptr<client::Client>;
 
 class CallerSessions {
@@ -60,23 +62,23 @@ public:
     static constexpr std::chrono::seconds kIdleMax{60};
     static constexpr std::chrono::milliseconds kOperationMax{5000};  // for each operation, and to connect
 
-    /// The references outlive this.
+    /// The references must outlive this object.
     CallerSessions(boost::asio::io_context& io, const server::Config& config, server::Queries& queries,
                    std::size_t shared_max);
 
     [[nodiscard]] boost::asio::awaitable<CallerClient> shared(const Caller& caller);
     /// Opens an owned session.
     [[nodiscard]] boost::asio::awaitable<CallerClient> open(const Call& call, client::Millis timeout);
-    /// Visits the session that the request names, which renews it. Throws BadRequest if it names none.
+    /// Attaches the session in X-Zabd-Session, which renews it. Throws BadRequest if the header is missing.
     [[nodiscard]] boost::asio::awaitable<CallerClient> attach(const Call& call);
     [[nodiscard]] boost::asio::awaitable<CallerClient> named_or_shared(const Call& call);
-    /// For work that is too long for a visit. Throws BadRequest if the request names a session, because its caller
-    /// expects the write to fail once that session has ended.
+    /// For work that would keep an owned session attached for too long. Throws BadRequest if the request names a
+    /// session, because its caller expects the write to fail once that session has ended.
     [[nodiscard]] boost::asio::awaitable<CallerClient> shared_only(const Call& call);
 
     /// Ends any client's session. False: it had ended before, or the secret is wrong.
     [[nodiscard]] boost::asio::awaitable<bool> close(const Call& call, SessionSecret secret);
-    /// Whether this member has applied the session's beginning and not its end.
+    /// Whether this member has applied the session's createSession, but not its closeSession.
     [[nodiscard]] boost::asio::awaitable<bool> is_open(SessionId id) const;
 
     /// Closes the shared sessions while the io_context still runs.
@@ -96,7 +98,7 @@ private:
     boost::asio::awaitable<CallerClient> try_attach(const Call& call, SessionSecret secret);
     void evict_if_full();
     void close_idle_later();
-    /// SessionId::kNone: to open one, which an address does one at a time.
+    /// Waits for exclusive use of a session. Pass SessionId::kNone to open one; an address opens one at a time.
     boost::asio::awaitable<std::shared_ptr<void>> acquire_slot(SessionId id, std::string address);
     boost::asio::awaitable<void> check_session_limit(std::string address);
 
@@ -106,7 +108,7 @@ private:
     std::size_t shared_max_;
     std::map<std::vector<wire::Id>, std::shared_ptr<Shared>> shared_;  // by the callers' identities
     boost::asio::steady_timer idle_timer_;
-    std::shared_ptr<Slots> slots_;             // a turn may outlive this object
+    std::shared_ptr<Slots> slots_;             // a slot may outlive this object
     std::map<SessionId, std::string> opened_;  // with the caller's address; some may have ended
 };
 

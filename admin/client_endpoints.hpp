@@ -1,4 +1,4 @@
-// Where the members of an ensemble take clients, as far as this server's configuration tells.
+// The client addresses of the ensemble's members, derived from this server's configuration.
 #pragma once
 
 #include "base/ids.hpp"
@@ -13,8 +13,8 @@ namespace zabd::admin {
 /// Where clients connect to a member: the address in its line of zoo.cfg, or its host with this server's client port.
 [[nodiscard]] wire::Endpoint client_endpoint(const wire::EnsembleServer& member, std::uint16_t own_client_port);
 
-/// Where to ask the other members. Without those whose client port is unknown: their line of zoo.cfg has none, and on
-/// their host this server's port belongs to another member.
+/// Where to probe the other members. Omits a member whose client port is unknown: its line in zoo.cfg has none, and
+/// this server's port belongs to another member on that host.
 [[nodiscard]] std::map<ServerId, wire::Endpoint> client_endpoints(const server::Ensemble& ensemble,
                                                                   std::uint16_t own_client_port);
 

@@ -1,4 +1,4 @@
-// What is known of a session's client. Only the member to which it is connected knows that.
+// Looks up the connection of a session across the ensemble. Only the member that holds the connection knows it.
 #pragma once
 
 #include "admin/member_queries.hpp"
@@ -29,7 +29,7 @@ struct WatchInfo {
 [[nodiscard]] std::vector<std::string> kinds_of(const core::WatchView& watch);
 
 struct ClientInfo {
-    ServerId server{};  // set by the member that has asked
+    ServerId server{};  // not sent: the requesting member sets it
     SessionId session = SessionId::kNone;
     std::string address{};  // with the port
     std::vector<std::string> identities{};
@@ -69,7 +69,7 @@ struct FoundClients {
         return found == clients.end() ? nullptr : &found->second;
     }
 };
-/// If two members have a session's client, because one has not yet noticed that it has left, the later connection counts.
+/// If two members report the same session, one has not yet noticed the disconnect, and the newer connection wins.
 [[nodiscard]] boost::asio::awaitable<FoundClients> find_clients(MemberQueries& members, std::vector<ServerId> servers,
                                                                 ClientsRequest request);
 /// Sets "server", "address" and "identities". nullptr: they are not known.

@@ -1,4 +1,4 @@
-// For handlers that read the server's checkpoint and log (server/data_access.hpp), which blocks.
+// A worker thread for handlers that block on reading the checkpoint and transaction log (server/data_access.hpp).
 //
 // Threads   Used on the admin thread. The jobs run in order on a thread of their own.
 #pragma once
@@ -17,7 +17,7 @@ namespace zabd::admin {
 
 class DataJobs {
 public:
-    /// The coroutine goes on with the job's result on its own thread.
+    /// Runs `job` on the worker. The coroutine resumes with its result on the admin thread.
     template <class Job, class Answer = std::invoke_result_t<Job&>>
     boost::asio::awaitable<Answer> run(Job job) {
         if (!thread_) thread_.emplace(1);
@@ -39,8 +39,8 @@ private:
 [[nodiscard]] unsigned status_of(const Error& error);
 [[nodiscard]] http::Response error_reply(const Error& error);
 
-/// The answer if admin.snapshot.enabled=false forbids reading data past their ACLs. Otherwise the log gets a line that
-/// says who `does` so.
+/// Guards reads that bypass ACLs. Returns an error response if admin.snapshot.enabled=false forbids them. Otherwise
+/// logs the caller with the action `does`.
 [[nodiscard]] std::optional<http::Response> check_data_access(const Services& services, const Call& call,
                                                               std::string_view does);
 

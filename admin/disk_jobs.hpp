@@ -1,8 +1,8 @@
 // Runs short jobs that write files, in order and on a thread of their own, so that nobody waits for the disk.
 //
 // Threads   post() may be called from any thread.
-// Bounds    At most kWaitingMax jobs wait. Further ones are dropped: the disk hangs.
-// End       The destructor runs all jobs that wait. Whatever they use must outlive this object.
+// Bounds    At most kWaitingMax jobs are queued. Further jobs are dropped, because the disk is then stalled.
+// Shutdown  The destructor runs all queued jobs. Whatever they use must outlive this object.
 #pragma once
 
 #include <boost/asio/post.hpp>

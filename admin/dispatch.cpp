@@ -22,7 +22,7 @@ namespace {
 namespace asio = boost::asio;
 using client::kAsValue;
 
-// The web page sets its own values; API responses are never shown as pages.
+// The admin UI sets its own values; API responses are never rendered.
 constexpr std::pair<std::string_view, std::string_view> kCommonHeaders[] = {
     {"Cache-Control", "no-store"},
     {"X-Content-Type-Options", "nosniff"},
@@ -51,7 +51,7 @@ asio::awaitable<http::Response> refuse(Refused refused) {
     co_return std::move(refused.response);
 }
 
-/// A body is there up to four times: as it came, parsed, decoded, and as a request to the core.
+/// Memory holds up to four copies of a body: raw, parsed, decoded, and as a request to the core.
 asio::awaitable<void> receive_body(const Route& route, http::Request& request) {
     constexpr std::size_t kValuesBytes = 8 << 10;  // of a usual JSON body, besides its text
     constexpr std::size_t kCopies = 4;
@@ -70,7 +70,7 @@ asio::awaitable<http::Response> call_within_memory(const Route& route, Call call
     auto response = co_await std::move(task);
     if (response.stream) co_return response;
     response.body.shrink_to_fit();
-    // The caller of a write must learn that it was made.
+    // A write's response may exceed the memory budget: the caller must learn that the write was applied.
     reads ? memory->keep(response.body.size()) : memory->reset(response.body.size());
     co_return response;
 }
@@ -87,7 +87,7 @@ asio::awaitable<http::Response> answer(const Router& router, Access& access, htt
     const bool is_public = found.route != nullptr && found.route->needs == AccessRole::kNobody;
     if (auto refused = access.check_site(request, is_public); refused && !probe) co_return std::move(refused->response);
     if (found.route == nullptr) co_return no_such_route(found.allowed);
-    // Clients call raw bytes anything. It is X-Zabd-Request that keeps other sites out, and it is still required.
+    // Clients send raw values with any Content-Type. CSRF protection rests on X-Zabd-Request, which is still required.
     if (found.route->accepts_any_type) request.headers["content-type"] = "application/json";
     auto decision = access.caller_of(request, found.route->needs, instant_of(std::chrono::steady_clock::now()),
                                      found.route->file_bytes_max != 0);
@@ -121,7 +121,7 @@ asio::awaitable<http::Response> dispatch(const Router& router, Access& access, h
     auto task = answer(router, access, std::move(request));
     auto response = co_await std::move(task);
     add_common_headers(response);
-    if (response.stream) response.headers.emplace_back("X-Accel-Buffering", "no");  // else nginx holds events back
+    if (response.stream) response.headers.emplace_back("X-Accel-Buffering", "no");  // or nginx buffers the events
     co_return response;
 }
 

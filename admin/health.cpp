@@ -2,8 +2,8 @@
 //
 // Live      The core thread answers within kAnswerMax. A server without a quorum is live too, because a restart would
 //           not help.
-// Ready     By its health record, the server takes writes and its disk is not full. A tree without memory to grow does
-//           not count, because clients must get in to delete nodes.
+// Ready     The health record says that the server accepts writes and its disk is not full. An exhausted memory budget
+//           does not fail the check, because clients must be able to connect and delete nodes.
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
 #include "client/as_value.hpp"

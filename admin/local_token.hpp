@@ -12,8 +12,8 @@
 
 namespace zabd::admin {
 
-/// If the configuration asks for such a token, adds that of the data directory, which this process must have locked.
-/// Creates a new one if the file is missing or invalid, or if other users have access to it.
+/// If the configuration asks for a local token, loads it from the data directory, which this process must have locked.
+/// Generates a new token if the file is missing, invalid, or accessible to other users.
 [[nodiscard]] server::Config with_local_token(server::Config config);
 
 /// For a result of with_local_token(). Empty: it has no such token.
@@ -23,7 +23,8 @@ struct ServerPorts {
     std::uint16_t client = 0;
     std::uint16_t http = 0;
 };
-/// Answers zabctl. Destroy the result, which may be null, before the HTTP port closes.
+/// Listens on a local socket that tells zabctl where the token is. Destroy the result, which may be null, before the
+/// HTTP port closes.
 [[nodiscard]] std::unique_ptr<server::LocalListener> announce_local_token(boost::asio::io_context& io,
                                                                           const server::Config& config,
                                                                           ServerPorts ports);

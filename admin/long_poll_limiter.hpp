@@ -1,4 +1,4 @@
-// Limits the requests that wait, so that they leave connections for renewals and health checks.
+// Limits concurrent long polls, so that connections remain for session renewals and health checks.
 //
 // Threads   Used on the admin thread only.
 #pragma once
@@ -13,20 +13,20 @@
 
 namespace zabd::admin {
 
-/// Of the member or parameter wait_ms. By default nginx gives up on an answer after 60 s.
+/// Default and maximum of wait_ms. The default is below nginx's default read timeout of 60 s.
 inline constexpr std::int64_t kWaitMsDefault = 55'000;
 inline constexpr std::int64_t kWaitMsMax = 3'600'000;
-/// How often a request that waits looks whether its caller is still there.
+/// How often a long poll checks whether its caller has disconnected.
 inline constexpr std::chrono::milliseconds kPollInterval{100};
 
 class LongPollLimiter {
 public:
-    /// Taken as long as it is kept. It may outlive the room.
+    /// Released when it is destroyed. It may outlive the limiter.
     using Permit = std::shared_ptr<const std::size_t>;
 
     explicit LongPollLimiter(std::size_t permits) : permits_(std::make_shared<const std::size_t>(permits)) {}
 
-    /// Null: the room is full.
+    /// Null: the limit is reached.
     [[nodiscard]] Permit try_acquire() const {
         return static_cast<std::size_t>(permits_.use_count()) <= *permits_ ? permits_ : nullptr;
     }
@@ -37,7 +37,7 @@ public:
     }
 
 private:
-    Permit permits_;  // their number; each copy is a seat that is taken
+    Permit permits_;  // points to the limit; each copy is a permit in use
 };
 
 }  // namespace zabd::admin

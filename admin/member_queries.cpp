@@ -30,14 +30,14 @@ void put_missing(nlohmann::json& body, const MissingMembers& missing) {
         body["missing"].push_back({{"server", std::to_underlying(server)}, {"reason", reason}});
 }
 
-/// One question to several members.
+/// One request that is outstanding at several members.
 struct MemberQueries::Round {
     asio::steady_timer deadline;
     std::set<ServerId> awaited{};
     Gathered<std::string> gathered{};
 };
 
-/// The numbers begin with the time, so that no answer to an earlier process is taken for ours.
+/// Request numbers start at the current time, so that a late response to an earlier process matches none of ours.
 MemberQueries::MemberQueries(asio::io_context& io, server::Queries& queries, const server::Config& config)
     : io_(io),
       queries_(queries),

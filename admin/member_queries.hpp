@@ -1,9 +1,9 @@
-// Puts a question to members of the ensemble, this one included, and answers theirs.
+// Scatter-gather RPC between members: sends a request to several members, including this one, and serves theirs.
 //
-// Topics    A question is a record (wire/jute.hpp) with the members `kTopic` and `Answer`. Released records never
-//           change: a member refuses a topic that it does not know, so other fields need another topic.
-// Missing   A member that refuses, cannot be reached or answers too late is named with the reason.
-// Bounds    A member works on at most kInFlightMax questions of others at a time, and refuses more.
+// Topics    A request is a record (wire/jute.hpp) with the members `kTopic` and `Answer`. Released records never
+//           change. New fields need a new topic, which older members refuse.
+// Missing   The result lists each member that refused, was unreachable or timed out, with the reason.
+// Bounds    A member serves at most kInFlightMax remote requests at a time, and refuses more.
 // Threads   receive() may be called from any thread, everything else on the admin thread.
 #pragma once
 
@@ -65,7 +65,7 @@ public:
 
     /// 0 on a standalone server.
     [[nodiscard]] ServerId self() const { return self_; }
-    /// Whom the parameter `servers` names: "all", or "this" and nothing for this server. Throws BadRequest.
+    /// The members that the parameter `servers` selects: "all", or by default "this". Throws BadRequest.
     [[nodiscard]] std::vector<ServerId> select(const std::optional<std::string>& servers) const;
 
     template <class Request>
@@ -73,7 +73,7 @@ public:
         topics_[Request::kTopic] = [answer](std::string_view bytes) { return answer_as<Request>(answer, bytes); };
     }
 
-    /// This server's own answer has no time limit, and what it throws is passed on.
+    /// The timeout does not apply to this server's own handler, and that handler's exceptions propagate.
     template <class Request>
     boost::asio::awaitable<Gathered<typename Request::Answer>> ask(std::vector<ServerId> servers, Request request,
                                                                    std::chrono::milliseconds timeout = kTimeout) {
@@ -105,7 +105,7 @@ private:
     }
     boost::asio::awaitable<Gathered<std::string>> gather(std::vector<ServerId> servers, std::string request,
                                                          std::chrono::milliseconds timeout);
-    /// `question` begins with its topic, and must outlive the coroutine.
+    /// `request` begins with its topic, and must outlive the coroutine.
     boost::asio::awaitable<std::string> answer_locally(std::string_view request);
     boost::asio::awaitable<void> answer_member(wire::MemberMessage request);
     void handle(wire::MemberMessage message);
@@ -118,7 +118,7 @@ private:
     const ServerId self_;
     const bool answers_;
     std::map<Topic, std::function<boost::asio::awaitable<std::string>(std::string_view)>> topics_;
-    std::map<std::int64_t, std::weak_ptr<Round>> rounds_;  // by the number of their question
+    std::map<std::int64_t, std::weak_ptr<Round>> rounds_;  // by request number
     std::int64_t next_number_;
     std::size_t in_flight_ = 0;
 };

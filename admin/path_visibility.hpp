@@ -1,6 +1,7 @@
-// Which paths a caller is shown outside the tree: in sessions, watches, figures and logs.
+// Redacts the paths that a caller sees outside the tree: in sessions, watches, metrics and logs.
 //
-// Readers   see a path as far as they could find it by listing nodes. The rest reads "/…" (core::kHiddenRest).
+// Readers   see the prefix of a path that their permissions let them discover by listing nodes. The rest is replaced by
+//           "/…" (core::kHiddenRest).
 // Operators see every path. They may take a backup, which has them all.
 #pragma once
 
@@ -25,7 +26,7 @@ struct PathVisibility {
         if (caller.role == AccessRole::kOperator) return {.everything = true};
         return {.identities = caller.identities};
     }
-    /// Call it in a query.
+    /// Call on the core thread, in a query.
     [[nodiscard]] std::string redact(const core::Core& core, std::string path) const {
         return everything ? std::move(path) : core.inspect().shown_path(path, identities);
     }
@@ -34,7 +35,7 @@ struct PathVisibility {
     static void fields(auto& self, auto&& visit) { visit(self.everything, self.identities); }
 };
 
-/// PathVisibility::redact() for many paths, in their order. Asks the core in slices.
+/// PathVisibility::redact() for many paths, in order. Queries the core in slices.
 [[nodiscard]] boost::asio::awaitable<std::vector<std::string>> redact_paths(server::Queries& queries,
                                                                             PathVisibility visibility,
                                                                             std::vector<std::string> paths);

@@ -26,7 +26,7 @@ namespace zabd::admin {
 /// For a create that takes the parameter parents.
 [[nodiscard]] http::Response creation_failure_reply(const std::error_code& error, const std::string& path);
 
-/// Thrown by a handler: this is the answer.
+/// A handler throws this to end the request with `response`.
 struct RequestFailed {
     http::Response response;
 };

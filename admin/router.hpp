@@ -1,7 +1,7 @@
 // Finds the handler for a request, and the role that the caller needs.
 //
-// Access    is checked before any handler runs: Host header, credentials, role, protection against other sites' pages
-//           (access.hpp). A handler sees authorised calls only.
+// Access    is checked before any handler runs: Host header, credentials, role and CSRF protection (access.hpp). A
+//           handler sees authorised calls only.
 // Threads   Used on the admin thread only.
 #pragma once
 
@@ -37,17 +37,17 @@ using Handler = std::function<boost::asio::awaitable<http::Response>(Call)>;
 
 struct Route {
     std::string method;   // GET also serves HEAD
-    std::string pattern;  // or with a * at the end: "/api/v1/tree*"; the longest match wins
+    std::string pattern;  // exact, or ending in *: "/api/v1/tree*"; the longest match wins
     AccessRole needs = AccessRole::kReader;
     Handler handler;
-    std::size_t file_bytes_max = 0;  // if the body is a file, and not JSON
-    bool is_probe = false;           // tells no secret and changes nothing, so it may be called by any host name
+    std::size_t file_bytes_max = 0;  // above 0: the body is a file upload, not JSON
+    bool is_probe = false;           // public and read-only, so any Host header is accepted
     bool accepts_any_type = false;   // the body is a value, whatever its Content-Type says
     bool streams_body = false;       // the handler reads it
-    std::size_t work_bytes = 0;      // of memory, reserved before the handler runs
+    std::size_t work_bytes = 0;      // memory reserved before the handler runs
 };
 
-/// For Router::add_list(): one page of entries, or tens of thousands.
+/// Memory reservations for Router::add_list(): for one page of entries, and for a scan of tens of thousands.
 inline constexpr std::size_t kPageWorkBytes = 1 << 20;
 inline constexpr std::size_t kScanWorkBytes = 6 << 20;
 
@@ -56,7 +56,7 @@ public:
     void add(Route route) { routes_.push_back(std::move(route)); }
     /// For a route whose handler collects a bounded list over several queries.
     void add_list(std::size_t work_bytes, Route route) { route.work_bytes = work_bytes, add(std::move(route)); }
-    /// For health checks, which know neither credentials nor which names the server accepts.
+    /// For health checks, which send no credentials and may use any Host header.
     void add_probe(std::string path, Handler handler) {
         add({"GET", std::move(path), AccessRole::kNobody, std::move(handler), 0, true});
     }

@@ -23,7 +23,7 @@ class AuditLog;         // audit_log.hpp
 class CallerSessions;   // caller_sessions.hpp
 class MemberQueries;    // member_queries.hpp
 class RoleChanges;      // role_changes.hpp
-class Sampler;          // sampler.hpp: figures of the last hour and month
+class Sampler;          // sampler.hpp
 class SlowRequests;     // slow_requests.hpp
 class StageHistograms;  // stages.hpp
 class LongPollLimiter;  // long_poll_limiter.hpp
@@ -72,8 +72,8 @@ void add_audit_routes(Router& router, Services& services);         // api/audit.
 void add_openapi_routes(Router& router, Services& services);       // api/openapi.cpp
 void add_page_routes(Router& router, Services& services);          // page.cpp
 
-/// Runs on the admin thread. The metrics contain no secrets or user names, and of paths only children of the root that
-/// any client could list. `services` must outlive the coroutine.
+/// The response to /metrics, in Prometheus' text format. It contains no secrets or user names. Its only paths are
+/// children of the root that any client could list. `services` must outlive the coroutine.
 [[nodiscard]] boost::asio::awaitable<http::Response> metrics_reply(Services& services);
 
 }  // namespace zabd::admin

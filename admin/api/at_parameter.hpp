@@ -1,4 +1,4 @@
-// The parameter `at` of the routes that show a past time.
+// Parses the parameter `at` of the routes that query a past time.
 #pragma once
 
 #include "admin/body.hpp"

@@ -50,7 +50,7 @@ struct AuditRequest {
 asio::awaitable<AuditRequest::Answer> answer_audit(Services& services, DataJobs& jobs, AuditRequest request) {
     AuditRequest::Answer answer{.enabled = services.audit.enabled()};
     auto& query = request.query;
-    // Whether a search for a hidden path finds something would tell that the path exists.
+    // A search for a hidden path finds nothing, because a hit would reveal that the path exists.
     const std::vector wanted{query.path};
     const auto visible = co_await redact_paths(services.queries, request.visibility, wanted);
     if (!answer.enabled || visible != wanted) co_return answer;

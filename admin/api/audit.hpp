@@ -1,4 +1,4 @@
-// The audit logs of all members, for other routes than their own.
+// Finds the authors of changes in the audit logs of all members.
 #pragma once
 
 #include "admin/member_queries.hpp"
@@ -21,7 +21,7 @@ struct Authors {
     MissingMembers missing;
 };
 
-/// Who made the last `count` changes at or below `path`, as far as the audit logs tell. For operators: nothing is hidden.
+/// The users who made the last `count` changes at or below `path`. Redacts nothing, so it is for operators only.
 [[nodiscard]] boost::asio::awaitable<Authors> find_authors(Services& services, std::string path, std::size_t count);
 
 }  // namespace zabd::admin

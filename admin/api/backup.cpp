@@ -1,7 +1,7 @@
-// GET /api/v1/backup: streams a base (backup/format.hpp) with all that the server has applied.
+// GET /api/v1/backup: streams a base backup (backup/format.hpp) of everything that the server has applied.
 // POST /api/v1/archive: brings the archive up to date.
 //
-// Rate      Backups share one thread, which also does their pauses.
+// Rate      All backups share one thread, which also sleeps for their rate limit.
 #include "admin/body.hpp"
 #include "admin/data_jobs.hpp"
 #include "backup/file_stream.hpp"
@@ -11,7 +11,7 @@
 namespace zabd::admin {
 namespace {
 
-constexpr long kBackupsMax = 4;                    // at a time: each keeps the checkpoint's file growing
+constexpr long kBackupsMax = 4;                    // concurrent; the checkpoint file grows while one runs
 constexpr std::size_t kBackupWorkBytes = 2 << 20;  // a piece of the file, and the records for it
 
 struct RunningBackup {
@@ -22,7 +22,7 @@ struct RunningBackup {
 
 struct Backups {
     DataJobs jobs;
-    std::shared_ptr<void> counted = std::make_shared<int>();  // by its owners
+    std::shared_ptr<void> counted = std::make_shared<int>();  // each running backup holds a reference
 };
 
 boost::asio::awaitable<void> write_backup(DataJobs& jobs, std::shared_ptr<RunningBackup> running, http::Stream& out) {

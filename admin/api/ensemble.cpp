@@ -1,5 +1,5 @@
-// GET /api/v1/ensemble: the health of the ensemble, the state and lag of every server and the last elections, as seen by
-// this server. POST /api/v1/step-down: makes the leader hand over.
+// GET /api/v1/ensemble: the ensemble's health, each server's state and lag, and recent elections, as this server sees
+// them. Also the operations on the ensemble: leadership transfer (step-down), reconfiguration and key rotation.
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
 #include "admin/caller_sessions.hpp"
@@ -41,15 +41,15 @@ using std::chrono::milliseconds;
 using Clock = std::chrono::steady_clock;
 
 // --- member states ---------------------------------------------------------------------------------------------------
-// What all members say of themselves. Each sends its answer to the word hlth over the link between members; 0.3.0 sends
-// that to srvr. Only members that do not answer there, such as ZooKeeper, are probed at their client ports.
+// Each member reports its output of the four-letter word hlth over the peer link; 0.3.0 reports that of srvr. Only
+// members that do not answer there, such as ZooKeeper servers, are probed at their client ports.
 
 class MemberStates {
 public:
-    /// From now on this server answers the others. `services` must outlive their questions.
+    /// Starts serving the other members' requests. `services` must outlive them.
     explicit MemberStates(Services& services);
 
-    /// With this server. Without members that are silent on the link and whose client port is unknown.
+    /// Includes this server. Omits members that do not answer on the peer link and whose client port is unknown.
     [[nodiscard]] boost::asio::awaitable<ops::Sightings> ask_all();
 
 private:
@@ -313,7 +313,7 @@ asio::awaitable<http::Response> step_down(Services& services, Call call) {
 
 constexpr client::Millis kNewServerTimeout{20'000};  // proxies end requests that take much longer
 
-/// To ask other servers at their secure ports, this server shows its own certificate.
+/// This server presents its own certificate when it probes the secure ports of other servers.
 std::optional<client::Tls> own_client_tls(const server::Config& config) {
     if (!config.secure_port) return std::nullopt;
     const auto& own = config.client_tls;
@@ -361,7 +361,7 @@ boost::asio::awaitable<http::Response> change_members(Services& services, Call c
 }
 
 // --- key rotation ----------------------------------------------------------------------------------------------------
-// POST /api/v1/renew-session-key: gives all members another key for the passwords of sessions.
+// POST /api/v1/renew-session-key: rotates the key for session passwords on all members.
 
 boost::asio::awaitable<http::Response> renew_key(Services& services, Call call) {
     Parameters(call.request).finish();

@@ -240,7 +240,7 @@ std::vector<std::string> paths_of(const http::Request& request) {
     return {paths.begin(), paths.end()};
 }
 
-/// Limits the number of streams. Each stream keeps its place() until it ends, which may be after this object is
+/// Limits the number of streams. Each stream holds its permit until it ends, which may be after this object is
 /// destroyed.
 class StreamLimiter {
 public:
@@ -261,8 +261,8 @@ asio::awaitable<http::Response> get_events(Services& services, StreamLimiter lim
     // Streams last long, so all of them together get only a quarter of the memory.
     const auto bytes_max = call.request.memory->bytes_max() / 4 / kStreamsMax / 2;
     co_await call.request.memory->reserve(paths.empty() ? 0 : 2 * bytes_max);
-    // A client reads the nodes when the response begins, and gets what changes from then on. So they are read here
-    // before.
+    // The client reads the nodes when the response begins, and expects an event for each later change. So take the
+    // baseline before responding.
     auto stream = std::make_shared<EventStream>(services, call.caller, paths, bytes_max);
     auto first = co_await stream->next_events();
     http::Response response;

@@ -1,4 +1,4 @@
-// GET /api/v1/history: figures of the last hour and month, of this server or of all members.
+// GET /api/v1/history: the metrics history of the last hour and month, of this server or of all members.
 #include "admin/api/at_parameter.hpp"
 #include "admin/body.hpp"
 #include "admin/member_queries.hpp"
@@ -42,7 +42,7 @@ struct Column {
         return count != nullptr ? json(cell) : json(static_cast<double>(cell) / 100);
     }
 };
-/// Part of the answer to Topic::kHistory: other columns need another topic.
+/// Part of the wire format of Topic::kHistory: other columns need a new topic.
 constexpr Column kColumns[] = {
     {.name = "ops", .fraction = &MetricsPoint::ops},
     {.name = "latency_avg_ms", .fraction = &MetricsPoint::latency_avg_ms},
@@ -81,7 +81,7 @@ struct HistoryRequest {
     static void fields(auto& self, auto&& visit) { visit(self.interval, self.rows, self.until); }
 };
 
-/// Without a parameter, all seconds. Larger numbers than there are rows give all rows.
+/// The default is all per-second rows. Larger counts are clamped to the number of rows kept.
 HistoryRequest parse_history_request(const http::Request& request) {
     std::optional<HistoryRequest> wanted;
     for (const auto& [name, interval, max] : kRowUnits) {

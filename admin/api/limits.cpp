@@ -30,7 +30,7 @@ json fault_of(const znode::ParsedLimitRules& parsed) { return parsed.fault ? jso
 
 struct LimitsInForce {
     znode::LimitRules rules;
-    std::string lines;  // of the node; empty if the caller may not read it
+    std::string lines;  // the limits node's data; empty if the caller may not read it
     server::LimitHits hits;
 };
 
@@ -116,7 +116,8 @@ asio::awaitable<std::optional<http::Response>> try_limit_change(client::Client& 
 asio::awaitable<http::Response> change_limit(Services& services, Call call) {
     const auto change = limit_change_of(call);
     if (!change) throw BadRequest{change.error().where};
-    // No ACL can name a token. As a super user, it is also not held up by the very rule that has to go.
+    // The token acts as the super user, because no ACL can name a token. That also exempts it from the rate limit that
+    // it may be about to remove.
     if (call.caller.user == "token:operator") call.caller.identities.push_back({"super", ""});
     const auto writer = co_await services.sessions.shared_only(call);
     for (int attempt = 0; attempt < znode::kLimitChangeAttemptsMax; ++attempt) {

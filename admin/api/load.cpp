@@ -1,4 +1,4 @@
-// GET /api/v1/load: why it was slow during a span. The stages of writes on each server, and the heaviest clients.
+// GET /api/v1/load: explains latency in a time range, by the stages of writes on each server and the heaviest clients.
 #include "admin/api/at_parameter.hpp"
 #include "admin/member_queries.hpp"
 #include "admin/metrics/sampler.hpp"
@@ -35,7 +35,7 @@ struct StageStats {
     }
 };
 
-/// Of one session, or of all from one address.
+/// The load of one session, or of all sessions from one address.
 struct LoadRow {
     core::ClientLoad client;
     std::int64_t sessions = 1;
@@ -77,7 +77,7 @@ class LoadRanking {
 public:
     struct Ranked {
         LoadRow row;
-        ServerId server{};  // that had most of it
+        ServerId server{};  // the server that had most of this load
         std::int64_t weight_there = 0;
     };
 

@@ -1,5 +1,5 @@
-// POST and DELETE /api/v1/locks/PATH and elections/PATH. A request visits its session only to enter the queue. It waits
-// through the caller's shared session, so a wait neither keeps the session alive nor delays its renewals.
+// POST and DELETE /api/v1/locks/PATH and elections/PATH. A request attaches its session only to enter the queue. It
+// waits through the caller's shared session, so a wait neither keeps the session alive nor delays its renewals.
 #include "admin/body.hpp"
 #include "admin/caller_sessions.hpp"
 #include "admin/locks/lock_claim.hpp"
@@ -44,7 +44,7 @@ http::Response queue_failure_reply(const boost::system::system_error& failure, s
                                    path));
 }
 
-/// One request's way through recipes/lock_algorithm.hpp.
+/// Runs recipes/lock_algorithm.hpp for one request.
 class GrantRequest {
 public:
     GrantRequest(Services& services, const Call& call, recipes::Purpose purpose, std::string identifier)
@@ -54,7 +54,7 @@ public:
           purpose_(purpose),
           identifier_(std::move(identifier)) {}
 
-    /// If it throws, the node stays, and a repeated request keeps its place.
+    /// If this throws, the node stays, so a retry keeps its position in the queue.
     asio::awaitable<http::Response> answer(recipes::Deadline deadline) {
         using State = recipes::QueuePlace::State;
         const recipes::CreateContender create = std::bind_front(&GrantRequest::claim, this);
@@ -95,7 +95,8 @@ private:
         co_await recipes::replace_twin(*owner_, former, twin, identifier_, client::open_acl());
     }
 
-    /// Unlike recipes::await_deletion(), it needs a seat, and also ends with our own node, our server's quorum or the caller's connection.
+    /// Unlike recipes::await_deletion(), this needs a permit. It also returns when our own node is deleted, this server
+    /// loses its quorum, or the caller disconnects.
     asio::awaitable<bool> await_change(client::Handle shared, std::string node, recipes::Deadline deadline) {
         owner_.reset();
         const auto over = [&] { return recipes::has_passed(deadline) || call_.request.hung_up(); };
@@ -142,7 +143,7 @@ private:
     std::string path_;
     recipes::Purpose purpose_;
     std::string identifier_;
-    std::shared_ptr<client::Client> owner_;  // the visit, which ends before each wait
+    std::shared_ptr<client::Client> owner_;  // the attached session; released before each wait
     SessionId session_ = SessionId::kNone;
     std::optional<LockClaim> claim_;
     LongPollLimiter::Permit permit_;

@@ -1,6 +1,6 @@
 // GET /api/v1/locks: holders and waiters of all locks below a path, with their clients.
 //
-// Cost      The answer is cached for kAgeMax for the same caller and question.
+// Cost      A response is cached for kAgeMax, by caller and parameters.
 #include "admin/api/tree_reads.hpp"
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
@@ -52,17 +52,17 @@ struct FoundLocks {
     static constexpr std::size_t kContendersMax = 100'000;
     static constexpr std::size_t kEntriesMax = 50'000;
 
-    wire::ErrorCode error = wire::ErrorCode::kOk;  // of the path itself
+    wire::ErrorCode error = wire::ErrorCode::kOk;  // from reading the search root
     std::vector<LockView> locks{};
     std::size_t queues_unlisted = 0;
     std::size_t looked_at = 0;  // nodes
-    bool complete = true;       // false: there were more contenders
+    bool complete = true;       // false: kContendersMax was exceeded
 };
 
 struct NodePreview {
     static constexpr std::size_t kBytesMax = 204;
 
-    std::optional<std::string> data{};              // its beginning. nullopt: it has none, or may not be read
+    std::optional<std::string> data{};              // a prefix. nullopt: null data, or no permission
     std::optional<WallTime> first_in_line_since{};  // core/inspect/first_in_line.hpp
 };
 
@@ -85,7 +85,7 @@ std::map<std::string, std::size_t> limits_in(const std::map<std::string, NodePre
     return limits;
 }
 
-/// By path; without nodes that do not exist.
+/// The previews by path. Omits nodes that do not exist.
 asio::awaitable<std::map<std::string, NodePreview>> preview_nodes(server::Queries& queries, std::vector<wire::Id> who,
                                                                   std::vector<std::string> paths) {
     constexpr std::ptrdiff_t kPreviewsPerQuery = 200;
@@ -111,7 +111,7 @@ asio::awaitable<std::map<std::string, NodePreview>> preview_nodes(server::Querie
     co_return all;
 }
 
-/// Uses queries and no TreeReader: an open view of the locks must not use up the rates of their owners.
+/// Uses queries instead of a TreeReader, so that an open Locks view does not consume the lock owners' rate limits.
 class LockSearch {
 public:
     LockSearch(server::Queries& queries, const Caller& caller, std::string below)
@@ -159,7 +159,7 @@ private:
     }
 
     asio::awaitable<void> scan_parents(std::size_t queues_max) {
-        std::map<std::string, std::size_t> parents;  // and how many children they have
+        std::map<std::string, std::size_t> parents;  // path -> number of children
         for (std::optional next = znode::Slot{0}; next;) {
             auto query = [who = who_, from = *next](server::QueryContext& context) {
                 return context.core().inspect().parents_of_named(is_persistent_recipe_name, from, kLookedAtPerQuery,
@@ -182,7 +182,7 @@ private:
         }
     }
 
-    /// Returns how many it has listed, if there are more. Ephemerals have been seen already.
+    /// Returns the number of children listed if the list is truncated. Skips ephemerals, which were already added.
     asio::awaitable<std::optional<std::size_t>> scan_children(std::string path, std::size_t max) {
         std::size_t listed = 0;
         core::WalkQuery query{.below = std::move(path)};
@@ -219,7 +219,7 @@ asio::awaitable<FoundLocks> search_locks(server::Queries& queries, Caller caller
 constexpr std::size_t kEntriesShown = 100;       // per lock, for holders and for waiters
 constexpr std::size_t kEntriesShownMax = 5'000;  // over all locks; further ones lack their data and clients
 constexpr std::size_t kCyclesShown = 100;
-/// Less than a glimpse has, so that a cut is visible.
+/// Shorter than a preview, so that truncation can be detected.
 constexpr std::size_t kDataShown = NodePreview::kBytesMax - 4;
 constexpr std::chrono::milliseconds kAgeMax{1000};
 constexpr std::size_t kAnswersMax = 16;
@@ -254,14 +254,14 @@ private:
     std::deque<Cached> cached_;
 };
 
-/// What the names of the nodes do not tell.
+/// Information that the node names do not contain.
 struct LockDetails {
     std::map<std::string, NodePreview> nodes;
     FoundClients clients;
     std::set<std::string> in_cycles;
 };
 
-/// A reader has not waited for the readers before it, so its place in the line does not tell.
+/// Null if unknown. A reader does not wait for earlier readers, so it may hold the lock before it is first in line.
 json held_since(const LockView& lock, const LockEntry& holder, const NodePreview& node) {
     if (holder.node.czxid == Zxid{}) return nullptr;
     const bool made_when_granted =

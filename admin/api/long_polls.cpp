@@ -22,7 +22,7 @@ namespace {
 namespace asio = boost::asio;
 
 constexpr const char* kAbsentMark = "absent";
-constexpr std::chrono::seconds kUnservedMax{2};  // longer than an election; then the member may be missing changes
+constexpr std::chrono::seconds kUnservedMax{2};  // longer than an election; after that the member may be stale
 
 /// nullopt: the node does not exist.
 using ChangeMark = std::optional<Zxid>;
@@ -88,7 +88,7 @@ asio::awaitable<http::Response> read_after_change(Services& services, Watched wa
     const std::chrono::milliseconds limit{parameters.number("wait_ms", 0, kWaitMsMax).value_or(kWaitMsDefault)};
     call.request.query.erase("after");
     call.request.query.erase("wait_ms");
-    auto trial = read(call);  // so that a wrong request is refused before the wait
+    auto trial = read(call);  // rejects an invalid request before the wait
     auto response = co_await std::move(trial);
     if (response.status == 400) co_return response;
     static_cast<void>(std::exchange(response, {}));  // an assignment would keep the memory of its body

@@ -1,9 +1,9 @@
-// Reads that wait for a change: the parameters after and wait_ms, and the header X-Zabd-Change.
+// Long polls (blocking reads): the parameters after and wait_ms, and the header X-Zabd-Change.
 //
 // Mark      The header names the state of the node that was read: the zxid of its last change, or "absent". Passed as
 //           `after`, it makes the next read wait for a later state. That holds at any member, also at one that lags.
-// Cost      The node is read once per kPollInterval, for the reasons in node_poller.hpp. Changes between two reads are
-//           seen as one.
+// Cost      The node is read once per kPollInterval, for the reasons in node_poller.hpp. Changes between two polls
+//           coalesce.
 #pragma once
 
 #include "admin/services.hpp"

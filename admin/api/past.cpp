@@ -1,6 +1,6 @@
-// GET /api/v1/past: a subtree at an earlier moment, and its changes since. POST /api/v1/undo: brings it back.
+// GET /api/v1/past: a subtree at an earlier point in time, and its changes since. POST /api/v1/undo: reverts them.
 //
-// Access    The past is read without regard to ACLs, like a backup. An undo writes with the caller's permissions.
+// Access    Reading an earlier state bypasses ACLs, like a backup. An undo writes with the caller's permissions.
 #include "admin/api/audit.hpp"
 #include "admin/api/tree_reads.hpp"
 #include "admin/api/tree_transfers.hpp"
@@ -26,7 +26,7 @@ constexpr std::size_t kPastBytesMax = 64 << 20;
 constexpr std::size_t kDifferencesMax = 1000;
 constexpr std::size_t kDifferenceBytesMax = 4096;  // of each node's data
 
-/// A subtree is there several times: as a tree, as it was then, as it is now, and as the answer or the plan.
+/// Memory holds several copies of a subtree: the tree, its old state, its current state, and the response or plan.
 constexpr std::size_t kPastCopies = 4;
 
 std::size_t past_bytes_max(const Call& call) {
@@ -52,9 +52,9 @@ Result<ops::past::Past> read_past_from(const backup::Line* archive, backup::Sour
     return ops::past::look_back(query, archive, &source);
 }
 
-/// From the server's own branch of its archive, and its log.
+/// Reads from the server's own timeline in the archive, and from its transaction log.
 Result<ops::past::Past> read_past(Services& services, const ops::past::PastQuery& query, json* begin_ms = nullptr) {
-    const auto source = services.data.source(0);  // first, so that the log stays from where the archive ends
+    const auto source = services.data.source(0);  // first, to retain the log from the archive's end on
     const auto& directory = services.config.backup.archive_directory;
     if (directory.empty()) return read_past_from(nullptr, *source, query, begin_ms);
     const backup::LiveArchive archive{storage::real_file_system(), directory};
@@ -119,7 +119,7 @@ boost::asio::awaitable<http::Response> get_past(Services& services, DataJobs& jo
     parameters.finish();
     if (!binary && !query.with_changes) throw BadRequest{"no_changes needs binary"};
     if (binary && query.grouped) throw BadRequest{"grouped and binary exclude each other"};
-    // The binary form has no place to say that it shows another moment than the one asked for.
+    // The binary format cannot say that the time was clamped to the start of the archive.
     const auto begin_ms = binary ? nullptr : std::make_shared<json>();
     const auto read = [&services, query, begin_ms] { return read_past(services, query, begin_ms.get()); };
     auto past = co_await jobs.run(read);
@@ -167,7 +167,7 @@ boost::asio::awaitable<http::Response> post_undo(Services& services, DataJobs& j
         const auto was = co_await jobs.run(read_later);
         if (!was) co_return error_reply(was.error());
         auto then = past->nodes;
-        then.insert(then.end(), past->ancestors.begin(), past->ancestors.end());  // they may have to come back
+        then.insert(then.end(), past->ancestors.begin(), past->ancestors.end());  // the undo may have to recreate them
         shown = ops::past::plan_undo(std::move(then), was->nodes, {});
     }
 

@@ -1,4 +1,4 @@
-// GET /api/v1/storage and /stages: disk usage, and where the time of writes is spent.
+// Routes about this server: disk usage (/api/v1/storage), write latency by stage (/stages), and its settings.
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
 #include "admin/metrics/stages.hpp"

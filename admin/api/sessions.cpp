@@ -1,4 +1,4 @@
-// GET /api/v1/sessions and /api/v1/connections; DELETE /api/v1/sessions/ID closes a session.
+// /api/v1/sessions and /api/v1/connections: lists clients, closes their sessions, and serves sessions over HTTP.
 
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
@@ -30,7 +30,7 @@ namespace {
 namespace asio = boost::asio;
 using nlohmann::json;
 
-constexpr std::size_t kSessionsSearchedMax = 20'000;  // for one page of those that match
+constexpr std::size_t kSessionsSearchedMax = 20'000;  // sessions scanned per page of a filtered list
 
 json session_json(const core::SessionView& session, const ClientInfo* client) {
     json object{{"id", hex(session.id)},
@@ -220,9 +220,9 @@ asio::awaitable<http::Response> close_session(Services& services, Call call) {
 }
 
 // --- HTTP sessions ---------------------------------------------------------------------------------------------------
-// POST /api/v1/sessions, sessions/renew and sessions/close: what the owner of a session does with it.
+// POST /api/v1/sessions, sessions/renew and sessions/close: a caller opens, renews and closes its own session.
 
-/// The secret changes when the ensemble's key does, so each renewal returns it.
+/// A key rotation changes the secret, so each renewal returns it.
 http::Response secret_reply(const client::Client& client, unsigned status) {
     const SessionSecret secret{.session = client.session(), .timeout = client.session_timeout()};
     return json_reply(

@@ -24,7 +24,7 @@ using nlohmann::json;
 struct SlowLogRequest {
     static constexpr Topic kTopic = Topic::kSlowRequests;
     struct Answer {
-        std::int64_t total = 0;  // kept of the span
+        std::int64_t total = 0;  // in the time range, before the limit
         std::vector<SlowRequest> requests{};
 
         static void fields(auto& self, auto&& visit) { visit(self.total, self.requests); }
@@ -44,7 +44,7 @@ asio::awaitable<SlowLogRequest::Answer> answer_slow(Services& services, SlowLogR
     answer.total = std::ssize(requests);
     requests.resize(std::min(requests.size(), static_cast<std::size_t>(request.limit)));
 
-    constexpr std::string_view kPathField = " path=";  // the last one
+    constexpr std::string_view kPathField = " path=";  // the last field of the detail
     std::vector<std::string> paths;
     for (auto& slow : requests) {
         const auto field = slow.detail.find(kPathField);

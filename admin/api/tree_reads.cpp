@@ -33,10 +33,10 @@ using nlohmann::json;
 // Cost      The tree keeps children in order of creation, so every page looks at all of them, in slices. Filtering and
 //           sorting happen on the admin thread, which holds one slice and one page.
 // Cursor    is the sort key of the last child of a page. So it stays valid whatever happens to the tree.
-// ACLs      A child that the caller may not read is sorted as if its figures were zero.
+// ACLs      A child that the caller may not read is sorted as if its stat were all zeros.
 
 struct ChildOrder {
-    std::int64_t (*sort_value)(const wire::Stat&) = nullptr;  // decides first, and then the name
+    std::int64_t (*sort_value)(const wire::Stat&) = nullptr;  // the name breaks ties
     bool descending = false;
     std::shared_ptr<const SearchPattern> filter{};  // of names; null: all
 };
@@ -73,7 +73,7 @@ std::strong_ordering compare_keys(const ChildKey& one, const ChildKey& other) {
     return std::is_neq(order) ? order : one.name <=> other.name;
 }
 
-/// A cursor reads "figure/name".
+/// A cursor has the form "sort value/name".
 std::optional<ChildKey> key_in(std::string_view cursor) {
     if (cursor.empty()) return std::nullopt;
     ChildKey key;
@@ -84,7 +84,7 @@ std::optional<ChildKey> key_in(std::string_view cursor) {
     return key;
 }
 
-/// Keeps the first children after the cursor, of all that it is offered. `page` must outlive it.
+/// Selects the first page of children after the cursor from all slices offered. `page` must outlive it.
 class FirstChildren {
 public:
     explicit FirstChildren(const SortedPage& page) : page_(page), after_(key_in(page.cursor)) {
@@ -286,7 +286,7 @@ asio::awaitable<core::TreeAnswer> TreeReader::look_up(core::TreeQuery query) con
                      server::QueryContext& context, auto done) mutable {
         context.look_up(caller, std::move(query), continues, std::move(done));
     };
-    // Some clients close their side right after the request, and still read a prompt answer.
+    // Some clients half-close right after the request. So a closed socket counts as a disconnect only after a delay.
     const auto prompt_until = std::chrono::steady_clock::now() + std::chrono::seconds(5);
     auto answer = co_await ask_and_wait<core::TreeAnswer>(queries_, std::move(begin));
     if (std::chrono::steady_clock::now() > prompt_until && hung_up_())

@@ -21,8 +21,8 @@ namespace zabd::admin {
 
 inline constexpr std::size_t kSliceNodes = 256;  // nodes per query
 
-/// Reads nodes as a client of the core: within the permissions and the limits of a caller. Only the first read can be
-/// refused for a rate (kThrottledOp). A later one fails in that way if the caller has left while it waited.
+/// Reads nodes as a client of the core, subject to the caller's permissions and rate limits. Only the first read can be
+/// rejected by a rate limit (kThrottledOp). Later reads wait, and fail with that code only if the caller disconnects.
 class TreeReader {
 public:
     TreeReader(server::Queries& queries, const Call& call)
@@ -42,13 +42,14 @@ private:
     mutable bool begun_ = false;
 };
 
-inline constexpr std::size_t kSliceBytes = 256 << 10;  // of memory for a slice of usual nodes
-inline constexpr std::size_t kItemBytes = 1536;        // for item_of() a node with a usual path, and its text
+inline constexpr std::size_t kSliceBytes = 256 << 10;  // memory for a slice of typical nodes
+inline constexpr std::size_t kItemBytes = 1536;        // memory for a typical item_of() and its text
 
-/// About the memory for the node's path, ACL, and up to `data_max` of its data, as JSON and then as text.
+/// Estimates the memory for the node's path, ACL and up to `data_max` bytes of data, as JSON and then as text.
 [[nodiscard]] std::size_t json_bytes(const core::NodeView& node, std::size_t data_max = 0);
 
-/// Returns what `read()` gives, with `cost(answer)` reserved. Waits without an answer in hand, and then reads again.
+/// Returns the result of `read()` with `cost(answer)` bytes reserved. If it must wait for memory, it drops the result
+/// first and reads again afterwards.
 template <class Read, class Cost>
 std::invoke_result_t<Read> read_reserving(http::Reservation& memory, const Read& read, const Cost& cost) {
     for (;;) {

@@ -73,7 +73,7 @@ asio::awaitable<void> write_nodes(TreeReader reader, ExportOptions wanted, std::
         memory.reset(0);
         co_await memory.reserve(kSliceBytes);
         const auto slice = co_await read_reserving(memory, read, cost);
-        // The node was deleted, or the tree was replaced. The answer breaks off, so that no client takes it as whole.
+        // The node was deleted, or the tree was replaced. Abort, so that no client mistakes the export for complete.
         if (slice.error != wire::ErrorCode::kOk) throw boost::system::system_error(asio::error::operation_aborted);
         for (const auto& node : slice.nodes) append_line(text, node, wanted);
         nodes += slice.nodes.size();

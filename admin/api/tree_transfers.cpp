@@ -25,8 +25,8 @@ using nlohmann::json;
 using ops::subtree::FoundNode;
 
 constexpr std::size_t kTransferNodesMax = 100'000;
-constexpr std::size_t kTransferBytesMax = 64 << 20;  // of paths, data and ACLs; of an imported file
-constexpr std::size_t kTransferNodeBytes = 768;      // of memory, besides these
+constexpr std::size_t kTransferBytesMax = 64 << 20;  // total of paths, data and ACLs, or an imported file
+constexpr std::size_t kTransferNodeBytes = 768;      // memory overhead per node
 constexpr std::size_t kDeletedMax = 200'000;
 constexpr std::size_t kTransfersMax = 2;
 constexpr std::string_view kUnchanged = "nothing was changed";
@@ -164,7 +164,7 @@ asio::awaitable<http::Response> relocate(Services& services, const Call& call, b
     co_return written_reply(wanted.to, written);
 }
 
-/// The nodes with their new paths. Lets other requests in between.
+/// Returns the nodes with their new paths. Yields periodically to other requests.
 asio::awaitable<std::vector<ops::subtree::ExportedNode>> parse_import(std::string_view text, const std::string& root,
                                                                       http::Reservation& memory) {
     const auto executor = co_await asio::this_coro::executor;

@@ -1,4 +1,4 @@
-// What other routes share with copy, move and import.
+// The parts of copy, move and import that the recursive delete and undo also use.
 #pragma once
 
 #include "admin/router.hpp"

@@ -1,4 +1,4 @@
-// POST, PUT and DELETE /api/v1/tree, and PUT /api/v1/acl.
+// Writes of nodes: POST, PUT and DELETE /api/v1/tree, PUT /api/v1/acl, /api/v1/raw (with its GET) and /api/v1/multi.
 #include "admin/api/long_polls.hpp"
 #include "admin/api/tree_reads.hpp"
 #include "admin/api/tree_transfers.hpp"
@@ -35,7 +35,7 @@ using client::kAsValue;
 using nlohmann::json;
 
 // --- request bodies --------------------------------------------------------------------------------------------------
-// What the bodies of writes say about a node. Errors are thrown as BadRequest.
+// Parsing of nodes in request bodies. Errors are thrown as BadRequest.
 
 /// The members data, acl, mode, sequential and ttl_ms.
 struct NewNode {
@@ -99,7 +99,7 @@ std::optional<client::CreateMode> parents_mode(Parameters& parameters) {
     return parameters.flag("parents") ? std::optional(client::CreateMode::kPersistent) : std::nullopt;
 }
 
-/// The member version, which is required.
+/// Reads the required JSON member `version`.
 std::int32_t expected_version(Body& body) {
     const auto version = body.number("version", client::kAnyVersion, INT32_MAX);
     if (!version) throw BadRequest{"version is missing; use -1 for any version"};
@@ -128,7 +128,7 @@ NewValue NewValue::read(Body& body) {
 
 // --- missing parents -------------------------------------------------------------------------------------------------
 
-/// Sends no request for a node above one that exists, because the caller may lack the permission there.
+/// Works upwards and stops at the first existing ancestor, because the caller may lack permission above it.
 boost::asio::awaitable<boost::system::error_code> create_ancestors(client::Handle client, std::string path,
                                                                    client::CreateMode mode) {
     const client::CreateOptions options{.mode = mode};
@@ -193,7 +193,7 @@ asio::awaitable<http::Response> set(Services& services, Call call) {
     Body body(call.request.body);
     const auto value = NewValue::read(body);
     const auto path = valid_path_of(call);
-    if (value.acl) {  // an edit of it must not be lost silently
+    if (value.acl) {  // this route sets only data, so refuse an edited ACL
         const TreeReader reader(services.queries, call);
         const auto now = co_await reader.node(path);
         if (now.node.readable && json_of(now.node.acl) != *value.acl)
@@ -297,7 +297,7 @@ http::Response raw_written_reply(const std::string& path, const wire::Stat& stat
     return json_reply({{"path", path}, {"stat", json_of(stat)}}, status);
 }
 
-/// nullopt: it has to be created. A request for an ephemeral node overwrites only a node of its own session.
+/// nullopt: the node must be created. A request for an ephemeral node overwrites only a node of its own session.
 asio::awaitable<std::optional<http::Response>> overwrite_raw(client::Handle writer, RawWrite write) {
     auto options = write.expected.value_or(client::VersionOptions());
     if (write.ephemeral) {

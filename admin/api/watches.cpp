@@ -34,13 +34,13 @@ struct WatchFilter {
     static void fields(auto& self, auto&& visit) { visit(self.limit, self.below, self.session, self.visibility); }
 };
 
-/// Reads this server's watches in slices. Paths are hidden before they are compared, so that no filter finds them.
+/// Reads this server's watches in slices. Paths are redacted before filtering, so that no filter reveals a hidden one.
 class WatchReader {
 public:
     WatchReader(server::Queries& queries, WatchFilter wanted, core::WatchCursor from)
         : queries_(queries), wanted_(std::move(wanted)), next_(from) {}
 
-    /// Those of the next `max` that are wanted.
+    /// Reads the next `max` watches, and returns those that match the filter.
     asio::awaitable<std::vector<core::WatchView>> read(std::size_t max) {
         auto query = [wanted = wanted_, from = *next_, max](server::QueryContext& context) {
             return slice(context.core(), wanted, from, max);
@@ -55,7 +55,7 @@ public:
     }
     [[nodiscard]] bool has_more() const { return next_ && read_ < kWatchesReadMax; }
     [[nodiscard]] const std::optional<core::WatchCursor>& next() const { return next_; }
-    /// Of all watches, wanted or not.
+    /// The number of all watches, ignoring the filter.
     [[nodiscard]] std::int64_t total() const { return total_; }
 
 private:
@@ -167,7 +167,7 @@ json merged_by_path(const Gathered<ByPath::Answer>& gathered, std::int64_t limit
 
 // --- by session ------------------------------------------------------------------------------------------------------
 
-/// The members follow each other in the order of their ids. As text: "server-connection-offset".
+/// A cursor over all members, in the order of their ids. As text: "server-connection-offset".
 struct WatchPosition {
     std::int64_t server = 0;
     std::int64_t connection = 0;

@@ -34,7 +34,7 @@ using nlohmann::json;
 
 constexpr QueueLevels kAuditLagRecords{.usual = 16 << 10, .full = 128 << 10};  // a crash would lose them
 constexpr QueueLevels kAuditLagBytes{.usual = AuditLog::kWaitingBytesMax / 16, .full = AuditLog::kWaitingBytesMax / 4};
-/// Records are collected for so long, because waking the thread and writing cost far more than formatting one.
+/// Records are batched for this long, because waking the thread and writing cost far more than formatting a record.
 constexpr std::chrono::milliseconds kAuditLinger{5};
 constexpr std::size_t kAuditWriteBytes = 64 << 10;
 
@@ -233,7 +233,7 @@ public:
 
     std::atomic<std::uint64_t> written = 0;
     std::atomic<std::uint64_t> dropped = 0;
-    // Of the queue, and of what the thread has taken from it but not written yet.
+    // Records that are queued, or dequeued but not yet written.
     std::atomic<std::size_t> unwritten = 0;
     std::atomic<std::size_t> unwritten_bytes = 0;
 
@@ -364,7 +364,7 @@ void AuditLog::Worker::write(std::deque<AuditBatch>& batches) {
     }
 }
 
-/// A file is rotated before the write that would exceed its size, so a write must be small beside that.
+/// A file is rotated before the write that would exceed its size limit, so writes must be small relative to that.
 void AuditLog::Worker::add_line(std::string_view line) {
     lines_ += line;
     if (lines_.size() >= std::min(kAuditWriteBytes, config_.file_bytes_max / 64)) write_lines();

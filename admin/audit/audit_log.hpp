@@ -5,7 +5,7 @@
 //           results have ZooKeeper's names: docs/monitoring.md.
 // Threads   write() may be called from any thread and does not block: another thread formats and writes the lines.
 //           search() reads files, so call it from a thread that may wait for a disk.
-// Bounds    Records wait in kWaitingBytesMax bytes, and ask for backpressure long before these are full. Further records
+// Bounds    The queue holds kWaitingBytesMax bytes, and applies backpressure long before it is full. Further records
 //           are dropped and counted; the count appears in the audit log ("operation":"recordsDropped", "dropped":n) and
 //           in the server's log. AuditConfig sets the size and number of the files.
 // Order     Records are in the order of write(). A record reaches the file shortly after the client got its reply, not
@@ -82,7 +82,7 @@ public:
 
     [[nodiscard]] bool enabled() const { return worker_ != nullptr; }
     void write(std::span<const core::Audited> records);
-    /// Opens the file anew after the queued records, because another program has renamed it. Does not wait.
+    /// For external log rotation: reopens the file once the queued records are written. Does not block.
     void reopen();
 
     /// Rises as the queue fills, so that writes slow down before records are dropped.

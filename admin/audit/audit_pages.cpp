@@ -10,7 +10,7 @@
 namespace zabd::admin {
 namespace {
 
-/// What is left of a member's records.
+/// One member's records that are not merged yet.
 struct AuditMergeSource {
     ServerId server{};
     const AuditResults* found = nullptr;
@@ -18,7 +18,7 @@ struct AuditMergeSource {
 
     [[nodiscard]] bool has_record() const { return taken < found->records.size(); }
     [[nodiscard]] bool has_more() const { return has_record() || !found->next.empty(); }
-    /// No record that is left is newer. At the same time, a record that is at hand comes first.
+    /// An upper bound for the time of the remaining records. On a tie, an already fetched record comes first.
     [[nodiscard]] std::pair<std::string_view, bool> newest() const {
         if (has_record()) return {found->records[taken].time, true};
         return {found->next.empty() ? std::string_view() : found->reached, false};

@@ -1,9 +1,9 @@
 // One page of the audit logs of several members, newest first, and the cursor of the next page.
 //
-// Order     by the time in the records. A member reads only so much for a page, so the page ends where a member could
-//           still have a newer record than the next one.
-// Cursor    "1@P,3@P": the members that have more, each with its own place (AuditQuery::cursor). One that was missing
-//           stays in it.
+// Order     by the records' timestamps. Each member scans a limited amount per page. So a page ends as soon as some
+//           member could have an unscanned record that is newer than the next candidate.
+// Cursor    "1@P,3@P": the members that have more records, each with its position (AuditQuery::cursor). A member that
+//           did not answer stays in the cursor.
 // Effects   none.
 #pragma once
 
@@ -27,9 +27,9 @@ using AuditCursors = std::map<ServerId, std::string>;
 
 struct AuditPage {
     std::vector<std::pair<ServerId, AuditRecord>> records;
-    std::string next;  // empty: those that have answered have no more
+    std::string next;  // empty: no member that answered has more records
 };
-/// `found`: what the members have found from the places in `asked`.
+/// Merges `found`, the members' results from the positions in `asked`.
 [[nodiscard]] AuditPage audit_page(AuditCursors asked, const std::map<ServerId, AuditResults>& found,
                                    std::size_t limit);
 

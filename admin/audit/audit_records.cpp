@@ -126,7 +126,7 @@ struct AuditedOperation {
     static void fields(auto& self, auto&& visit) { visit(self.op, self.error, self.path); }
 };
 
-/// Formats one record after another. A line keeps as much of the beginning of the line before as it can.
+/// Formats consecutive records, reusing the prefix that a line shares with the previous one.
 class AuditLine {
 public:
     void set_origin(const AuditedOrigin& origin) {

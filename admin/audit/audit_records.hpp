@@ -1,4 +1,4 @@
-// Audit records while they wait in memory, and their lines in the file.
+// The compact encoding of queued audit records, and their formatting as lines.
 //
 // Size      One multi or one session's end can cause far more records than backpressure could stop in time. So a
 //           batch stores what consecutive records share once, and each takes 13 bytes and its path: less than in a multi.
@@ -29,7 +29,7 @@ public:
 
     AuditBatch() { encoded_.reserve(kBytes - 1); }
 
-    /// Returns how many of the first records have fitted: at least one if the batch was empty.
+    /// Adds as many leading records as fit, and returns their number: at least one if the batch was empty.
     [[nodiscard]] std::size_t add(std::span<const core::Audited> records);
     /// Each line ends with a newline.
     void for_each_line(const std::function<void(std::string_view line)>& emit) const;

@@ -15,7 +15,7 @@ namespace {
 constexpr std::size_t kSnapshotPieceBytes = 256 << 10;
 constexpr std::size_t kRestoreBytesMax = std::size_t{8} << 30;
 
-/// Lets one call through in each admin.rateLimiterIntervalInMS. Calls that fail do not count.
+/// Rate limit: admits one call per admin.rateLimiterIntervalInMS. Failed calls do not count.
 class CommandGate {
 public:
     CommandGate(std::string name, bool enabled, std::chrono::milliseconds interval)
@@ -37,7 +37,7 @@ public:
         return reply(error.where, status_of(error));
     }
 
-    /// For a call that the server answered before it started again.
+    /// Counts a call from before the server's restart.
     void count_call_at(std::chrono::steady_clock::time_point time) { passed_ = time; }
 
 private:

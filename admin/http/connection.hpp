@@ -32,7 +32,7 @@ public:
     /// Ends the outgoing stream, and discards up to 16 MiB of input until the client closes the connection. Closing a
     /// socket with unread input causes a reset, and the client could lose the response.
     boost::asio::awaitable<void> finish();
-    /// Discards some input, without waiting. False after close(): then it is the server that has given up.
+    /// Discards some input, without blocking. False if the server closed the connection first.
     [[nodiscard]] bool peer_has_closed();
     /// Running operations end with an error. May be called repeatedly.
     void close() { socket_.close(); }

@@ -37,10 +37,10 @@ class io_context;
 
 namespace zabd::admin::http {
 
-/// A larger body is a file, which may take as long as bytes keep coming.
+/// A larger body counts as a file upload, which has only an idle timeout and no deadline.
 inline constexpr std::size_t kPlainBodyBytesMax = 2 << 20;
 
-/// The client has left or is too slow, or its chunks are malformed or too large. The server answers, if it can.
+/// The client has disconnected or timed out, or its chunks are malformed or too large. The server responds if it can.
 struct BrokenBody {};
 
 struct Request {
@@ -48,10 +48,10 @@ struct Request {
     std::string path;                               // percent-decoded; begins with /, contains no NUL
     std::multimap<std::string, std::string> query;  // percent-decoded
     std::map<std::string, std::string> headers;     // names in lower case; repeated ones are joined by commas
-    std::string body;                               // whole only after read_body()
+    std::string body;                               // complete only after read_body()
     std::string remote_address;  // IP address of the socket; behind a trusted proxy, dispatch() sets the caller's
     bool tls = false;
-    std::vector<std::string> certificate{};  // spellings of the subject of the client's, which is trusted; or none
+    std::vector<std::string> certificate{};  // mTLS: spellings of the verified client's subject, if any
     /// Whether the client has closed its side of the connection by now. Does not wait.
     std::function<bool()> hung_up = [] { return false; };
 
@@ -63,7 +63,7 @@ struct Request {
 
     /// Appends the next bytes of the body, perhaps none. False: there are no more. Throws BrokenBody.
     boost::asio::awaitable<bool> read_more(std::string& into) const { return body_source(into, body_bytes_max); }
-    /// Completes `body`, and reserves memory for so many `copies` as it grows. Throws BrokenBody or NoMemory.
+    /// Reads the rest of `body`, reserving memory for `copies` copies as it grows. Throws BrokenBody or NoMemory.
     boost::asio::awaitable<void> read_body(std::size_t copies = 1);
     /// The first parameter of that name; nullopt: there is none.
     [[nodiscard]] std::optional<std::string> parameter(std::string_view name) const;
@@ -94,16 +94,16 @@ using Handler = std::function<boost::asio::awaitable<Response>(Request)>;
 struct Options {
     std::size_t head_bytes_max = 8 << 10;
     std::size_t body_bytes_max = kPlainBodyBytesMax;
-    /// For all requests, given what they have in use. Called for each new one.
+    /// Returns the memory budget of all requests, given the bytes in use. Called for each new request.
     std::function<std::size_t(std::size_t)> memory_bytes_max = [](std::size_t) { return MemoryPool{}.bytes_max; };
     std::size_t connections_max = 256;
     /// Further connections are closed at once. One takes two descriptors during its TLS handshake.
     std::size_t descriptors_max = 640;
-    /// For the TLS handshake, the head, a wait for memory, and the body: each by itself.
+    /// Applies separately to the TLS handshake, the head, a wait for memory, and the body.
     std::chrono::milliseconds request_timeout{10'000};
-    std::chrono::milliseconds write_timeout{30'000};  // how long the client may accept no byte
+    std::chrono::milliseconds write_timeout{30'000};  // how long a write may make no progress
     std::optional<tls::EndpointOptions> tls;
-    bool plain_too = false;  // beside TLS, on the same port
+    bool plain_too = false;  // also accept plaintext on the TLS port
     /// Called with the text of an exception that a handler threw. May be empty; must not throw.
     std::function<void(std::string_view)> on_failure;
 };

@@ -1,8 +1,10 @@
-// One bound for the memory of all requests of a server: bodies, what handlers build, and answers that wait for clients.
+// The memory budget that all HTTP requests share: for bodies, handlers' working memory, and unsent responses.
 //
-// Use       reserve() what the request will need, which may wait. use() counts what is built, and does not wait: beyond
-//           the reservation it gets what is free, or throws. Everything goes back when the answer is sent.
-// Fairness  Large reservations leave a quarter to small ones. Tiny ones, as of health checks, are always granted.
+// Use       First reserve() what the request will need, which may wait. use() accounts for an allocation and never
+//           waits: beyond the reservation it takes free budget, or throws. Everything is released once the response is
+//           sent.
+// Fairness  Large reservations leave a quarter of the budget to small ones. Tiny ones, such as those of health checks,
+//           are always granted.
 // Threads   the server's thread only.
 #pragma once
 
@@ -18,14 +20,14 @@ namespace zabd::admin::http {
 
 struct NoMemory : std::runtime_error {
     explicit NoMemory(bool is_transient);
-    bool transient;  // other requests have the memory. Else this one exceeds the bound by itself
+    bool transient;  // true: retryable. false: this request alone exceeds the budget
 };
 
 struct MemoryPool {
     std::size_t bytes_max = SIZE_MAX / 2;
     std::chrono::milliseconds wait_max{0};
     std::size_t bytes_reserved = 0;
-    std::size_t bytes_used = 0;  // of these. The process may not hold the rest yet
+    std::size_t bytes_used = 0;  // part of bytes_reserved; the rest may not be allocated yet
 };
 
 /// The share of one request.
@@ -39,7 +41,7 @@ public:
     Reservation(const Reservation&) = delete;
     Reservation& operator=(const Reservation&) = delete;
 
-    /// Makes room for `bytes` beyond those in use. False: there is none now.
+    /// Reserves `bytes` beyond those in use. False: the budget does not allow it now.
     [[nodiscard]] bool try_reserve(std::size_t bytes);
     /// The same, but throws NoMemory.
     void reserve_now(std::size_t bytes);
@@ -48,7 +50,7 @@ public:
     void use(std::size_t bytes) { reserve_now(bytes), set_used(used_ + bytes); }
     /// From now on the request has exactly `bytes`. Throws NoMemory.
     void keep(std::size_t bytes) { set_used(0), reserve_now(bytes), reset(bytes); }
-    /// The same, even if that exceeds the bound.
+    /// The same, even if that exceeds the budget.
     void reset(std::size_t bytes) { set_used(bytes), resize(bytes); }
 
     /// The most that one request can have.
@@ -61,7 +63,7 @@ private:
 
     std::shared_ptr<MemoryPool> pool_;
     std::size_t reserved_ = 0;
-    std::size_t used_ = 0;  // of these
+    std::size_t used_ = 0;  // part of reserved_
 };
 
 }  // namespace zabd::admin::http

@@ -24,7 +24,8 @@ Parser::Refusal refusal_of(const boost::beast::error_code& error) {
     return {400, "this is not a valid HTTP/1.1 request"};
 }
 
-/// A repeated header is one list (RFC 9110, 5.3). False: it is no list, and a proxy may have gone by the other value.
+/// Joins repeated headers into a list (RFC 9110, 5.3). Returns false if this header must not repeat, because a proxy
+/// may have used the other value.
 bool add_header(const std::string& name, std::string_view value, Request& request) {
     const auto [header, first] = request.headers.try_emplace(name, value);
     if (first) return true;

@@ -13,7 +13,7 @@
 
 namespace zabd::admin::http {
 
-/// Takes the body of a request out of the bytes that follow its head (RFC 9112, sections 6 and 7.1).
+/// Decodes a request's body from the bytes that follow its head (RFC 9112, sections 6 and 7.1).
 ///
 /// Chunks    Their extensions and the trailer fields are dropped, so a trailer never counts as a header.
 /// Bounds    At most kFramingBytesMax may come between the data of two chunks, and after the last.
@@ -34,7 +34,7 @@ private:
     [[nodiscard]] bool parse_line(std::string_view line);
 
     std::uint64_t data_bytes_left_;
-    Line next_;  // after these data
+    Line next_;  // the line expected after the data
     std::string line_;
     std::size_t framing_bytes_ = 0;
     std::uint64_t decoded_bytes_ = 0;

@@ -16,7 +16,7 @@ namespace {
 namespace asio = boost::asio;
 using client::kAsValue;
 
-/// Of a step that is repeated when a visit at another member takes the connection away, or the queue changes under it.
+/// A step is retried if a request at another member moves the session, or if the queue changes concurrently.
 constexpr int kClaimAttemptsMax = 16;
 
 void throw_unless_raced(const boost::system::error_code& error) {
@@ -29,7 +29,7 @@ struct ContenderNodes {
     std::string twin;
 };
 
-/// The session's nodes in the queue, in order. Deletes twins whose nodes somebody has deleted, which would hold up kazoo.
+/// The session's nodes in the queue, in order. Also deletes orphaned twins, which would block kazoo clients.
 asio::awaitable<std::vector<ContenderNodes>> own_contenders(client::Handle owner, std::string path) {
     co_await owner.sync(path);  // under a ZooKeeper leader, a reconnect does not wait for the session's earlier writes
     const auto ephemerals = co_await owner.ephemerals(path);
@@ -57,8 +57,8 @@ client::Multi& add_removal(client::Multi& multi, const ContenderNodes& nodes) {
     return nodes.twin.empty() ? multi : multi.remove(nodes.twin);
 }
 
-/// The new contender's path. Empty: the reply was lost. Not Handle::create_twins(), which after a failure deletes the node
-/// in the background, when a repeated request may hold it.
+/// Returns the new contender's path, or an empty one if the reply was lost. Handle::create_twins() is unsuitable: after
+/// a failure it deletes the node in the background, when a retry may already hold the lock with it.
 asio::awaitable<std::string> create_contender(client::Handle owner, std::string path, recipes::Purpose purpose,
                                               std::string identifier) {
     auto guid = client::random_id();
@@ -77,7 +77,7 @@ asio::awaitable<std::string> create_contender(client::Handle owner, std::string 
     co_return std::string();
 }
 
-/// Sets the ACL that the node has, and returns its new version. nullopt: look again.
+/// Rewrites the node's ACL unchanged, and returns the new aversion. nullopt: lost a race, so retry.
 asio::awaitable<std::optional<std::int32_t>> raise_aversion(client::Handle owner, std::string node) {
     auto [error, found] = co_await owner.get_acl(node, kAsValue);
     if (!error) {

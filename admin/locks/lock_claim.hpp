@@ -1,13 +1,13 @@
 // One HTTP request's claim on its session's node in the queue of a lock or an election.
 //
-// Layout    that of recipes/lock_queue.hpp with twins. A session has one contender in a queue. It is found among the
-//           session's ephemerals, so a repeated request needs nothing from the first one, and no name occurs twice.
+// Layout    is that of recipes/lock_queue.hpp with twins. A session has one contender per queue. It is found among the
+//           session's ephemerals, so a retry needs no state from the first request, and no name occurs twice.
 // Clients   enter() and release_lock() need a client of the owner's session. withdraw() takes any client.
-// Safety    Several requests may deal with one node: a caller repeats its request at another member, while the first
-//           member has yet to notice that the caller is gone. Giving up must never delete a node that was granted. So
-//           it deletes the node in one transaction with a check that an earlier contender exists.
-// Fairness  A request that finds the node raises the version of its ACL, and an older request that sees this leaves the
-//           node in its place. Writing the data would use up the watch of a LeaderLatch, which does not set it again.
+// Safety    Several requests may act on one node: a caller retries at another member before the first member notices
+//           the disconnect. withdraw() must never delete a node that was granted. So it deletes the node in one
+//           transaction with a check that an earlier contender exists.
+// Fairness  A retry increments the node's ACL version. An older request that sees this leaves the node in the queue.
+//           Writing the data instead would fire the watch of a LeaderLatch, which does not set it again.
 // Errors    are thrown as boost::system::system_error, with the client's codes. The node may stay then.
 #pragma once
 
@@ -40,8 +40,8 @@ private:
     std::int32_t aversion_;
 };
 
-/// Deletes the session's node, whether it holds or waits; with a token, only if that is the node's. False: there was
-/// none.
+/// Deletes the session's node, whether it holds or waits. With `token`, only if that is the node's fencing token.
+/// Returns false if there was no such node.
 [[nodiscard]] boost::asio::awaitable<bool> release_lock(client::Handle owner, std::string path,
                                                         std::optional<Zxid> token);
 

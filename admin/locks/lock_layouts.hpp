@@ -1,6 +1,6 @@
 // Finds locks, semaphores, elections, barriers and queues in the tree by the node names that their recipes use.
 //
-// Use       Call see() for the nodes that may belong to a recipe, in any order, and then for those of markers_wanted()
+// Use       Call add() for the nodes that may belong to a recipe, in any order, and then for those of markers_wanted()
 //           that exist. Then read the data of the nodes in limits_wanted() and call find() with the numbers.
 // Effects   none.
 // Layouts   curator: Curator, go-zk, and the recipes of zabd's client, which write the same names. kazoo: kazoo, and
@@ -13,7 +13,7 @@
 //           barrier, a shared counter and group membership have no names of their own and are not found.
 // Mixed     Contenders of Curator and of kazoo on the same path do not see each other, so both hold the lock. The
 //           result then has an entry for each of them.
-// Bounds    The caller limits memory by what it lets the finder see. Node names are untrusted text.
+// Bounds    The caller limits memory by the number of nodes that it adds. Node names are untrusted text.
 #pragma once
 
 #include "base/ids.hpp"
@@ -54,7 +54,7 @@ struct LockView {
     std::vector<LockEntry> holders;
     std::vector<LockEntry> waiting;
     std::size_t unlisted = 0;  // further entries of a queue
-    /// Of a semaphore. Curator does not store it, so there it is known only while somebody waits for a lease.
+    /// A semaphore's number of leases. Curator does not store it, so there it is known only while a client waits.
     std::optional<std::size_t> limit{};
 };
 
@@ -62,7 +62,7 @@ struct LockView {
 [[nodiscard]] bool is_recipe_name(std::string_view name);
 /// The same for other nodes: entries of queues, and contenders that outlive their sessions.
 [[nodiscard]] bool is_persistent_recipe_name(std::string_view name);
-/// Only a random id, as in a service registry, and in barriers and kazoo's semaphores.
+/// Whether the name is only a random id, as in service registries, barriers and kazoo's semaphores.
 [[nodiscard]] bool is_id(std::string_view name);
 
 class LockFinder {
@@ -73,10 +73,10 @@ public:
 
     /// Keeps the node only if its name occurs in a recipe, and only once.
     void add(LockNode node);
-    /// The node has so many children besides those that were seen.
+    /// Records how many children of `path` were not added.
     void set_unlisted(const std::string& path, std::size_t children);
 
-    /// Paths of nodes that tell, if they exist, that a barrier is open or that a queue has claims.
+    /// Paths of marker nodes, whose existence means that a barrier is open or that a queue has claims.
     [[nodiscard]] std::vector<std::string> markers_wanted() const;
     /// Paths of semaphore nodes whose data contain the number of leases.
     [[nodiscard]] std::vector<std::string> limits_wanted() const;

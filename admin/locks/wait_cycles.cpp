@@ -15,7 +15,7 @@ public:
         for (std::size_t lock = 0; lock < locks.size(); ++lock) add(lock);
     }
 
-    /// A search in depth, without recursion. A ring is taken off the way as soon as it closes.
+    /// An iterative depth-first search. A cycle is popped off the stack as soon as it closes.
     std::vector<WaitCycle> cycles() {
         std::vector<WaitCycle> found;
         std::vector<std::size_t> stack;

@@ -1,8 +1,8 @@
-// Finds sessions that wait for each other's locks in a ring.
+// Detects possible deadlocks: cycles of sessions that wait for each other's locks.
 //
-// Waits     count at locks, read-write locks, and semaphores with one holder. A session that waits where it holds does
-//           not count there: these are two of its threads.
-// Result    Rings that share no session. If there is any ring, at least one is found.
+// Waits     count at locks, read-write locks, and semaphores with one holder. A session that both holds and waits for
+//           one lock is not a cycle, because these are two of its threads.
+// Result    Cycles that share no session. If there is any cycle, at least one is found.
 // Limits    The tree shows sessions, not threads. A session that holds in one thread and waits in another may still
 //           release its lock.
 // Effects   none. Cost: linear in the holders and waiters.
@@ -15,7 +15,7 @@
 
 namespace zabd::admin {
 
-/// The session of the next step holds `lock`; after the last step, that of the first.
+/// `session` waits for `lock`, which the session of the next step holds. The last step wraps around to the first.
 struct WaitStep {
     SessionId session = SessionId::kNone;
     std::string lock;

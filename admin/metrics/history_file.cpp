@@ -23,7 +23,7 @@ std::uint32_t checksum_of(MetricsPoint point) {
     return storage::crc32c(bytes_of(point));
 }
 
-/// The content of the file. Empty: begin a new one. A file of another form was put aside.
+/// Returns the file's content, or nothing if a new file must be created. Renames a file in an unknown format.
 Result<std::string> read_or_quarantine(storage::FileSystem& files, const std::filesystem::path& path) {
     std::error_code error;
     if (!std::filesystem::exists(path, error)) return {};
@@ -40,7 +40,7 @@ Result<std::string> read_or_quarantine(storage::FileSystem& files, const std::fi
     return {};
 }
 
-/// Returns the number of damaged points, which are ignored.
+/// Returns the number of corrupt points, which are ignored.
 std::size_t restore(MetricsHistory& history, std::string_view content) {
     std::size_t corrupt = 0;
     for (std::size_t slot = 0; slot < MetricsHistory::kSlots; ++slot) {
@@ -100,8 +100,8 @@ Result<void> HistoryFile::write_point(const MetricsHistory::Entry& entry) {
 
 void HistoryFile::write_now(const MetricsHistory::Entry& entry) {
     const auto written = write_point(entry);
-    // On a full disk a point may fit where its place has a block already, while the next one does not.
-    constexpr unsigned kWritesUntilRecovered = 120;  // a minute's
+    // On a full disk, writes to allocated blocks still succeed. So a single success does not mean recovery.
+    constexpr unsigned kWritesUntilRecovered = 120;  // one minute
     if (!written && writes_until_recovered_ == 0)
         spdlog::warn("past figures: {}; trying again each second", written.error().where);
     if (!written) {

@@ -1,11 +1,11 @@
-// Keeps MetricsHistory over restarts, in the file zabd/figures of the data directory.
+// Persists the MetricsHistory across restarts, in the file zabd/figures of the data directory.
 //
-// Form      64 bytes that begin with kMagic, then a point of 64 bytes for each place. Each point has a checksum. The
-//           file has holes where there are no figures yet, and 3 MB at most.
-// Crashes   Nothing is synced. After a power cut, points that did not reach the disk are missing, and torn ones are
-//           ignored.
-// Errors    never stop the server: it then keeps the figures in memory only, and logs a warning. A file of another form
-//           is renamed to figures.unreadable. A file that found no space is created as soon as there is some.
+// Format    A 64-byte header that begins with kMagic, then a 64-byte point with a checksum for each slot. The file is
+//           sparse, and at most 3 MB.
+// Crashes   There is no fsync. After a power failure, points that did not reach the disk are missing, and torn points
+//           are ignored.
+// Errors    never stop the server: it logs a warning and keeps the history in memory only. A file in an unknown format
+//           is renamed to figures.unreadable. On a full disk, the file is created once there is free space.
 #pragma once
 
 #include "admin/disk_jobs.hpp"
@@ -42,7 +42,7 @@ private:
     DiskJobs& jobs_;
     bool usable_ = false;
     std::unique_ptr<storage::File> file_;  // used by the jobs, as is the next member. nullptr: not created yet
-    unsigned writes_until_recovered_ = 0;  // that must succeed before a failure is worth another warning
+    unsigned writes_until_recovered_ = 0;  // successful writes before a failure is logged again
 };
 
 }  // namespace zabd::admin

@@ -61,7 +61,7 @@ void LoadHistory::record_stages(WallTime now, const AllStages& stages) {
     stages_before_ = stages;
 }
 
-/// After the clock was set back, there are periods in the future. They go when there are too many.
+/// After the clock steps backwards, some periods lie in the future. They are dropped when there are too many.
 void LoadHistory::age(WallTime now) {
     constexpr std::size_t kShortMax = kShortKeptMs / core::kLoadPeriodMs + 2;
     constexpr std::size_t kLongMax = kLongKeptMs / kLongPeriodMs + 2;

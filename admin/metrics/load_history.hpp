@@ -1,4 +1,4 @@
-// The past load on this server: its costliest clients, and the time that writes spent in each stage.
+// The load history of this server: its costliest clients, and the time that writes spent in each stage.
 //
 // Periods   10 s for the last hour, and 15 minutes for the week before. A span includes each period that it touches.
 // Bounds    Each period keeps its kClientsMax costliest clients, and the sum of all. A period without requests takes no
@@ -36,7 +36,7 @@ public:
     void record(WallTime now, const std::array<core::PeriodLoads, 2>& periods, const AllStages& stages);
 
     [[nodiscard]] SpanLoad between(WallTime from, WallTime until) const;
-    /// Nothing is known of earlier times. nullopt: nothing at all.
+    /// Where the history begins. nullopt: it is empty.
     [[nodiscard]] std::optional<WallTime> known_from() const { return known_from_; }
 
 private:
@@ -46,7 +46,7 @@ private:
     void age(WallTime now);
 
     Periods short_;
-    Periods long_;  // what has left short_
+    Periods long_;  // periods that have aged out of short_
     AllStages stages_before_{};
     std::optional<WallTime> known_from_;
 };

@@ -1,9 +1,9 @@
-// Figures of the past: a point for each second of the last hour, and one for each minute of the last 31 days.
+// The metrics history: a point for each second of the last hour, and one for each minute of the last 31 days.
 //
-// Places    Each second and each minute has a fixed place, so a point replaces the one that is a whole round older.
-//           Nothing is sorted or moved: a clock that jumps costs only the points whose places it takes.
+// Slots     Seconds and minutes each form a ring buffer indexed by time, so a point replaces the point of the previous
+//           cycle. Nothing is sorted or moved: a clock jump loses only the points whose slots are overwritten.
 // Memory    grows to 5 MB within 31 days.
-// Pure      The clock is the caller's.
+// Effects   none. The caller passes the time.
 #pragma once
 
 #include <array>
@@ -16,13 +16,13 @@
 
 namespace zabd::admin {
 
-/// The figures of a second or a longer interval, in the form in which history_file.hpp stores them.
+/// The metrics of a second or a longer interval, in the layout that history_file.hpp stores.
 struct MetricsPoint {
     static constexpr float kNone = std::numeric_limits<float>::quiet_NaN();
 
     std::int64_t begin = 0;      // of the interval, in s since 1970
     std::uint32_t checksum = 0;  // only in the file
-    std::uint32_t seconds = 0;   // of the interval that have figures; 0: this is no point
+    std::uint32_t seconds = 0;   // sampled seconds in the interval; 0: empty
     // Averages over these seconds.
     float ops = 0;        // requests per second
     float zxid_rate = 0;  // transactions per second
@@ -39,7 +39,7 @@ struct MetricsPoint {
     std::uint32_t sessions = 0;
     std::uint32_t watches = 0;
 
-    /// Adds the figures of `other` to these. Keeps `begin`.
+    /// Aggregates `other` into this point. Keeps `begin`.
     void merge(const MetricsPoint& other);
 };
 static_assert(sizeof(MetricsPoint) == 64);
@@ -57,13 +57,13 @@ public:
         std::size_t slot = 0;  // below kSlots
         MetricsPoint point;
     };
-    /// Keeps the figures of a second, and adds them to those of its minute. Returns both as they are now.
+    /// Stores a second's point and aggregates it into its minute. Returns both updated entries.
     std::array<Entry, 2> add(const MetricsPoint& second);
-    /// Takes over a point that add() returned in an earlier run. False: it does not belong into this place.
+    /// Loads an entry that add() returned in an earlier run. False: the point does not belong in its slot.
     bool restore(const Entry& stored);
 
-    /// One entry for each of the last `count` intervals, oldest first. The last one contains `until`, in s since 1970.
-    /// nullopt: there are no figures. Entries before the first with figures are left out.
+    /// One row for each of the last `count` intervals, oldest first. The last one contains `until`, in s since 1970. A
+    /// row is nullopt if it has no samples; leading empty rows are omitted.
     [[nodiscard]] std::vector<std::optional<MetricsPoint>> rows(Interval interval, std::size_t count,
                                                                 std::int64_t until) const;
 
@@ -72,7 +72,7 @@ private:
     [[nodiscard]] std::optional<MetricsPoint> find(Interval interval, std::int64_t begin) const;
     [[nodiscard]] std::optional<MetricsPoint> find_hour(std::int64_t begin) const;
 
-    std::unordered_map<std::size_t, MetricsPoint> points_;  // by place
+    std::unordered_map<std::size_t, MetricsPoint> points_;  // by slot
 };
 
 }  // namespace zabd::admin

@@ -1,6 +1,6 @@
 // The last changes of this server's role. They do not survive a restart.
 //
-// Threads   All calls may come from any thread.
+// Threads   Thread-safe.
 #pragma once
 
 #include "base/time.hpp"

@@ -118,7 +118,7 @@ void Sampler::stop() {
 }
 
 void Sampler::wait() {
-    // In the middle of the next second of the wall clock, so that small deviations do not put two samples into one.
+    // Sample in the middle of the next wall-clock second, so that jitter does not put two samples into one second.
     using namespace std::chrono_literals;
     const auto now = std::chrono::system_clock::now();
     timer_.expires_after(std::chrono::floor<std::chrono::seconds>(now) + 1500ms - now);

@@ -1,8 +1,8 @@
-// Reads this server's counters every second, and keeps what follows from them: its figures of the last hour and month
-// (metrics_history.hpp), and its load (load_history.hpp).
+// Samples this server's counters every second into its metrics history (metrics_history.hpp) and its load history
+// (load_history.hpp).
 //
 // Threads   Used on the admin thread only. The arguments of the constructor must outlive the object.
-// Restarts  Only the figures survive them.
+// Restarts  Only the metrics history survives a restart.
 // Gaps      There is no sample for a second in which the server was too busy to answer, did not run, or the machine was
 //           suspended.
 #pragma once
@@ -23,7 +23,7 @@
 
 namespace zabd::admin {
 
-/// Figures of one second. Rates and averages cover the second, the rest are values at its end.
+/// The metrics of one second. Rates and averages cover the second; the rest are gauges at its end.
 struct Sample {
     WallTime at{};
     core::ServerState state = core::ServerState::kStandalone;
@@ -63,7 +63,7 @@ public:
     Sampler(const Sampler&) = delete;
     Sampler& operator=(const Sampler&) = delete;
 
-    /// Reads the figures of earlier runs, and takes a sample every second until stop().
+    /// Loads the history of earlier runs, and takes a sample every second until stop().
     void start();
     void stop();
 

@@ -38,7 +38,7 @@ std::optional<SlowRequest> parse(const std::string& text) {
 
 }  // namespace
 
-/// Two files: when one is full, it takes the place of the older one.
+/// A rotating log of two files: a full file replaces the older one.
 class SlowRequests::File {
 public:
     explicit File(std::filesystem::path path) : path_(std::move(path)) {}
@@ -73,7 +73,7 @@ private:
     void open() {
         sink_.emplace(path_.string(), kFileBytesMax, 1);
         sink_->set_formatter(std::make_unique<spdlog::pattern_formatter>("%v", spdlog::pattern_time_type::utc, ""));
-        sink_->log({spdlog::string_view_t{}, spdlog::level::info, "\n"});  // ends a line that a crash has cut
+        sink_->log({spdlog::string_view_t{}, spdlog::level::info, "\n"});  // terminates a line torn by a crash
     }
 
     const std::filesystem::path path_;

@@ -1,8 +1,8 @@
 // The last slow requests, as the server's log shows them. They survive restarts in the files zabd/slow-requests and
 // zabd/slow-requests.1 of the data directory.
 //
-// Form      One JSON object per line. Lines that are not whole are skipped.
-// Threads   add() and until() may be called from any thread and do not wait for the disk.
+// Format    One JSON object per line. Torn lines are skipped.
+// Threads   on_event() and until() are thread-safe and do not wait for the disk.
 // Bounds    The last kKeptMax requests are kept. Each of the files has at most 512 KiB.
 // Errors    If the files cannot be written, the requests are only in memory, and the log has a warning.
 #pragma once
@@ -41,7 +41,7 @@ public:
     void open();
     /// Keeps slow requests; ignores other events.
     void on_event(const core::Event& event, WallTime time);
-    /// Those that were answered until then, newest first.
+    /// The requests answered at or before `time`, newest first.
     [[nodiscard]] std::vector<SlowRequest> until(WallTime time, std::size_t limit) const;
 
 private:

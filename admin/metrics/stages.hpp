@@ -37,7 +37,7 @@ struct StageCounts {
     /// The q-quantile in us, 0 <= q <= 1, assuming that the values of a bucket are evenly distributed. 0 if there are
     /// no values.
     [[nodiscard]] std::uint64_t quantile(double q) const;
-    /// What was added to an earlier copy. Its maximum is only as exact as the buckets.
+    /// The difference from an earlier copy. Its maximum is only as exact as the buckets.
     [[nodiscard]] StageCounts since(const StageCounts& earlier) const;
     StageCounts& operator+=(const StageCounts& other);
 };

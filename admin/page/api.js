@@ -51,7 +51,7 @@ export function headers() {
     return known ? { Authorization: known.header } : {};
 }
 
-/// Where the browser finds a path of the API. Every request and link needs it.
+/// The URL of an API path, with a proxy's sub-path. Every request and link must use it.
 export function address(path, parameters = {}) {
     const query = new URLSearchParams();
     for (const [key, value] of Object.entries(parameters)) {

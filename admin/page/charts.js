@@ -1,4 +1,4 @@
-// The view Load: charts of some minutes, an hour, a day or a month, and why that span was slow.
+// The Load view: charts of the metrics history, from a minute to a month, and the causes of latency in that range.
 
 import { get } from './api.js';
 import { Chart } from './chart.js';
@@ -56,7 +56,7 @@ function rowsOf(range, at) {
     return range <= 86400 ? [60, 'minutes'] : [3600, 'hours'];
 }
 
-/// What the address of the view asks for. `at` is the end of the span in ms; undefined: now.
+/// The choices in the view's URL. `at` is the end of the time range in ms; undefined: now.
 function chosenIn(query) {
     const oneOf = (name, values) => (values.includes(query.get(name)) ? query.get(name) : values[0]);
     return {

@@ -1,10 +1,10 @@
-// The list of the user's drafts. It needs no server, and also has those whose node is gone.
+// The list of the user's drafts. It works offline, and includes drafts of deleted nodes.
 
 import { dialog } from './dialog.js';
 import { breakable, h } from './dom.js';
 import { Draft, onDraftsChanged, ownDrafts } from './drafts.js';
 
-/// Opens the list. It is hidden while there is no draft.
+/// The button that opens the list. It is hidden while there is no draft.
 export function draftsButton() {
     const button = h('button.small.drafts', { type: 'button', hidden: true, on: { click: showDrafts } });
     onDraftsChanged(() => {

@@ -255,12 +255,12 @@ export class Editor {
         );
     }
 
-    /// Goes on editing with the changes of both. Asks where they overlap.
+    /// Merges both edits and resumes editing. Asks the user to resolve conflicts.
     #merge(theirs) {
         const [base, mine] = [this.base.text, this.text.value];
         const whole = (choose) =>
             choose({ where: 'all data', mine, theirs: theirs.text }) === 'mine' ? mine : theirs.text;
-        // The lines of hex digits mean nothing in the data.
+        // Line breaks in hex are not part of the data, so binary data cannot be merged by line.
         const binary = theirs.format === 'hex' && mine !== base && theirs.text !== base;
         const merged = (choose) => (binary ? whole(choose) : merge(base, mine, theirs.text, choose));
         const overlaps = [];

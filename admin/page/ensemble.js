@@ -108,7 +108,7 @@ function drawQuorum(element, { quorum, role, epoch, zxid, uptime_ms, version, le
     element.classList.toggle('bad', !quorum.has);
 }
 
-/// Unchanged lines stay, so that a selection in them does.
+/// Redraws only after a change, so that the user's text selection survives.
 function drawWarnings(element, warnings) {
     element.hidden = warnings.length === 0;
     if (element.textContent !== warnings.join('')) element.replaceChildren(...warnings.map((text) => h('li', text)));
@@ -131,7 +131,7 @@ function drawServers(element, ensemble) {
     if (!same) element.replaceChildren(...cards);
 }
 
-/// `age_ms` is the time since it was asked, whether or not it has answered.
+/// `age_ms` is the time since the last probe, whether or not the server answered it.
 function ageOf(server, age_ms) {
     if (server.problem === 'no answer') return 'no answer';
     return server.self || server.problem !== null ? '' : `answered ${age_ms < 1000 ? 'just now' : `${duration(age_ms)} ago`}`;
@@ -140,7 +140,7 @@ function ageOf(server, age_ms) {
 function drawServer(server) {
     const fact = (name, value, title = '') => [h('dt', { title }, name), h('dd', value)];
     const known = server.reachable;
-    // This server could not ask it, so it may well be there.
+    // This server could not probe the member, so the member may well be up.
     const unheard = server.problem !== null && server.problem !== 'no answer';
     const state = known ? (server.role ?? 'not serving') : unheard ? 'unknown' : 'unreachable';
     const lag =

@@ -1,5 +1,5 @@
-// The line above every view: the health of the ensemble as this page's server sees it, or that the server itself no
-// longer answers and how old the figures of the page are.
+// The status line above every view. It shows the ensemble's health as the UI's server sees it. If that server is
+// unreachable, it shows how stale the displayed data is.
 
 import { get } from './api.js';
 import { h } from './dom.js';

@@ -62,7 +62,7 @@ function hitsView(hits) {
     return h('dl.stat', reached.map(([name, times]) => [h('dt', name), h('dd', count(times))]));
 }
 
-/// Rules are for tenants and not for sessions, so they also hold after the client has connected again.
+/// A rule applies to a tenant and not to a session, so it still applies after the client reconnects.
 export function limitClient(client) {
     const login = logins(client).find((identity) => /^(digest|sasl|x509):./.test(identity));
     const tenant = login ? `identity ${login}` : `address ${client.address}`;

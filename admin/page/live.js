@@ -1,8 +1,9 @@
 // The event stream: one connection for everything that the page shows.
 //
 // Views register the znodes that they show with follow(), and get events for them. When the set of znodes changes, a
-// new stream is opened, and the old one is closed only after the new one delivers. What changed just before may have been
-// told by neither, so each node gets one event of type "resync". The server sends its figures every second, so a stream that is silent for SILENCE_MS is dead and is opened again.
+// new stream is opened, and the old one is closed only after the new one delivers. Both may miss a change during the
+// switch, so each node gets one event of type "resync". The server sends metrics every second, so a stream that is
+// silent for SILENCE_MS is dead and is reopened.
 
 import { address, headers, parseResponse } from './api.js';
 
@@ -17,7 +18,7 @@ let wanted_changed = null; // timer
 let failures = 0;
 let retry = null;
 let running = false;
-/// `heard_at`: when the server last said anything.
+/// `heard_at`: the time of the server's last response or event.
 export let state = { connected: false, error: null, retry_at: 0, heard_at: 0 };
 
 export function on(event, listener) {
@@ -36,7 +37,7 @@ export function follow(key, paths, listener) {
 export function start() {
     running = true;
     failures = 0;
-    state.heard_at = Date.now(); // it has just answered who the user is
+    state.heard_at = Date.now(); // the server has just answered whoami
     open();
 }
 

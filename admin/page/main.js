@@ -1,4 +1,4 @@
-// Entry point of the page: signs in, opens the view named by the address, and handles keys for all views.
+// Entry point of the admin UI: signs in, opens the view named by the URL, and handles shortcuts for all views.
 //
 // A view is a module with open(shell, route, session) -> {close(), move?(route) -> bool}. `move` changes to another
 // route of the same view; without it, or if it returns false, the view is opened again.

@@ -74,7 +74,7 @@ function mergeValues(base, mine, theirs, path, choose) {
     return choose({ where, mine: mine ?? null, theirs: theirs ?? null }) === 'mine' ? mine : theirs;
 }
 
-/// Has their order and layout. A field that only mine has follows the one that it follows there.
+/// Keeps the order and layout of `theirs`. A field that only `mine` has follows its predecessor in `mine`.
 function mergeObjects(base, mine, theirs, path, choose) {
     const followers = new Map([null, ...theirs.fields.keys()].map((name) => [name, []]));
     let before = null;

@@ -10,7 +10,7 @@ export class MetricsHistory {
     until = 0; // the right edge, in ms
     seconds = 0; // the width; less than the span if the servers started recently
     #span_ms;
-    #complete_at = -Infinity; // the browser's time when no member that answers lacked rows
+    #complete_at = -Infinity; // browser time when the rows of all responding members were last complete
 
     constructor(span_ms, interval_ms) {
         this.#span_ms = span_ms;

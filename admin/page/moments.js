@@ -1,5 +1,5 @@
-// Reads a moment that the user has typed. Times are in the browser's zone, as all that the page shows, unless they name
-// another. The server would read them in its own zone, so it gets none without a zone.
+// Parses a point in time that the user has typed. Like all times in the UI, it is in the browser's time zone unless it
+// names another. The server would assume its own zone, so times are always sent with an explicit one.
 
 const WITHOUT_ZONE = /^(0x[0-9a-f]+|\d+[smhd]|\d{13})?$/; // a zxid, an age, ms since 1970, or nothing
 const DAY = String.raw`(?<word>today|yesterday)|(?<year>\d{4})-(?<month>\d\d?)-(?<day>\d\d?)`;
@@ -7,7 +7,7 @@ const CLOCK = String.raw`(?<hour>\d\d?):(?<minute>\d\d)(?::(?<second>\d\d)(?:\.(
 const OFFSET = String.raw`(?<sign>[+-])(?<hours>[01]?\d)(?::?(?<minutes>[0-5]\d))?`;
 const TIME = new RegExp(`^(?:(?:${DAY})(?![\\d:])[ t]?)?(?:${CLOCK})? ?(?<zone>(?:z|utc)?(?:${OFFSET})?)$`);
 
-/// Returns {at, ms}: `at` is for the API, and `ms` is set for a time. Throws if the text is no moment.
+/// Returns {at, ms}: `at` is for the API, and `ms` is set for a timestamp. Throws if the text is invalid.
 export function typedMoment(typed, now = Date.now()) {
     const text = typed.trim().toLowerCase().replace(/\s+/g, ' ');
     if (WITHOUT_ZONE.test(text)) return { at: text };

@@ -1,5 +1,5 @@
-// Serves the static files of the web page without credentials. They contain no data of the server; the API that the
-// page calls requires credentials.
+// Serves the static files of the admin UI without credentials. They contain no data of the server; the API that the UI
+// calls requires credentials.
 
 #include "admin/page/page_files.hpp"
 #include "admin/reply.hpp"

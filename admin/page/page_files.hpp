@@ -1,4 +1,4 @@
-// The files of the web page, which the build embeds in the program.
+// The files of the admin UI, which the build embeds in the program.
 #pragma once
 
 #include <span>

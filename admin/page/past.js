@@ -1,4 +1,4 @@
-// The history of a node and of all nodes below it, and bringing them back to an earlier moment.
+// The change history of a subtree, and reverting the subtree to an earlier point in time.
 
 import { getSlowly, postSlowly } from './api.js';
 import { formDialog, note } from './dialog.js';
@@ -61,7 +61,7 @@ function differencesView(past) {
     ];
 }
 
-/// Says which moment the dialog shows, and so what "Bring back" goes back to.
+/// Names the point in time that the dialog shows, which is the target of "Revert".
 function momentView({ ms }, { archive_begin_ms }) {
     if (archive_begin_ms !== null) return h('p', `As of ${time(archive_begin_ms)}, where the archive begins`);
     return ms === undefined ? '' : h('p', `As of ${time(ms, ms % 1000 !== 0)}`);
@@ -79,8 +79,8 @@ async function undoDelete({ path, czxid, recursive }) {
     await undo(path, recursive ? change.zxid_before : `0x${(BigInt(change.zxid) - 1n).toString(16)}`, change.zxid);
 }
 
-/// Says that `what` was deleted, with a button that brings it back. `deleted` has {path, czxid, recursive} of each
-/// request. After a failure, the button goes on with the rest.
+/// Says that `what` was deleted, with an Undo button. `deleted` has {path, czxid, recursive} of each request. After a
+/// failure, the button retries the remaining nodes.
 export function offerUndo(what, deleted, wrote) {
     const rest = [...deleted];
     const click = async () => {
@@ -99,7 +99,7 @@ export function offerUndo(what, deleted, wrote) {
     note(`Deleted ${what}`, 'good', button);
 }
 
-/// Resolves to true if the user has brought the nodes back.
+/// Resolves to true if the user has reverted the subtree.
 export function showHistory(path) {
     const field = h('input', { type: 'text', autocomplete: 'off', placeholder: '10m, 15:00, yesterday, or a zxid' });
     const view = h('div.stack');
@@ -131,7 +131,7 @@ export function showHistory(path) {
 
     field.addEventListener('keydown', (event) => {
         if (event.key !== 'Enter') return;
-        event.preventDefault(); // it shows the moment, and must not write
+        event.preventDefault(); // Enter only previews, and must not write
         load(field.value);
     });
     load('');

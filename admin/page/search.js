@@ -82,7 +82,7 @@ export function open(shell, route) {
     shell.setAddress(treeAddress(wanted.below), wanted.q ? parameters : {});
     let found = [];
     let scanned = 0;
-    /// One request searches a part of a large tree, so this goes on until it has found a page more, or is stopped.
+    /// One request scans only a part of a large tree. So this continues until it has another page, or is stopped.
     async function look(cursor = null) {
         let goal = found.length + PAGE;
         const progress = h('span.quiet');

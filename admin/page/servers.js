@@ -7,7 +7,7 @@ import { nodeLink, sessionLink } from './format.js';
 
 /// The parameter that asks all members.
 export const ALL = { servers: 'all' };
-/// The session of a reader over HTTP, which has none.
+/// The session id reported for HTTP reads, which have no session.
 export const NO_SESSION = '0x0';
 const HIDDEN_REST = '/…';
 
@@ -34,7 +34,7 @@ export const pathAnchor = (path) =>
         ? h('span.name.quiet', { title: 'An ACL hides the rest of this path, or has been deleted with it' }, breakable(path))
         : h('a.name', { href: nodeLink(path) }, breakable(path));
 
-/// The identities that a client has proved. Its address is one too, but is shown anyway.
+/// A client's authenticated identities, without its address, which is shown separately.
 export const logins = (client) => client.identities.filter((identity) => !identity.startsWith('ip:'));
 
 /// Resolves to true if the user has confirmed and the session is closed.

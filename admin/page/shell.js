@@ -1,5 +1,4 @@
-// The frame around every view: navigation, figures of the server, search, the line of health, and the API
-// request behind the view.
+// The frame around every view: navigation, server metrics, search, the health line, and the view's API request.
 
 import { address, curl, credentials } from './api.js';
 import { completePaths } from './completion.js';

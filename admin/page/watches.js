@@ -32,7 +32,7 @@ const BY_SESSION = [
     },
 ];
 
-/// A session's watches may go on in the next page.
+/// A session's watches may continue on the next page.
 function joined(sessions, more) {
     const rows = [];
     for (const one of sessions) {

@@ -1,5 +1,5 @@
-// The part of the view Load that says why a span was slow: the slowest stage and server, the heaviest clients, the slow
-// requests and the busiest nodes, of all members.
+// The part of the Load view that explains latency in a time range: the slowest stage and server, the heaviest clients,
+// the slow requests and the busiest nodes, of all members.
 
 import { get } from './api.js';
 import { breakable, empty, errorBox, h, loading, panel } from './dom.js';

@@ -104,7 +104,7 @@ export function deleteNode(node, wrote) {
     );
 }
 
-/// `rows` are items of a list of children. After a failure, the button goes on with the rest.
+/// `rows` are items of a list of children. After a failure, the button retries the remaining rows.
 export async function deleteChildren(rows, wrote) {
     const deleted = [];
     const deep = rows.some((row) => row.num_children > 0);
