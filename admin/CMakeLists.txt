@@ -12,7 +12,7 @@ std::string_view openapi_json() { return R\"openapi(@openapi_json@)openapi\"; }
 target_sources(zabd_admin PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/openapi_json.cpp)
 set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/openapi_json.cpp PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings)
 
-# Embeds the files of the web page in the program, so that it needs no directory for them and page and API always have
+# Embeds the files of the admin UI in the program, so that it needs no directory for them and UI and API always have
 # the same version.
 file(GLOB page_files RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/page CONFIGURE_DEPENDS
     page/*.html page/*.css page/*.js page/*.svg)

@@ -230,7 +230,7 @@ asio::awaitable<bool> CallerSessions::close(const Call& call, SessionSecret secr
 asio::awaitable<std::shared_ptr<void>> CallerSessions::acquire_slot(SessionId id, std::string address) {
     const auto deadline = Clock::now() + kOperationMax;
     while (!slots_->is_free(id, address)) {
-        if (Clock::now() >= deadline) fail_not_serving("too many requests of sessions are under way: try again");
+        if (Clock::now() >= deadline) fail_not_serving("too many session requests are in flight: try again");
         if (slots_->freed.expiry() <= Clock::now()) slots_->freed.expires_after(kOperationMax / 10);
         co_await slots_->freed.async_wait(kAsValue);
     }

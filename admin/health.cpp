@@ -107,7 +107,9 @@ Check serving_check(const wire::HealthRecord& record) {
 
 Check disk_check(const wire::HealthRecord& record) {
     const auto* full = record.warning(wire::WarningKind::kDiskFull);
-    return {.name = "disk", .ok = full == nullptr, .reason = full ? full->text : "log and checkpoint have room"};
+    return {.name = "disk",
+            .ok = full == nullptr,
+            .reason = full ? full->text : "log and checkpoint have enough free disk space"};
 }
 
 awaitable<http::Response> live(std::shared_ptr<Probe> probe) {

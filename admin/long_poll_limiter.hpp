@@ -31,9 +31,9 @@ public:
         return static_cast<std::size_t>(permits_.use_count()) <= *permits_ ? permits_ : nullptr;
     }
     [[nodiscard]] http::Response full_reply() const {
-        return error_reply(
-            503, "TooManyWaiting",
-            std::to_string(*permits_) + " such requests wait at this server already: try another member");
+        return error_reply(503, "TooManyWaiting",
+                           std::to_string(*permits_) +
+                               " long polls of this kind are already waiting at this server: try another member");
     }
 
 private:

@@ -88,7 +88,8 @@ void MemberQueries::handle(wire::MemberMessage message) {
     if (message.kind == MessageKind::kQuestion) {
         if (!config_.ensemble->servers.contains(message.from))
             return reply(message, MessageKind::kRefusal, "it does not know this server as a member");
-        if (in_flight_ == kInFlightMax) return reply(message, MessageKind::kRefusal, "it has too many questions");
+        if (in_flight_ == kInFlightMax)
+            return reply(message, MessageKind::kRefusal, "it has too many requests in flight");
         ++in_flight_;
         return asio::co_spawn(io_, answer_member(std::move(message)), asio::detached);
     }
@@ -107,7 +108,7 @@ void MemberQueries::handle(wire::MemberMessage message) {
 
 asio::awaitable<std::string> MemberQueries::answer_locally(std::string_view request) {
     const auto topic = topics_.find(wire::decoded<Topic>(request).value_or(Topic{}));
-    if (topic == topics_.end()) throw std::runtime_error("its version does not know this question");
+    if (topic == topics_.end()) throw std::runtime_error("its version does not support this request");
     return topic->second(request.substr(sizeof(Topic)));
 }
 

@@ -98,7 +98,7 @@ private:
     template <class Request>
     static boost::asio::awaitable<std::string> answer_as(auto answer, std::string_view bytes) {
         auto request = wire::decoded<Request>(bytes);
-        if (!request) throw std::runtime_error("the question is malformed");
+        if (!request) throw std::runtime_error("the request is malformed");
         auto task = answer(*std::move(request));
         const auto answered = co_await std::move(task);
         co_return wire::encoded(answered);

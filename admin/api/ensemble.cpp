@@ -302,7 +302,7 @@ asio::awaitable<http::Response> step_down(Services& services, Call call) {
         case Answer::kNotLeader: co_return error_reply(409, "NotLeader", "this server is not the leader");
         case Answer::kNoFollower:
             co_return error_reply(409, "NoFollower",
-                                  "no follower that can become leader is in sync: nobody could take over");
+                                  "no follower that can become leader is in sync, so leadership cannot be transferred");
         case Answer::kDone: break;
     }
     co_return json_reply({{"role", "leader"}}, 202);
@@ -367,7 +367,7 @@ boost::asio::awaitable<http::Response> renew_key(Services& services, Call call) 
     Parameters(call.request).finish();
     core::RotateKey renew;
     if (::RAND_priv_bytes(renew.random.data(), kClusterSecretBytes) != 1)
-        co_return error_reply(500, "Failed", "the system has no random numbers");
+        co_return error_reply(500, "Failed", "the random number generator failed");
     auto query = [renew](server::QueryContext& context) {
         auto obstacle = context.core().why_cannot_rotate_key();
         if (obstacle.empty()) context.give(renew);

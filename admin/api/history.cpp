@@ -97,7 +97,7 @@ HistoryRequest parse_history_request(const http::Request& request) {
 asio::awaitable<HistoryRequest::Answer> answer_history(Services& services, HistoryRequest request) {
     const auto* unit = std::ranges::find(kRowUnits, request.interval, &RowUnit::interval);
     if (unit == std::end(kRowUnits) || request.rows < 1 || std::cmp_greater(request.rows, unit->max))
-        throw BadRequest{"the span is out of range"};
+        throw BadRequest{"the time range is invalid"};
     const auto& newest = services.sampler.newest();
     const auto until_ms = std::to_underlying(std::min(request.until, newest ? newest->at : backup::wall_clock()));
     const auto points = services.sampler.history().rows(request.interval, static_cast<std::size_t>(request.rows),

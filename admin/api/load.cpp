@@ -126,7 +126,7 @@ MetricsPoint metrics_of_span(const MetricsHistory& metrics, const LoadRequest& r
 
 asio::awaitable<LoadRequest::Answer> answer_load(Services& services, LoadRequest request) {
     if (request.seconds < 1 || request.seconds > kSpanSecondsMax || request.until < WallTime{})
-        throw BadRequest{"the span is out of range"};
+        throw BadRequest{"the time range is invalid"};
     const auto us = [](float value, float factor) {
         return std::isnan(value) ? kUnknownUs : std::llround(value * factor);
     };

@@ -39,8 +39,8 @@ http::Response queue_failure_reply(const boost::system::system_error& failure, s
     const bool interrupted = !refused && (client::is_retryable(error) || error == client::Errc::kClosed);
     if (!interrupted) return failure_reply(error, path);
     return error_reply(503, "NotServing",
-                       fmt::format("{}: this server cannot go on, and the session may have a node in the queue: "
-                                   "repeat the request at another member",
+                       fmt::format("{}: the request was interrupted, and the session may have a node in the queue: "
+                                   "retry at another member",
                                    path));
 }
 
@@ -135,7 +135,7 @@ private:
 
     [[nodiscard]] http::Response not_granted_reply(std::string_view obstacle) const {
         if (limit_reached_) return services_.waiting_locks.full_reply();
-        return error_reply(409, "NotGranted", fmt::format("{}: the wait is over, and {}", path_, obstacle));
+        return error_reply(409, "NotGranted", fmt::format("{}: the wait timed out, and {}", path_, obstacle));
     }
 
     Services& services_;

@@ -185,7 +185,7 @@ boost::asio::awaitable<http::Response> post_undo(Services& services, DataJobs& j
 boost::asio::awaitable<http::Response> answer_past(Services& services, DataJobs& jobs, Call call) {
     const bool undoes = call.request.method == "POST";
     if (auto refusal =
-            check_data_access(services, call, (undoes ? "brings back " : "reads the past of ") + znode_path(call)))
+            check_data_access(services, call, (undoes ? "reverts " : "reads the history of ") + znode_path(call)))
         co_return std::move(*refusal);
     co_await call.request.memory->reserve(kPastCopies * past_bytes_max(call));
     auto task = (undoes ? post_undo : get_past)(services, jobs, std::move(call));

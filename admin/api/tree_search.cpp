@@ -1,3 +1,4 @@
+// GET /api/v1/tree/PATH with the parameters search and size.
 #include "admin/api/tree_reads.hpp"
 #include "admin/body.hpp"
 #include "admin/reply.hpp"

@@ -1,3 +1,4 @@
+// GET /api/v1/tree/PATH?recursive=true: streams a subtree, one line of JSON per node.
 #include "admin/api/tree_reads.hpp"
 #include "admin/body.hpp"
 #include "admin/reply.hpp"

@@ -55,7 +55,7 @@ http::Response stopped_reply(const ops::subtree::Stopped& stopped) {
 
 std::string transferable(std::string path) {
     if (!znode::valid_path(path)) throw BadRequest{path + ": not a valid path"};
-    if (znode::is_at_or_below(path, znode::kSystemPath)) throw BadRequest{path + " belongs to the servers"};
+    if (znode::is_at_or_below(path, znode::kSystemPath)) throw BadRequest{path + " is reserved for the servers"};
     return path;
 }
 

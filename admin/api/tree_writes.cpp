@@ -162,11 +162,11 @@ boost::asio::awaitable<std::tuple<boost::system::error_code, client::Created>> c
     co_return co_await client.create(path, data, options, client::kAsValue);
 }
 
+// --- create, set, setACL ---------------------------------------------------------------------------------------------
+
 constexpr std::int64_t kVersionMax = std::numeric_limits<std::int32_t>::max();
 
 std::string valid_path_of(const Call& call) { return checked_path(znode_path(call)); }
-
-// --- create, set, setACL ---
 
 asio::awaitable<http::Response> create(Services& services, Call call) {
     Parameters parameters(call.request);
@@ -217,7 +217,7 @@ asio::awaitable<http::Response> set_acl(Services& services, Call call) {
     co_return stat_reply(error, path, stat);
 }
 
-// --- delete ---
+// --- delete ----------------------------------------------------------------------------------------------------------
 
 asio::awaitable<http::Response> remove(Services& services, Call call) {
     const auto path = valid_path_of(call);

@@ -25,7 +25,7 @@ public:
         if (!enabled_) return reply("this is disabled by admin." + name_ + ".enabled=false", 503);
         const auto now = std::chrono::steady_clock::now();
         if (passed_ && now - *passed_ < interval_)
-            return reply("this may be called once in each admin.rateLimiterIntervalInMS", 429);
+            return reply("rate limit exceeded: one call is allowed per admin.rateLimiterIntervalInMS", 429);
         passed_ = now;
         spdlog::info("user={} address={} calls the command {}", printable(call.caller.user),
                      call.request.remote_address, name_);

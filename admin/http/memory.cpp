@@ -9,7 +9,7 @@
 namespace zabd::admin::http {
 
 NoMemory::NoMemory(bool is_transient)
-    : std::runtime_error(is_transient ? "other requests use all memory that this server has for HTTP: try again later"
+    : std::runtime_error(is_transient ? "other requests have used up the memory budget for HTTP: try again later"
                                       : "this needs more memory than the server has for HTTP: ask for less, use "
                                         "zabctl, or raise the server's memory limit"),
       transient(is_transient) {}

@@ -102,7 +102,7 @@ std::vector<LockEntry> entries_of(std::vector<LockNode> nodes) {
     return entries;
 }
 
-// --- contests --------------------------------------------------------------------------------------------------------
+// --- locks -----------------------------------------------------------------------------------------------------------
 
 /// The contenders in the order of the queue.
 std::vector<Contender> sorted_contenders(const std::vector<LockNode>& nodes,

@@ -77,7 +77,8 @@ void HistoryFile::open(MetricsHistory& history) {
                                    : files.open(path_);
     usable_ = file || (content && content->empty() && file.error().code == ErrorKind::kNoSpace);
     if (!file && usable_) return;  // the first write tries again, and warns
-    if (!file) return spdlog::warn("past figures: {}; they will be lost at the end", file.error().where);
+    if (!file)
+        return spdlog::warn("past figures: {}; the metrics history will not survive a restart", file.error().where);
     if (const auto corrupt = restore(history, *content))
         spdlog::warn("past figures: ignored corrupt points count={} in {}", corrupt, path_.string());
     file_ = std::move(*file);

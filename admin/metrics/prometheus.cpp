@@ -1,4 +1,4 @@
-
+// GET /metrics, in Prometheus' text format.
 #include "admin/ask.hpp"
 #include "admin/audit/audit_log.hpp"
 #include "admin/metrics/stages.hpp"

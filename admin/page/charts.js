@@ -95,7 +95,7 @@ export function open(shell, route, who) {
     };
     const trouble = h('div');
     const missing = new MissingNote();
-    const grid = h('div.charts', loading('Loading the figures'));
+    const grid = h('div.charts', loading('Loading the metrics'));
     const readout = h('span.readout', { 'aria-live': 'off' });
     const all = CHARTS.map((chart) => new Chart(chart, point));
     function point(share) {

@@ -56,7 +56,7 @@ export class HealthLine {
 }
 
 const lost = () => !live.state.connected && live.state.error !== null;
-const age = () => `Last answer ${ago(live.state.heard_at)}; all figures are from then.`;
+const age = () => `Last answer ${ago(live.state.heard_at)}; all data shown is from then.`;
 
 function nextAttempt() {
     const wait = live.state.retry_at - Date.now();

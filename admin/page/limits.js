@@ -24,7 +24,7 @@ export function open(shell, route, who) {
             button('Change', () => setRule(`Change the limit ${row.name}`, row)),
             row.source === 'node' && button('Remove', () => removeRule(row)),
         );
-    const columns = who.can_write ? [...COLUMNS, { title: 'Act', cell: actions }] : COLUMNS;
+    const columns = who.can_write ? [...COLUMNS, { title: 'Actions', cell: actions }] : COLUMNS;
     const table = new Table(columns, { key: (row) => row.name, label: 'Limits' });
     const none = empty('No tenant is limited');
     const trouble = h('div');
@@ -38,7 +38,7 @@ export function open(shell, route, who) {
             trouble,
             list,
             h('p.hint', 'A rule from zoo.cfg can be overridden here, but removed only there.'),
-            panel('Times that clients of this server reached a limit', null, reached),
+            panel('Limits hit by clients of this server', null, reached),
         ),
     );
     const reading = poll(2000, async (signal) => {
@@ -79,8 +79,8 @@ async function setRule(title, start) {
         'div.stack',
         !start.source && h('label', 'Name', name),
         h('label', 'Rule', rule),
-        h('p.hint', 'Limits: requests and bytes (a second), sessions, watches, ephemerals. Tenants: address, identity, subtree.'),
-        h('p.hint', 'The rule holds on every server, and replaces a rule of the same name.'),
+        h('p.hint', 'Rate limits: requests and bytes per second. Quotas: sessions, watches, ephemerals. Tenants: address, identity, subtree.'),
+        h('p.hint', 'The rule applies on every server, and replaces a rule of the same name.'),
     );
     const set = await formDialog(title, content, {
         button: 'Set the limit',
@@ -94,7 +94,7 @@ async function setRule(title, start) {
 async function removeRule({ name, rule }) {
     const removed = await confirmAction(
         `Remove the limit ${name}`,
-        [h('code', breakable(rule)), h('p.hint', 'If zoo.cfg has a rule of this name, that one holds again.')],
+        [h('code', breakable(rule)), h('p.hint', 'If zoo.cfg has a rule of this name, that rule applies again.')],
         { button: 'Remove', act: () => remove(ruleAddress(name)) },
     );
     if (removed) note(`Removed the limit ${name}`);

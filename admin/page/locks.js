@@ -47,7 +47,7 @@ export function open(shell, route) {
         const cut = locks.length < answer.total ? `The first ${count(locks.length)} of ` : answer.complete ? '' : 'At least ';
         total.textContent = `${cut}${count(answer.total)}${answer.complete ? ' found' : '; choose a path further down'}`;
         missing.show(answer.missing);
-        rings.replaceChildren(...answer.rings.map(drawRing));
+        rings.replaceChildren(...answer.rings.map(drawWaitCycle));
         live.follow(
             'locks',
             locks.slice(0, 45).map((lock) => lock.path),
@@ -113,14 +113,14 @@ export function open(shell, route) {
     };
 }
 
-function drawRing(ring) {
+function drawWaitCycle(ring) {
     const step = ({ session, waits_for }, i) => [
         i === 0 ? [sessionAnchor(session), ' waits for '] : ', which waits for ',
         h('a.name', { href: lockLink(waits_for) }, waits_for),
         ', held by ',
         sessionAnchor(ring[(i + 1) % ring.length].session),
     ];
-    return h('p.ring', { role: 'alert' }, h('b', 'Sessions wait for each other: '), ring.map(step), '.');
+    return h('p.ring', { role: 'alert' }, h('b', 'Possible deadlock: '), ring.map(step), '.');
 }
 
 function summaryOf(lock) {
@@ -142,7 +142,7 @@ function drawLock(lock, before) {
             h('a.name', { href: nodeLink(lock.path) }, breakable(lock.path)),
             badge(lock.kind.replaceAll('_', ' ')),
             badge(lock.layout, 'plain'),
-            lock.deadlock ? badge('in a ring', 'bad') : null,
+            lock.deadlock ? badge('in a wait cycle', 'bad') : null,
             h('span.quiet', summaryOf(lock)),
         ),
         h(
@@ -176,7 +176,7 @@ function place(entry, kind, role) {
             logins(entry).map((login) => h('span', login)),
             serverMark(entry.server),
             entry.fencing_token ? h('span.quiet', `token ${entry.fencing_token}`) : null,
-            h('span.quiet', held ? `for ${duration(Math.max(0, Date.now() - entry.held_since_ms))}` : `came ${ago(entry.since_ms)}`),
+            h('span.quiet', held ? `for ${duration(Math.max(0, Date.now() - entry.held_since_ms))}` : `queued ${ago(entry.since_ms)}`),
         ),
     );
 }

@@ -31,20 +31,20 @@ export async function changeMembers(servers) {
             act: () => post('/api/v1/members', { ...change(), dry_run: true }),
         },
     );
-    if (checked) await takeSteps(change(), checked.steps);
+    if (checked) await applySteps(change(), checked.steps);
 }
 
-async function takeSteps(change, steps) {
+async function applySteps(change, steps) {
     const progress = h('p.quiet', { role: 'status' });
     const list = h(
         'ul',
         steps.map((step) => h('li', step)),
     );
     const done = await formDialog('The checks have passed', h('div.stack', list, progress), {
-        button: 'Take these steps',
+        button: 'Apply these steps',
         danger: true,
         act: () => {
-            progress.textContent = 'Taking the steps. A new server has to synchronise first.';
+            progress.textContent = 'Applying the steps. A new server has to synchronise first.';
             return new Draft(TITLE).save(() => post('/api/v1/members', change)).finally(() => progress.replaceChildren());
         },
     });

@@ -13,10 +13,10 @@ export function typedMoment(typed, now = Date.now()) {
     if (WITHOUT_ZONE.test(text)) return { at: text };
     const parts = TIME.exec(text)?.groups;
     if (!parts || !(parts.word || parts.year || parts.hour))
-        throw new Error(`'${typed}' is not a moment. Write 15:00, yesterday, 2026-11-23 15:00, 10m, or a zxid`);
+        throw new Error(`'${typed}' is not a point in time. Write 15:00, yesterday, 2026-11-23 15:00, 10m, or a zxid`);
     let ms = timeOf(parts, now, parts.word === 'yesterday' ? 1 : 0);
     if (!parts.word && !parts.year && ms > now) ms = timeOf(parts, now, 1);
-    if (ms === null) throw new Error(`'${typed}' does not exist in the calendar, or falls into a change of the clocks`);
+    if (ms === null) throw new Error(`'${typed}' does not exist in the calendar, or is skipped by a daylight saving change`);
     ms = Math.max(0, ms);
     return { at: new Date(ms).toISOString(), ms };
 }

@@ -32,7 +32,7 @@ function changesView(past, choose) {
     ];
     const shown = past.changes.slice(-ROWS).reverse();
     const missing = new MissingNote();
-    missing.show(past.missing, 'No users');
+    missing.show(past.missing, 'No user names');
     return [
         h('p.hint', `Changes from ${past.zxid} to ${past.zxid_end}: ${total(past.changes_total)}`),
         table('Changes', columns, shown),
@@ -53,7 +53,7 @@ function effectOf({ path, what, then, now }) {
 function differencesView(past) {
     const columns = [
         { title: 'Node', cell: (one) => one.path },
-        { title: 'When brought back', cell: effectOf, wide: true },
+        { title: 'When reverted', cell: effectOf, wide: true },
     ];
     return [
         h('p.hint', `Nodes that differ: ${total(past.differences_total)}`),
@@ -88,9 +88,9 @@ export function offerUndo(what, deleted, wrote) {
         try {
             for (; rest.length; rest.shift()) await undoDelete(rest[0]);
             button.closest('.note').remove();
-            note(`Brought back ${what}`);
+            note(`Restored ${what}`);
         } catch (error) {
-            note(`Cannot bring back ${rest[0].path}: ${error.message}`, 'bad');
+            note(`Cannot restore ${rest[0].path}: ${error.message}`, 'bad');
             button.disabled = false;
         }
         wrote();
@@ -107,7 +107,7 @@ export function showHistory(path) {
 
     async function load(at) {
         field.value = at;
-        view.replaceChildren(loading('Reading the past'));
+        view.replaceChildren(loading('Loading the history'));
         try {
             const moment = typedMoment(at);
             const past = await getSlowly(pastAddress(path), { at: moment.at, grouped: true });
@@ -123,9 +123,9 @@ export function showHistory(path) {
         view.dispatchEvent(new Event('change', { bubbles: true }));
     }
 
-    async function bringBack() {
+    async function revert() {
         await undo(path, shown.past.zxid, shown.past.zxid_end);
-        note(`Brought back ${path}`);
+        note(`Reverted ${path}`);
         return true;
     }
 
@@ -135,12 +135,12 @@ export function showHistory(path) {
         load(field.value);
     });
     load('');
-    const label = h('label', `Moment (Enter shows it; times are in ${zone(Date.now())})`, field);
+    const label = h('label', `Point in time (Enter previews it; times are in ${zone(Date.now())})`, field);
     return formDialog(`History of ${path}`, h('div.stack', label, view), {
-        button: 'Bring back',
+        button: 'Revert',
         danger: true,
         kind: 'wide',
         ready: () => Boolean(shown?.at.trim()) && shown.at === field.value && shown.past.differences_total > 0,
-        act: bringBack,
+        act: revert,
     });
 }

@@ -15,7 +15,7 @@ const HIDDEN_REST = '/…';
 export class MissingNote {
     element = h('p.missing', { role: 'note', hidden: true });
 
-    show(missing = [], lacking = 'Nothing') {
+    show(missing = [], lacking = 'No data') {
         this.element.hidden = missing.length === 0;
         this.element.textContent = missing
             .map(({ server, reason }) => `${lacking} from server ${server}: ${reason}.`)

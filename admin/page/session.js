@@ -76,7 +76,7 @@ function lockPanel({ error, total, list }) {
             h('a.name', { href: lockLink(lock.path) }, breakable(lock.path)),
             ' ',
             lock.holds ? badge(lock.kind === 'election' ? 'leads' : 'holds', 'good') : badge('waits'),
-            lock.deadlock ? [' ', badge('in a ring', 'bad')] : null,
+            lock.deadlock ? [' ', badge('in a wait cycle', 'bad')] : null,
         );
     return panel(`Locks (${count(total)})`, null, list.length ? h('ul.plain', list.map(item)) : h('p.quiet', 'None.'), cutOff(list, total));
 }

@@ -47,7 +47,7 @@ export function moveTree(path, { czxid }) {
         element,
         h(
             'p.hint',
-            'The node and all below it are created anew and deleted here. Versions, times and the counters of ',
+            'The node and all below it are recreated at the target and deleted here. Versions, times and the counters of ',
             'sequential nodes start again.',
         ),
         h('label.choice', in_parts, 'in several transactions, if one is too small'),

@@ -11,7 +11,7 @@ import { Table } from './table.js';
 
 const ROWS = 15;
 const STAGES = {
-    queue: 'waiting for their turn',
+    queue: 'waiting in the queue',
     prepare: 'on the way to the leader’s log',
     fsync: 'writing the log to disk',
     quorum: 'waiting for other servers',
@@ -51,7 +51,7 @@ export function whySlow(chosen, go, who) {
     async function readNodes(signal) {
         const top = await get('/api/v1/top', { ...ALL, by: chosen.by, limit: ROWS }, signal);
         const dropped = top.complete ? '' : ' Nodes with little use are not counted.';
-        nodes.show(top.paths, top.total, `Since ${time(top.since_ms)}, whatever the span.${dropped}`);
+        nodes.show(top.paths, top.total, `Since ${time(top.since_ms)}, regardless of the time range.${dropped}`);
     }
     const reading = poll(3000, (signal) => {
         const into = (...listings) => (error) => signal.aborted || listings.forEach((one) => one.fail(error));
@@ -101,7 +101,7 @@ class Listing {
 }
 
 function verdictOf({ slowest }) {
-    if (!slowest) return 'There was no write in this span.';
+    if (!slowest) return 'There was no write in this time range.';
     const where = slowest.server ? ` on server ${slowest.server}` : '';
     return h('span', 'Slowest: ', h('b', `${slowest.stage}${where}`), `. Writes spent ${micros(slowest.avg_us)} on average ${STAGES[slowest.stage]}.`);
 }
@@ -156,8 +156,8 @@ function clientColumns(who, changed) {
         {
             title: 'Cost',
             right: true,
-            cell: (row) => h('span', { title: 'Time of the server’s main thread, by estimate' }, micros(row.cost_us), h('span.quiet', ` ${row.share}%`)),
+            cell: (row) => h('span', { title: 'Estimated time on the server’s main thread' }, micros(row.cost_us), h('span.quiet', ` ${row.share}%`)),
         },
-        ...(who.can_write ? [{ title: 'Act', cell: actions }] : []),
+        ...(who.can_write ? [{ title: 'Actions', cell: actions }] : []),
     ];
 }

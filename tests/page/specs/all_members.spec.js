@@ -17,8 +17,8 @@ test('from a lock, one click leads to its holder on another server and to its ot
     await holder.locator('a.mono').click();
     await expect(page.getByRole('region', { name: 'Connection' })).toContainText(`server ${server}`);
     await expect(page.getByRole('region', { name: 'Locks (2)' }).locator('li')).toHaveText([
-        '/ring/a holds in a ring',
-        '/ring/b waits in a ring',
+        '/ring/a holds in a wait cycle',
+        '/ring/b waits in a wait cycle',
     ]);
     await keep(page, 'session');
 
@@ -50,7 +50,7 @@ test('the heaviest client stands at the top, and can be limited and closed there
 
     await page.getByLabel('Until').fill('2020-01-02T03:04');
     await page.getByRole('button', { name: 'Show', exact: true }).click();
-    await expect(page.locator('.verdict')).toHaveText('There was no write in this span.');
+    await expect(page.locator('.verdict')).toHaveText('There was no write in this time range.');
     await expect(page.getByRole('region', { name: 'Heaviest clients' })).not.toContainText(session);
 });
 
@@ -60,7 +60,7 @@ test('a dead server is named, and has not just answered; the charts show it when
     await order('kill', { number });
     try {
         await at('sessions');
-        await expect(page.getByRole('note')).toHaveText(`Nothing from server ${number}: it is not connected.`);
+        await expect(page.getByRole('note')).toHaveText(`No data from server ${number}: it is not connected.`);
         await page.locator('nav a[data-view=ensemble]').click();
         await expect(page.getByRole('region', { name: `Server ${number}` }).locator('.age')).toHaveText('no answer');
         await page.locator('nav a[data-view=charts]').click();

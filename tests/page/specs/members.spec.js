@@ -15,7 +15,7 @@ test('an operator removes a server and adds it again, after seeing the checks', 
     const { lines } = await order('permit_changes');
     await press('Check');
     await expect(dialog).toContainText('a quorum after step 1: 2 of 2 participants serve');
-    await press('Take these steps');
+    await press('Apply these steps');
     await expect(dialog).toBeHidden();
     await expect(card).toBeHidden();
 
@@ -27,6 +27,6 @@ test('an operator removes a server and adds it again, after seeing the checks', 
     await press('Check');
     await expect(dialog).toContainText('step 2 would make server.3 a participant');
     await keep(page, 'members');
-    await press('Take these steps');
+    await press('Apply these steps');
     await expect(card).toContainText('follower');
 });

@@ -6,13 +6,13 @@ test('the history of a node shows its changes as text, and brings it back', asyn
     const page = await at('tree/past/node');
     await page.getByRole('button', { name: 'History', exact: true }).click();
     await expect(page.getByRole('table', { name: 'Changes' })).toContainText('setData');
-    const bring_back = page.getByRole('button', { name: 'Bring back' });
-    await expect(bring_back).toBeDisabled();
+    const revert = page.getByRole('button', { name: 'Revert' });
+    await expect(revert).toBeDisabled();
     await page.getByRole('button', { name: 'Before this' }).first().click();
     await page.getByText('gets its former data').click();
     await expect(page.locator('dialog tr.new .line')).toHaveText(['<b>good</b>']);
     await keep(page, 'history');
-    await bring_back.click();
+    await revert.click();
     await expect(data(page)).toContainText('<b>good</b>');
 });
 
@@ -64,7 +64,7 @@ test.describe('in another zone than the server', () => {
         }
         await show(shown);
         await expect(dialog).toContainText(`As of ${shown.slice(0, 19)}`);
-        await page.getByRole('button', { name: 'Bring back' }).click();
+        await page.getByRole('button', { name: 'Revert' }).click();
         await expect(data(page)).toContainText('good');
     });
 });

@@ -21,7 +21,7 @@ std::vector<std::optional<float>> ops(const std::vector<std::optional<MetricsPoi
 
 using Ops = std::vector<std::optional<float>>;
 
-TEST_CASE("rows are the intervals up to a time, from the first with figures on", "[admin][history]") {
+TEST_CASE("rows are the intervals up to a time, from the first with samples on", "[admin][history]") {
     MetricsHistory history;
     CHECK(history.rows(Interval::kSecond, 10, kFiguresBegin).empty());
     history.add(second(kFiguresBegin, 4));
@@ -64,7 +64,7 @@ TEST_CASE("seconds are kept for an hour, and minutes for 31 days", "[admin][hist
     CHECK(ops(history.rows(Interval::kMinute, MetricsHistory::kMinutes, kFiguresBegin + kMonth)).front() == 2);
 }
 
-TEST_CASE("a clock that was wrong costs no other figures", "[admin][history]") {
+TEST_CASE("a wrong clock loses no other points", "[admin][history]") {
     MetricsHistory history;
     history.add(second(kFiguresBegin, 1));
     history.add(second(7, 2));  // the machine started without a clock
@@ -91,7 +91,7 @@ TEST_CASE("averages are weighted, and peaks are kept", "[admin][history]") {
     CHECK(one.nodes == 7);
 }
 
-TEST_CASE("stored points go back to their places, and to no other", "[admin][history]") {
+TEST_CASE("stored points go back to their slots, and to no other", "[admin][history]") {
     MetricsHistory before;
     const auto stored = before.add(second(kFiguresBegin + 65, 8));
     MetricsHistory after;

@@ -26,7 +26,7 @@ std::string rings_text(const std::vector<LockView>& locks) {
     return text;
 }
 
-TEST_CASE("sessions that wait for each other are a ring, and no others", "[admin][locks]") {
+TEST_CASE("sessions that wait for each other are a wait cycle, and no others", "[admin][locks]") {
     using enum LockKind;
     CHECK(rings_text({contested("a", {1}, {2}), contested("b", {2}, {1})}) == "1b 2a;");
     CHECK(rings_text({contested("x", {1}, {9}), contested("a", {1}, {8, 3}), contested("b", {2}, {1}),
@@ -41,7 +41,7 @@ TEST_CASE("sessions that wait for each other are a ring, and no others", "[admin
     CHECK(rings_text({contested("a", {1, 3}, {2}, kSemaphore), contested("b", {2}, {1})}).empty());
 }
 
-TEST_CASE("a ring of 50,000 sessions needs no deep stack", "[admin][locks]") {
+TEST_CASE("a wait cycle of 50,000 sessions needs no deep stack", "[admin][locks]") {
     constexpr int kSessions = 50'000;
     std::vector<LockView> locks;
     for (int n = 1; n <= kSessions; ++n) locks.push_back(contested("l", {n}, {n % kSessions + 1}));
