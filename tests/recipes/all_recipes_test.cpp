@@ -134,7 +134,7 @@ TEST_CASE("recipes reset an exhausted sequence counter once its node is empty", 
         auto last = co_await recipes.lock.acquire();
         co_await expect(got(recipes.lock.acquire_within(20ms)), false);
         auto token = last.token();
-        const auto run_callback = [&](asio::awaitable<Grant> acquire) -> asio::awaitable<void> {
+        const auto take_turn = [&](asio::awaitable<Grant> acquire) -> asio::awaitable<void> {
             auto grant = co_await std::move(acquire);
             CHECK(std::exchange(token, grant.token()) < grant.token());
             co_await client.sync();
@@ -142,7 +142,7 @@ TEST_CASE("recipes reset an exhausted sequence counter once its node is empty", 
             co_await grant.release();
         };
         Tasks tasks(co_await asio::this_coro::executor);
-        for (int i = 0; i < 6; ++i) tasks.start(run_callback(recipes.lock.acquire()));
+        for (int i = 0; i < 6; ++i) tasks.start(take_turn(recipes.lock.acquire()));
         co_await until_idle(client);
         CHECK(token == last.token());
         co_await last.release();
@@ -151,7 +151,7 @@ TEST_CASE("recipes reset an exhausted sequence counter once its node is empty", 
         CHECK(parent.data == "kept");
         CHECK(parent.stat.czxid > last.token());
 
-        for (int i = 0; i < 6; ++i) tasks.start(run_callback(recipes.semaphore.acquire()));
+        for (int i = 0; i < 6; ++i) tasks.start(take_turn(recipes.semaphore.acquire()));
         co_await tasks.join();
 
         QueueProducer producer(client, "/queue");
