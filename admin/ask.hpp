@@ -38,7 +38,7 @@ boost::asio::awaitable<Answer> ask_and_wait(server::Queries& queries, Begin begi
 }
 
 /// Returns the result of `query(context)`.
-///     const auto status = co_await ask(queries, [](QueryContext& context) { return context.core().status(); });
+///     const auto status = co_await ask(queries, [](QueryContext& context) { return context.core().inspect().status(); });
 template <class Query, class Answer = std::invoke_result_t<Query&, server::QueryContext&>>
 boost::asio::awaitable<Answer> ask(server::Queries& queries, Query query) {
     return ask_and_wait<Answer>(queries, [query = std::move(query)](server::QueryContext& context, auto done) mutable {
@@ -53,7 +53,9 @@ struct ServerReading {
 };
 
 inline boost::asio::awaitable<ServerReading> state_of(server::Queries& queries) {
-    auto query = [](server::QueryContext& context) { return ServerReading{context.core().status(), context.stats()}; };
+    auto query = [](server::QueryContext& context) {
+        return ServerReading{context.core().inspect().status(), context.stats()};
+    };
     auto state = co_await ask(queries, std::move(query));
     server::count_descriptors(state.figures);
     co_return state;

@@ -111,7 +111,7 @@ void CallerSessions::stop() {
 
 /// Fails fast without a quorum. The client would notice only after its timeout.
 asio::awaitable<core::Status> CallerSessions::require_serving() const {
-    auto query = [](server::QueryContext& context) { return context.core().status(); };
+    auto query = [](server::QueryContext& context) { return context.core().inspect().status(); };
     auto status = co_await ask(queries_, query);
     if (!status.serving) fail_not_serving("this server has no quorum: try another member");
     co_return status;

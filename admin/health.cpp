@@ -58,7 +58,7 @@ private:
     void ask() {
         services_.queries.ask(
             [self = shared_from_this(), executor = services_.io.get_executor()](server::QueryContext& context) {
-                asio::post(executor, [self, record = context.core().health()] { self->on_answer(record); });
+                asio::post(executor, [self, record = context.core().inspect().health()] { self->on_answer(record); });
             });
     }
 

@@ -29,34 +29,21 @@ Lap Core::step(const Input& input, Outputs& out) {
     return work.interrupted() ? Lap::kInterrupted : work.lap_is_over() ? Lap::kOver : Lap::kRunning;
 }
 
-void Core::expect(std::string_view frames, std::span<const ConnectionId> senders) const {
-    for (const auto sender : senders) impl_->clients_.connections().expect(sender);
+void Core::prefetch(std::string_view frames, std::span<const ConnectionId> senders) const {
+    for (const auto sender : senders) impl_->clients_.connections().prefetch_client(sender);
     prefetch_for_requests(frames, impl_->pipeline_.state().tree, impl_->pipeline_.proposer().overlay());
 }
 
-Residence Core::residence() const { return impl_->pipeline_.residence(); }
+bool Core::has_work() const { return impl_->has_work(); }
 
 void Core::abandon() {
-    if (residence() == Residence::kInMemory) impl_->pipeline_.evict_tree();
+    if (impl_->pipeline_.residence() == Residence::kInMemory) impl_->pipeline_.evict_tree();
     impl_->pipeline_.abandon_if_evicted();
 }
 
-void Core::for_each_images(const ImagesVisitor& visit) const {
-    ZABD_ASSERT(residence() == Residence::kInMemory);
-    visit_whole_images(impl_->pipeline_.state(), impl_->pipeline_.sessions(), zxid_applied(), visit);
-}
-
-std::optional<std::vector<LogRecord>> Core::unapplied_records() const {
-    const auto& pipeline = impl_->pipeline_;
-    if (pipeline.machine().awaits_replacement() || !is_whole() || residence() != Residence::kInMemory)
-        return std::nullopt;
-    std::vector<LogRecord> records;
-    for (auto at = zxid_applied(); at != pipeline.zab().zxid_proposed(); at = records.back().zxid) {
-        const auto* record = pipeline.zab().record_after(at);
-        if (record == nullptr) return std::nullopt;
-        records.push_back(*record);
-    }
-    return records;
+void Core::check_invariants() const {
+    impl_->pipeline_.check_invariants();
+    impl_->clients_.check_invariants();
 }
 
 Core::Impl::Impl(const Options& options, Recovered recovered)

@@ -96,15 +96,16 @@ void add_node_warnings(HealthRecord& record, const znode::Tree& tree, const auto
 
 }  // namespace
 
-HealthRecord Core::health(bool admits_anonymous) const {
-    const auto& pipeline = impl_->pipeline_;
+HealthRecord Inspector::health(bool admits_anonymous) const {
+    const auto& pipeline = core_.impl_->pipeline_;
     const auto& zab = pipeline.zab();
     const auto figures = status();
-    HealthRecord record{.id = impl_->options_.server,
-                        .epoch = figures.epoch,
-                        .leader = figures.leader,
-                        .lag = figures.lag,
-                        .refusal = write_refusal(figures, pipeline, impl_->member_, impl_->progress_.stalled())};
+    HealthRecord record{
+        .id = core_.impl_->options_.server,
+        .epoch = figures.epoch,
+        .leader = figures.leader,
+        .lag = figures.lag,
+        .refusal = write_refusal(figures, pipeline, core_.impl_->member_, core_.impl_->progress_.stalled())};
     if (!zab.hard_state().mixed()) record.history = zab::lineage_of(zab.hard_state(), zab.zxid_proposed()).id;
     if (!pipeline.alone()) add_members(record, zab);
 
@@ -115,7 +116,7 @@ HealthRecord Core::health(bool admits_anonymous) const {
         record.warnings.push_back({wire::WarningKind::kDamage,
                                    "the tree has differed from that of a ZooKeeper leader. See this server's log"});
     add_node_warnings(record, pipeline.state().tree, [&](const std::string& path) {
-        const auto shown = inspect().public_path(path, admits_anonymous);
+        const auto shown = public_path(path, admits_anonymous);
         if (!shown.ends_with(kHiddenRest)) return printable(shown);
         return printable(shown.substr(0, shown.size() - kHiddenRest.size())) + "/...";
     });

@@ -1,5 +1,6 @@
 #include "core/status.hpp"
 
+#include "base/assert.hpp"
 #include "core/core_impl.hpp"
 
 namespace zabd::core {
@@ -23,11 +24,12 @@ ServerState state_in(zab::Role role) {
     return ServerState::kLooking;
 }
 
-Status Core::status() const {
-    const auto& [pipeline, member, clients] = std::tie(impl_->pipeline_, impl_->member_, impl_->clients_);
+Status Inspector::status() const {
+    const auto& [pipeline, member, clients] =
+        std::tie(core_.impl_->pipeline_, core_.impl_->member_, core_.impl_->clients_);
     const auto& zab = pipeline.zab();
     const auto tree = pipeline.machine().figures();
-    auto status = impl_->status_;
+    auto status = core_.impl_->status_;
     status.state = state_of(pipeline, clients);
     status.partitioned = member.serving() && zab.partitioned();
     status.serving = member.serving() && !status.partitioned;
@@ -64,39 +66,57 @@ Status Core::status() const {
     status.members_differing = zab.peer_reports().count(false);
     status.counters.proposals = pipeline.proposer().count();
     status.counters.proposals_received = pipeline.proposals_received();
-    auto& queues = status.counters.queues = impl_->pipeline_.meter().figures();
+    auto& queues = status.counters.queues = core_.impl_->pipeline_.meter().figures();
     queues.changes_removed = queues.changes_queued - pipeline.proposer().overlay().size();
     if (member.leads()) status.syncs_pending = member.syncs_pending();
     status.latency_ms_max_recent = clients.latency_max();
-    status.uptime = impl_->now_.monotonic - impl_->started_at_;
+    status.uptime = core_.impl_->now_.monotonic - core_.impl_->started_at_;
     return status;
 }
 
-bool Core::has_work() const { return impl_->has_work(); }
-bool Core::is_whole() const { return impl_->pipeline_.is_whole(); }
-Unfinished Core::unfinished() const { return has_work() ? Unfinished::kRequests : impl_->clients_.unfinished(); }
-
-std::size_t Core::outstanding() const { return impl_->clients_.outstanding(); }
-std::size_t Core::write_bytes() const { return impl_->clients_.write_bytes(); }
-Zxid Core::zxid_applied() const { return impl_->pipeline_.zxid_applied(); }
-Zxid Core::log_needed() const { return impl_->pipeline_.zab().log_needed(); }
-bool Core::wants_log_segment() const { return impl_->pipeline_.proposer().wants_log_segment(); }
-const zab::Members& Core::members() const { return impl_->pipeline_.zab().members(); }
-Inherited Core::bequest() const { return {impl_->pipeline_.zab().recorded()}; }
-bool Core::is_connected(ConnectionId connection) const {
-    return impl_->clients_.connections().all().contains(connection);
+bool Inspector::is_whole() const { return core_.impl_->pipeline_.is_whole(); }
+Unfinished Inspector::unfinished() const {
+    return core_.has_work() ? Unfinished::kRequests : core_.impl_->clients_.unfinished();
 }
-std::string Core::why_cannot_rotate_key() const {
-    if (impl_->clients_.passwords().accepts_former_key())
+
+std::size_t Inspector::outstanding() const { return core_.impl_->clients_.outstanding(); }
+std::size_t Inspector::write_bytes() const { return core_.impl_->clients_.write_bytes(); }
+Zxid Inspector::zxid_applied() const { return core_.impl_->pipeline_.zxid_applied(); }
+Zxid Inspector::log_needed() const { return core_.impl_->pipeline_.zab().log_needed(); }
+bool Inspector::wants_log_segment() const { return core_.impl_->pipeline_.proposer().wants_log_segment(); }
+const zab::Members& Inspector::members() const { return core_.impl_->pipeline_.zab().members(); }
+Inherited Inspector::bequest() const { return {core_.impl_->pipeline_.zab().recorded()}; }
+bool Inspector::is_connected(ConnectionId connection) const {
+    return core_.impl_->clients_.connections().all().contains(connection);
+}
+std::string Inspector::why_cannot_rotate_key() const {
+    if (core_.impl_->clients_.passwords().accepts_former_key())
         return "the key was just renewed, and clients may still need the former one";
-    return impl_->pipeline_.zab().why_cannot_rotate_key();
+    return core_.impl_->pipeline_.zab().why_cannot_rotate_key();
 }
 
-bool Core::can_step_down() const { return impl_->member_.serving() && impl_->pipeline_.zab().can_step_down(); }
+bool Inspector::can_step_down() const {
+    return core_.impl_->member_.serving() && core_.impl_->pipeline_.zab().can_step_down();
+}
 
-void Core::check_invariants() const {
-    impl_->pipeline_.check_invariants();
-    impl_->clients_.check_invariants();
+Residence Inspector::residence() const { return core_.impl_->pipeline_.residence(); }
+
+void Inspector::for_each_images(const ImagesVisitor& visit) const {
+    ZABD_ASSERT(residence() == Residence::kInMemory);
+    visit_whole_images(core_.impl_->pipeline_.state(), core_.impl_->pipeline_.sessions(), zxid_applied(), visit);
+}
+
+std::optional<std::vector<LogRecord>> Inspector::unapplied_records() const {
+    const auto& pipeline = core_.impl_->pipeline_;
+    if (pipeline.machine().awaits_replacement() || !is_whole() || residence() != Residence::kInMemory)
+        return std::nullopt;
+    std::vector<LogRecord> records;
+    for (auto at = zxid_applied(); at != pipeline.zab().zxid_proposed(); at = records.back().zxid) {
+        const auto* record = pipeline.zab().record_after(at);
+        if (record == nullptr) return std::nullopt;
+        records.push_back(*record);
+    }
+    return records;
 }
 
 }  // namespace zabd::core

@@ -42,7 +42,7 @@ void ClientShell::execute(core::LookupAnswered& output) {
 }
 
 void ClientShell::execute(core::CheckSaslToken& output) {
-    if (core_->is_connected(output.connection)) security_.execute(output);  // it may have just closed
+    if (core_->inspect().is_connected(output.connection)) security_.execute(output);  // it may have just closed
 }
 
 void ClientShell::add_stats(ServerStats& stats) const {

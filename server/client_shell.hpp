@@ -58,13 +58,13 @@ private:
     void on_open(ConnectionId connection, std::string_view address, std::uint16_t port) override;
     void on_certificate(ConnectionId connection, std::string_view subject) override;
     void on_frames_ahead(std::string_view bytes, std::span<const ConnectionId> senders) override {
-        core_->expect(bytes, senders);
+        core_->prefetch(bytes, senders);
     }
     void on_frame(ConnectionId connection, std::string_view frame) override;
     void on_word(ConnectionId connection, net::Word word, std::string_view argument) override;
     void on_refused(const net::Refusal& refusal) override { event_log_.write(refusal); }
     void on_sent(ConnectionId connection, std::size_t bytes) override;
-    [[nodiscard]] std::size_t frame_bytes_held() const override { return core_->write_bytes(); }
+    [[nodiscard]] std::size_t frame_bytes_held() const override { return core_->inspect().write_bytes(); }
     void on_unread(ConnectionId connection) override { core_.give(core::ClientUnread{connection}); }
     void on_buffers_full(bool full) override { core_.give(core::SendBuffersFull{full}); }
     void on_closed(ConnectionId connection) override;

@@ -111,7 +111,7 @@ private:
         if (!stages_.measuring()) return step(input);
         stages_.before_step(input);
         step(input);
-        stages_.after_step(core_->zxid_applied());
+        stages_.after_step(core_->inspect().zxid_applied());
     }
     void step(const core::Input& input) {
         lap_ = core_->step(input, outputs_);

@@ -17,7 +17,7 @@ public:
     /// Ends the batch and executes the core's outputs, but writes to no socket. So it may be called while a four-letter
     /// word is being handled.
     virtual void execute_batch() = 0;
-    /// The log must keep its records after this zxid, because a learner needs them (Core::log_needed).
+    /// The log must keep its records after this zxid, because a learner needs them (Inspector::log_needed).
     [[nodiscard]] virtual Zxid log_needed() const = 0;
 
 protected:

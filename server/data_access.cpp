@@ -22,7 +22,8 @@ public:
         constexpr milliseconds kPollInterval{2};
         const auto overdue_at = std::chrono::steady_clock::now() + std::chrono::seconds(3);
         for (std::optional<Zxid> seen;;) {
-            const auto now = access_.ask([](QueryContext& context, StorageShell&) { return context.core().status(); });
+            const auto now =
+                access_.ask([](QueryContext& context, StorageShell&) { return context.core().inspect().status(); });
             if (!now) return std::unexpected(now.error());
             if (!seen) seen = now->zxid_applied;
             if (now->zxid_logged >= *seen || (!now->serving && !now->partitioned)) break;
@@ -32,7 +33,7 @@ public:
         }
         const auto server = static_cast<std::int32_t>(access_.self_);
         return access_.ask([server](QueryContext& context, StorageShell& storage) {
-            const auto status = context.core().status();
+            const auto status = context.core().inspect().status();
             const backup::Point point{status.zxid_logged, static_cast<std::int64_t>(status.digest_logged),
                                       static_cast<std::int64_t>(backup::wall_clock())};
             const auto& state = storage.hard_state();
@@ -45,7 +46,7 @@ public:
                                    .serving = status.serving && status.state != core::ServerState::kReadOnly,
                                    .confirmed = state.has_history && !state.provisional &&
                                                 point.zxid >= state.fuzzy_until &&
-                                                context.core().residence() == core::Residence::kInMemory};
+                                                context.core().inspect().residence() == core::Residence::kInMemory};
         });
     }
 
@@ -111,7 +112,7 @@ Result<void> DataAccess::await_checkpoint() {
         const auto stats = ask([first](QueryContext& context, StorageShell& storage) {
             if (first) {
                 context.give(core::FlushImages{});
-                storage.hurry_checkpoint(context.core().zxid_applied());
+                storage.hurry_checkpoint(context.core().inspect().zxid_applied());
             }
             return context.stats();
         });

@@ -40,7 +40,7 @@ bool MemoryShell::fits_twice(std::uint64_t bytes_more) const {
 void MemoryShell::measure() {
     const auto slack = heap_slack();
     if (slack.free_page_bytes > account_.left().free_bytes / 2) release_free_memory();
-    const auto status = core_->status();
+    const auto status = core_->inspect().status();
     account_.update({.held_bytes = private_bytes() + (other_process_ == 0 ? 0 : private_bytes(other_process_)),
                      .state_bytes = status.state_bytes,
                      .waste_bytes = slack.fragment_bytes + status.free_slot_bytes,

@@ -97,7 +97,7 @@ private:
         [[nodiscard]] const core::Core& core() const override { return *impl_.core_; }
         [[nodiscard]] ServerStats stats() const override { return impl_.stats(); }
         [[nodiscard]] wire::HealthRecord health(Millis age_max) const override {
-            auto record = core().health(!impl_.config_.requires_authentication());
+            auto record = core().inspect().health(!impl_.config_.requires_authentication());
             impl_.health_.complete(record, stats(), impl_.closed_ports(), age_max);
             return record;
         }
@@ -110,7 +110,7 @@ private:
             impl_.settle();
         }
         void send(wire::MemberMessage message) override {
-            impl_.peers_->messages().send(std::move(message), core().status().leader);
+            impl_.peers_->messages().send(std::move(message), core().inspect().status().leader);
         }
         void connect(const LocalClient& client, net::Descriptor socket) override {
             impl_.clients_.connect(client, std::move(socket));
@@ -127,7 +127,7 @@ private:
     void give(const core::Input& input) override { core_.give(input); }
     void settle() override;
     void execute_batch() override;
-    [[nodiscard]] Zxid log_needed() const override { return core_->log_needed(); }
+    [[nodiscard]] Zxid log_needed() const override { return core_->inspect().log_needed(); }
 
     void schedule_deferred_work();
     void send_now();
@@ -140,7 +140,7 @@ private:
     void execute(core::SendElection& output) { peers_->send_election(output, core_.bytes_of(output)); }
     void execute(core::DistrustData& output) {
         asio::post(io_, [this, verdict = output] {
-            const bool fits_twice = core_->status().state_bytes <= memory_.budget().state / 2;
+            const bool fits_twice = core_->inspect().status().state_bytes <= memory_.budget().state / 2;
             if (reopen({})) repairs_->note(verdict, fits_twice);
         });
     }
@@ -177,7 +177,8 @@ private:
     int pressure_percent_ = 0;           // as the core was last told
     bool deferred_work_posted_ = false;  // a GoOn is posted
     Context context_{*this};
-    QueryQueue queries_{io_, [this] { return core_->is_whole(); }, [this](Queries::Query& query) { run_query(query); }};
+    QueryQueue queries_{io_, [this] { return core_->inspect().is_whole(); },
+                        [this](Queries::Query& query) { run_query(query); }};
     WordHandler words_{config_, context_, [this](bool connections_only) { reset_statistics(connections_only); }};
     RuntimeObserver* observer_ = nullptr;
     RateLimitedLog warnings_;
@@ -292,12 +293,13 @@ Result<void> Runtime::Impl::recover(std::optional<HotStart> hot) {
                  .log = std::chrono::duration_cast<milliseconds>(steady_clock::now() - loaded),
                  .records = records};
     if (archive)
-        if (auto newest = archive->check_sole_voter(hard_state, core_->status().zxid_proposed); !newest) return newest;
+        if (auto newest = archive->check_sole_voter(hard_state, core_->inspect().status().zxid_proposed); !newest)
+            return newest;
     if (config_.ensemble) join_ensemble();
     maintenance_.emplace(io_, config_, data_, *repairs_);
     storage_.set_spare_memory(memory_.spare_bytes());  // the changes of a preload may need it
     storage_.start();
-    const auto status = core_->status();
+    const auto status = core_->inspect().status();
     spdlog::info("recovered zxid={} nodes={} sessions={} log_records={} torn_bytes={}", hex(status.zxid_proposed),
                  status.nodes, status.sessions, records, storage_.torn_bytes());
     memory_.log_limit();
@@ -309,7 +311,7 @@ void Runtime::Impl::join_ensemble() {
     links.incoming_max = descriptor_budget(config_, descriptor_limit()).unidentified_peers;
     links.observer_port = config_.observer_master_port;
     if (config_.reconfig_enabled) {
-        config_.set_members(core_->members().committed());
+        config_.set_members(core_->inspect().members().committed());
         links.admits_guests = true;
     }
     security_.update_member_hosts();
@@ -345,7 +347,7 @@ void Runtime::Impl::start_ticking() {
             spdlog::error("{}. This server pauses to save its state: do not kill it. Find what changes its files",
                           storage_.watch().finding());
         storage_.set_spare_memory(memory_.spare_bytes());
-        if (core_->residence() == core::Residence::kAbandoned && reopen({}))
+        if (core_->inspect().residence() == core::Residence::kAbandoned && reopen({}))
             spdlog::warn("the snapshot broke off, so this member loads its own tree from disk again");
         storage_.on_tick();
         warn_of_own_name();
@@ -368,10 +370,10 @@ void Runtime::Impl::settle() {
     if (peers_) peers_->limit_backlog(memory_.account().left().queue_bytes);
     report_pressure();
     execute_batch();
-    if (core_->wants_log_segment()) storage_.request_log_segment();
-    const bool idle = core_->outstanding() <= 1;  // apart from a single request
+    if (core_->inspect().wants_log_segment()) storage_.request_log_segment();
+    const bool idle = core_->inspect().outstanding() <= 1;  // apart from a single request
     // A member of an ensemble never waits for its disk, because its peers expect messages meanwhile (hazard S-29).
-    if (const auto records = storage_.unflushed()) storage_.flush(core_->outstanding() <= records && !peers_);
+    if (const auto records = storage_.unflushed()) storage_.flush(core_->inspect().outstanding() <= records && !peers_);
     if (idle) send_now();
     if (core_.stages().measuring())
         if (const auto times = core_.stages().after_outputs(); times && observer_) observer_->on_stages(*times);
@@ -423,7 +425,7 @@ void Runtime::Impl::execute(core::AppendToLog& output) {
 
 void Runtime::Impl::execute(core::Event& output) {
     if (output.kind == core::Event::Kind::kUnserved && peers_) output.detail += peers_->obstacles();
-    event_log_.write(output, core_->zxid_applied());
+    event_log_.write(output, core_->inspect().zxid_applied());
     if (observer_) observer_->on_event(output, wall_now());
     if (output.kind == core::Event::Kind::kUnserved)
         service_manager_.status("clients are not served: " + output.detail);
@@ -436,12 +438,12 @@ void Runtime::Impl::execute(core::Event& output) {
 }
 
 void Runtime::Impl::execute(core::MembersChanged&) {
-    if (!reconfig_.follow(core_->members(), *peers_)) return;
+    if (!reconfig_.follow(core_->inspect().members(), *peers_)) return;
     security_.update_member_hosts();
     client_ports_.follow_config();
     // The plain port closes at the next tick, so that a client of it can get the reply to its reconfig.
     if (config_.has_plain_port) move_client_ports();
-    if (observer_) observer_->on_members(core_->members().committed());
+    if (observer_) observer_->on_members(core_->inspect().members().committed());
 }
 
 void Runtime::Impl::move_client_ports() {
@@ -480,7 +482,7 @@ ServerStats Runtime::Impl::stats() const {
     ServerStats stats;
     stats.recovery = recovery_;
     stats.steps = core_.stages().steps();
-    stats.voters = core_->members().committed().membership.voters().size();
+    stats.voters = core_->inspect().members().committed().membership.voters().size();
     stats.learners = core_->inspect().learners();
     stats.proposals = proposals_;
     stats.limit_hits = event_log_.limit_hits();
@@ -537,7 +539,7 @@ void Runtime::Impl::advance_hot_restart() {
 
 Result<void> Runtime::Impl::run() {
     role_listener_ = answer_role_queries(io_, config_.data_dir, process_.problems, [this] {
-        const auto status = core_->status();
+        const auto status = core_->inspect().status();
         return status.serving && !receiver_ ? std::string(state_name(status.state)) : std::string();
     });
     if (!receiver_) on_ready();
@@ -576,12 +578,13 @@ void Runtime::Impl::drain() {
 
 void Runtime::Impl::close_once_drained() {
     if (!shutdown_.draining()) return;
-    const bool in_flight = clients_.server().has_io_in_flight() ||
-                           (core_->status().serving && core_->unfinished() == core::Unfinished::kRequests);
+    const bool in_flight =
+        clients_.server().has_io_in_flight() ||
+        (core_->inspect().status().serving && core_->inspect().unfinished() == core::Unfinished::kRequests);
     if (!shutdown_.end_drain(in_flight && !storage_.watch().alarmed(), steady_clock::now())) return;
     if (peers_) peers_->stop();  // the other members notice it at once, and elect a leader
     clients_.server().shut_down(
-        [this] { maintenance_->finish_archive(core_->zxid_applied(), [this] { io_.stop(); }); });
+        [this] { maintenance_->finish_archive(core_->inspect().zxid_applied(), [this] { io_.stop(); }); });
 }
 
 void Runtime::Impl::finish() {
@@ -616,7 +619,7 @@ void Runtime::Impl::finish() {
     metadata_ = storage_.metadata();
     maintenance_->stop();
     health_.stop();
-    spdlog::info("stopped zxid={}", hex(core_->status().zxid_applied));
+    spdlog::info("stopped zxid={}", hex(core_->inspect().status().zxid_applied));
     storage_.close();
     if (shutdown_.has_work() && !repairs_->pending()) core_.abandon();  // the work may load another tree
     shutdown_.do_work();

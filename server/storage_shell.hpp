@@ -72,7 +72,7 @@ public:
     /// Hands them to the log, at once or after a storage::CommitDelay. `may_wait`: if the last sync was fast, this
     /// thread may write and sync them itself (see Log::flush).
     void flush(bool may_wait);
-    /// See core::Core::wants_log_segment().
+    /// See core::Inspector::wants_log_segment().
     void request_log_segment();
 
     /// Receives a view of the newest checkpoint, on the core thread. nullptr: none can be opened now.

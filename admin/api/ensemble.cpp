@@ -70,7 +70,7 @@ struct StateRequest {
 
 boost::asio::awaitable<StateRequest::Answer> answer_state(server::Queries& queries) {
     auto query = [](server::QueryContext& context) {
-        auto status = context.core().status();
+        auto status = context.core().inspect().status();
         status.connections = status.connected_sessions;
         const auto health = context.health(server::QueryContext::kFileCheckInterval);
         return StateRequest::Answer{server::hlth_text(status, context.stats(), health)};
@@ -267,7 +267,7 @@ asio::awaitable<http::Response> show_ensemble(Services& services, std::shared_pt
     const auto& config = services.config;
     const auto reports = co_await states->ask_all();
     const auto survey = survey_of(reports);
-    auto query = [](server::QueryContext& context) { return context.core().status(); };
+    auto query = [](server::QueryContext& context) { return context.core().inspect().status(); };
     const auto status = co_await ask(services.queries, std::move(query));
     json body{{"self", config.ensemble ? number_of(config.ensemble->self) : json(0)},
               {"role", server::state_name(status.state)},
@@ -293,8 +293,8 @@ asio::awaitable<http::Response> step_down(Services& services, Call call) {
     Parameters(call.request).finish();
     enum class Answer : std::uint8_t { kDone, kNotLeader, kNoFollower };
     auto query = [](server::QueryContext& context) {
-        if (!leads(context.core().status())) return Answer::kNotLeader;
-        if (!context.core().can_step_down()) return Answer::kNoFollower;
+        if (!leads(context.core().inspect().status())) return Answer::kNotLeader;
+        if (!context.core().inspect().can_step_down()) return Answer::kNoFollower;
         context.give(core::StepDown{});
         return Answer::kDone;
     };
@@ -369,7 +369,7 @@ boost::asio::awaitable<http::Response> renew_key(Services& services, Call call) 
     if (::RAND_priv_bytes(renew.random.data(), kClusterSecretBytes) != 1)
         co_return error_reply(500, "Failed", "the random number generator failed");
     auto query = [renew](server::QueryContext& context) {
-        auto obstacle = context.core().why_cannot_rotate_key();
+        auto obstacle = context.core().inspect().why_cannot_rotate_key();
         if (obstacle.empty()) context.give(renew);
         return obstacle;
     };

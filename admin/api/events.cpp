@@ -82,7 +82,7 @@ public:
 
     /// The events since the last call, as text to send; empty if there are none.
     asio::awaitable<std::string> next_events() {
-        auto query = [](server::QueryContext& context) { return context.core().status(); };
+        auto query = [](server::QueryContext& context) { return context.core().inspect().status(); };
         const auto status = co_await ask(services_.queries, std::move(query));
         add_role(status);
         if (!nodes_.empty()) co_await read_nodes(status.zxid_applied);

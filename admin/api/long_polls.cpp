@@ -43,7 +43,7 @@ asio::awaitable<PollResult> poll_node(Services& services, const Call& call, Watc
     auto query = [path = znode_path(call), who = call.caller.identities, watched](server::QueryContext& context) {
         const auto& core = context.core();
         const auto [error, node] = core.inspect().node(path, who);
-        PollResult polled{.applied = core.zxid_applied(), .serving = core.status().serving};
+        PollResult polled{.applied = core.inspect().zxid_applied(), .serving = core.inspect().status().serving};
         if (error == wire::ErrorCode::kOk) {
             polled.mark = watched == Watched::kData ? node.stat.mzxid : std::max(node.stat.mzxid, node.stat.pzxid);
         } else if (error != wire::ErrorCode::kNoNode) {

@@ -55,7 +55,9 @@ struct Stored {
 };
 
 asio::awaitable<http::Response> storage(Services& services, Call) {
-    auto query = [](server::QueryContext& context) { return Stored{context.stats(), context.core().status()}; };
+    auto query = [](server::QueryContext& context) {
+        return Stored{context.stats(), context.core().inspect().status()};
+    };
     const auto stored = co_await ask(services.queries, std::move(query));
     const auto& figures = stored.figures;
     const bool checkpointed = figures.zxid_checkpointed != Zxid{} && figures.checkpoint_at != 0;

@@ -149,7 +149,7 @@ asio::awaitable<http::Response> get_connections(Services& services, Call call) {
     };
     auto query = [from = ConnectionId{page.from.value_or(0)}, max = page.limit + 1](server::QueryContext& context) {
         const auto& core = context.core();
-        return Answer{core.inspect().connections_page(from, max), core.status().connections};
+        return Answer{core.inspect().connections_page(from, max), core.inspect().status().connections};
     };
     const auto answer = co_await ask(services.queries, std::move(query));
     json body{{"total", answer.total}, {"connections", json::array()}, {"next", nullptr}};

@@ -49,7 +49,8 @@ asio::awaitable<TopPathsRequest::Answer> answer_paths(server::Queries& queries, 
         const auto& core = context.core();
         const auto loads = core.inspect().path_loads();
         TopPathsRequest::Answer answer{
-            WallTime{std::to_underlying(backup::wall_clock()) - core.status().uptime.count()}, loads.complete};
+            WallTime{std::to_underlying(backup::wall_clock()) - core.inspect().status().uptime.count()},
+            loads.complete};
         const auto number = [](std::uint64_t value) { return static_cast<std::int64_t>(value); };
         for (const auto& [path, reads, writes, bytes] : loads.paths)
             answer.paths.push_back({visibility.redact(core, path), number(reads), number(writes), number(bytes)});

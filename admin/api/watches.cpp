@@ -64,7 +64,7 @@ private:
         const bool of_one = wanted.session != SessionId::kNone;
         if (of_one) {
             const auto session = core.inspect().session(wanted.session);
-            if (!session || !session->connection) return {.total = core.status().watches};
+            if (!session || !session->connection) return {.total = core.inspect().status().watches};
             if (from.connection != *session->connection) from = {.connection = *session->connection};
         }
         auto answer = core.inspect().watches_page(from, max);

@@ -52,7 +52,7 @@ struct Connected {
 
 asio::awaitable<Connected> clients_of(Services& services) {
     auto query = [](server::QueryContext& context) {
-        Connected clients{context.core().status(), context.stats(), std::nullopt};
+        Connected clients{context.core().inspect().status(), context.stats(), std::nullopt};
         if (clients.status.connections <= kCommandItemsMax)
             clients.connections = context.core().inspect().connections();
         return clients;
@@ -131,7 +131,7 @@ CommandAnswer stats_command(Services& services) {
 /// Expiry times are wall clock times; ZooKeeper's count from the start of the machine.
 CommandAnswer dump_command(Services& services, PathVisibility visibility) {
     auto query = [visibility](server::QueryContext& context) {
-        const auto status = context.core().status();
+        const auto status = context.core().inspect().status();
         std::pair<std::optional<core::SessionsStatus>, core::SessionPaths> found;
         if (status.sessions + status.ephemerals > kCommandItemsMax) return found;
         found.first = context.core().inspect().sessions();

@@ -36,7 +36,7 @@ void set_delays(const Delay& before, const Delay& now, std::uint64_t max_recent,
 Reading read(const server::QueryContext& context) {
     return {.taken = steady_clock::now(),
             .at = server::wall_now(),
-            .status = context.core().status(),
+            .status = context.core().inspect().status(),
             .figures = context.stats(),
             .loads = context.core().inspect().client_loads()};
 }

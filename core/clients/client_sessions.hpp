@@ -124,7 +124,7 @@ public:
     [[nodiscard]] const znode::LimitRules& limit_rules() const { return tenants_.rules(); }
     /// Requests that are not answered yet.
     [[nodiscard]] std::size_t outstanding() const { return admission_.frames_held() + order_.pending(); }
-    /// See Core::write_bytes().
+    /// See Inspector::write_bytes().
     [[nodiscard]] std::size_t write_bytes() const;
     [[nodiscard]] std::uint64_t latency_max() const { return replies_.latency_max(); }
     [[nodiscard]] const Loads& loads() const { return loads_; }

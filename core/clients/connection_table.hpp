@@ -48,7 +48,7 @@ public:
         return found == index_.end() ? nullptr : found->second;
     }
     /// Only saves time: the client will be used soon.
-    void expect(ConnectionId connection) const {
+    void prefetch_client(ConnectionId connection) const {
         if (const auto found = index_.find(connection); found != index_.end()) prefetch_all(*found->second);
     }
     [[nodiscard]] Client& at(ConnectionId connection) {

@@ -52,7 +52,7 @@ std::size_t identity_bytes(const Client& client) {
 /// False: there is no room for a body of this size. A large buffer that grew later would be copied, and take twice as
 /// much, so this leaves space for the rest of the batch.
 bool reserve_body(const ReadContext& context, std::size_t bytes) {
-    if (bytes > context.growth_bytes_max) return false;
+    if (bytes > context.room_bytes) return false;
     auto& buffer = context.out.bytes;
     const auto needed = buffer.size() + bytes + kStatAndHeaderBytes;
     if (needed > buffer.capacity()) buffer.reserve(needed + bytes / 8);

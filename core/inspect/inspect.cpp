@@ -32,8 +32,6 @@ ConnectionStatus status_of(const Client& client) {
 
 }  // namespace
 
-Inspector Core::inspect() const { return Inspector(*this); }
-
 // --- nodes -----------------------------------------------------------------------------------------------------------
 
 NodeAnswer Inspector::node(std::string_view path, znode::Identities who) const {
@@ -49,7 +47,7 @@ std::string Inspector::shown_path(std::string_view path, znode::Identities who) 
 }
 
 std::string Inspector::public_path(std::string_view path, bool admits_anonymous) const {
-    const bool may_list = admits_anonymous && core_.is_whole() && core_.residence() == Residence::kInMemory;
+    const bool may_list = admits_anonymous && is_whole() && residence() == Residence::kInMemory;
     return may_list ? shown_path(path, {}) : std::string(kHiddenRest);
 }
 
@@ -125,7 +123,7 @@ SessionsStatus Inspector::sessions() const {
 
 std::optional<znode::Ephemerals::Key> Inspector::list_ephemerals(znode::Ephemerals::Key from, std::size_t max,
                                                                  SessionPaths& list, std::size_t bytes_max) const {
-    ZABD_ASSERT(core_.is_whole());
+    ZABD_ASSERT(is_whole());
     const auto& tree = core_.impl_->pipeline_.state().tree;
     const auto& slots = tree.ephemerals().slots();
     auto entry = slots.lower_bound(from);

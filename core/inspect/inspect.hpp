@@ -1,8 +1,8 @@
-// Read access to what the core holds: nodes, sessions, watches and connections. In slices, so that a large query does
-// not make clients wait.
+// All queries of a core: its status, its history, and its nodes, sessions, watches and connections. Large results come
+// in slices, so that a query does not make clients wait.
 //
 // Effects   none. Const functions, called between two steps of the core. Those that look at nodes need
-//           Core::is_whole().
+//           Inspector::is_whole().
 // Bounds    a slice looks at no more than the caller allows, and says where the next one begins. What changes between
 //           two slices may or may not be seen. What exists during all slices is seen exactly once (a watch: unless
 //           other watches of the same connection are removed meanwhile).
@@ -16,8 +16,12 @@
 #include "core/inspect/load_figures.hpp"
 #include "core/inspect/tree_query.hpp"
 #include "core/status.hpp"
+#include "core/whole_images.hpp"
 #include "wire/acl.hpp"
 #include "wire/connect.hpp"
+#include "wire/health_record.hpp"
+#include "zab/events.hpp"
+#include "zab/members.hpp"
 #include "znode/acl_rules.hpp"
 #include "znode/ephemerals.hpp"
 #include "znode/limit_rules.hpp"
@@ -91,6 +95,22 @@ struct NamedNodes {
     std::size_t looked_at = 0;
 };
 
+/// What a server that stops reading from its clients would still have to wait for.
+enum class Unfinished : std::uint8_t {
+    kNothing,
+    kSlowClients,  // requests or events wait only for their own clients, which are slow consumers or throttled
+    kRequests,
+};
+
+/// Where the tree is. Eviction changes nothing on disk, so log and checkpoint still have it.
+enum class Residence : std::uint8_t {
+    kInMemory,
+    kEvicted,  // to free memory for a snapshot. No node can be read until that is installed
+    /// Evicted, and no snapshot will replace it. The core takes no more part in its ensemble, as if it had crashed:
+    /// recover another one from the disk.
+    kAbandoned,
+};
+
 class Core;
 
 /// Valid until the core's next step.
@@ -98,6 +118,46 @@ class Inspector {
 public:
     explicit Inspector(const Core& core) : core_(core) {}
 
+    // --- the server ---
+
+    /// All metrics, in O(1).
+    [[nodiscard]] Status status() const;
+    /// Lacks the warnings that need files or a date. Nodes are named as by public_path().
+    [[nodiscard]] wire::HealthRecord health(bool admits_anonymous = false) const;
+    // These three are cheap enough for every turn of the event loop.
+    [[nodiscard]] std::size_t outstanding() const;
+    [[nodiscard]] std::size_t write_bytes() const;  // of writes in flight, and of large requests that wait
+    [[nodiscard]] Unfinished unfinished() const;
+
+    // --- peers ---
+
+    [[nodiscard]] const zab::Members& members() const;
+    [[nodiscard]] std::vector<LearnerView> learners() const;
+    /// Whether this server leads and could transfer leadership to a follower.
+    [[nodiscard]] bool can_step_down() const;
+    /// Empty: RotateKey is allowed now.
+    [[nodiscard]] std::string why_cannot_rotate_key() const;
+    /// An input for the core of the new process.
+    [[nodiscard]] zab::Inherited bequest() const;
+
+    // --- storage ---
+
+    [[nodiscard]] Zxid zxid_applied() const;
+    /// The log must keep its records after this zxid, because a learner needs them. The highest zxid: no learner does.
+    [[nodiscard]] Zxid log_needed() const;
+    /// The log must allocate its next segment now, because writes may wait for it. Ask after each batch.
+    [[nodiscard]] bool wants_log_segment() const;
+    /// The state at zxid_applied(). O(n).
+    void for_each_images(const ImagesVisitor& visit) const;
+    /// The rest of the history, committed or not. nullopt: some of it is only on disk.
+    [[nodiscard]] std::optional<std::vector<LogRecord>> unapplied_records() const;
+
+    // --- nodes ---
+
+    /// False: a transaction is half applied, and GoOn will finish it. Until then status() shows the state
+    /// before it, and no query may read nodes.
+    [[nodiscard]] bool is_whole() const;
+    [[nodiscard]] Residence residence() const;
     [[nodiscard]] NodeAnswer node(std::string_view path, znode::Identities who) const;
     [[nodiscard]] WalkAnswer walk(const WalkQuery& query, znode::Identities who) const;
     /// The path as far as the identities could find it by listing nodes, and then kHiddenRest. That also stands for
@@ -114,6 +174,9 @@ public:
                                                            znode::Identities who) const;
     /// See first_in_line.hpp.
     [[nodiscard]] std::optional<WallTime> first_in_line_since(std::string_view path) const;
+
+    // --- clients ---
+
     /// At most `max` sessions in order of their ids, beginning with `from`.
     [[nodiscard]] SessionsAnswer sessions_page(SessionId from, std::size_t max) const;
     [[nodiscard]] std::optional<SessionView> session(SessionId id) const;
@@ -121,12 +184,12 @@ public:
     [[nodiscard]] std::vector<std::string> ephemerals_of(SessionId id, std::size_t max) const;
     /// For another process that takes this one's place. nullopt: the client has to connect again.
     [[nodiscard]] std::optional<ClientImage> image_of(ConnectionId id) const;
+    [[nodiscard]] bool is_connected(ConnectionId connection) const;
     [[nodiscard]] std::optional<ConnectionStatus> connection(ConnectionId id) const;
     /// At most `max` connections in order of their ids, beginning with `from`.
     [[nodiscard]] std::vector<ConnectionStatus> connections_page(ConnectionId from, std::size_t max) const;
     /// The page ends when it has `max` paths, or these have `bytes_max`.
     [[nodiscard]] WatchesAnswer watches_page(WatchCursor from, std::size_t max, std::size_t bytes_max = SIZE_MAX) const;
-    [[nodiscard]] std::vector<LearnerView> learners() const;
     [[nodiscard]] PathLoads path_loads() const;
     /// They have names only if public_path() shows the children of the root.
     [[nodiscard]] NamespaceLoads namespace_loads(bool admits_anonymous) const;
@@ -138,7 +201,9 @@ public:
     /// Those in force, from the options and from the tree.
     [[nodiscard]] znode::LimitRules limit_rules() const;
 
-    // For the four-letter words. The first two append about `max` entries, and return where the next slice begins.
+    // --- four-letter words ---
+
+    // The first two append about `max` entries, and return where the next slice begins.
     /// In order of sessions, and then of creation.
     std::optional<znode::Ephemerals::Key> list_ephemerals(znode::Ephemerals::Key from, std::size_t max,
                                                           SessionPaths& list, std::size_t bytes_max = SIZE_MAX) const;

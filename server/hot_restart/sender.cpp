@@ -24,14 +24,14 @@ HotRestartSender::HotRestartSender(Successor successor, bool preloaded, const Co
       core_(core),
       server_(server),
       preloaded_(preloaded),
-      zxid_awaited_(preloaded ? core.status().zxid_proposed : core.zxid_applied()),
+      zxid_awaited_(preloaded ? core.inspect().status().zxid_proposed : core.inspect().zxid_applied()),
       deadline_(steady_clock::now() + step_timeout(config)) {}
 
 HotRestartSender::State HotRestartSender::advance(Zxid checkpointed, const std::string& objection) {
     if (successor_.has_ended()) return refuse("the new process has ended");
     if (!objection.empty()) return refuse(objection);
     if (listening_.empty()) {
-        if ((preloaded_ ? core_.zxid_applied() : checkpointed) < zxid_awaited_) {
+        if ((preloaded_ ? core_.inspect().zxid_applied() : checkpointed) < zxid_awaited_) {
             if (steady_clock::now() < deadline_) return State::kWaiting;
             return refuse(preloaded_ ? "requests stay in flight" : "its checkpoint is not written in time");
         }
@@ -39,7 +39,7 @@ HotRestartSender::State HotRestartSender::advance(Zxid checkpointed, const std::
         deadline_ = steady_clock::now() + step_timeout(config_);
         slow_clients_until_ = steady_clock::now() + kSlowClientsWaitMax;
     }
-    const auto unfinished = server_.has_io_in_flight() ? core::Unfinished::kRequests : core_.unfinished();
+    const auto unfinished = server_.has_io_in_flight() ? core::Unfinished::kRequests : core_.inspect().unfinished();
     if (unfinished == core::Unfinished::kNothing) return State::kDrained;
     if (unfinished == core::Unfinished::kSlowClients && steady_clock::now() >= slow_clients_until_)
         return State::kDrained;
@@ -60,7 +60,7 @@ HotRestartSender::State HotRestartSender::refuse(const std::string& why) {
 /// Each process has the clients twice, as images and as bytes. Those that do not fit must connect again.
 OutgoingHandover HotRestartSender::collect() && {
     ZABD_ASSERT(!listening_.empty());
-    Handover handover{std::move(listening_), core_.zxid_applied(), {}, core_.bequest().recorded};
+    Handover handover{std::move(listening_), core_.inspect().zxid_applied(), {}, core_.inspect().bequest().recorded};
     const auto connections = server_.connections();
     auto budget_bytes =
         std::max(measured_account(memory_budget(config_, memory_limit()).limit).left().free_bytes / 4, kMiB);

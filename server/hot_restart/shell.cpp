@@ -7,7 +7,7 @@
 namespace zabd::server::hot_restart {
 
 bool HotRestartShell::serves() const {
-    const auto status = core_.status();
+    const auto status = core_.inspect().status();
     return status.serving && status.state != core::ServerState::kReadOnly && server_.listens();
 }
 
@@ -23,7 +23,7 @@ std::string HotRestartShell::why_not_now(const std::string& objection) const {
     if (storage_.disk_is_full()) return "its disk is full, so that neither process might open the data again";
     if (!serves()) return "it does not serve clients now";
     const auto& ensemble = config_.ensemble;
-    const auto& members = core_.members().committed().lines.servers;  // none unless they can change
+    const auto& members = core_.inspect().members().committed().lines.servers;  // none unless they can change
     if (ensemble && !members.empty() && !members.contains(ensemble->self))
         return "it has been removed from its ensemble, which neither process might join again";
     return objection;
@@ -61,7 +61,7 @@ void HotRestartShell::begin_handover(Successor successor, const std::string& obj
     sender_.emplace(std::move(successor), has_preload(), config_, core_, server_);
     feed_.give(core::FlushImages{});
     feed_.settle();
-    if (!has_preload()) storage_.hurry_checkpoint(core_.zxid_applied());
+    if (!has_preload()) storage_.hurry_checkpoint(core_.inspect().zxid_applied());
 }
 
 bool HotRestartShell::advance(const std::string& objection) {

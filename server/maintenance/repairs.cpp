@@ -68,11 +68,12 @@ Result<void> Repairs::from_files(const Config& config) {
 Result<void> Repairs::from_memory(const Config& config, const Memory& memory) {
     const auto& core = memory.core;
     const bool alone = votes_alone(config);
-    auto tail = core.unapplied_records();
-    if (!tail && alone && core.status().serving) tail.emplace();  // it has acknowledged only what it has applied
+    auto tail = core.inspect().unapplied_records();
+    if (!tail && alone && core.inspect().status().serving)
+        tail.emplace();  // it has acknowledged only what it has applied
     return act_on({.copy = tail ? zab::IntactCopy::kInMemory : zab::IntactCopy::kNone, .votes_alone = alone}, config,
                   memory.metadata,
-                  {[&](const auto& visit) { core.for_each_images(visit); }, core.zxid_applied(),
+                  {[&](const auto& visit) { core.inspect().for_each_images(visit); }, core.inspect().zxid_applied(),
                    tail ? std::span<const LogRecord>(*tail) : std::span<const LogRecord>()});
 }
 

@@ -133,7 +133,7 @@ void SnapshotUpload::discard() {
 RestoredSnapshot restore_snapshot(const Config& config, DataAccess& access, SnapshotUpload& upload) {
     const auto budget = memory_budget(config, memory_limit());
     const auto used =
-        access.ask([](QueryContext& context, StorageShell&) { return context.core().status().state_bytes; });
+        access.ask([](QueryContext& context, StorageShell&) { return context.core().inspect().status().state_bytes; });
     if (!used) return {std::unexpected(used.error())};
     auto state = state_of_snapshot(upload, budget.state - std::min(*used, budget.state));
     if (!state) return {std::unexpected(state.error())};

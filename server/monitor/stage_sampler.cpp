@@ -28,7 +28,7 @@ void StageSampler::after_frame(const core::ClientFrame& frame, const core::Outpu
     const auto op = request->header.op;
     for (auto i = items_before_; i < outputs.items.size(); ++i) {
         if (const auto* append = std::get_if<core::AppendToLog>(&outputs.items[i])) {
-            begin(core.zxid_applied());
+            begin(core.inspect().zxid_applied());
             prepared(append->zxid);
             if (op == wire::OpCode::kCloseSession) steps_.prepare_close.add(nanos(prepared_at_ - frame_began_));
             return steps_.prepare.add(nanos(prepared_at_ - frame_began_));
@@ -41,7 +41,7 @@ void StageSampler::after_frame(const core::ClientFrame& frame, const core::Outpu
     if (!core::is_write(op) || !std::holds_alternative<core::SendToPeer>(outputs.items.back())) return;
     const auto connection = core.inspect().connection(frame.connection);
     if (!connection) return;
-    begin(core.zxid_applied());
+    begin(core.inspect().zxid_applied());
     forwarded_ = {connection->session, request->header.xid};
 }
 

@@ -82,7 +82,7 @@ Listing connection_listing(ConnectionsText form) {
 
 /// Empty: the word has a short answer.
 Listing listing_for(std::string_view word, ConnectionId asker, const QueryContext& server, const Config& config) {
-    if (const auto status = server.core().status(); status.connections > kConnectionsPerSlice) {
+    if (const auto status = server.core().inspect().status(); status.connections > kConnectionsPerSlice) {
         if (word == "cons") return connection_listing(cons_text(asker));
         if (word == "stat") return connection_listing(stat_text(status, server.stats(), asker));
     }
@@ -103,22 +103,24 @@ std::optional<std::size_t> WordHandler::argument_bytes(std::string_view word) co
 }
 
 Listing WordHandler::listing(ConnectionId asker, std::string_view word) const {
-    const bool answered = word_enabled(word, config_.words) && word_answerable(word, server_.core().status());
+    const bool answered = word_enabled(word, config_.words) && word_answerable(word, server_.core().inspect().status());
     return answered ? listing_for(word, asker, server_, config_) : Listing();
 }
 
 std::string WordHandler::answer(ConnectionId asker, std::string_view word, std::string_view argument) {
     const auto& core = server_.core();
     if (!word_enabled(word, config_.words)) return not_enabled_text(word);
-    if (!word_answerable(word, core.status())) return not_serving_text();
+    if (!word_answerable(word, core.inspect().status())) return not_serving_text();
     if (word == "ruok") return "imok";
     if (word == "admn") return admn_text(config_.admin, admin_port_);
-    if (word == "hlth") return hlth_text(core.status(), server_.stats(), server_.health(std::chrono::seconds(1)));
-    if (word == "isro") return isro_text(core.status());
+    if (word == "hlth")
+        return hlth_text(core.inspect().status(), server_.stats(), server_.health(std::chrono::seconds(1)));
+    if (word == "isro") return isro_text(core.inspect().status());
     const auto self = config_.ensemble ? std::optional(config_.ensemble->self) : std::nullopt;
-    if (word == "srvr") return srvr_text(core.status(), server_.stats(), self);
-    if (word == "stat") return stat_text(core.status(), server_.stats(), asker).full_text(core.inspect().connections());
-    if (word == "mntr") return mntr_text(core.status(), with_descriptors(server_.stats()));
+    if (word == "srvr") return srvr_text(core.inspect().status(), server_.stats(), self);
+    if (word == "stat")
+        return stat_text(core.inspect().status(), server_.stats(), asker).full_text(core.inspect().connections());
+    if (word == "mntr") return mntr_text(core.inspect().status(), with_descriptors(server_.stats()));
     if (word == "conf") return conf_text(config_, server_.stats());
     if (word == "cons") return cons_text(asker).full_text(core.inspect().connections());
     if (word == "envi") return envi_text(environment());
@@ -149,7 +151,7 @@ void Listings::send_slice() {
     if (open_.empty()) return;
     const auto next =
         std::ranges::find_if(open_, [&](const auto& one) { return server_.queued_bytes(one.first) < kUnsentBytesMax; });
-    if (next == open_.end() || !core_->is_whole() || core_.send_buffers().room() < kUnsentBytesMax)
+    if (next == open_.end() || !core_->inspect().is_whole() || core_.send_buffers().room() < kUnsentBytesMax)
         return schedule_slice(milliseconds{5});
     auto [connection, listing] = std::move(*next);
     open_.erase(next);

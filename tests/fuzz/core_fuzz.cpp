@@ -303,7 +303,7 @@ public:
             pass(Millis(100));
             sync(log_.size());
         }
-        const auto status = core_->status();
+        const auto status = core_->inspect().status();
         ZABD_ASSERT(status.sessions == 0);
         ZABD_ASSERT(status.ephemerals == 0);
         ZABD_ASSERT(status.outstanding == 0);
@@ -401,7 +401,7 @@ private:
     }
     /// The same history gives the same state.
     void check_state() {
-        const auto status = core_->status();
+        const auto status = core_->inspect().status();
         const State state{status.digest, status.approximate_bytes, status.nodes, status.ephemerals, status.sessions};
         ZABD_ASSERT(states_.emplace(status.zxid_applied, state).first->second == state);
         ZABD_ASSERT(status.zxid_applied <= zxid_durable());

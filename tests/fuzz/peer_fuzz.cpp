@@ -183,7 +183,7 @@ public:
         const auto told = votes_told_;
         for (int i = 0; i < 100; ++i) rest();
         ZABD_ASSERT(votes_told_ > told);
-        ZABD_ASSERT(!server_->core().status().serving);
+        ZABD_ASSERT(!server_->core().inspect().status().serving);
         server_->core().check_invariants();
     }
 
@@ -291,7 +291,7 @@ private:
 
     // --- lies ---
     Zxid take_zxid(const Link& link, fuzz::Input& input) {
-        const auto status = server_->core().status();
+        const auto status = server_->core().inspect().status();
         switch (input.below(10)) {
             case 0: return link.zxid_heard;
             case 1: return Zxid::of(link.zxid_heard.epoch(), 0);
@@ -410,7 +410,8 @@ private:
         switch (heard.type) {
             case PacketType::kFollowerInfo:
             case PacketType::kObserverInfo: {
-                const auto epoch = std::max(heard.zxid.epoch(), server_->core().status().zxid_proposed.epoch()) + 1;
+                const auto epoch =
+                    std::max(heard.zxid.epoch(), server_->core().inspect().status().zxid_proposed.epoch()) + 1;
                 link.proposed = Zxid::of(epoch, 0);
                 wire::LeaderInfo info;
                 if (epoch % 3 != 0) info.secret.emplace();
@@ -421,7 +422,7 @@ private:
                 if (input.below(2) == 0) {
                     say(id, QuorumPacket{PacketType::kDiff, heard.zxid, {}});
                 } else {
-                    say_snapshot(id, server_->core().status().zxid_proposed, input);
+                    say_snapshot(id, server_->core().inspect().status().zxid_proposed, input);
                 }
                 return say(id, QuorumPacket{PacketType::kNewLeader, Zxid::of(epoch, 0), {}});
             }

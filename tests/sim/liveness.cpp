@@ -55,7 +55,7 @@ Liveness::Group Liveness::judged_group() const {
 bool Liveness::is_judged(const Group& group) const {
     std::set<ServerId> ids;
     for (const auto* server : group) ids.insert(server->id());
-    if (!group.front()->core().members().committed().membership.has_quorum(ids)) return false;
+    if (!group.front()->core().inspect().members().committed().membership.has_quorum(ids)) return false;
     return std::ranges::all_of(servers_, [&](const auto& other) {
         const bool inside = ids.contains(other->id());
         if (!inside && (!other->votes() || !other->up() || other->paused())) return true;

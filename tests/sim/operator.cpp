@@ -30,7 +30,7 @@ void Operator::act() {
     disk_lost_ = disk_lost_ && !world_.converged();
     const auto* leader = world_.leader();
     if (disk_lost_ || !leader) return;
-    const auto members = leader->core().members().committed().lines;
+    const auto members = leader->core().inspect().members().committed().lines;
     asked_at_ = stage_.queue.now();
     for (auto racing = stage_.random.per_mille(200) ? 2 : 1; racing > 0; --racing) {
         const auto request = drawn_request(members);
@@ -73,9 +73,9 @@ wire::EnsembleLines Operator::drawn_members() {
 
 bool Operator::spares_disk_of(Server& server) {
     if (!world_.converged() || stage_.queue.now() - asked_at_ < milliseconds(200)) return false;
-    const auto& members = world_.leader()->core().members().committed();
+    const auto& members = world_.leader()->core().inspect().members().committed();
     const auto is_settled = [&](const auto& one) {
-        return one->hard_state().members == members.text && !one->core().members().proposed() &&
+        return one->hard_state().members == members.text && !one->core().inspect().members().proposed() &&
                one->status().outstanding == 0;
     };
     const auto is_idle = [](const auto& client) { return !client->waits_for(wire::OpCode::kReconfig); };

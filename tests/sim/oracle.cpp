@@ -249,7 +249,7 @@ void Oracle::closed(ConnectionId id) {
 
 void Oracle::batch_end(const core::Core& core, const DiskFacts& disk, Now now, std::size_t frames) {
     if (history_.may_fork) return;
-    const auto status = core.status();
+    const auto status = core.inspect().status();
     // What nobody is told of is not judged, until it is said to be committed.
     if (provisional_ && !has_role(status)) return;
     provisional_ = false;

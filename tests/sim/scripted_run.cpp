@@ -63,7 +63,7 @@ Result<void> write_all(storage::LogWriter& log, Disk& disk, Instant now) {
 }
 
 StateDigest digest_of(const core::Core& core) {
-    const auto status = core.status();
+    const auto status = core.inspect().status();
     return {status.digest, status.nodes, status.ephemerals, status.sessions};
 }
 
@@ -92,7 +92,7 @@ Result<RecoveredState> recover_and_go_on(Disk& disk, const Images& checkpoint, s
         if (auto written = write_all(log, disk, kBegin.monotonic); !written) return std::unexpected(written.error());
         core.step(core::LogDurable{log.progress().zxid_durable}, outputs);
     }
-    return RecoveredState{core.status().zxid_applied, digest_of(core)};
+    return RecoveredState{core.inspect().status().zxid_applied, digest_of(core)};
 }
 
 ScriptedRun::ScriptedRun(Disk& disk, std::size_t operations)

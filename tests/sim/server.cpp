@@ -155,7 +155,7 @@ void Server::tick() {
                 step(core::SendBuffersFull{buffers_full_ = !buffers_full_});
         });
     if (!up() || stage_.queue.now() < paused_until_) return;
-    if (core_->residence() == core::Residence::kAbandoned && !draining_)
+    if (core_->inspect().residence() == core::Residence::kAbandoned && !draining_)
         return die({ErrorKind::kInUse, "its tree was evicted for a snapshot that broke off"});
     begin_jobs();
     if (up() && draining_) stop_if_drained();
@@ -222,9 +222,9 @@ Result<void> Server::recover() {
     begin_batch();
     finish_batch();
     recovering_ = false;
-    const auto zxid = core_->status().zxid_applied;
+    const auto zxid = core_->inspect().status().zxid_applied;
     stage_.trace.event("server {} recovers zxid {:#x} log {:#x} digest {:x} torn {}", number(id()), zxid.value,
-                       disk_facts_.log_durable.value, core_->status().digest, opened->torn_bytes);
+                       disk_facts_.log_durable.value, core_->inspect().status().digest, opened->torn_bytes);
     oracle_.recovered({.server = id(),
                        .core = *core_,
                        .options = options_.core,
@@ -327,7 +327,7 @@ void Server::stop(std::function<void()> on_stopped) {
 
 void Server::stop_if_drained() {
     if (std::ranges::any_of(busy_, std::identity{}) || !inputs_.empty() ||
-        core_->unfinished() != core::Unfinished::kNothing)
+        core_->inspect().unfinished() != core::Unfinished::kNothing)
         return;
     if (auto written = write_last_words(); !written) return die(written.error());
     stage_.trace.event("server {} has stopped", number(id()));
@@ -363,7 +363,7 @@ void Server::step(const core::Input& input) {
     // Some laps are slow: they take up to a whole batch of a crowded server.
     for (auto lap = core_->step(input, outputs_); lap != core::Lap::kRunning; ++laps_)
         lap = core_->step(core::TimeSpent{Duration(laps_ % 7 == 0 ? laps_ % 23 : 0)}, outputs_);
-    if (!recovering_) oracle_.stepped(core_->status().zxid_applied);
+    if (!recovering_) oracle_.stepped(core_->inspect().status().zxid_applied);
     carry_out_all();
 }
 

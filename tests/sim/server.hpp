@@ -131,7 +131,7 @@ public:
     [[nodiscard]] const Oracle& oracle() const { return oracle_; }
     /// The checkers for this server only.
     [[nodiscard]] Checkers& own_checkers() { return oracle_.own(); }
-    [[nodiscard]] core::Status status() const { return core_->status(); }
+    [[nodiscard]] core::Status status() const { return core_->inspect().status(); }
     void check_invariants() const { core_->check_invariants(); }
     [[nodiscard]] const core::Core& core() const { return *core_; }
     [[nodiscard]] const HardState& hard_state() const { return disk_facts_.hard_state; }
@@ -225,7 +225,8 @@ private:
         return stage_.planted.is(Bug::kAnswerBeforeSync) || stage_.planted.is(Bug::kAckBeforeDurable);
     }
     [[nodiscard]] bool tells_durable_early() const {
-        return answers_before_sync() || (stage_.planted.is(Bug::kEpochBeforeHistory) && !core_->status().serving);
+        return answers_before_sync() ||
+               (stage_.planted.is(Bug::kEpochBeforeHistory) && !core_->inspect().status().serving);
     }
     /// Planted bug: pretends that the leader has sent something.
     void hear_of_leader();

@@ -57,7 +57,7 @@ void Server::on_election_link(ServerId peer, bool up) {
 }
 
 void Server::hear_of_leader() {
-    const auto status = core_->status();
+    const auto status = core_->inspect().status();
     if (!status.serving || status.state == core::ServerState::kLeading) return;
     const auto found =
         std::ranges::find_if(peers_, [&](const auto& one) { return one.second.server == status.leader; });
@@ -106,7 +106,7 @@ void Server::carry_out(core::CloseLink& output) {
 }
 
 void Server::carry_out(const core::MembersChanged&) {
-    const auto& members = core_->members();
+    const auto& members = core_->inspect().members();
     stage_.trace.event("server {} has the members {:#x}, latest {}", number(id()), members.committed().version().value,
                        fmt::format("{}", fmt::join(wire::list_items(members.latest().text), " ")));
     if (stage_.planted.is(Bug::kDeadlockOnChange) && members.committed().version().counter() != 0 && !recovering_)

@@ -91,7 +91,7 @@ void Server::begin_jobs() {
     }
     if (install_) return;  // what the old ones say does not count any more
     if (store_.log().empty()) fill_batch(options_.sync_bytes_max);
-    if (core_->wants_log_segment()) store_.log().request_next_segment();
+    if (core_->inspect().wants_log_segment()) store_.log().request_next_segment();
     if (!busy(Job::kSegmentJob)) {
         segment_job_ = store_.log().next_segment_job(now().monotonic);
         if (segment_job_) begin(Job::kSegmentJob);
@@ -220,7 +220,7 @@ void Server::hear_of_checkpoint() {
     const auto before = progress_.checkpoint().zxid_durable;
     progress_.update(store_.checkpoint().progress());
     const auto durable = progress_.checkpoint().zxid_durable;
-    if (durable != before) store_.log().release_through(std::min(durable, core_->log_needed()));
+    if (durable != before) store_.log().release_through(std::min(durable, core_->inspect().log_needed()));
     tell_progress();
 }
 
@@ -272,7 +272,7 @@ void Server::open_waiting_snapshots() {
             if (peer == peers_.end()) return;
             peer->second.view = store_.twin().stored();
             auto zxid = peer->second.view->summary.zxid;
-            if (stage_.planted.is(Bug::kSnapshotOlder)) zxid = core_->status().zxid_applied;
+            if (stage_.planted.is(Bug::kSnapshotOlder)) zxid = core_->inspect().status().zxid_applied;
             input([this, link, zxid] {
                 if (peers_.contains(link)) step(core::SnapshotOpened{link, zxid});
             });

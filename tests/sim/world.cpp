@@ -299,7 +299,7 @@ void World::server_down(const Server& server, bool power) {
 
 void World::heal() {
     for (const auto& server : servers_) {
-        if (server->accepts() && !server->status().serving && !server->core().health().refusal)
+        if (server->accepts() && !server->status().serving && !server->core().inspect().health().refusal)
             violated("I-LIVE", "a server that does not serve says that it takes writes");
     }
     stage_.trace.event("all is healed");
@@ -389,7 +389,7 @@ void World::end_sessions() {
     for (const auto& server : servers_)
         if (server->status().ephemerals != 0) violated("I-SESS", "ephemerals are left, and no session");
     for (const auto& server : servers_) {
-        const auto health = server->core().health();
+        const auto health = server->core().inspect().health();
         if (!health.differing.empty() || (health.refusal && health.refusal->kind == wire::RefusalKind::kNotServing))
             violated("I-LIVE", "all is healed, but a server's health record says:\n" + wire::health_lines(health));
     }

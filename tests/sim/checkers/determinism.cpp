@@ -34,7 +34,7 @@ void DeterminismChecker::on_recovery(const Recovery& recovery, const Model&) {
         violated("I-DET",
                  fmt::format("replayed from zxid {:#x} and recovered from {:#x} to {:#x}: {}", from.summary.zxid.value,
                              recovery.checkpoint.summary.zxid.value, recovery.zxid.value, *found));
-    if (recovery.core.status().digest != recovery.state.summary.digest)
+    if (recovery.core.inspect().status().digest != recovery.state.summary.digest)
         violated("I-DET", "the digest of the tree is not that of its images");
     checkpoints_.push_back(recovery.checkpoint);
     if (checkpoints_.size() > kCheckpointsMax) checkpoints_.erase(checkpoints_.begin());

@@ -10,7 +10,7 @@ namespace zabd::sim {
 
 void MembersChecker::on_batch_end(const BatchEnd& end, const Model&) {
     durable_[end.server] = std::max(durable_[end.server], end.disk.log_durable);
-    const auto& members = end.core.members().committed();
+    const auto& members = end.core.inspect().members().committed();
     const auto version = members.version();
     if (std::exchange(known_[end.server], version) == version || version == Zxid{}) return;
     const auto [entry, first] = versions_.try_emplace(version, members);
@@ -36,7 +36,7 @@ void MembersChecker::check_change(const zab::Configuration& before, const zab::C
 }
 
 void MembersChecker::on_recovery(const Recovery& recovery, const Model&) {
-    const auto forgotten = versions_.upper_bound(recovery.core.members().latest().version());
+    const auto forgotten = versions_.upper_bound(recovery.core.inspect().members().latest().version());
     if (forgotten != versions_.end() && forgotten->first <= recovery.zxid)
         violated("I-MEMBERS", fmt::format("server {} starts at {:#x} without version {:#x}", number(recovery.server),
                                           recovery.zxid.value, forgotten->first.value));

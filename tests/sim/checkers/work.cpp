@@ -20,7 +20,7 @@ void WorkChecker::on_committed(const Committed& committed, const Model&) {
 
 void WorkChecker::on_batch_end(const BatchEnd& end, const Model&) {
     auto batch = std::exchange(batch_, {});
-    const bool was_whole = std::exchange(was_whole_, end.core.is_whole());
+    const bool was_whole = std::exchange(was_whole_, end.core.inspect().is_whole());
     if (!std::exchange(judged_, has_role(end.status)) || !has_role(end.status)) return;
     const auto check = [&](std::size_t count, std::uint64_t cost, std::string_view what) {
         constexpr std::size_t kBegunAnyway = 3;  // each grant allows one piece

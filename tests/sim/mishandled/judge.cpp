@@ -20,14 +20,16 @@ void demand(std::string_view invariant, const Server& server, const Writes& has,
 
 Writes writes_of(const Server& server) {
     Writes writes;
-    server.core().for_each_images([&](const StateImages& images) {
+    server.core().inspect().for_each_images([&](const StateImages& images) {
         for (const auto& node : images.nodes)
             if (node.record.czxid != Zxid{}) writes.emplace(node.record.czxid, node.record.name);
     });
     return writes;
 }
 
-bool serves(const Server& server) { return server.up() && server.status().serving && server.core().is_whole(); }
+bool serves(const Server& server) {
+    return server.up() && server.status().serving && server.core().inspect().is_whole();
+}
 
 void Judge::on_start(const Server& server, Writes archived) {
     auto& duties = duties_[server.id()];
@@ -49,7 +51,7 @@ void Judge::check(const Server& server) {
     if (!serves(server) || std::exchange(duties.checked_at, at) == at) return;
 
     auto has = writes_of(server);
-    const auto& members = server.core().members();
+    const auto& members = server.core().inspect().members();
     const bool alone = members.committed().membership.voters().size() == 1;
     demand("I-KEEP", server, has, duties.served_alone, "which it has written alone");
     demand("I-KEEP", server, has, duties.committed, "which it knew to be committed");
@@ -69,7 +71,8 @@ void Judge::check_same_history(const Server& one, const Server& other) {
     if (one.status().digest == other.status().digest) return;
     for (const auto& [server, peer] : {std::pair(&one, &other), std::pair(&other, &one)}) {
         auto due = writes_of(*peer);
-        std::erase_if(due, [end = server->core().zxid_applied()](const auto& write) { return write.first > end; });
+        std::erase_if(due,
+                      [end = server->core().inspect().zxid_applied()](const auto& write) { return write.first > end; });
         demand("I-SPLIT", *server, writes_of(*server), due, fmt::format("which server {} serves", number(peer->id())));
     }
 }

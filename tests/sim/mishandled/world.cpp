@@ -115,7 +115,7 @@ void World::form() {
     if (!run_until(kLeaderWaitMax, [&] { return leader() != nullptr; }))
         violated("I-LIVE", "the ensemble does not grow");
     for (auto& member : std::span(members_).subspan(1))
-        member.usual.config_text = first.core().members().committed().text;
+        member.usual.config_text = first.core().inspect().members().committed().text;
     run_for(seconds(1));
 }
 
@@ -295,7 +295,7 @@ Server* World::leader() const {
     const auto found = std::ranges::find_if(members_, [&](const Member& member) {
         const auto& server = *member.server;
         return serves(server) && server.status().state == core::ServerState::kLeading &&
-               server.core().members().committed().membership.voters().size() == members_.size();
+               server.core().inspect().members().committed().membership.voters().size() == members_.size();
     });
     return found == members_.end() ? nullptr : found->server.get();
 }

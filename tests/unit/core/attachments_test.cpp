@@ -115,14 +115,14 @@ TEST_CASE("Z-66: on full disks reconnects take no space, and old writes still st
     REQUIRE(ensemble.elect());
     const auto lead = ensemble.leader();
     const auto at = ensemble.follower();
-    const auto zxid = ensemble[lead].core().status().zxid_proposed;
+    const auto zxid = ensemble[lead].core().inspect().status().zxid_proposed;
     for (const auto id : {at, lead, ensemble.follower(at), lead, at}) {
         const auto again = ensemble[id].reattach(session);
         REQUIRE(again.id == session.id);
         session = again;
         CHECK(ensemble[id].data_of(session, "/x") == "first");
     }
-    CHECK(ensemble[lead].core().status().zxid_proposed == zxid);
+    CHECK(ensemble[lead].core().inspect().status().zxid_proposed == zxid);
 
     set_room(kUnlimitedRoom);
     auto& other = ensemble[ensemble.follower(at)];
@@ -168,14 +168,14 @@ TEST_CASE("Z-84: a write after which the link breaks each time costs only its cl
     const auto at = ensemble.follower();
     auto& follower = ensemble[at];
     const auto careless = follower.connect(), other = follower.connect();
-    const auto lookings = follower.core().status().counters.lookings;
+    const auto lookings = follower.core().inspect().status().counters.lookings;
     ensemble.delay(at, lead, true);
     follower.ask(careless, 1, OpCode::kCreate, Server::create_request("/large", {}, std::string(2000, 'x')));
     follower.ask(other, 1, OpCode::kCreate, Server::create_request("/small"));
     ensemble.delay(at, lead, false);
     ensemble.pass(1s);
     CHECK(follower.closed(careless));
-    CHECK(follower.core().status().counters.lookings - lookings == options.sends_max);
+    CHECK(follower.core().inspect().status().counters.lookings - lookings == options.sends_max);
     REQUIRE_FALSE(follower.closed(other));
     CHECK(follower.next(other).header.error == ErrorCode::kOk);
 }

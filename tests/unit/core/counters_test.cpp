@@ -10,7 +10,7 @@ using wire::OpCode;
 
 namespace {
 
-core::Counters counters_of(Server& server) { return server.core().status().counters; }
+core::Counters counters_of(Server& server) { return server.core().inspect().status().counters; }
 
 }  // namespace
 
@@ -94,10 +94,10 @@ TEST_CASE("syncs are pending on the leader until a quorum has confirmed it", "[c
     for (int n = 1; n <= 3; ++n) ensemble.delay(n, led, n != led);
     leader.ask(session, 1, OpCode::kSync, wire::NullablePathRequest{"/"});
     leader.ask(session, 2, OpCode::kSync, wire::NullablePathRequest{"/"});
-    CHECK(leader.core().status().syncs_pending == 2);
+    CHECK(leader.core().inspect().status().syncs_pending == 2);
     for (int n = 1; n <= 3; ++n) ensemble.delay(n, led, false);
     CHECK(leader.pending(session) == 2);
-    CHECK(leader.core().status().syncs_pending == 0);
+    CHECK(leader.core().inspect().status().syncs_pending == 0);
 }
 
 TEST_CASE("watches are counted by the event that fires them", "[core][counters]") {

@@ -12,10 +12,10 @@ TEST_CASE("a connection leaves nothing behind but its session, whichever side en
     server.ask(session, 2, wire::OpCode::kCreate, Server::create_request("/a"));
     if (by_server) server.send(session.connection, "x");
     CHECK(server.closed(session) == by_server);
-    CHECK(server.core().status().watches == (by_server ? 0U : 1U));
+    CHECK(server.core().inspect().status().watches == (by_server ? 0U : 1U));
 
     server.disconnect(session.connection);
-    const auto status = server.core().status();
+    const auto status = server.core().inspect().status();
     CHECK(status.connections + status.watches + status.outstanding == 0);
     CHECK(status.sessions == 1);
     CHECK(status.counters.connections_dropped == (by_server ? 0U : 1U));

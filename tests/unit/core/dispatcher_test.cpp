@@ -16,7 +16,7 @@ TEST_CASE("held frames are executed in order, and only a ping overtakes them", "
     server.ask(session, 2, wire::OpCode::kCreate, Server::create_request("/a"));
     server.ask(session, wire::kXidPing, wire::OpCode::kPing);
     REQUIRE(server.pending(session) == 1);
-    CHECK(server.core().outstanding() == 2);
+    CHECK(server.core().inspect().outstanding() == 2);
 
     server.step(SendBuffersFull{false});
     for (const Xid xid : {wire::kXidPing, 1, 2}) CHECK(server.next(session).header.xid == xid);

@@ -44,7 +44,7 @@ public:
     [[nodiscard]] Server& operator[](Number n) { return *servers_.at(n); }
     [[nodiscard]] Number leader() const {
         for (const auto& [n, server] : servers_) {
-            const auto status = server->core().status();
+            const auto status = server->core().inspect().status();
             if (server_is_up(n) && status.serving && status.state == ServerState::kLeading) return n;
         }
         return 0;
@@ -52,12 +52,12 @@ public:
     /// Any of those that follow.
     [[nodiscard]] Number follower(Number besides = 0) const {
         for (const auto& [n, server] : servers_) {
-            const auto status = server->core().status();
+            const auto status = server->core().inspect().status();
             if (n != besides && status.serving && status.state == ServerState::kFollowing) return n;
         }
         return 0;
     }
-    [[nodiscard]] bool serves(Number n) const { return servers_.at(n)->core().status().serving; }
+    [[nodiscard]] bool serves(Number n) const { return servers_.at(n)->core().inspect().status().serving; }
 
     /// Time passes for all, in small steps.
     void pass(Millis time) {
@@ -117,7 +117,7 @@ public:
     [[nodiscard]] bool same_state() const {
         std::set<std::pair<std::uint64_t, std::size_t>> states;
         for (const auto& [n, server] : servers_) {
-            const auto status = server->core().status();
+            const auto status = server->core().inspect().status();
             server->core().check_invariants();
             states.insert({status.digest, status.sessions});
         }

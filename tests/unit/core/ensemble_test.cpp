@@ -18,10 +18,10 @@ TEST_CASE("three servers elect one, and all serve", "[core][ensemble]") {
     REQUIRE(ensemble.elect());
     CHECK(ensemble.same_state());
     const auto follower = ensemble.follower();
-    const auto status = ensemble[follower].core().status();
+    const auto status = ensemble[follower].core().inspect().status();
     CHECK(status.leader == ServerId{static_cast<std::uint8_t>(ensemble.leader())});
     CHECK(status.elections == 1);
-    CHECK(ensemble[ensemble.leader()].core().status().followers_synced == 2);
+    CHECK(ensemble[ensemble.leader()].core().inspect().status().followers_synced == 2);
     CHECK(ensemble[ensemble.leader()].count(core::Event::Kind::kRole, "leading epoch=1") == 1);
     CHECK(ensemble[follower].count(core::Event::Kind::kRole, "following leader=") == 1);
 }
@@ -102,15 +102,15 @@ TEST_CASE("Z-14: a follower answers before its own sync, and its checkpoint wait
     REQUIRE(ensemble.elect());
     auto& follower = ensemble[ensemble.follower()];
     const auto session = follower.connect();
-    const auto before = follower.core().status();
+    const auto before = follower.core().inspect().status();
     follower.set_disk_syncs(false);
     CHECK(follower.create(session, "/a") == ErrorCode::kOk);
     follower.step(core::FlushImages{});
     CHECK(follower.checkpoints().back().zxid <= before.zxid_applied);
-    CHECK(follower.core().status().zxid_logged == before.zxid_applied);
-    CHECK(follower.core().status().digest_logged == before.digest);
+    CHECK(follower.core().inspect().status().zxid_logged == before.zxid_applied);
+    CHECK(follower.core().inspect().status().digest_logged == before.digest);
     follower.sync_disk();
-    CHECK(follower.checkpoints().back().zxid == follower.core().zxid_applied());
+    CHECK(follower.checkpoints().back().zxid == follower.core().inspect().zxid_applied());
 }
 
 TEST_CASE("Z-35: a sync through a follower is answered once that has applied what the leader had", "[core][ensemble]") {
@@ -201,9 +201,10 @@ TEST_CASE("on a full disk a leader refuses forwarded writes too", "[core][ensemb
     CHECK(follower.create(session, "/b") == ErrorCode::kSystemError);
     CHECK(follower.data_of(session, "/b") == std::nullopt);
 
-    const auto refusal = follower.core().status().zxid_applied;
+    const auto refusal = follower.core().inspect().status().zxid_applied;
     CHECK(follower.create(session, "/b") == ErrorCode::kSystemError);
-    CHECK(follower.core().status().zxid_applied == refusal);  // both disks are full, so it has not asked again
+    CHECK(follower.core().inspect().status().zxid_applied ==
+          refusal);  // both disks are full, so it has not asked again
     follower.set_log_room(kUnlimitedRoom);
     ensemble[ensemble.leader()].set_log_room(kUnlimitedRoom);
     CHECK(follower.create(session, "/b") == ErrorCode::kOk);
@@ -218,9 +219,9 @@ TEST_CASE("a follower applies nothing while its checkpoint has no memory left", 
     follower.set_disk_syncs(false);
     follower.step(LogReportsDelayed{});
     REQUIRE(leader.create(session, "/a") == ErrorCode::kOk);
-    CHECK(follower.core().zxid_applied() < leader.core().zxid_applied());
+    CHECK(follower.core().inspect().zxid_applied() < leader.core().inspect().zxid_applied());
     follower.set_disk_syncs(true);
-    CHECK(follower.core().zxid_applied() == leader.core().zxid_applied());
+    CHECK(follower.core().inspect().zxid_applied() == leader.core().inspect().zxid_applied());
 }
 
 TEST_CASE("a follower pauses clients while too much of theirs is not answered", "[core][ensemble][bounds]") {

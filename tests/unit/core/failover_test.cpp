@@ -117,7 +117,7 @@ TEST_CASE("a leader that stepped down answers nothing until it serves again", "[
     leader.ask(session, 2, OpCode::kGetData, wire::ReadRequest{"/q", false});
     ensemble.pass(200ms);
     CHECK(ensemble.elect());  // the others
-    CHECK(leader.core().status().state == core::ServerState::kLooking);
+    CHECK(leader.core().inspect().status().state == core::ServerState::kLooking);
     CHECK(leader.pending(session) == 0);
     const auto other = ensemble.leader();
     const auto writer = ensemble[other].connect();
@@ -148,7 +148,7 @@ TEST_CASE("a session that was being opened when the leader was lost is opened by
     ensemble.pass(100ms);
     CHECK(follower.connect_reply(opening.connection));
     CHECK(follower.next(opening).header.xid == 1);
-    CHECK(follower.core().status().sessions == 1);
+    CHECK(follower.core().inspect().status().sessions == 1);
 }
 
 TEST_CASE("without a leader clients are held for a while, then let go; new ones are turned away",
@@ -184,7 +184,7 @@ TEST_CASE("a member that hears nobody keeps its role, unless it can serve read-o
     for (Ensemble::Number other = 1; other <= 3; ++other)
         if (other != at) ensemble.delay(at, other, true), ensemble.delay(other, at, true);
     ensemble.pass(4s);
-    const auto status = ensemble[at].core().status();
+    const auto status = ensemble[at].core().inspect().status();
     CHECK(status.partitioned == !options.read_only_enabled);
     CHECK((status.state == core::ServerState::kReadOnly) == options.read_only_enabled);
 }
@@ -237,14 +237,14 @@ TEST_CASE("Z-66: a snapshot under a follower's clients may hide that they have m
     leader.ask(writer, 2, OpCode::kDelete, wire::VersionedRequest{"/gone", -1});
     leader.next_reply(writer);
     ensemble.pass(100ms);
-    const auto compacted = leader.core().status().zxid_applied;
+    const auto compacted = leader.core().inspect().status().zxid_applied;
     leader.begin_log_at(compacted);
 
     ensemble.rejoin(at);
     ensemble.delay(at, lead, false);
     REQUIRE(ensemble.elect());
     ensemble.pass(100ms);
-    CHECK(leader.core().status().counters.syncs_snapshot == 1);
+    CHECK(leader.core().inspect().status().counters.syncs_snapshot == 1);
     CHECK(follower.checkpoint().zxid() >= compacted);
     CHECK(ensemble.same_state());
     CHECK(follower.closed(watcher));
@@ -280,29 +280,29 @@ TEST_CASE("a member that has evicted its tree for a snapshot serves nothing, and
     ensemble.pass(1s);
     ensemble.isolate(at);
     REQUIRE(leader.create(writer, "/new") == ErrorCode::kOk);
-    REQUIRE(ensemble.await([&] { return member().status().state == core::ServerState::kReadOnly; }));
-    leader.begin_log_at(leader.core().zxid_applied());
-    const auto digest = member().status().digest;
+    REQUIRE(ensemble.await([&] { return member().inspect().status().state == core::ServerState::kReadOnly; }));
+    leader.begin_log_at(leader.core().inspect().zxid_applied());
+    const auto digest = member().inspect().status().digest;
 
     ensemble.cut_snapshots(true);
     ensemble.rejoin(at);
-    REQUIRE(ensemble.await([&] { return member().residence() == core::Residence::kEvicted; }));
-    CHECK(member().status().state != core::ServerState::kReadOnly);
-    CHECK(member().status().digest == digest);
+    REQUIRE(ensemble.await([&] { return member().inspect().residence() == core::Residence::kEvicted; }));
+    CHECK(member().inspect().status().state != core::ServerState::kReadOnly);
+    CHECK(member().inspect().status().digest == digest);
     CHECK(member().inspect().node("/old", {}).error == core::kTreeEvicted);
-    CHECK_FALSE(member().unapplied_records());  // so nobody writes the files anew from memory
+    CHECK_FALSE(member().inspect().unapplied_records());  // so nobody writes the files anew from memory
 
     ensemble.isolate(at);
     ensemble.cut_snapshots(false);
     ensemble.rejoin(at);
     ensemble.pass(5s);
-    CHECK(member().residence() == core::Residence::kAbandoned);
-    CHECK(member().status().state == core::ServerState::kLooking);
+    CHECK(member().inspect().residence() == core::Residence::kAbandoned);
+    CHECK(member().inspect().status().state == core::ServerState::kLooking);
 
     ensemble[at].step(core::FlushImages{});
     ensemble.delay(ensemble.leader(), at, true);
     ensemble.restart(at);
-    CHECK(member().status().digest == digest);
+    CHECK(member().inspect().status().digest == digest);
     ensemble.delay(ensemble.leader(), at, false);
     REQUIRE(ensemble.elect());
     CHECK(member().inspect().node("/new", {}).error == ErrorCode::kOk);

@@ -95,10 +95,10 @@ TEST_CASE_METHOD(Saturated, "a new session and a small write overtake a backlog"
 TEST_CASE_METHOD(Saturated, "a session does not age while its client is not read, until the connection ends",
                  "[core][flow]") {
     server.advance(20s);
-    CHECK(server.core().status().sessions_expired == 0);
+    CHECK(server.core().inspect().status().sessions_expired == 0);
     server.disconnect(heavy.connection);
     server.advance(6s);
-    CHECK(server.core().status().sessions_expired == 1);
+    CHECK(server.core().inspect().status().sessions_expired == 1);
 }
 
 TEST_CASE("many clients with small writes leave the shell memory to read a large one", "[core][flow]") {
@@ -112,7 +112,7 @@ TEST_CASE("many clients with small writes leave the shell memory to read a large
     for (const auto& writer : writers)
         for (Xid xid = 1; !server.paused(writer); ++xid)
             server.ask(writer, xid, OpCode::kSetData, wire::SetDataRequest{"/", data, -1});
-    CHECK(server.core().write_bytes() < options.in_flight_bytes_max - (1 << 20));
+    CHECK(server.core().inspect().write_bytes() < options.in_flight_bytes_max - (1 << 20));
 }
 
 TEST_CASE("a session does not age while the shell has no memory for its frame", "[core][flow]") {
@@ -130,9 +130,9 @@ TEST_CASE("the time before a start does not age a recovered session", "[core][fl
     before.advance(1s);
     auto server = Server::recovered_from(before);
     server.advance(4000ms);
-    CHECK(server.core().status().sessions == 1);
+    CHECK(server.core().inspect().status().sessions == 1);
     server.advance(10ms);
-    CHECK(server.core().status().sessions == 0);
+    CHECK(server.core().inspect().status().sessions == 0);
 }
 
 TEST_CASE("a session has as much time left after a pause of the server as before", "[core][flow]") {

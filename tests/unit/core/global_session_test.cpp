@@ -42,8 +42,8 @@ TEST_CASE("the leader ends silent sessions, and hears of the others by its learn
     CHECK_FALSE(follower.closed(lively));
     CHECK(follower.data_of(lively, "/lively").has_value());
     CHECK_FALSE(follower.data_of(lively, "/silent").has_value());
-    CHECK(ensemble[ensemble.leader()].core().status().sessions_expired == 1);
-    CHECK(follower.core().status().sessions_expired == 0);
+    CHECK(ensemble[ensemble.leader()].core().inspect().status().sessions_expired == 1);
+    CHECK(follower.core().inspect().status().sessions_expired == 0);
     CHECK(ensemble.same_state());
 }
 
@@ -76,8 +76,8 @@ TEST_CASE("Z-63: a session whose server is gone ends with its ephemerals, on eve
     REQUIRE(ensemble.elect());
     ensemble.pass(10s);
     auto& server = ensemble[ensemble.follower()];
-    CHECK(server.core().status().ephemerals == 0);
-    CHECK(server.core().status().sessions == 0);
+    CHECK(server.core().inspect().status().ephemerals == 0);
+    CHECK(server.core().inspect().status().sessions == 0);
     ensemble.rejoin(lead);
     REQUIRE(ensemble.elect());
     CHECK(ensemble.same_state());
@@ -192,8 +192,8 @@ TEST_CASE("Z-62: a session closed through a follower goes everywhere, with all i
     CHECK(follower.next(session).header.error == ErrorCode::kOk);
     CHECK(follower.closed(session));
     for (const auto n : {1, 2, 3}) {
-        CHECK(ensemble[n].core().status().ephemerals == 0);
-        CHECK(ensemble[n].core().status().sessions == 0);
+        CHECK(ensemble[n].core().inspect().status().ephemerals == 0);
+        CHECK(ensemble[n].core().inspect().status().sessions == 0);
     }
     CHECK(ensemble.same_state());
 }
@@ -218,7 +218,7 @@ TEST_CASE("Z-65: that a session has ended is told once its end can be seen there
     const auto reply = follower.connect_reply(early.connection);
     REQUIRE(reply);
     CHECK(reply->session == SessionId::kNone);
-    CHECK(follower.core().status().ephemerals == 0);
+    CHECK(follower.core().inspect().status().ephemerals == 0);
 }
 
 TEST_CASE("Z-67: a server that starts again with its clock set back gives no session id twice",
@@ -258,7 +258,7 @@ TEST_CASE("a member without a history shows no reader its empty tree", "[core][e
     Ensemble ensemble(3, options);
     ensemble.isolate(1);
     ensemble.pass(5s);
-    CHECK(ensemble[1].core().status().state == core::ServerState::kLooking);
+    CHECK(ensemble[1].core().inspect().status().state == core::ServerState::kLooking);
     CHECK(ensemble[1].closed(connect_read_only(ensemble[1], true)));
 }
 
@@ -274,7 +274,7 @@ TEST_CASE("a member that has applied nothing of its log shows no reader its empt
     for (const auto other : {1, 2, 3})
         if (other != at) ensemble.isolate(other);
     ensemble.restart(at);
-    REQUIRE(ensemble[at].core().zxid_applied() == Zxid{});
+    REQUIRE(ensemble[at].core().inspect().zxid_applied() == Zxid{});
     ensemble.pass(5s);
     CHECK(ensemble[at].closed(connect_read_only(ensemble[at], true)));
 }
@@ -291,7 +291,7 @@ TEST_CASE("each change of role is reported with its leader and epoch", "[core][e
         return roles;
     };
     const auto at = ensemble.follower();
-    const auto status = ensemble[at].core().status();
+    const auto status = ensemble[at].core().inspect().status();
     REQUIRE(status.leader);
     CHECK(roles_of(ensemble[ensemble.leader()]).back() ==
           std::tuple(ServerState::kLeading, status.leader, status.epoch));
@@ -317,7 +317,7 @@ TEST_CASE("without a leader clients that asked for it may read", "[core][ensembl
     REQUIRE(server.create(writer, "/a", {}, "1") == ErrorCode::kOk);
     ensemble.isolate(at);
     ensemble.pass(2100ms);
-    CHECK(server.core().status().state == core::ServerState::kReadOnly);
+    CHECK(server.core().inspect().status().state == core::ServerState::kReadOnly);
     CHECK(server.closed(writer));
     CHECK(server.closed(connected));  // it was told that it may write
     const auto reader = connect_read_only(server, true, &connected);
@@ -326,10 +326,10 @@ TEST_CASE("without a leader clients that asked for it may read", "[core][ensembl
     CHECK(server.create(reader, "/b") == ErrorCode::kNotReadOnly);
 
     CHECK(server.closed(connect_read_only(server, false)));
-    const auto sessions = server.core().status().sessions;
+    const auto sessions = server.core().inspect().status().sessions;
     const auto local = connect_read_only(server, true);
     CHECK(local.id != SessionId::kNone);
-    CHECK(server.core().status().sessions == sessions);
+    CHECK(server.core().inspect().status().sessions == sessions);
     CHECK(server.data_of(local, "/a") == "1");
     server.ask(local, 3, OpCode::kSync, wire::NullablePathRequest{"/"});
     CHECK(server.next(local).header.error == ErrorCode::kNotReadOnly);

@@ -8,7 +8,7 @@ namespace zabd::core::test {
 namespace {
 
 std::string refusal_name(Server& server) {
-    const auto refusal = server.core().health().refusal;
+    const auto refusal = server.core().inspect().health().refusal;
     return refusal ? std::string(wire::kind_name(refusal->kind)) : "none";
 }
 
@@ -30,7 +30,7 @@ TEST_CASE("the health record warns of memory before it refuses", "[core][health]
     const auto session = server.connect();
     bool warned = false;
     for (int n = 0; refusal_name(server) == "none"; ++n) {
-        warned = server.core().health().warning(wire::WarningKind::kMemory) != nullptr;
+        warned = server.core().inspect().health().warning(wire::WarningKind::kMemory) != nullptr;
         REQUIRE(server.create(session, "/" + std::to_string(n), {}, std::string(1024, 'x')) == wire::ErrorCode::kOk);
         server.advance(Millis(100));
     }
@@ -80,14 +80,18 @@ TEST_CASE("a voter is unheard while its election link is blocked", "[core][healt
     Ensemble ensemble(3);
     REQUIRE(ensemble.elect());
     const auto one = ensemble.follower(), other = ensemble.follower(one);
-    const auto other_id = ensemble[other].core().health().id;
-    const auto unheard_later = [&] { return ensemble.pass(Millis(7000)), ensemble[one].core().health().unheard; };
+    const auto other_id = ensemble[other].core().inspect().health().id;
+    const auto unheard_later = [&] {
+        return ensemble.pass(Millis(7000)), ensemble[one].core().inspect().health().unheard;
+    };
     ensemble[one].step(ElectionLink{other_id, false});  // a link that only breaks is renewed
-    ensemble[other].step(ElectionLink{ensemble[one].core().health().id, false});
+    ensemble[other].step(ElectionLink{ensemble[one].core().inspect().health().id, false});
     CHECK(unheard_later().empty());
     ensemble.delay(other, one, true);
     CHECK(unheard_later() == std::set{other_id});
-    CHECK(wire::parse_health_lines(health_lines(ensemble[one].core().health())).value().unheard.contains(other_id));
+    CHECK(wire::parse_health_lines(health_lines(ensemble[one].core().inspect().health()))
+              .value()
+              .unheard.contains(other_id));
     ensemble.delay(other, one, false);
     CHECK(unheard_later().empty());
 }

@@ -33,16 +33,16 @@ TEST_CASE("an address that guesses the super user's password waits for the rest 
 TEST_CASE("after a renewal of the key, former passwords hold only for a while", "[core][login]") {
     Server server;
     const auto former = server.connect(40'000);
-    const auto before = server.core().status();
+    const auto before = server.core().inspect().status();
     server.step(RotateKey{{1, 2, 3}});
-    CHECK(server.core().status().zxid_applied > before.zxid_applied);
-    CHECK(server.core().status().nodes == before.nodes);
+    CHECK(server.core().inspect().status().zxid_applied > before.zxid_applied);
+    CHECK(server.core().inspect().status().nodes == before.nodes);
     server.advance(5s);
     REQUIRE(server.closed(former));
     auto renewed = server.reattach(former);
     CHECK(renewed.id == former.id);
     CHECK(renewed.password != former.password);
-    while (!server.core().why_cannot_rotate_key().empty()) {
+    while (!server.core().inspect().why_cannot_rotate_key().empty()) {
         server.advance(1s);
         server.ask(renewed, wire::kXidPing, wire::OpCode::kPing);
     }

@@ -57,7 +57,7 @@ struct Pair {
     void create(std::string_view path) { REQUIRE(server.create(other, path) == ErrorCode::kOk); }
 
     void leave() {
-        seen = server.core().status().zxid_applied;
+        seen = server.core().inspect().status().zxid_applied;
         server.disconnect(watcher.connection);
     }
     Heard come_back(wire::SetWatches2Request watches) {
@@ -87,7 +87,7 @@ TEST_CASE("persistent watches get what was missed, once and in order, and then w
     pair.create("/a");
     pair.create("/a/b");
     pair.leave();
-    const auto first = pair.server.core().status().zxid_applied;
+    const auto first = pair.server.core().inspect().status().zxid_applied;
     pair.set("/a/b");
     pair.remove("/a/b");
     pair.create("/a/b");
@@ -199,7 +199,7 @@ TEST_CASE("without a history, what was missed is missed", "[core][watches]") {
 TEST_CASE("a restart knows the events of the transactions that it finds in the log", "[core][watches]") {
     Pair pair;
     pair.create("/a");
-    const auto seen = pair.server.core().status().zxid_applied;
+    const auto seen = pair.server.core().inspect().status().zxid_applied;
     pair.set("/a");
     auto after = Server::recovered_from(pair.server);
     const auto watcher = after.reattach(pair.watcher, seen);

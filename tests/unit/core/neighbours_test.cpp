@@ -43,10 +43,10 @@ TEST_CASE("nobody sees half of the end of a large session, and pings are answere
     Server server(small_steps());
     const auto large = server.connect(), other = server.connect();
     create_many(server, large, CreateMode::kEphemeral);
-    const auto before = server.core().status();
+    const auto before = server.core().inspect().status();
     server.set_goes_on(false);
     server.ask(large, 9, OpCode::kCloseSession);
-    REQUIRE_FALSE(server.core().is_whole());
+    REQUIRE_FALSE(server.core().inspect().is_whole());
     const auto checkpoints = server.checkpoints().size();
 
     ask_read(server, other, 5, OpCode::kGetChildren, "/many");
@@ -54,9 +54,9 @@ TEST_CASE("nobody sees half of the end of a large session, and pings are answere
     server.ask(other, wire::kXidPing, OpCode::kPing);
     CHECK(server.next(other).header.zxid == before.zxid_applied);
     int steps = 0;
-    for (; !server.core().is_whole(); server.go_on(), ++steps) {
+    for (; !server.core().inspect().is_whole(); server.go_on(), ++steps) {
         REQUIRE(server.pending(other) == 0);
-        REQUIRE(server.core().status().digest == before.digest);
+        REQUIRE(server.core().inspect().status().digest == before.digest);
         REQUIRE(server.checkpoints().size() == checkpoints);
     }
     CHECK(steps >= 5);
@@ -66,7 +66,7 @@ TEST_CASE("nobody sees half of the end of a large session, and pings are answere
     CHECK(listed.as<wire::NamesReply>().names.empty());
     CHECK(server.next(other).header.error == ErrorCode::kOk);
     server.core().check_invariants();
-    CHECK(Server::recovered_from(server).core().status().digest == server.core().status().digest);
+    CHECK(Server::recovered_from(server).core().inspect().status().digest == server.core().inspect().status().digest);
 }
 
 TEST_CASE("a write waits for the end of a large session that is in flight, and a read does not", "[core][neighbours]") {
@@ -90,10 +90,10 @@ TEST_CASE("large sessions expire on all members of an ensemble, which keeps its 
         for (int i = 0; i < 100; ++i)
             REQUIRE(follower.create(session, "/e-", CreateMode::kEphemeralSequential) == ErrorCode::kOk);
     }
-    const auto epoch = follower.core().status().epoch;
-    REQUIRE(ensemble.await([&] { return follower.core().status().sessions == 0; }));
-    CHECK(follower.core().status().ephemerals == 0);
-    CHECK(follower.core().status().epoch == epoch);
+    const auto epoch = follower.core().inspect().status().epoch;
+    REQUIRE(ensemble.await([&] { return follower.core().inspect().status().sessions == 0; }));
+    CHECK(follower.core().inspect().status().ephemerals == 0);
+    CHECK(follower.core().inspect().status().epoch == epoch);
     CHECK(ensemble.same_state());
 }
 
@@ -145,7 +145,7 @@ TEST_CASE("a session with few ephemerals but long paths ends without a list of t
                 ErrorCode::kOk);
     server.ask(session, 9, OpCode::kCloseSession);
     CHECK(server.log().back().txn.size() < 100);
-    CHECK(server.core().status().ephemerals == 0);
+    CHECK(server.core().inspect().status().ephemerals == 0);
 }
 
 TEST_CASE("a listing waits until the send buffers have room for it, and is refused if they never will",
@@ -225,7 +225,7 @@ TEST_CASE("a client's reads are executed as fast as it takes their answers, also
     server.set_disk_syncs(true);
     CHECK(server.pending(slow) <= 12);
     CHECK(server.paused(slow));
-    CHECK(server.core().unfinished() == core::Unfinished::kSlowClients);
+    CHECK(server.core().inspect().unfinished() == core::Unfinished::kSlowClients);
     CHECK(server.create(other, "/other") == ErrorCode::kOk);
     CHECK_FALSE(server.paused(other));
 
@@ -297,12 +297,12 @@ TEST_CASE("the watches of a connection that has gone are removed in slices, and 
         server.ask(gone, 1, OpCode::kExists, wire::ReadRequest{"/" + std::to_string(i), true});
     server.set_goes_on(false);
     server.disconnect(gone.connection);
-    CHECK(server.core().status().watches > kMany / 2);
+    CHECK(server.core().inspect().status().watches > kMany / 2);
     server.advance(0ms);
     CHECK(server.create(other, "/0") == ErrorCode::kOk);
     server.set_goes_on(true);
-    CHECK(server.core().status().watches == 0);
-    CHECK(server.core().status().watch_bytes == 0);
+    CHECK(server.core().inspect().status().watches == 0);
+    CHECK(server.core().inspect().status().watch_bytes == 0);
     CHECK(server.pending(gone) == kMany);
 }
 
@@ -375,8 +375,8 @@ TEST_CASE("writes in flight count against the memory", "[core][memory]") {
         server.ask(session, i, OpCode::kCreate,
                    Server::create_request("/" + std::to_string(i), {}, std::string(1000, 'x')));
     server.set_disk_syncs(true);
-    CHECK(server.core().status().state_bytes <= 100'000);
-    CHECK(server.core().status().state_bytes > 80'000);
+    CHECK(server.core().inspect().status().state_bytes <= 100'000);
+    CHECK(server.core().inspect().status().state_bytes > 80'000);
 }
 
 TEST_CASE("watches get the memory that the tree leaves, and give way when it grows", "[core][memory]") {

@@ -74,7 +74,7 @@ TEST_CASE("sync waits until what was proposed before it is applied", "[core][ord
 TEST_CASE("sync and reads take no zxid, failed writes and empty multis do", "[core][order]") {
     Server server;
     const auto session = server.connect();
-    const auto zxid = [&] { return server.core().status().zxid_applied.value; };
+    const auto zxid = [&] { return server.core().inspect().status().zxid_applied.value; };
     const auto before = zxid();
     server.ask(session, 1, OpCode::kSync, wire::NullablePathRequest{"/"});
     get(server, session, 2, "/");
@@ -218,7 +218,7 @@ TEST_CASE("what waits on a connection that is closed meanwhile is dropped, and i
     server.ask(session, 4, OpCode::kSync, wire::NullablePathRequest{"/"});
     server.ask(session, 5, static_cast<OpCode>(999));
     CHECK(server.next(session).header.error == ErrorCode::kUnimplemented);
-    CHECK(server.core().status().outstanding == 0);
+    CHECK(server.core().inspect().status().outstanding == 0);
     server.set_disk_syncs(true);
     CHECK(server.pending(session) == 0);
     const auto again = server.reattach(session);
@@ -235,7 +235,7 @@ TEST_CASE("N-13: the answer to a client that is gone goes nowhere", "[core]") {
     server.disconnect(gone.connection);
     server.sync_disk();
     CHECK(server.pending(gone) == 0);
-    CHECK(server.core().status().outstanding == 0);
+    CHECK(server.core().inspect().status().outstanding == 0);
     server.set_disk_syncs(true);
     const auto again = server.reattach(gone);
     CHECK(server.data_of(again, "/a").has_value());
@@ -253,7 +253,7 @@ TEST_CASE("the same inputs give the same bytes", "[core][determinism]") {
             server.advance(1ms);
         }
         server.ask(a, 999, OpCode::kCloseSession);
-        return std::pair(server.transcript(), server.core().status().digest);
+        return std::pair(server.transcript(), server.core().inspect().status().digest);
     };
     CHECK(run() == run());
 }
@@ -267,8 +267,8 @@ TEST_CASE("looking ahead at any bytes changes nothing", "[core][order]") {
         frames += wire::encoded(wire::encoded(wire::RequestHeader{xid, wire::OpCode::kDelete}) +
                                 wire::encoded(wire::VersionedRequest{"/a", -1}));
     for (std::size_t cut = 0; cut < frames.size(); ++cut) {
-        server.core().expect(frames.substr(0, cut));
-        server.core().expect(frames.substr(cut));
+        server.core().prefetch(frames.substr(0, cut));
+        server.core().prefetch(frames.substr(cut));
     }
     CHECK(server.data_of(session, "/a") == "data");
 }

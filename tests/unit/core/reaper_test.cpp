@@ -96,11 +96,11 @@ TEST_CASE("TTL nodes are paced only if that is asked for", "[core][reaper]") {
     options.ttl_nodes_are_paced = GENERATE(false, true);
     Server server(options);
     const auto session = server.connect(40'000);
-    const auto nodes = server.core().status().nodes;
+    const auto nodes = server.core().inspect().status().nodes;
     for (const auto path : {"/a", "/b", "/c"}) create_ttl(server, session, path, 5000ms);
     server.advance(5000ms);
     server.advance(1ms);
-    CHECK(server.core().status().nodes == nodes + (options.ttl_nodes_are_paced ? 2 : 0));
+    CHECK(server.core().inspect().status().nodes == nodes + (options.ttl_nodes_are_paced ? 2 : 0));
 }
 
 TEST_CASE("a TTL node is proposed once until that is applied or the leader is lost", "[core][reaper]") {
@@ -157,10 +157,10 @@ TEST_CASE("deletions by the reaper are paced and are seen by watches", "[core][r
     server.pause(60'000ms - 1ms);
     server.ask(session, -2, OpCode::kPing);
     server.next_reply(session);
-    const auto nodes = server.core().status().nodes;
+    const auto nodes = server.core().inspect().status().nodes;
     server.advance(1ms);
-    CHECK(server.core().status().nodes == nodes - 1);
+    CHECK(server.core().inspect().status().nodes == nodes - 1);
     CHECK(server.next(session).as<wire::WatcherEvent>().type == wire::EventType::kNodeDeleted);
     server.advance(1000ms);
-    CHECK(server.core().status().nodes == nodes - 2);
+    CHECK(server.core().inspect().status().nodes == nodes - 2);
 }

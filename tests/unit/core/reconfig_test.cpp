@@ -44,7 +44,7 @@ struct MovingMember {
         const auto check = ensemble.line_checks(at).at(index);
         ensemble[at].step(LineChecked{check.link, check.number, objection});
     }
-    bool has_moved() { return ensemble[ensemble.leader()].core().members().latest().text.contains(":4"); }
+    bool has_moved() { return ensemble[ensemble.leader()].core().inspect().members().latest().text.contains(":4"); }
 
     Ensemble ensemble;
     Xid xid = 0;

@@ -46,9 +46,9 @@ TEST_CASE("replaying the log gives the same state", "[core][recovery]") {
     Server before;
     work(before, seed);
     auto after = Server::recovered_from(before);
-    CHECK(after.core().status().zxid_applied == before.core().status().zxid_applied);
-    CHECK(after.core().status().digest == before.core().status().digest);
-    CHECK(after.core().status().sessions == 1);
+    CHECK(after.core().inspect().status().zxid_applied == before.core().inspect().status().zxid_applied);
+    CHECK(after.core().inspect().status().digest == before.core().inspect().status().digest);
+    CHECK(after.core().inspect().status().sessions == 1);
     after.core().check_invariants();
 }
 
@@ -69,8 +69,8 @@ TEST_CASE("the images put to the checkpoint are the state at their zxid, and the
         core::Outputs out;
         for (const auto& record : before.log())
             if (record.zxid > zxid) core.step(core::LogRecovered{record.zxid, record.txn}, out);
-        CHECK(core.status().digest == before.core().status().digest);
-        CHECK(core.status().sessions == before.core().status().sessions);
+        CHECK(core.inspect().status().digest == before.core().inspect().status().digest);
+        CHECK(core.inspect().status().sessions == before.core().inspect().status().sessions);
         core.check_invariants();
     }
 }
@@ -98,7 +98,7 @@ TEST_CASE("Z-46: before the counter runs out the next epoch begins at counter 1"
     const std::vector<Zxid> expected{Zxid::of(0, 1), Zxid::of(0, 2), Zxid::of(0, 3), Zxid::of(0, 4), Zxid::of(0, 5),
                                      Zxid::of(1, 1), Zxid::of(1, 2), Zxid::of(1, 3), Zxid::of(1, 4)};
     CHECK(zxids == expected);
-    CHECK(server.core().status().zxid_applied == Zxid::of(1, 4));
+    CHECK(server.core().inspect().status().zxid_applied == Zxid::of(1, 4));
 }
 
 TEST_CASE("zxids go on counting across restarts, in epoch 0", "[core][recovery]") {
@@ -107,7 +107,7 @@ TEST_CASE("zxids go on counting across restarts, in epoch 0", "[core][recovery]"
     REQUIRE(before.create(session, "/a") == ErrorCode::kOk);
     auto after = Server::recovered_from(before);
     after.connect();
-    CHECK(after.core().status().zxid_applied == Zxid::of(0, 3));
+    CHECK(after.core().inspect().status().zxid_applied == Zxid::of(0, 3));
 }
 
 TEST_CASE("changes wait for the image interval, unless they are many or asked for", "[core][recovery][checkpoint]") {
@@ -125,6 +125,6 @@ TEST_CASE("changes wait for the image interval, unless they are many or asked fo
         server.advance(1ms);
     }
     CHECK(server.checkpoints().size() == 2);
-    CHECK(server.checkpoint().zxid() == server.core().zxid_applied());
-    CHECK(server.checkpoint().recovered().state.tree.digest() == server.core().status().digest);
+    CHECK(server.checkpoint().zxid() == server.core().inspect().zxid_applied());
+    CHECK(server.checkpoint().recovered().state.tree.digest() == server.core().inspect().status().digest);
 }

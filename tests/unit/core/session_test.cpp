@@ -93,7 +93,7 @@ TEST_CASE("a silent session ends between its timeout and a tick later, with its 
     server.advance(2000ms);
     CHECK_FALSE(server.data_of(watcher, "/e").has_value());
     CHECK(server.reattach(silent).id == SessionId::kNone);
-    CHECK(server.core().status().sessions_expired == 1);
+    CHECK(server.core().inspect().status().sessions_expired == 1);
 }
 
 TEST_CASE("pings keep a session alive", "[core][session]") {
@@ -104,7 +104,7 @@ TEST_CASE("pings keep a session alive", "[core][session]") {
         server.ask(session, -2, OpCode::kPing);
         REQUIRE(server.next(session).header.error == ErrorCode::kOk);
     }
-    CHECK(server.core().status().sessions == 1);
+    CHECK(server.core().inspect().status().sessions == 1);
 }
 
 TEST_CASE("an expired session's connection is closed without a frame", "[core][session]") {
@@ -129,9 +129,9 @@ TEST_CASE("a session whose client left before the answer expires like any other"
     const auto left = server.connect(4000);
     server.disconnect(left.connection);
     server.set_disk_syncs(true);
-    CHECK(server.core().status().sessions == 1);
+    CHECK(server.core().inspect().status().sessions == 1);
     for (auto waited = 0ms; waited < 6000ms; waited += 1000ms) server.advance(1000ms);
-    CHECK(server.core().status().sessions == 0);
+    CHECK(server.core().inspect().status().sessions == 0);
 }
 
 TEST_CASE("Z-61: a closing session creates nothing that would stay", "[core][session]") {
@@ -153,7 +153,7 @@ TEST_CASE("Z-61: a closing session creates nothing that would stay", "[core][ses
     CHECK(server.next(session).header.xid == 1);
     CHECK(server.next(session).header.xid == 2);
     CHECK(server.pending(session) == 0);
-    CHECK(server.core().status().ephemerals == 0);
+    CHECK(server.core().inspect().status().ephemerals == 0);
     server.core().check_invariants();
 }
 

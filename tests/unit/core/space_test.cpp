@@ -43,7 +43,7 @@ TEST_CASE("S-14: a write waits for allocated log space, and is refused if there 
     ask_create(server, session, 1, "/a");
     CHECK(server.log().size() == logged);
     CHECK(server.pending(session) == 0);
-    CHECK(server.core().wants_log_segment());
+    CHECK(server.core().inspect().wants_log_segment());
     CHECK(server.connect().id != SessionId::kNone);
 
     const bool full = GENERATE(false, true);
@@ -51,7 +51,7 @@ TEST_CASE("S-14: a write waits for allocated log space, and is refused if there 
     if (!full) room = {.segment_bytes = 1 << 20, .allocated_bytes = 1 << 20, .has_next_segment = true};
     server.step(room);
     CHECK(server.next(session).header.error == (full ? ErrorCode::kSystemError : ErrorCode::kOk));
-    CHECK_FALSE(server.core().wants_log_segment());
+    CHECK_FALSE(server.core().inspect().wants_log_segment());
 }
 
 TEST_CASE("S-14: on a full disk writes are refused, in their turn, and nothing of them is logged", "[core][space]") {
@@ -74,7 +74,7 @@ TEST_CASE("S-14: on a full disk writes are refused, in their turn, and nothing o
     CHECK(refused.header.xid == 2);
     CHECK(refused.header.error == ErrorCode::kSystemError);
     CHECK(server.next(session).header.error == ErrorCode::kOk);
-    CHECK(server.core().status().writes_refused == 1);
+    CHECK(server.core().inspect().status().writes_refused == 1);
 }
 
 TEST_CASE("S-14: on a full disk reads are answered and sessions live on, close and expire", "[core][space]") {
@@ -158,5 +158,5 @@ TEST_CASE("a new session is accepted while many others expire at once", "[core][
     server.sync_disk();
     CHECK_FALSE(server.closed(newcomer));
     CHECK(server.connect_reply(newcomer.connection));
-    CHECK(server.core().status().sessions == 1);
+    CHECK(server.core().inspect().status().sessions == 1);
 }

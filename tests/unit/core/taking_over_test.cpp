@@ -25,7 +25,7 @@ TEST_CASE("clients go on at another process with their sessions, identities and 
     (void)old.next(ann);
 
     Server next(old, old.now(), {}, {taken(old, ann), taken(old, ben)});
-    CHECK(next.core().status().connections == 2);
+    CHECK(next.core().inspect().status().connections == 2);
     CHECK(next.core().inspect().image_of(ann.connection)->identities.size() == 2);
     CHECK(next.create(ben, "/y") == wire::ErrorCode::kOk);
     CHECK(next.pending(ann) == 0);

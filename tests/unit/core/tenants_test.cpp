@@ -91,7 +91,7 @@ TEST_CASE("one session too many ends at its first request, but none that reconne
     CHECK((admitted(super) && admitted(first) && admitted(second)));
     CHECK_FALSE(admitted(server.connect()));
     CHECK(server.hits(Limit::kSessions) == 1);
-    CHECK(server.core().status().sessions == 3);
+    CHECK(server.core().inspect().status().sessions == 3);
     CHECK(admitted(log_in(server, "super:secret")));
 
     server.disconnect(first.connection);
@@ -219,7 +219,7 @@ TEST_CASE("lookups share the rate of their tenant, and only a few of them wait",
     pass(server, 700ms);
     server.look_up(core::NodeQuery{"/"});  // the refused ones have left no debt
     CHECK(count(ErrorCode::kOk) == 22);
-    CHECK(server.core().status().connections == 1);
+    CHECK(server.core().inspect().status().connections == 1);
     server.core().check_invariants();
 }
 

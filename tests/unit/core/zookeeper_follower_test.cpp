@@ -17,7 +17,7 @@ public:
         : server(as_member(options), {Instant(Millis(1000)), WallTime{}},
                  {.elsewhere = [this](Output& output, const std::string& bytes) { listen(output, bytes); },
                   .stepped = {}}) {
-        for (int round = 0; round < 100 && server.core().status().state != ServerState::kLeading; ++round) {
+        for (int round = 0; round < 100 && server.core().inspect().status().state != ServerState::kLeading; ++round) {
             const auto vote = wire::encoded_notification({.leader = 3, .zxid = 0, .round = 1, .epoch = 0});
             for (const auto from : {1, 2}) server.step(ElectionFrame{ServerId(from), vote});
             server.advance(Millis(50));
@@ -26,7 +26,7 @@ public:
         say(PacketType::kFollowerInfo, Zxid{}, encoded_info(wire::LearnerInfo{.server = 2}));
         say(PacketType::kAckEpoch, Zxid{}, Bytes::copy_of(wire::encoded(std::int32_t{0})));
         say(PacketType::kAck, Zxid::of(1, 0));
-        REQUIRE(server.core().status().serving);
+        REQUIRE(server.core().inspect().status().serving);
     }
 
     /// Forwards a request, and acknowledges its transaction. Returns the error of that.
@@ -128,7 +128,7 @@ TEST_CASE("ZooKeeper 3.4 is refused by name, in the election and as a learner", 
     leader.server.step(PeerOpened{LinkId{2}, false});
     leader.server.step(PeerBytes{LinkId{2}, bytes});
     CHECK_THAT(leader.closed_because, Catch::Matchers::ContainsSubstring("(server=1) runs ZooKeeper 3.4"));
-    CHECK(leader.server.core().status().serving);
+    CHECK(leader.server.core().inspect().status().serving);
 }
 
 }  // namespace

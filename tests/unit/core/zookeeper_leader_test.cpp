@@ -84,8 +84,8 @@ TEST_CASE("an error that repeats the last zxid is answered in its turn, and not 
 
     for (const auto error : {ErrorCode::kNoNode, ErrorCode::kMarshallingError, ErrorCode::kNoNode})
         CHECK(server.next(member.client).header.error == error);
-    CHECK(server.core().status().serving);
-    CHECK(server.core().status().counters.proposals_received == 3);
+    CHECK(server.core().inspect().status().serving);
+    CHECK(server.core().inspect().status().counters.proposals_received == 3);
 }
 
 TEST_CASE("no other transaction may repeat a zxid, and no error an earlier one", "[core][ensemble][mixed]") {
@@ -95,7 +95,7 @@ TEST_CASE("no other transaction may repeat a zxid, and no error an earlier one",
         member.propose(0, Zxid::of(1, 2), OpCode::kCreateSession, wire::encoded(std::int32_t{10'000}));
     }
     SECTION("an earlier zxid") { member.propose(2, Zxid::of(1, 1), OpCode::kError, wire::encoded(ErrorCode::kNoNode)); }
-    CHECK_FALSE(member.server.core().status().serving);
+    CHECK_FALSE(member.server.core().inspect().status().serving);
 }
 
 TEST_CASE("a write that ZooKeeper cannot parse is not sent to it", "[core][ensemble][mixed]") {
@@ -128,7 +128,7 @@ TEST_CASE("a write that ZooKeeper cannot parse is not sent to it", "[core][ensem
 TEST_CASE("a session that its leader opens twice stays open", "[core][ensemble][mixed]") {
     UnderZooKeeper member;
     member.commit(0, Zxid::of(1, 2), OpCode::kCreateSession, wire::encoded(std::int32_t{10'000}));
-    CHECK(member.server.core().status().sessions == 1);
+    CHECK(member.server.core().inspect().status().sessions == 1);
     CHECK(member.server.data_of(member.client, "/zookeeper"));
 }
 
