@@ -27,31 +27,25 @@ namespace zabd::core {
 struct Core::Impl {
     Impl(const Options& options, Recovered recovered);
 
+    // Time.
     void on(const TimeIs& time, Outputs& out);
     void on(const TimeSpent& spent, Outputs& out);
     void on(const GoOn&, Outputs& out);
-    void on(const LogRecovered& recovered, Outputs& out);
-    void on(const LogRoom& room, Outputs& out) { pipeline_.on(room, out); }
-    void on(const LogReportsDelayed& delayed, Outputs& out) { pipeline_.on(delayed, out); }
-    void on(const FlushImages&, Outputs& out) { pipeline_.make_whole(out), pipeline_.put_checkpoint(out); }
-    void on(const LogDurable& durable, Outputs& out) { pipeline_.on(durable, out); }
+    // Clients, peers and storage each have their part. The overloads are for inputs that concern other parts.
+    void on(const OneOf<ClientInputs> auto& input, Outputs& out) { clients_.on(input, out); }
+    void on(const OneOf<PeerInputs> auto& input, Outputs& out) { member_.on(input, out); }
     void on(const PeerBytes& bytes, Outputs& out);
-    void on(const MemoryLeft& left, Outputs&) { pipeline_.on(left); }
-    void on(const Compact& slice, Outputs& out) { pipeline_.on(slice, out); }
+    void on(const OneOf<StorageInputs> auto& input, Outputs& out) { pipeline_.on(input, out); }
+    void on(const LogRecovered& recovered, Outputs& out);
     void on(const SnapshotInstalled& installed, Outputs& out);
+    void on(const Backpressure& pressure, Outputs& out) { member_.on(pressure, out); }
+    void on(const FilesChecked& checked, Outputs& out) { member_.on(checked, out); }
+    // The operator.
+    void on(const ResetStatistics& reset, Outputs& out) { clients_.on(reset, out); }
     void on(const RotateKey& renew, Outputs& out);
-    /// Everything else concerns one part alone.
-    template <class Event>
-    void on(const Event& event, Outputs& out) {
-        if constexpr (requires { clients_.on(event, out); }) {
-            clients_.on(event, out);
-        } else if constexpr (requires { member_.on(event, out); }) {
-            member_.on(event, out);
-        } else {
-            pipeline_.step_zab(event, out);
-        }
-    }
-    /// What the last input has made possible, whatever it was.
+    void on(const StepDown& request, Outputs& out) { pipeline_.step_zab(request, out); }
+
+    /// Does the follow-up work that the last input has made possible, whichever input it was.
     void settle(Outputs& out);
     [[nodiscard]] bool has_work() const;
 

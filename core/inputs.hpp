@@ -1,10 +1,12 @@
-// Everything that a core is told. Views are valid during the call of step().
+// The inputs of a core, in five groups: time, clients, storage, peers and the operator. Their views need to be valid
+// only during the call of step().
 #pragma once
 
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "core/clients/client_image.hpp"
+#include "core/groups.hpp"
 #include "core/inspect/tree_query.hpp"
 #include "zab/events.hpp"
 
@@ -17,6 +19,8 @@
 #include <variant>
 
 namespace zabd::core {
+
+// --- time ------------------------------------------------------------------------------------------------------------
 
 /// The send buffers of all clients together.
 struct SendBufferUse {
@@ -42,19 +46,7 @@ struct TimeSpent {
 /// Does a part of what has been put off. Give it while Core::has_work(), but only after all other inputs that wait.
 struct GoOn {};
 
-// --- memory ----------------------------------------------------------------------------------------------------------
-
-/// What the shell has measured. The defaults hold until the first one comes.
-struct MemoryLeft {
-    static constexpr std::uint64_t kPlenty = std::uint64_t{1} << 62;
-    std::uint64_t free_bytes = kPlenty;
-    std::uint64_t queue_bytes = kPlenty;     // for each kind of queue, of all clients together
-    std::uint64_t client_bytes = 128 << 10;  // of one client's waiting requests; the shell reads no more at once
-};
-/// Does a slice of a compaction (znode/compaction.hpp). Once begun, give it until Event::Kind::kCompacted comes.
-struct Compact {
-    std::size_t nodes = 1;
-};
+using TimeInputs = TypeGroup<TimeIs, TimeSpent, GoOn>;
 
 // --- clients ---------------------------------------------------------------------------------------------------------
 
@@ -116,10 +108,11 @@ struct ClientTakenOver {
     ConnectionId connection;
     ClientImage image;
 };
-/// With them. Without it, a member cannot prove that their sessions are still its own.
-using zab::Inherited;
 
-// --- the disk --------------------------------------------------------------------------------------------------------
+using ClientInputs = TypeGroup<ClientOpened, Lookup, ClientCertificate, ClientFrame, SaslTokenChecked, SentToClient,
+                               SendBuffersFull, HandingOver, ClientUnread, ClientClosed, ClientTakenOver>;
+
+// --- storage: disk and memory ----------------------------------------------------------------------------------------
 
 /// A record of the log behind the checkpoint. At start, in log order, before any other input.
 struct LogRecovered {
@@ -151,6 +144,18 @@ struct FilesChecked {
     bool damaged = false;
 };
 
+/// What the shell has measured. The defaults hold until the first one comes.
+struct MemoryLeft {
+    static constexpr std::uint64_t kPlenty = std::uint64_t{1} << 62;
+    std::uint64_t free_bytes = kPlenty;
+    std::uint64_t queue_bytes = kPlenty;     // for each kind of queue, of all clients together
+    std::uint64_t client_bytes = 128 << 10;  // of one client's waiting requests; the shell reads no more at once
+};
+/// Does a slice of a compaction (znode/compaction.hpp). Once begun, give it until Event::Kind::kCompacted comes.
+struct Compact {
+    std::size_t nodes = 1;
+};
+
 using zab::DiskFull;
 using zab::HardStateSaved;
 using zab::LogBegins;
@@ -158,8 +163,13 @@ using zab::LogDurable;
 using zab::LogRead;
 using zab::LogReportsDelayed;
 using zab::LogTruncated;
+using zab::SnapshotInstalled;
 
-// --- other servers ---------------------------------------------------------------------------------------------------
+using StorageInputs =
+    TypeGroup<LogRecovered, LogRoom, Backpressure, FlushImages, FilesChecked, MemoryLeft, Compact, DiskFull,
+              HardStateSaved, LogBegins, LogDurable, LogRead, LogReportsDelayed, LogTruncated, SnapshotInstalled>;
+
+// --- peers -----------------------------------------------------------------------------------------------------------
 
 /// A connection on the quorum port: dialled by us, as DialLeader asked, or by a learner.
 struct PeerOpened {
@@ -190,9 +200,14 @@ struct LineChecked {
 using zab::DialFailed;
 using zab::ElectionLink;
 using zab::LinkCongested;
-using zab::SnapshotInstalled;
 using zab::SnapshotOpened;
 using zab::SnapshotStreamed;
+
+/// Comes with the clients of a hot restart. Without it, a member cannot prove that their sessions are still its own.
+using zab::Inherited;
+
+using PeerInputs = TypeGroup<PeerOpened, PeerBytes, PeerClosed, ElectionFrame, LineChecked, DialFailed, ElectionLink,
+                             LinkCongested, SnapshotOpened, SnapshotStreamed, Inherited>;
 
 // --- the operator ----------------------------------------------------------------------------------------------------
 
@@ -204,13 +219,8 @@ struct ResetStatistics {
 using zab::RotateKey;
 using zab::StepDown;
 
-using Input = std::variant<TimeIs, TimeSpent, GoOn, SentToClient, SendBuffersFull, HandingOver,           //
-                           ClientOpened, ClientCertificate, ClientFrame, ClientClosed, ClientTakenOver,   //
-                           Inherited, SaslTokenChecked, ClientUnread, Lookup, Backpressure,               //
-                           LogRecovered, LogRoom, DiskFull, LogDurable, LogTruncated, LogReportsDelayed,  //
-                           LogBegins, LogRead, HardStateSaved, FlushImages, FilesChecked,                 //
-                           PeerOpened, PeerBytes, PeerClosed, ElectionFrame, DialFailed, ElectionLink,    //
-                           LinkCongested, SnapshotOpened, SnapshotStreamed, SnapshotInstalled,            //
-                           MemoryLeft, Compact, ResetStatistics, RotateKey, StepDown, LineChecked>;
+using OperatorInputs = TypeGroup<ResetStatistics, RotateKey, StepDown>;
+
+using Input = VariantOf<TimeInputs, ClientInputs, StorageInputs, PeerInputs, OperatorInputs>;
 
 }  // namespace zabd::core

@@ -1,4 +1,4 @@
-// Everything that a core asks of the shells around it, to be carried out in order.
+// The outputs of a core, in four groups: clients, storage, peers and the operator. The shells execute them in order.
 #pragma once
 
 #include "base/bytes.hpp"
@@ -6,6 +6,7 @@
 #include "base/limit.hpp"
 #include "base/state_images.hpp"
 #include "base/time.hpp"
+#include "core/groups.hpp"
 #include "core/inspect/tree_query.hpp"
 #include "core/status.hpp"
 #include "wire/acl.hpp"
@@ -55,7 +56,9 @@ struct CheckSaslToken {
     std::string token;
 };
 
-// --- the disk --------------------------------------------------------------------------------------------------------
+using ClientOutputs = TypeGroup<SendToClient, CloseClient, PauseClient, AwaitSent, CheckSaslToken, LookupAnswered>;
+
+// --- storage ---------------------------------------------------------------------------------------------------------
 
 /// What changed since the last PutCheckpoint. Comes with the first TimeIs after Options::image_interval, or with
 /// FlushImages, but never before the log has these changes.
@@ -63,13 +66,30 @@ struct PutCheckpoint {
     StateImages images;
 };
 
+/// From our leader: a part of a new checkpoint, which is built beside the one in use. `begins`: the first part, which
+/// replaces all that was put before.
+struct PutInstall {
+    bool begins = false;
+    StateImages images;
+};
+/// The new checkpoint is complete up to `zxid`: it takes the place of checkpoint and log, atomically and durably.
+/// Answered by SnapshotInstalled. Records appended from here on go behind it.
+struct FinishInstall {
+    Zxid zxid;
+};
+/// The parts put so far are not needed.
+struct DropInstall {};
+
 using zab::AppendToLog;
 using zab::DistrustData;
 using zab::ReadLog;
 using zab::SaveHardState;
 using zab::TruncateLog;
 
-// --- other servers ---------------------------------------------------------------------------------------------------
+using StorageOutputs = TypeGroup<AppendToLog, TruncateLog, ReadLog, SaveHardState, PutCheckpoint, PutInstall,
+                                 FinishInstall, DropInstall, DistrustData>;
+
+// --- peers -----------------------------------------------------------------------------------------------------------
 
 struct SendToPeer {
     LinkId link{};
@@ -95,26 +115,13 @@ using zab::CloseLink;
 using zab::DialLeader;
 using zab::MembersChanged;
 
-// --- snapshots -------------------------------------------------------------------------------------------------------
-
 // To a learner: OpenSnapshot takes a view of the newest checkpoint and holds it until it is streamed or the link is
 // gone. StreamSnapshot puts its content (wire/snapshot_stream.hpp) on the link, between what is sent before and after.
 using zab::OpenSnapshot;
 using zab::StreamSnapshot;
 
-/// From our leader: a part of a new checkpoint, which is built beside the one in use. `begins`: the first part, which
-/// replaces all that was put before.
-struct PutInstall {
-    bool begins = false;
-    StateImages images;
-};
-/// The new checkpoint is complete up to `zxid`: it takes the place of checkpoint and log, atomically and durably.
-/// Answered by SnapshotInstalled. Records appended from here on go behind it.
-struct FinishInstall {
-    Zxid zxid;
-};
-/// The parts put so far are not needed.
-struct DropInstall {};
+using PeerOutputs =
+    TypeGroup<SendToPeer, SendElection, CheckLine, CloseLink, DialLeader, MembersChanged, OpenSnapshot, StreamSnapshot>;
 
 // --- the operator ----------------------------------------------------------------------------------------------------
 
@@ -173,11 +180,9 @@ struct Audited {
     Zxid zxid{};           // of its transaction. 0: there was none
 };
 
-using Output = std::variant<SendToClient, CloseClient, PauseClient, AwaitSent, CheckSaslToken,     //
-                            AppendToLog, PutCheckpoint, TruncateLog, ReadLog, SaveHardState,       //
-                            SendToPeer, SendElection, DialLeader, CloseLink, MembersChanged,       //
-                            OpenSnapshot, StreamSnapshot, PutInstall, FinishInstall, DropInstall,  //
-                            LookupAnswered, DistrustData, Event, LimitHit, CheckLine>;
+using OperatorOutputs = TypeGroup<Event, LimitHit>;
+
+using Output = VariantOf<ClientOutputs, StorageOutputs, PeerOutputs, OperatorOutputs>;
 
 struct Outputs {
     std::vector<Output> items;

@@ -68,6 +68,8 @@ public:
     void on(const LogDurable& durable, Outputs& out);
     void on(const LogReportsDelayed& delayed, Outputs& out) { log_times_.delay(now_), step_zab(delayed, out); }
     void on(const LogRoom& room, Outputs& out);
+    /// The other inputs from storage concern only zab.
+    void on(const zab::Input& input, Outputs& out) { step_zab(input, out); }
     [[nodiscard]] const LogTimes::Times& times_of_applied() const { return log_times_.of_applied(); }
     [[nodiscard]] std::uint64_t proposals_received() const { return proposals_received_; }
     [[nodiscard]] QueueMeter& meter() { return meter_; }
@@ -89,7 +91,7 @@ public:
     void set_config(WallTime time);
     /// Follows the memory of the voters and of the state.
     void look_after_memory(Outputs& out);
-    void on(const MemoryLeft& left) { memory_ = left, proposer_.on(left); }
+    void on(const MemoryLeft& left, Outputs&) { memory_ = left, proposer_.on(left); }
     void on(const Compact& slice, Outputs& out) { machine_.compact(slice.nodes, out); }
     [[nodiscard]] const MemoryLeft& memory() const { return memory_; }
     /// The last state that was applied and is durable in our log.
@@ -97,6 +99,7 @@ public:
     [[nodiscard]] const StateMachine& machine() const { return machine_; }
 
     // --- the checkpoint ---
+    void on(const FlushImages&, Outputs& out) { make_whole(out), put_checkpoint(out); }
     /// Emits the changes since the last PutCheckpoint, as soon as the log has them.
     void put_checkpoint(Outputs& out);
     /// The same, if Options::image_interval has passed or they are many.

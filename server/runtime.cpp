@@ -454,11 +454,12 @@ void Runtime::Impl::move_client_ports() {
 /// Outputs for the clients, the storage and the peers.
 template <class Output>
 void Runtime::Impl::execute(Output& output) {
-    if constexpr (requires { clients_.execute(output); }) {
+    if constexpr (core::OneOf<Output, core::ClientOutputs>) {
         clients_.execute(output);
-    } else if constexpr (requires { storage_.execute(output); }) {
+    } else if constexpr (core::OneOf<Output, core::StorageOutputs>) {
         storage_.execute(output);
     } else {
+        static_assert(core::OneOf<Output, core::PeerOutputs>);
         peers_->execute(output);
     }
 }

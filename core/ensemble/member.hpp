@@ -43,7 +43,7 @@ class Member {
 public:
     Member(const CoreContext& core, ClientsSide clients);
 
-    // --- inputs from other servers; those that are for zab alone do not come here ---
+    // --- inputs ---
     void on(const PeerOpened& opened, Outputs& out) { peers_.on(opened, out); }
     void on(const PeerBytes& bytes, Outputs& out) { peers_.on(bytes, out); }
     void on(const PeerClosed& closed, Outputs& out) { peers_.on(closed, out); }
@@ -52,6 +52,8 @@ public:
     void on(const Backpressure& pressure, Outputs&) { pressure_percent_ = pressure.percent, update_windows(); }
     void on(const Inherited& inherited, Outputs& out);
     void on(const LineChecked& checked, Outputs& out);
+    /// The other inputs from peers concern only zab.
+    void on(const zab::Input& input, Outputs& out) { core_.pipeline.step_zab(input, out); }
 
     // --- outputs of zab, but for the pipeline's share and RoleChanged ---
     void carry_out(zab::DialLeader& dial, Outputs& out) { out.items.emplace_back(dial); }
