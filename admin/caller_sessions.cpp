@@ -132,7 +132,7 @@ asio::awaitable<CallerClient> CallerSessions::shared(const Caller& caller) {
     const auto status = co_await require_serving();
     if (!shared_.contains(caller.identities)) {
         // On a full disk, keep the space reserved for sessions for clients that can still read.
-        if (!status.has_room_for_writes) throw RequestFailed{error_reply(wire::ErrorCode::kSystemError, "")};
+        if (!status.has_space_for_writes) throw RequestFailed{error_reply(wire::ErrorCode::kSystemError, "")};
         evict_if_full();
         shared_.emplace(caller.identities, std::make_shared<Shared>(Shared{connect(caller, {})}));
     }

@@ -160,11 +160,11 @@ Result<void> Archiver::check_position(const Present& present) {
     if (!continues_position(present)) {
         position_.reset();  // a new history begins with a base, and that is no gap
     } else if (!includes_position(present)) {
-        begin_anew("this server has less than that, or another branch");
+        begin_timeline("this server has less than that, or another branch");
     } else if (options_.keeps_files && !files_.open_to_read(options_.directory / last.text())) {
         const auto names = files_.list(options_.directory);  // a volume that is away for a while is no gap
         if (!names) return std::unexpected(names.error());
-        if (!std::ranges::binary_search(*names, last.text())) begin_anew(last.text() + " is missing");
+        if (!std::ranges::binary_search(*names, last.text())) begin_timeline(last.text() + " is missing");
     }
     return {};
 }
@@ -181,7 +181,7 @@ Result<void> Archiver::write_log(Header header, Instant now) {
     while (more.value_or(false)) more = write_piece(log);
     if (more) return deliver(now);
     if (more.error().code != ErrorKind::kCorrupt) return std::unexpected(more.error());
-    begin_anew(more.error().where);
+    begin_timeline(more.error().where);
     return {};
 }
 
@@ -235,7 +235,7 @@ Result<void> Archiver::deliver(Instant now) {
     return saved;
 }
 
-void Archiver::begin_anew(const std::string& why) {
+void Archiver::begin_timeline(const std::string& why) {
     if (options_.on_gap) options_.on_gap("after " + hex(position_->file.zxid) + ": " + why);
     position_.reset();
 }

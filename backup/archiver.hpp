@@ -80,7 +80,7 @@ private:
     /// False: the file is complete, and waits for its delivery.
     Result<bool> write_piece(Writing& writing);
     Result<void> deliver(Instant now);
-    void begin_anew(const std::string& why);
+    void begin_timeline(const std::string& why);
     [[nodiscard]] std::filesystem::path delivery_note() const { return options_.position_file.string() + "-next"; }
 
     storage::FileSystem& files_;

@@ -80,7 +80,7 @@ Result<NewHistory> NewHistory::begin(core::ImportedState& state, const HistoryWi
                       .lineage = {wishes.id.value_or(id_for(ensemble, wishes.random)), wishes.parent, former, first}};
     history.epoch_ = wishes.id && wishes.epoch >= raised ? wanted : history.marks_.accepted_epoch;
     history.sessions_ended_ = state.sessions().size();
-    history.ephemerals_deleted_ = state.begin_anew(first);
+    history.ephemerals_deleted_ = state.begin_timeline(first);
     return history;
 }
 

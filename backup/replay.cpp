@@ -76,7 +76,7 @@ Result<void> Replay::read_base(FileReader& reader) {
         const auto* node = std::get_if<wire::SnapshotNode>(&element);
         const auto wanted = node != nullptr && filter_.node ? filter_.node(*node) : true;
         if (!wanted) return std::unexpected(wanted.error());
-        return expect(!*wanted || state_->take(std::move(element)));
+        return expect(!*wanted || state_->add(std::move(element)));
     };
     // A checkpoint may lag far behind, so most of a base may be transactions.
     const auto on_transaction = [this](const Transaction& transaction) -> Result<void> {

@@ -30,7 +30,7 @@ Result<std::unique_ptr<core::ImportedState>> load_zookeeper_snapshot(const std::
             for (const auto zxid : {node->mzxid, node->pzxid})
                 if (zxid != kZxidUnknown) highest = std::max(highest, zxid);
         }
-        if (state && state->memory_bytes_taken() > bytes_max) state.reset();
+        if (state && state->memory_bytes_loaded() > bytes_max) state.reset();
         if (!state || state->take(std::move(element))) return {};
         return failure(ErrorKind::kCorrupt, "a session, ACL list or node contradicts earlier ones");
     };

@@ -56,7 +56,7 @@ void Audit::refused(const Client& client, wire::OpCode op, std::string_view body
     for (const auto& each : audited_operations(op, body)) report(client, each.op, each.path, out).result = error;
 }
 
-void Audit::applied(const Client& client, const Waiting& done, const wire::TxnHeader& header, Outputs& out) {
+void Audit::applied(const Client& client, const PendingRequest& done, const wire::TxnHeader& header, Outputs& out) {
     if (!core_.options.audit) return;
     const auto& results = core_.pipeline.changes().results;
     const auto operations = audited_operations(done.op, body_of(done.frame));
@@ -75,14 +75,14 @@ void Audit::applied(const Client& client, const Waiting& done, const wire::TxnHe
     }
 }
 
-void Audit::own(const Applied& applied, OwnAct act, Outputs& out) {
+void Audit::own(const Applied& applied, Cause act, Outputs& out) {
     const auto& header = applied.header;
     if (!core_.options.audit) return;
     const bool closes = header.type == wire::OpCode::kCloseSession && (act.expired || act.ours);
     const bool reaps = header.type == wire::OpCode::kDeleteContainer && act.leads;
     if (!closes && !reaps) return;
     Audited audited{.time = core_.now.wall, .session = header.session, .op = header.type, .zxid = header.zxid};
-    if (act.expired && applied.whole) out.audited.push_back(audited);
+    if (act.expired && applied.complete) out.audited.push_back(audited);
     audited.op = closes ? wire::OpCode::kDelete : wire::OpCode::kDeleteContainer;
     for (const auto& trigger : core_.pipeline.changes().triggers) {
         if (trigger.type != wire::EventType::kNodeDeleted) continue;
@@ -94,7 +94,7 @@ void Audit::own(const Applied& applied, OwnAct act, Outputs& out) {
 void Audit::abandoned(const Client& client, Outputs& out) {
     if (!core_.options.audit) return;
     for (const auto& waiting : client.pending) {
-        if (waiting.what != Waiting::For::kWrite) continue;
+        if (waiting.what != PendingRequest::For::kWrite) continue;
         for (const auto& each : audited_operations(waiting.op, body_of(waiting.frame)))
             report(client, each.op, each.path, out).unknown = true;
     }

@@ -17,18 +17,18 @@ public:
     /// The request did not become a transaction.
     void refused(const Client& client, wire::OpCode op, std::string_view body, wire::ErrorCode error, Outputs& out);
     /// `done` became the transaction that was applied just now.
-    void applied(const Client& client, const Waiting& done, const wire::TxnHeader& header, Outputs& out);
+    void applied(const Client& client, const PendingRequest& done, const wire::TxnHeader& header, Outputs& out);
     /// The client's connection has gone: what it still waits for may happen or not.
     void abandoned(const Client& client, Outputs& out);
 
     /// Why a transaction came about without a request of a client here.
-    struct OwnAct {
+    struct Cause {
         bool expired = false;  // this leader expired the session
         bool ours = false;     // the session's client is connected to this server
         bool leads = false;
     };
     /// What the server did by itself, and the ephemerals that a session's end deleted. Each is reported by one server.
-    void own(const Applied& applied, OwnAct act, Outputs& out);
+    void own(const Applied& applied, Cause act, Outputs& out);
 
 private:
     /// The caller adds the outcome.

@@ -16,16 +16,16 @@ Core::~Core() = default;
 Lap Core::step(const Input& input, Outputs& out) {
     const auto& work = impl_->work_;
     ZABD_ASSERT(!work.interrupted() || std::holds_alternative<TimeSpent>(input));
-    bool settles = true;
+    bool follows_up = true;
     if (const auto* frame = std::get_if<ClientFrame>(&input)) {
-        settles = impl_->clients_.on(*frame, out) == ClientSessions::Sequel::kAny;
+        follows_up = impl_->clients_.on(*frame, out) == ClientSessions::FollowUpWork::kAny;
     } else if (const auto* spent = std::get_if<TimeSpent>(&input)) {
-        settles = work.interrupted();
+        follows_up = work.interrupted();
         impl_->on(*spent, out);
     } else {
         std::visit([&](const auto& event) { impl_->on(event, out); }, input);
     }
-    if (settles && !work.interrupted()) impl_->settle(out);
+    if (follows_up && !work.interrupted()) impl_->run_follow_ups(out);
     return work.interrupted() ? Lap::kInterrupted : work.lap_is_over() ? Lap::kOver : Lap::kRunning;
 }
 
@@ -50,7 +50,7 @@ Core::Impl::Impl(const Options& options, Recovered recovered)
     : options_(options),
       pipeline_(
           options_, work_, std::move(recovered), [this](const Applied& what, Outputs& out) { applied(what, out); },
-          [this](zab::Output&& output, Outputs& out) { carry_out(std::move(output), out); }),
+          [this](zab::Output&& output, Outputs& out) { execute(std::move(output), out); }),
       member_({options_, now_, pipeline_, status_, work_},
               {.session_of = [this](ConnectionId connection) { return clients_.connections().session_of(connection); },
                .session_moved = [this](SessionId session, Outputs& out) { clients_.disconnect(session, out); },
@@ -79,13 +79,13 @@ void Core::Impl::on(const TimeIs& time, Outputs& out) {
     reaper_.time_passed(pipeline_.state().tree, now_.wall, {.all = passed, .served = member_.time_passed(out)});
     clients_.time_passed(out);
     if (may_expire()) {
-        const bool put_off = member_.sessions().has_expired();  // these wait for GoOn, behind the clients
+        const bool deferred = member_.sessions().has_expired();  // these wait for RunDeferredWork, behind the clients
         member_.sessions().find_expired();
-        if (!put_off) expire_sessions(out);
+        if (!deferred) expire_sessions(out);
     }
     reap(out);
     pipeline_.put_checkpoint_if_due(out);
-    pipeline_.look_after_memory(out);
+    pipeline_.update_memory_budget(out);
     progress_.measure(pipeline_.zab().uptime(), pipeline_.zxid_applied(),
                       member_.serving() && (pipeline_.zab().in_flight() != 0 || member_.window().writes() != 0));
 }
@@ -94,16 +94,16 @@ void Core::Impl::on(const TimeSpent& spent, Outputs& out) {
     ZABD_ASSERT(spent.time.count() >= 0);
     clients_.charge(work_.end_lap(static_cast<std::uint64_t>(spent.time.count() * Work::kPerMicrosecond / 1000)));
     if (!work_.interrupted()) return;
-    if (work_.resume(Chore::kTransactions)) pipeline_.resume(out);
-    if (work_.resume(Chore::kLearners)) member_.handle_deferred(out);
-    if (work_.resume(Chore::kClients)) clients_.take_turns(out);
-    if (work_.resume(Chore::kExpiry)) expire_sessions(out);
-    if (work_.resume(Chore::kWatches)) clients_.maintain_watches();
-    if (work_.resume(Chore::kReaping)) reap(out);
-    if (work_.resume(Chore::kShares) || shares_left_ != 0) grant_shares(out);
+    if (work_.resume(WorkKind::kTransactions)) pipeline_.resume(out);
+    if (work_.resume(WorkKind::kLearners)) member_.handle_deferred(out);
+    if (work_.resume(WorkKind::kClients)) clients_.serve_clients(out);
+    if (work_.resume(WorkKind::kExpiry)) expire_sessions(out);
+    if (work_.resume(WorkKind::kWatches)) clients_.maintain_watches();
+    if (work_.resume(WorkKind::kReaping)) reap(out);
+    if (work_.resume(WorkKind::kShares) || shares_left_ != 0) grant_shares(out);
 }
 
-void Core::Impl::on(const GoOn&, Outputs& out) {
+void Core::Impl::on(const RunDeferredWork&, Outputs& out) {
     shares_left_ = 4;
     grant_shares(out);
 }
@@ -111,12 +111,12 @@ void Core::Impl::on(const GoOn&, Outputs& out) {
 /// Each kind of work has a share of its own, so that none can starve another.
 void Core::Impl::grant_shares(Outputs& out) {
     const auto share = options_.work_per_step / 2 + 1;
-    while (shares_left_ != 0 && !work_.interrupted() && !work_.awaits_time(Chore::kShares)) {
+    while (shares_left_ != 0 && !work_.interrupted() && !work_.awaits_time(WorkKind::kShares)) {
         work_.shorten_lap();
         switch (shares_left_--) {
             case 4:
-                work_.grant(pipeline_.is_whole() ? share : 2 * share);
-                pipeline_.go_on(out);
+                work_.grant(pipeline_.is_consistent() ? share : 2 * share);
+                pipeline_.run_deferred(out);
                 break;
             case 3:
                 work_.grant(share / 2 + 1);
@@ -124,8 +124,8 @@ void Core::Impl::grant_shares(Outputs& out) {
                 break;
             case 2:
                 work_.grant(share);
-                clients_.take_up_held(out);
-                clients_.take_turns(out);
+                clients_.resume_held(out);
+                clients_.serve_clients(out);
                 break;
             default:
                 work_.grant(share / 2 + 1);
@@ -154,11 +154,11 @@ void Core::Impl::start(Outputs& out) {
 
 /// A leader that does not hear from its quorum may miss what sessions do elsewhere (hazard Z-64).
 bool Core::Impl::may_expire() const {
-    return member_.takes_writes() && member_.leads() && pipeline_.zab().hears_quorum();
+    return member_.accepts_writes() && member_.leads() && pipeline_.zab().hears_quorum();
 }
 
 void Core::Impl::expire_sessions(Outputs& out) {
-    while (member_.sessions().has_expired() && may_expire() && work_.may_continue(Chore::kExpiry)) {
+    while (member_.sessions().has_expired() && may_expire() && work_.may_continue(WorkKind::kExpiry)) {
         const auto session = member_.sessions().next_expired().value_or(SessionId::kNone);
         if (!pipeline_.accepts(session)) continue;  // it was heard again, or is being closed already
         ++status_.sessions_expired;
@@ -169,7 +169,7 @@ void Core::Impl::expire_sessions(Outputs& out) {
 }
 
 bool Core::Impl::may_reap() const {
-    return member_.takes_writes() && member_.leads() && pipeline_.has_room(LogUse::kWrite);
+    return member_.accepts_writes() && member_.leads() && pipeline_.has_log_space(LogUse::kWrite);
 }
 
 void Core::Impl::submit_reaping(std::string_view path, Outputs& out) {
@@ -178,7 +178,7 @@ void Core::Impl::submit_reaping(std::string_view path, Outputs& out) {
 }
 
 void Core::Impl::reap(Outputs& out) {
-    while (may_reap() && work_.may_continue(Chore::kReaping)) {
+    while (may_reap() && work_.may_continue(WorkKind::kReaping)) {
         const auto path =
             reaper_.next(pipeline_.state().tree, now_,
                          {.proposed = pipeline_.zab().zxid_proposed(), .applied = pipeline_.zxid_applied()});
@@ -191,8 +191,8 @@ void Core::Impl::reap(Outputs& out) {
 
 /// A transaction that changes nothing follows the key. Once it is committed, a member that has missed both cannot be
 /// elected.
-void Core::Impl::on(const RotateKey& renew, Outputs& out) {
-    pipeline_.step_zab(renew, out);
+void Core::Impl::on(const RotateKey& rotate, Outputs& out) {
+    pipeline_.step_zab(rotate, out);
     if (may_reap()) submit_reaping("/zookeeper", out);
 }
 
@@ -208,7 +208,7 @@ void Core::Impl::on(const PeerBytes& bytes, Outputs& out) {
     const auto received = member_.snapshot_memory_bytes();
     if (!received || pipeline_.residence() != Residence::kInMemory) return;
     if (*received + pipeline_.state_bytes() <= options_.two_states_bytes_max) return;
-    pipeline_.make_whole(out);
+    pipeline_.make_consistent(out);
     pipeline_.evict_tree();
     clients_.tree_evicted(out);
     out.items.emplace_back(Event{Event::Kind::kPeer, SessionId::kNone, pipeline_.zxid_applied(),
@@ -225,11 +225,11 @@ void Core::Impl::on(const SnapshotInstalled& installed, Outputs& out) {
 
 // --- what the pipeline hands back ------------------------------------------------------------------------------------
 
-void Core::Impl::carry_out(zab::Output&& output, Outputs& out) {
+void Core::Impl::execute(zab::Output&& output, Outputs& out) {
     std::visit(
         [&](auto& asked) {
-            if constexpr (requires { member_.carry_out(asked, out); }) {
-                member_.carry_out(asked, out);
+            if constexpr (requires { member_.execute(asked, out); }) {
+                member_.execute(asked, out);
             } else if constexpr (std::is_same_v<std::decay_t<decltype(asked)>, zab::RoleChanged>) {
                 change_role(asked, out);
             } else {
@@ -260,9 +260,9 @@ void Core::Impl::applied(const Applied& applied, Outputs& out) {
         first_in_line_.skip_to(header.zxid);
     }
     if (!started_) return;
-    if (applied.whole) member_.applied(header, out);
+    if (applied.complete) member_.applied(header, out);
     clients_.applied(applied, expired_here_.contains(header.session), out);
-    if (!applied.whole) return;
+    if (!applied.complete) return;
     if (header.type == wire::OpCode::kCloseSession) {
         expired_here_.erase(header.session);
         clients_.disconnect(header.session, out);
@@ -270,16 +270,16 @@ void Core::Impl::applied(const Applied& applied, Outputs& out) {
     if (pipeline_.alone()) clients_.release_syncs(out);  // a write behind a sync may be the next to be applied
 }
 
-void Core::Impl::settle(Outputs& out) {
+void Core::Impl::run_follow_ups(Outputs& out) {
     member_.note_election();
-    clients_.follow_key(out);
+    clients_.detect_key_rotation(out);
     do {
         member_.handle_deferred(out);
-        clients_.use_answers(out);
+        clients_.handle_revalidations(out);
         clients_.release_syncs(out);
         member_.answer_learners(out);
-        clients_.take_up_held(out);
-    } while (clients_.take_new_turns(out));
+        clients_.resume_held(out);
+    } while (clients_.serve_woken_clients(out));
     member_.note_requests_handled();
     clients_.release_closed(out);
 }

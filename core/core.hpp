@@ -7,19 +7,19 @@
 // Queries    all go through inspect(), and change nothing (inspect/inspect.hpp).
 // Effects    none: no clock, random source, thread, file or socket. The same inputs give the same outputs.
 // Batches    are short, by the time that the shell measures (work.hpp). Longer work is deferred: while has_work(), pass
-//            GoOn whenever no other input waits.
+//            RunDeferredWork whenever no other input waits.
 // Order      The caller keeps outputs first in, first out for each connection, for the log and for the checkpoint.
 // Errors     none returned. A bad frame causes an error reply or CloseClient; a broken invariant stops the process.
 // Bounds     Writes wait for credit (write_window.hpp). If a client's queue grows long, PauseClient applies backpressure.
 #pragma once
 
 #include "base/hard_state.hpp"
+#include "core/full_state.hpp"
 #include "core/inputs.hpp"
 #include "core/inspect/inspect.hpp"
 #include "core/options.hpp"
 #include "core/outputs.hpp"
 #include "core/status.hpp"
-#include "core/whole_images.hpp"
 #include "session/table.hpp"
 #include "znode/apply.hpp"
 
@@ -55,7 +55,7 @@ public:
     ~Core();
 
     Lap step(const Input& input, Outputs& out);
-    /// Work was deferred, and needs GoOn.
+    /// Work was deferred, and needs RunDeferredWork.
     [[nodiscard]] bool has_work() const;
     [[nodiscard]] Inspector inspect() const { return Inspector(*this); }
 

@@ -30,7 +30,7 @@ struct Core::Impl {
     // Time.
     void on(const TimeIs& time, Outputs& out);
     void on(const TimeSpent& spent, Outputs& out);
-    void on(const GoOn&, Outputs& out);
+    void on(const RunDeferredWork&, Outputs& out);
     // Clients, peers and storage each have their part. The overloads are for inputs that concern other parts.
     void on(const OneOf<ClientInputs> auto& input, Outputs& out) { clients_.on(input, out); }
     void on(const OneOf<PeerInputs> auto& input, Outputs& out) { member_.on(input, out); }
@@ -42,14 +42,14 @@ struct Core::Impl {
     void on(const FilesChecked& checked, Outputs& out) { member_.on(checked, out); }
     // The operator.
     void on(const ResetStatistics& reset, Outputs& out) { clients_.on(reset, out); }
-    void on(const RotateKey& renew, Outputs& out);
+    void on(const RotateKey& rotate, Outputs& out);
     void on(const StepDown& request, Outputs& out) { pipeline_.step_zab(request, out); }
 
     /// Does the follow-up work that the last input has made possible, whichever input it was.
-    void settle(Outputs& out);
+    void run_follow_ups(Outputs& out);
     [[nodiscard]] bool has_work() const;
 
-    void carry_out(zab::Output&& output, Outputs& out);
+    void execute(zab::Output&& output, Outputs& out);
     void change_role(const zab::RoleChanged& changed, Outputs& out);
     void applied(const Applied& applied, Outputs& out);
 
@@ -72,7 +72,7 @@ struct Core::Impl {
     Reaper reaper_;
     WriteProgress progress_;
 
-    int shares_left_ = 0;   // of the GoOn in progress
+    int shares_left_ = 0;   // of the RunDeferredWork in progress
     bool started_ = false;  // the first TimeIs has come: recovery is over
     Instant started_at_;
     std::set<SessionId> expired_here_;  // sessions whose end this leader has proposed

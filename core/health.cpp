@@ -39,11 +39,11 @@ std::string unserved_text(const Status& status, const zab::Participant& zab) {
 bool depends_on_full_disk(const zab::Participant& zab) {
     if (zab.role() != zab::Role::kLeading) return zab.disk_full();
     const auto learners = zab.learners();
-    std::set with_room{zab.leader().value()};
+    std::set with_space{zab.leader().value()};
     for (const auto& learner : learners)
-        if (learner.votes && !learner.disk_full) with_room.insert(learner.server);
+        if (learner.votes && !learner.disk_full) with_space.insert(learner.server);
     return std::ranges::any_of(learners, &zab::LearnerStatus::disk_full) &&
-           !zab.members().joint().has_quorum(with_room);
+           !zab.members().joint().has_quorum(with_space);
 }
 
 std::optional<HealthRecord::Refusal> write_refusal(const Status& status, const Pipeline& pipeline, const Member& member,
@@ -51,13 +51,13 @@ std::optional<HealthRecord::Refusal> write_refusal(const Status& status, const P
     using enum wire::RefusalKind;
     if (!status.serving || status.state == ServerState::kLooking || status.state == ServerState::kReadOnly)
         return {{kNotServing, unserved_text(status, pipeline.zab())}};
-    if (!member.has_room_for(wire::OpCode::kSetData, kSmallWriteBytes)) return {{kDisk, kFullDiskText}};
+    if (!member.has_log_space_for(wire::OpCode::kSetData, kSmallWriteBytes)) return {{kDisk, kFullDiskText}};
     if (stalled > kFullDiskStallMax && depends_on_full_disk(pipeline.zab()))
         return {{kStalled, "writes wait for a full disk. Free at least one log segment (preAllocSize) on each member"}};
     if (stalled > kWriteStallMax)
         return {{kStalled, "no write has completed for " + std::to_string(stalled.count() / 1000) +
                                " s. Check the disks of the members, and the network"}};
-    if (pipeline.proposer().state_room().left(pipeline.state_bytes()) <
+    if (pipeline.proposer().memory_budget().left(pipeline.state_bytes()) <
         znode::new_node_bytes(kSmallNameBytes, kSmallWriteBytes))
         return {{kMemory, "the tree has no memory to grow. Delete nodes, or raise zabd.memoryMaxMiB"}};
     return std::nullopt;
@@ -99,20 +99,20 @@ void add_node_warnings(HealthRecord& record, const znode::Tree& tree, const auto
 HealthRecord Inspector::health(bool admits_anonymous) const {
     const auto& pipeline = core_.impl_->pipeline_;
     const auto& zab = pipeline.zab();
-    const auto figures = status();
+    const auto current = status();
     HealthRecord record{
         .id = core_.impl_->options_.server,
-        .epoch = figures.epoch,
-        .leader = figures.leader,
-        .lag = figures.lag,
-        .refusal = write_refusal(figures, pipeline, core_.impl_->member_, core_.impl_->progress_.stalled())};
+        .epoch = current.epoch,
+        .leader = current.leader,
+        .lag = current.lag,
+        .refusal = write_refusal(current, pipeline, core_.impl_->member_, core_.impl_->progress_.stalled())};
     if (!zab.hard_state().mixed()) record.history = zab::lineage_of(zab.hard_state(), zab.zxid_proposed()).id;
     if (!pipeline.alone()) add_members(record, zab);
 
     if (zab.disk_full()) record.warnings.push_back({wire::WarningKind::kDiskFull, kFullDiskText});
-    if (auto text = pipeline.proposer().state_room().shortage(pipeline.state_bytes()); !text.empty())
+    if (auto text = pipeline.proposer().memory_budget().shortage(pipeline.state_bytes()); !text.empty())
         record.warnings.push_back({wire::WarningKind::kMemory, std::move(text)});
-    if (figures.digest_mismatches != 0)
+    if (current.digest_mismatches != 0)
         record.warnings.push_back({wire::WarningKind::kDamage,
                                    "the tree has differed from that of a ZooKeeper leader. See this server's log"});
     add_node_warnings(record, pipeline.state().tree, [&](const std::string& path) {

@@ -11,15 +11,15 @@
 
 namespace zabd::core {
 
-bool ImportedState::take(wire::SnapshotElement&& element) {
+bool ImportedState::add(wire::SnapshotElement&& element) {
     images_ = {};
     return loading_.add(std::move(element), images_);
 }
 
 bool ImportedState::load(Zxid zxid) {
     if (loading_.tree().find(znode::kRootPath) == nullptr) return false;
-    auto whole = loading_.finish();
-    load(std::move(whole.state), std::move(whole.sessions), zxid);
+    auto loaded = loading_.finish();
+    load(std::move(loaded.state), std::move(loaded.sessions), zxid);
     return true;
 }
 
@@ -49,7 +49,7 @@ void ImportedState::replay_session(const wire::TxnHeader& header, std::string_vi
     }
 }
 
-std::size_t ImportedState::settle() {
+std::size_t ImportedState::finish() {
     std::vector<SessionId> gone;
     state_->tree.for_each_ephemeral_owner([&](SessionId owner) {
         if (!sessions_.is_open(owner)) gone.push_back(owner);
@@ -67,12 +67,12 @@ std::size_t ImportedState::settle() {
     return ephemerals_before - state_->tree.ephemeral_count();
 }
 
-std::size_t ImportedState::begin_anew(Zxid zxid) {
+std::size_t ImportedState::begin_timeline(Zxid zxid) {
     sessions_ = {};
     zxid_ = zxid;
     if (state_->tree.find(znode::kConfigPath) != nullptr)
         state_->tree.set_data({.path = znode::kConfigPath, .data = "", .zxid = {}});
-    return settle();
+    return finish();
 }
 
 void ImportedState::refresh_quota_statistics() {

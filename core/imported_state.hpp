@@ -1,7 +1,7 @@
 // A state read from ZooKeeper's files: a snapshot, which was written while transactions were being applied, and all
 // transactions since the snapshot was begun.
 //
-// Use       take() every element, then load(), then replay() each transaction that follows, then settle(). After that
+// Use       add() every element, then load(), then replay() each transaction that follows, then finish(). After that
 //           state() and sessions() are those of a server that has applied all of it.
 // Exact     only when every transaction that the snapshot may have seen has been replayed (znode::ApplyMode::kFuzzy).
 // Passwords sessions keep the passwords that ZooKeeper computes.
@@ -9,8 +9,8 @@
 #pragma once
 
 #include "core/core.hpp"
+#include "core/full_state.hpp"
 #include "core/snapshot_state.hpp"
-#include "core/whole_images.hpp"
 
 #include <cstddef>
 #include <optional>
@@ -21,8 +21,8 @@ namespace zabd::core {
 class ImportedState {
 public:
     /// False: the element does not fit the earlier ones.
-    [[nodiscard]] bool take(wire::SnapshotElement&& element);
-    [[nodiscard]] std::uint64_t memory_bytes_taken() const { return loading_.memory_bytes(); }
+    [[nodiscard]] bool add(wire::SnapshotElement&& element);
+    [[nodiscard]] std::uint64_t memory_bytes_loaded() const { return loading_.memory_bytes(); }
     /// Call it after the last element, with the zxid of the snapshot. False: there is no root node.
     [[nodiscard]] bool load(Zxid zxid);
     /// In place of the two above, for a state that is complete already.
@@ -34,15 +34,15 @@ public:
                               znode::Author author = znode::Author::kByDigest);
     /// Does what ZooKeeper does before it serves: deletes the ephemerals of sessions that are not open, and sets each
     /// quota's statistics to the real usage. Returns how many ephemerals were deleted.
-    std::size_t settle();
-    /// In place of settle(): ends all sessions, forgets the members, and moves the state to `zxid`.
-    std::size_t begin_anew(Zxid zxid);
+    std::size_t finish();
+    /// In place of finish(): ends all sessions, forgets the members, and moves the state to `zxid`.
+    std::size_t begin_timeline(Zxid zxid);
 
     [[nodiscard]] Zxid zxid() const { return zxid_; }
     [[nodiscard]] const znode::State& state() const { return *state_; }
     [[nodiscard]] const session::Table& sessions() const { return sessions_; }
 
-    void for_each_images(const ImagesVisitor& visit) const { visit_whole_images(*state_, sessions_, zxid_, visit); }
+    void for_each_images(const ImagesVisitor& visit) const { visit_full_state(*state_, sessions_, zxid_, visit); }
 
 private:
     void replay_session(const wire::TxnHeader& header, std::string_view body);

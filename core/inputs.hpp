@@ -27,7 +27,7 @@ struct SendBufferUse {
     std::size_t bytes = 0;
     std::size_t bytes_max = std::numeric_limits<std::size_t>::max();
 
-    [[nodiscard]] std::size_t room() const { return bytes < bytes_max ? bytes_max - bytes : 0; }
+    [[nodiscard]] std::size_t free_bytes() const { return bytes < bytes_max ? bytes_max - bytes : 0; }
 };
 
 /// First of every batch, and at least every 100 ms: a much longer gap counts as a pause of this process.
@@ -44,9 +44,9 @@ struct TimeSpent {
 };
 
 /// Does a part of what has been put off. Give it while Core::has_work(), but only after all other inputs that wait.
-struct GoOn {};
+struct RunDeferredWork {};
 
-using TimeInputs = TypeGroup<TimeIs, TimeSpent, GoOn>;
+using TimeInputs = TypeGroup<TimeIs, TimeSpent, RunDeferredWork>;
 
 // --- clients ---------------------------------------------------------------------------------------------------------
 
@@ -77,7 +77,7 @@ struct ClientFrame {
 /// Answers CheckSaslToken.
 struct SaslTokenChecked {
     ConnectionId connection;
-    enum class Login : std::uint8_t { kGoesOn, kDone, kFailed } login = Login::kFailed;
+    enum class Login : std::uint8_t { kContinue, kDone, kFailed } login = Login::kFailed;
     std::string_view token{};  // for the client
     std::string_view id{};     // kDone: who it is
 };
@@ -92,7 +92,7 @@ struct SendBuffersFull {
 };
 /// Another process is about to get the clients, or no longer. Only those can be handed over for whom nothing waits in
 /// the core. So meanwhile neither rate nor credit holds a client back, and each may have much more unsent output.
-struct HandingOver {
+struct HotRestarting {
     bool now = true;
 };
 /// The shell does not read the client's frame, because it has no memory for it yet. Comes several times a second.
@@ -104,13 +104,13 @@ struct ClientClosed {
 };
 /// Before the first TimeIs: the client was connected to the process whose place this one takes. That process had applied
 /// the same transactions as this one now.
-struct ClientTakenOver {
+struct ClientInherited {
     ConnectionId connection;
     ClientImage image;
 };
 
 using ClientInputs = TypeGroup<ClientOpened, Lookup, ClientCertificate, ClientFrame, SaslTokenChecked, SentToClient,
-                               SendBuffersFull, HandingOver, ClientUnread, ClientClosed, ClientTakenOver>;
+                               SendBuffersFull, HotRestarting, ClientUnread, ClientClosed, ClientInherited>;
 
 // --- storage: disk and memory ----------------------------------------------------------------------------------------
 
@@ -120,15 +120,15 @@ struct LogRecovered {
     Bytes txn;
 };
 
-inline constexpr std::uint64_t kUnlimitedRoom = std::numeric_limits<std::uint64_t>::max();
+inline constexpr std::uint64_t kUnlimitedSpace = std::numeric_limits<std::uint64_t>::max();
 /// The log's disk is full: it has room for this many bytes of records behind the durable ones, each record with
 /// Options::log_overhead_bytes_max. The core refuses writes beyond that with SystemError, but keeps sessions going.
-/// kUnlimitedRoom, which holds from the start: the disk is not full.
-struct LogRoom {
-    std::uint64_t bytes = kUnlimitedRoom;
-    std::uint64_t segment_bytes = kUnlimitedRoom;  // of the file that this room is in
+/// kUnlimitedSpace, which holds from the start: the disk is not full.
+struct LogSpaceLeft {
+    std::uint64_t bytes = kUnlimitedSpace;
+    std::uint64_t segment_bytes = kUnlimitedSpace;  // of the file that this room is in
     /// While the disk is not full: the room in files that exist already. Writes beyond it wait (log_space.hpp).
-    std::uint64_t allocated_bytes = kUnlimitedRoom;
+    std::uint64_t allocated_bytes = kUnlimitedSpace;
     bool has_next_segment = false;  // so the log cannot allocate more
 };
 
@@ -141,14 +141,14 @@ struct FlushImages {};
 
 /// Whether a reading of all of this server's files has found damage.
 struct FilesChecked {
-    bool damaged = false;
+    bool corrupt = false;
 };
 
 /// What the shell has measured. The defaults hold until the first one comes.
 struct MemoryLeft {
-    static constexpr std::uint64_t kPlenty = std::uint64_t{1} << 62;
-    std::uint64_t free_bytes = kPlenty;
-    std::uint64_t queue_bytes = kPlenty;     // for each kind of queue, of all clients together
+    static constexpr std::uint64_t kUnlimited = std::uint64_t{1} << 62;
+    std::uint64_t free_bytes = kUnlimited;
+    std::uint64_t queue_bytes = kUnlimited;  // for each kind of queue, of all clients together
     std::uint64_t client_bytes = 128 << 10;  // of one client's waiting requests; the shell reads no more at once
 };
 /// Does a slice of a compaction (znode/compaction.hpp). Once begun, give it until Event::Kind::kCompacted comes.
@@ -166,7 +166,7 @@ using zab::LogTruncated;
 using zab::SnapshotInstalled;
 
 using StorageInputs =
-    TypeGroup<LogRecovered, LogRoom, Backpressure, FlushImages, FilesChecked, MemoryLeft, Compact, DiskFull,
+    TypeGroup<LogRecovered, LogSpaceLeft, Backpressure, FlushImages, FilesChecked, MemoryLeft, Compact, DiskFull,
               HardStateSaved, LogBegins, LogDurable, LogRead, LogReportsDelayed, LogTruncated, SnapshotInstalled>;
 
 // --- peers -----------------------------------------------------------------------------------------------------------

@@ -23,28 +23,28 @@ class LogSpace {
 public:
     explicit LogSpace(std::uint64_t reserve_bytes_max) : reserve_bytes_max_(reserve_bytes_max) {}
 
-    void on(const LogRoom& room) { room_ = room; }
+    void on(const LogSpaceLeft& space) { space_ = space; }
 
-    [[nodiscard]] bool limited() const { return room_.bytes != kUnlimitedRoom; }
-    [[nodiscard]] bool is_short() const { return room_.bytes != 0 && room_.bytes < reserve() / 4 * 3; }
+    [[nodiscard]] bool limited() const { return space_.bytes != kUnlimitedSpace; }
+    [[nodiscard]] bool is_short() const { return space_.bytes != 0 && space_.bytes < reserve() / 4 * 3; }
     [[nodiscard]] bool fits(std::uint64_t bytes, LogUse use) const {
-        return !limited() || bytes + left_by(use) <= room_.bytes;
+        return !limited() || bytes + left_by(use) <= space_.bytes;
     }
 
     void expect_write(std::uint64_t bytes) { write_bytes_max_ = std::max(write_bytes_max_, bytes); }
     /// The next write must wait, if records of so many bytes are in flight.
     [[nodiscard]] bool lacks_allocation(std::uint64_t in_flight_bytes) const {
         const auto write_bytes =
-            room_.has_next_segment ? std::min(write_bytes_max_, room_.allocated_bytes / 2) : write_bytes_max_;
-        return !limited() && in_flight_bytes + write_bytes + reserve() > room_.allocated_bytes;
+            space_.has_next_segment ? std::min(write_bytes_max_, space_.allocated_bytes / 2) : write_bytes_max_;
+        return !limited() && in_flight_bytes + write_bytes + reserve() > space_.allocated_bytes;
     }
     /// It looks ahead, so that writes seldom wait.
     [[nodiscard]] bool wants_next_segment(std::uint64_t in_flight_bytes) const {
-        return !room_.has_next_segment && lacks_allocation(2 * in_flight_bytes);
+        return !space_.has_next_segment && lacks_allocation(2 * in_flight_bytes);
     }
 
 private:
-    [[nodiscard]] std::uint64_t reserve() const { return std::min(reserve_bytes_max_, room_.segment_bytes / 4); }
+    [[nodiscard]] std::uint64_t reserve() const { return std::min(reserve_bytes_max_, space_.segment_bytes / 4); }
     [[nodiscard]] std::uint64_t left_by(LogUse use) const {
         if (use == LogUse::kWrite) return reserve();
         return reserve() / (use == LogUse::kRefusal ? 2 : 4);
@@ -52,7 +52,7 @@ private:
 
     std::uint64_t reserve_bytes_max_;
     std::uint64_t write_bytes_max_ = 0;
-    LogRoom room_;
+    LogSpaceLeft space_;
 };
 
 }  // namespace zabd::core

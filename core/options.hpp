@@ -50,7 +50,7 @@ struct Options {
     bool ttl_nodes_are_paced = false;          // they count for reaps_per_minute_max
     Millis never_used_container_max{0};        // delete containers that never had a child after this time; 0: never
     std::uint64_t log_overhead_bytes_max = 4096 + 80;  // what a record takes in the log beyond its transaction, at most
-    /// Bytes of LogRoom that writes leave free, so that sessions can still be opened and closed (log_space.hpp).
+    /// Bytes of LogSpaceLeft that writes leave free, so that sessions can still be opened and closed (log_space.hpp).
     std::uint64_t log_reserve_bytes = 4 << 20;
     /// Changes are collected for so long before they go to the checkpoint, unless they are many.
     Millis image_interval{0};
@@ -60,13 +60,13 @@ struct Options {
     // What keeps one client from hurting the others.
     std::uint64_t work_per_step = 200'000;       // about 2 ms; see work.hpp
     std::uint64_t work_per_lap = 0;              // 0: the shell gives no TimeSpent
-    std::size_t send_room_bytes = 1 << 20;       // per client: at so much unsent output, its requests and events wait
+    std::size_t send_buffer_bytes = 1 << 20;     // per client: at so much unsent output, its requests and events wait
     std::size_t large_answer_bytes = 256 << 10;  // see admission.hpp
     std::size_t event_bytes_max = 256 << 20;     // of events that wait for all clients together
     std::uint64_t in_flight_bytes_max = 256 << 20;  // of a member's window, and of writes that wait for its credit
-    std::uint64_t state_bytes_max = 0;              // that this server has memory for; 0: any. See state_room.hpp
-    std::uint64_t watch_bytes_reserved = 0;         // watches may take these, and what the state leaves of its share
-    znode::LimitRules limit_rules;                  // a rule of the same name in znode::kLimitsPath replaces one here
+    std::uint64_t state_bytes_max = 0;       // that this server has memory for; 0: any. See state_memory_budget.hpp
+    std::uint64_t watch_bytes_reserved = 0;  // watches may take these, and what the state leaves of its share
+    znode::LimitRules limit_rules;           // a rule of the same name in znode::kLimitsPath replaces one here
 
     // The ensemble. Without other members this server is standalone, and leads.
     zab::Membership membership{{ServerId{1}}};
@@ -103,7 +103,7 @@ struct Options {
 };
 
 /// When the first ZooKeeper server joins, clients need this time to get passwords that it accepts
-/// (password_renewal.hpp). 0: they do not get any. The server that joins would give up after init_limit.
+/// (password_rotation.hpp). 0: they do not get any. The server that joins would give up after init_limit.
 [[nodiscard]] inline Millis renewal_time(const Options& options) {
     return options.zookeeper_passwords ? std::min(options.renewal_max, options.tick * options.init_limit / 2)
                                        : Millis(0);

@@ -125,7 +125,7 @@ using PeerOutputs =
 
 // --- the operator ----------------------------------------------------------------------------------------------------
 
-struct RoleTaken {
+struct ServerRole {
     ServerState state = ServerState::kLooking;  // a standalone server reports no role
     std::optional<ServerId> leader{};           // nullopt: it is looking, or read-only
     Epoch epoch = 0;                            // the leader's
@@ -156,7 +156,7 @@ struct Event {
     SessionId session = SessionId::kNone;
     Zxid zxid;
     std::string detail;
-    std::optional<RoleTaken> role{};  // of kRole
+    std::optional<ServerRole> role{};  // of kRole
 };
 /// A client has run into a limit. May come for each of its requests.
 struct LimitHit {

@@ -58,21 +58,21 @@ Pipeline::Pipeline(const Options& options, Work& work, Recovered recovered, OnAp
 
 // --- into the log ----------------------------------------------------------------------------------------------------
 
-void Pipeline::submit(const Asker& asker, const Proposer::Operation& operation, Outputs& out) {
+void Pipeline::submit(const Requester& requester, const Proposer::Operation& operation, Outputs& out) {
     const auto last = zab_.zxid_proposed();
     ZABD_ASSERT(proposer_.zxid_prepared() == last);
     const auto zxid = zab_.next_zxid();
     const auto changes_before = proposer_.overlay().size();
-    const auto txn = proposer_.prepare(asker, operation, {.zxid = zxid, .mixed = zab_.hard_state().mixed()}, out);
+    const auto txn = proposer_.prepare(requester, operation, {.zxid = zxid, .mixed = zab_.hard_state().mixed()}, out);
     meter_.prepared(proposer_.overlay().size() - changes_before);
     if (alone_ && zxid.epoch() != last.epoch())
         out.items.emplace_back(Event{Event::Kind::kEpochAdvanced, SessionId::kNone, zxid, {}});
     step_zab(zab::Submit{zxid, txn}, out);
 }
 
-void Pipeline::on(const LogRoom& room, Outputs& out) {
+void Pipeline::on(const LogSpaceLeft& space, Outputs& out) {
     const bool was_short = proposer_.log_space().is_short();
-    proposer_.on(room);
+    proposer_.on(space);
     if (proposer_.log_space().is_short() != was_short) step_zab(zab::LogSpaceLow{!was_short}, out);
 }
 
@@ -93,18 +93,18 @@ void Pipeline::on(const LogDurable& durable, Outputs& out) {
 void Pipeline::step_zab(const zab::Input& input, Outputs& out) {
     if (abandoned_) return;
     zab_.step(now_, input, zab_outputs_);
-    if (!carrying_out_ && !zab_outputs_.empty()) carry_out_all(!is_behind(), out);
+    if (!executing_ && !zab_outputs_.empty()) execute_all(!is_behind(), out);
 }
 
-void Pipeline::go_on(Outputs& out) {
-    if (pace_ == Pace::kOnePerStep && is_whole()) work_.grant(1);
-    carry_out_all(true, out);
+void Pipeline::run_deferred(Outputs& out) {
+    if (pace_ == Pace::kOnePerStep && is_consistent()) work_.grant(1);
+    execute_all(true, out);
 }
 
 /// Transactions that wait are not applied in just any call: the caller may be in the middle of a client's request.
-void Pipeline::carry_out_all(bool may_apply, Outputs& out) {
-    ZABD_ASSERT(!carrying_out_);
-    carrying_out_ = true;
+void Pipeline::execute_all(bool may_apply, Outputs& out) {
+    ZABD_ASSERT(!executing_);
+    executing_ = true;
     for (std::size_t next = 0;;) {
         for (; next < zab_outputs_.size(); ++next) {
             auto* committed = std::get_if<zab::Deliver>(&zab_outputs_[next]);
@@ -120,7 +120,7 @@ void Pipeline::carry_out_all(bool may_apply, Outputs& out) {
         if (next < zab_outputs_.size()) {
             if (std::holds_alternative<zab::Deliver>(zab_outputs_[next])) continue;
             auto output = std::move(zab_outputs_[next++]);
-            carry_out(std::move(output), out);
+            execute(std::move(output), out);
         } else if (std::exchange(deliveries_held_, is_behind()) != is_behind()) {
             zab_.step(now_, zab::HoldDeliveries{deliveries_held_}, zab_outputs_);
         } else {
@@ -128,10 +128,10 @@ void Pipeline::carry_out_all(bool may_apply, Outputs& out) {
         }
     }
     zab_outputs_.clear();
-    carrying_out_ = false;
+    executing_ = false;
 }
 
-void Pipeline::carry_out(zab::Output&& output, Outputs& out) {
+void Pipeline::execute(zab::Output&& output, Outputs& out) {
     if (auto* append_to_log = std::get_if<AppendToLog>(&output)) {
         log_times_.logged(append_to_log->zxid, now_);
         meter_.logged();
@@ -160,13 +160,13 @@ void Pipeline::carry_out(zab::Output&& output, Outputs& out) {
 
 bool Pipeline::can_apply() const {
     const auto learns = [this] { return zab_.role() == zab::Role::kFollowing || zab_.role() == zab::Role::kObserving; };
-    return is_behind() && !(log_times_.delayed() && is_whole() && learns());
+    return is_behind() && !(log_times_.delayed() && is_consistent() && learns());
 }
 
 void Pipeline::apply_while_work_is_left(Outputs& out) {
     if (!is_behind()) return;
     meter_.begin_run(unapplied_.queue().size());
-    while (can_apply() && (pace_ != Pace::kNone || !is_whole()) && work_.may_continue(Chore::kTransactions)) {
+    while (can_apply() && (pace_ != Pace::kNone || !is_consistent()) && work_.may_continue(WorkKind::kTransactions)) {
         if (prefetched_ == 0) {
             prefetch_for_transactions(unapplied_, state().tree);
             prefetched_ = std::min(unapplied_.queue().size(), znode::Prefetch::kPathsMax);
@@ -177,20 +177,20 @@ void Pipeline::apply_while_work_is_left(Outputs& out) {
     meter_.end_run();
 }
 
-void Pipeline::make_whole(Outputs& out) {
-    if (is_whole()) return;
-    const bool nested = std::exchange(carrying_out_, true);
-    while (!is_whole()) apply_next(out);
-    carrying_out_ = nested;
-    if (!nested) carry_out_all(false, out);
+void Pipeline::make_consistent(Outputs& out) {
+    if (is_consistent()) return;
+    const bool nested = std::exchange(executing_, true);
+    while (!is_consistent()) apply_next(out);
+    executing_ = nested;
+    if (!nested) execute_all(false, out);
 }
 
 void Pipeline::apply_next(Outputs& out) {
-    ZABD_ASSERT(carrying_out_);  // so the callbacks cannot make this apply another one
-    if (const auto zxid = unapplied_.queue().front().zxid; zxid > zab_.zxid_durable() && is_whole())
+    ZABD_ASSERT(executing_);  // so the callbacks cannot make this apply another one
+    if (const auto zxid = unapplied_.queue().front().zxid; zxid > zab_.zxid_durable() && is_consistent())
         unlogged_.add(zxid, {zxid_applied(), state().tree.digest()});
     const auto applied = machine_.apply(unapplied_.queue().front(), zab_.hard_state(), out);
-    if (!applied.whole) return on_applied_(applied, out);
+    if (!applied.complete) return on_applied_(applied, out);
     log_times_.applied(applied.header.zxid);
     proposer_.applied(applied.header);
     on_applied_(applied, out);
@@ -208,15 +208,15 @@ void Pipeline::set_config(WallTime time) {
     machine_.set_config(members.text, time);
 }
 
-void Pipeline::look_after_memory(Outputs& out) {
+void Pipeline::update_memory_budget(Outputs& out) {
     constexpr Millis kPause{20};
     if (now_ < memory_due_) return;
     memory_due_ = now_ + kPause;
-    proposer_.follow_memory(zab_, out);
+    proposer_.update_memory_budget(zab_, out);
 }
 
 DigestSample Pipeline::durable_state() const {
-    return unlogged_.last_durable_state().value_or(DigestSample{zxid_applied(), machine_.figures().digest});
+    return unlogged_.last_durable_state().value_or(DigestSample{zxid_applied(), machine_.stats().digest});
 }
 
 void Pipeline::put_checkpoint(Outputs& out) {
@@ -236,7 +236,7 @@ void Pipeline::begin_replacement(Replacement replacement, Outputs& out) {
 }
 
 void Pipeline::evict_tree() {
-    ZABD_ASSERT(!carrying_out_);
+    ZABD_ASSERT(!executing_);
     while (is_behind()) unapplied_.pop();
     proposer_.discard();
     machine_.evict_tree();
@@ -254,7 +254,7 @@ void Pipeline::check_invariants() const {
     machine_.check_invariants();
     proposer_.check_invariants();
     ZABD_ASSERT(in_flight().size() <= zab_.in_flight() + unapplied_.queue().size());
-    ZABD_ASSERT(is_whole() || is_behind());
+    ZABD_ASSERT(is_consistent() || is_behind());
     if (machine_.awaits_replacement()) return;
     ZABD_ASSERT(zxid_applied() <= zab_.zxid_committed());
     ZABD_ASSERT(durable_state().zxid <= zab_.zxid_durable());

@@ -55,19 +55,19 @@ public:
 
     // --- proposals ---
     /// Prepares one transaction and proposes it. Call it only while zab accepts proposals, and may_prepare().
-    void submit(const Asker& asker, const Proposer::Operation& operation, Outputs& out);
+    void submit(const Requester& requester, const Proposer::Operation& operation, Outputs& out);
     /// This server has lost the leadership: forget its proposals in flight. They may still be committed, or not.
     void discard_proposals() { proposer_.discard(); }
     /// Meanwhile may_prepare() is false.
     void pause_proposals(bool paused) { proposals_paused_ = paused; }
-    [[nodiscard]] bool may_reconfig(const Asker& asker) { return proposer_.may_reconfig(asker); }
+    [[nodiscard]] bool may_reconfig(const Requester& requester) { return proposer_.may_reconfig(requester); }
     [[nodiscard]] const Proposer& proposer() const { return proposer_; }
 
     // --- the log ---
     void on(const LogRecovered& recovered, Outputs& out);
     void on(const LogDurable& durable, Outputs& out);
     void on(const LogReportsDelayed& delayed, Outputs& out) { log_times_.delay(now_), step_zab(delayed, out); }
-    void on(const LogRoom& room, Outputs& out);
+    void on(const LogSpaceLeft& space, Outputs& out);
     /// The other inputs from storage concern only zab.
     void on(const zab::Input& input, Outputs& out) { step_zab(input, out); }
     [[nodiscard]] const LogTimes::Times& times_of_applied() const { return log_times_.of_applied(); }
@@ -81,16 +81,16 @@ public:
     [[nodiscard]] bool can_apply() const;
     void set_pace(Pace pace) { pace_ = pace; }
     /// Applies some of them.
-    void go_on(Outputs& out);
+    void run_deferred(Outputs& out);
     /// The end of a lap has interrupted that.
-    void resume(Outputs& out) { carry_out_all(true, out); }
+    void resume(Outputs& out) { execute_all(true, out); }
     /// Finishes a transaction that is half applied, however long that takes.
-    void make_whole(Outputs& out);
+    void make_consistent(Outputs& out);
     /// Sets /zookeeper/config to the committed members. Not all of them come from a transaction, so every server does
     /// this for itself, and the node is no part of the digest.
     void set_config(WallTime time);
     /// Follows the memory of the voters and of the state.
-    void look_after_memory(Outputs& out);
+    void update_memory_budget(Outputs& out);
     void on(const MemoryLeft& left, Outputs&) { memory_ = left, proposer_.on(left); }
     void on(const Compact& slice, Outputs& out) { machine_.compact(slice.nodes, out); }
     [[nodiscard]] const MemoryLeft& memory() const { return memory_; }
@@ -99,7 +99,7 @@ public:
     [[nodiscard]] const StateMachine& machine() const { return machine_; }
 
     // --- the checkpoint ---
-    void on(const FlushImages&, Outputs& out) { make_whole(out), put_checkpoint(out); }
+    void on(const FlushImages&, Outputs& out) { make_consistent(out), put_checkpoint(out); }
     /// Emits the changes since the last PutCheckpoint, as soon as the log has them.
     void put_checkpoint(Outputs& out);
     /// The same, if Options::image_interval has passed or they are many.
@@ -122,11 +122,11 @@ public:
     [[nodiscard]] bool accepts(SessionId session) const { return proposer_.accepts(session); }
     [[nodiscard]] bool knows(SessionId session) const { return proposer_.knows(session); }
     [[nodiscard]] const Proposals& in_flight() const { return proposer_.in_flight(); }
-    [[nodiscard]] bool has_room(LogUse use, std::uint64_t txn_bytes = 0) const {
-        return proposer_.has_room(use, txn_bytes);
+    [[nodiscard]] bool has_log_space(LogUse use, std::uint64_t txn_bytes = 0) const {
+        return proposer_.has_log_space(use, txn_bytes);
     }
     [[nodiscard]] bool ask_for_log_space(std::uint64_t bytes) { return proposer_.ask_for_log_space(bytes); }
-    [[nodiscard]] bool is_whole() const { return machine_.is_whole(); }
+    [[nodiscard]] bool is_consistent() const { return machine_.is_consistent(); }
     [[nodiscard]] Zxid zxid_applied() const { return machine_.zxid_applied(); }
     [[nodiscard]] const znode::State& state() const { return machine_.state(); }
     [[nodiscard]] const session::Table& sessions() const { return machine_.sessions(); }
@@ -139,8 +139,8 @@ public:
 
 private:
     /// `may_apply`: also transactions that waited before this call.
-    void carry_out_all(bool may_apply, Outputs& out);
-    void carry_out(zab::Output&& output, Outputs& out);
+    void execute_all(bool may_apply, Outputs& out);
+    void execute(zab::Output&& output, Outputs& out);
     void apply_while_work_is_left(Outputs& out);
     /// The next transaction, or the next slice of it.
     void apply_next(Outputs& out);
@@ -160,7 +160,7 @@ private:
     QueueMeter meter_;
     Unlogged unlogged_;
     std::vector<zab::Output> zab_outputs_;  // outputs of zab that are being carried out
-    bool carrying_out_ = false;
+    bool executing_ = false;
     bool abandoned_ = false;
     bool proposals_paused_ = false;
     Unapplied unapplied_;           // while the state is not whole, the first one is half applied

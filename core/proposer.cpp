@@ -8,8 +8,8 @@
 namespace zabd::core {
 namespace {
 
-znode::WriteContext write_context(const Asker& asker, Zxid zxid) {
-    return {asker.session, asker.xid, zxid, asker.time, asker.identities};
+znode::WriteContext write_context(const Requester& requester, Zxid zxid) {
+    return {requester.session, requester.xid, zxid, requester.time, requester.identities};
 }
 
 }  // namespace
@@ -20,29 +20,29 @@ Proposer::Proposer(const Options& options, Work& work, const StateMachine& machi
       machine_(machine),
       preparer_(machine.state(), options.prepare),
       log_space_(options.log_reserve_bytes),
-      state_room_(options.server, options.state_bytes_max) {}
+      memory_budget_(options.server, options.state_bytes_max) {}
 
 // --- transactions ----------------------------------------------------------------------------------------------------
 
-std::string_view Proposer::prepare(const Asker& asker, const Operation& operation, Next next, Outputs& out) {
+std::string_view Proposer::prepare(const Requester& requester, const Operation& operation, Next next, Outputs& out) {
     ZABD_ASSERT(may_prepare());
     ZABD_ASSERT(follows(zxid_prepared(), next.zxid));
     txn_.clear();
     Proposals::Proposal proposal{.zxid = next.zxid};
     if (const auto* write = std::get_if<Write>(&operation)) {
-        proposal.growth_bytes = prepare_write(asker, *write, next, out);
+        proposal.growth_bytes = prepare_write(requester, *write, next, out);
     } else if (const auto* reconfig = std::get_if<Reconfig>(&operation)) {
-        preparer_.prepare_reconfig(reconfig->members, write_context(asker, next.zxid), txn_);
+        preparer_.prepare_reconfig(reconfig->members, write_context(requester, next.zxid), txn_);
     } else if (const auto* refusal = std::get_if<Refusal>(&operation)) {
-        preparer_.prepare_error(refusal->error, write_context(asker, next.zxid), txn_);
+        preparer_.prepare_error(refusal->error, write_context(requester, next.zxid), txn_);
     } else if (const auto* create = std::get_if<CreateSession>(&operation)) {
-        in_flight_.opening.insert(asker.session);
+        in_flight_.opening.insert(requester.session);
         const auto timeout_ms = static_cast<std::int32_t>(create->timeout.count());
-        preparer_.prepare_create_session(timeout_ms, write_context(asker, next.zxid), txn_);
+        preparer_.prepare_create_session(timeout_ms, write_context(requester, next.zxid), txn_);
     } else {
         ZABD_ASSERT(std::holds_alternative<CloseSession>(operation));
-        in_flight_.closing.insert(asker.session);
-        proposal.unlisted = !prepare_close_session(asker, next);
+        in_flight_.closing.insert(requester.session);
+        proposal.unlisted = !prepare_close_session(requester, next);
     }
     proposal.log_bytes = txn_.size() + options_.log_overhead_bytes_max;
     in_flight_.add(proposal);
@@ -51,24 +51,25 @@ std::string_view Proposer::prepare(const Asker& asker, const Operation& operatio
     return txn_;
 }
 
-std::uint64_t Proposer::prepare_write(const Asker& asker, const Write& write, Next next, Outputs& out) {
-    auto context = write_context(asker, next.zxid);
+std::uint64_t Proposer::prepare_write(const Requester& requester, const Write& write, Next next, Outputs& out) {
+    auto context = write_context(requester, next.zxid);
     const auto state_bytes = machine_.memory_bytes() + in_flight_.growth_bytes();
-    context.growth_bytes_max = state_room_.left(state_bytes);
-    context.memory_exhausted = state_bytes >= state_room_.reach();
+    context.growth_bytes_max = memory_budget_.left(state_bytes);
+    context.memory_exhausted = state_bytes >= memory_budget_.reach();
     context.mixed = next.mixed;
     if (next.mixed) context.txn_bytes_max = options_.zookeeper.txn_bytes_max;
     auto prepared = preparer_.prepare(write.op, write.body, context, txn_);
     if (prepared.limit)
-        out.items.emplace_back(LimitHit{*prepared.limit, asker.session, asker.address(), std::move(prepared.path)});
+        out.items.emplace_back(
+            LimitHit{*prepared.limit, requester.session, requester.address(), std::move(prepared.path)});
     return prepared.growth_bytes;
 }
 
 /// A list of many ephemerals would take long to make, to send and to log. Without it each server finds them itself, and
 /// the overlay does not know that they go. So the next proposal waits for this one, as its result would have to anyway.
-bool Proposer::prepare_close_session(const Asker& asker, Next next) {
-    const auto context = write_context(asker, next.zxid);
-    if (!lists_ephemerals(asker.session, next.mixed)) {
+bool Proposer::prepare_close_session(const Requester& requester, Next next) {
+    const auto context = write_context(requester, next.zxid);
+    if (!lists_ephemerals(requester.session, next.mixed)) {
         znode::Preparer::prepare_unlisted_close(context, txn_);
         return false;
     }
@@ -106,13 +107,13 @@ bool Proposer::knows(SessionId session) const {
 
 // --- room ------------------------------------------------------------------------------------------------------------
 
-bool Proposer::has_room(LogUse use, std::uint64_t txn_bytes) const {
+bool Proposer::has_log_space(LogUse use, std::uint64_t txn_bytes) const {
     return log_space_.fits(in_flight_.log_bytes() + txn_bytes + options_.log_overhead_bytes_max, use);
 }
 
-void Proposer::follow_memory(const zab::Participant& zab, Outputs& out) {
-    state_room_.follow(zab);
-    state_room_.warn_if_short(machine_.memory_bytes(), out);
+void Proposer::update_memory_budget(const zab::Participant& zab, Outputs& out) {
+    memory_budget_.update(zab);
+    memory_budget_.warn_if_short(machine_.memory_bytes(), out);
 }
 
 void Proposer::check_invariants() const {

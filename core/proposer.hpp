@@ -16,7 +16,7 @@
 #include "core/outputs.hpp"
 #include "core/proposals.hpp"
 #include "core/state_machine.hpp"
-#include "core/state_room.hpp"
+#include "core/state_memory_budget.hpp"
 #include "core/work.hpp"
 #include "wire/txns.hpp"
 #include "znode/prepare.hpp"
@@ -30,7 +30,7 @@
 namespace zabd::core {
 
 /// The client request that a transaction is prepared for.
-struct Asker {
+struct Requester {
     SessionId session = SessionId::kNone;  // kNone: the reaper
     Xid xid = 0;
     znode::Identities identities{};
@@ -67,7 +67,7 @@ public:
     Proposer(const Options& options, Work& work, const StateMachine& machine);
 
     /// The state with the proposals in flight is known, so that another one can be prepared.
-    [[nodiscard]] bool may_prepare() const { return machine_.is_whole() && !in_flight_.last_is_unlisted(); }
+    [[nodiscard]] bool may_prepare() const { return machine_.is_consistent() && !in_flight_.last_is_unlisted(); }
     /// The last proposal in flight, or else the last applied transaction.
     [[nodiscard]] Zxid zxid_prepared() const {
         return in_flight_.size() == 0 ? machine_.zxid_applied() : in_flight_.back().zxid;
@@ -77,7 +77,8 @@ public:
         bool mixed = false;  // a ZooKeeper server is a member, and must be able to take the transaction
     };
     /// Requires may_prepare(). The transaction is in flight from now on. Its bytes are valid until the next call.
-    [[nodiscard]] std::string_view prepare(const Asker& asker, const Operation& operation, Next next, Outputs& out);
+    [[nodiscard]] std::string_view prepare(const Requester& requester, const Operation& operation, Next next,
+                                           Outputs& out);
     /// The state now includes this transaction, which may be an earlier leader's.
     void applied(const wire::TxnHeader& header);
     void discard();
@@ -86,16 +87,16 @@ public:
     [[nodiscard]] bool accepts(SessionId session) const;
     /// The session is open or a proposal in flight opens it, even if another proposal closes it.
     [[nodiscard]] bool knows(SessionId session) const;
-    [[nodiscard]] bool may_reconfig(const Asker& asker) { return preparer_.may_reconfig(asker.identities); }
+    [[nodiscard]] bool may_reconfig(const Requester& requester) { return preparer_.may_reconfig(requester.identities); }
     [[nodiscard]] const Proposals& in_flight() const { return in_flight_; }
     [[nodiscard]] const znode::Overlay& overlay() const { return preparer_.overlay(); }
     /// How many transactions were prepared since the start.
     [[nodiscard]] std::uint64_t count() const { return count_; }
 
-    void on(const LogRoom& room) { log_space_.on(room); }
+    void on(const LogSpaceLeft& space) { log_space_.on(space); }
     [[nodiscard]] const LogSpace& log_space() const { return log_space_; }
     /// Whether the log has room for all proposals in flight and one more transaction of `txn_bytes`.
-    [[nodiscard]] bool has_room(LogUse use, std::uint64_t txn_bytes) const;
+    [[nodiscard]] bool has_log_space(LogUse use, std::uint64_t txn_bytes) const;
     /// False: a write of so many bytes must wait until awaits_log_space() is false.
     [[nodiscard]] bool ask_for_log_space(std::uint64_t bytes) {
         log_space_.expect_write(bytes + options_.log_overhead_bytes_max);
@@ -103,10 +104,10 @@ public:
     }
     [[nodiscard]] bool awaits_log_space() const { return log_space_.lacks_allocation(batched_log_bytes()); }
     [[nodiscard]] bool wants_log_segment() const { return log_space_.wants_next_segment(batched_log_bytes()); }
-    void on(const MemoryLeft& left) { state_room_.set_own_reach(machine_.memory_bytes() + left.free_bytes); }
+    void on(const MemoryLeft& left) { memory_budget_.set_own_reach(machine_.memory_bytes() + left.free_bytes); }
     /// Follows the memory of the voters, and warns if the state comes close to it.
-    void follow_memory(const zab::Participant& zab, Outputs& out);
-    [[nodiscard]] const StateRoom& state_room() const { return state_room_; }
+    void update_memory_budget(const zab::Participant& zab, Outputs& out);
+    [[nodiscard]] const StateMemoryBudget& memory_budget() const { return memory_budget_; }
 
     void check_invariants() const;
 
@@ -118,9 +119,9 @@ private:
         return in_flight_.log_bytes() - count * options_.log_overhead_bytes_max + count * kRecordHeaderBytes;
     }
     /// Returns by how many bytes the state may grow.
-    [[nodiscard]] std::uint64_t prepare_write(const Asker& asker, const Write& write, Next next, Outputs& out);
+    [[nodiscard]] std::uint64_t prepare_write(const Requester& requester, const Write& write, Next next, Outputs& out);
     /// False: the transaction does not list the session's ephemerals.
-    [[nodiscard]] bool prepare_close_session(const Asker& asker, Next next);
+    [[nodiscard]] bool prepare_close_session(const Requester& requester, Next next);
     [[nodiscard]] bool lists_ephemerals(SessionId session, bool mixed) const;
 
     const Options& options_;
@@ -129,7 +130,7 @@ private:
     znode::Preparer preparer_;
     Proposals in_flight_;
     LogSpace log_space_;
-    StateRoom state_room_;
+    StateMemoryBudget memory_budget_;
     std::string txn_;  // the last one prepared
     std::uint64_t count_ = 0;
 };

@@ -1,4 +1,4 @@
-// Measures the QueueFigures. The pipeline and the stages of clients' requests report to it; no decision depends on it.
+// Measures the QueueStats. The pipeline and the stages of clients' requests report to it; no decision depends on it.
 //
 // Cost      A read that is answered at once does not come here. A write takes a few additions. The rest is done once
 //           for a batch, or for one transaction at a time.
@@ -7,7 +7,7 @@
 
 #include "base/ids.hpp"
 #include "base/time.hpp"
-#include "core/queue_figures.hpp"
+#include "core/queue_stats.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -22,27 +22,27 @@ public:
         if (now_.monotonic == Instant{}) committed_at_ = now.monotonic;  // recovery has no time
         now_ = now;
     }
-    [[nodiscard]] const QueueFigures& figures() const { return figures_; }
+    [[nodiscard]] const QueueStats& stats() const { return stats_; }
 
     // --- clients' requests ---
-    void held(std::size_t count) { figures_.held.add(count); }
-    void write_admitted(Instant arrived) { figures_.write_admission.add(ms_since(arrived)); }
+    void held(std::size_t count) { stats_.held.add(count); }
+    void write_admitted(Instant arrived) { stats_.write_admission.add(ms_since(arrived)); }
     /// A request has joined or left its session's queue, which now has this length.
     void joined(bool write, std::size_t length) {
         ++(write ? waiting_.writes : waiting_.reads);
         if (length == 1) ++waiting_.sessions;
-        figures_.session_queue.add(length);
+        stats_.session_queue.add(length);
     }
     void left(bool write, std::size_t length) {
         --(write ? waiting_.writes : waiting_.reads);
         if (length == 0) --waiting_.sessions, ++run_.drained;
     }
-    void read_released(Instant arrived) { figures_.read_wait.add(ms_since(arrived)), ++run_.reads; }
-    void write_answered(std::size_t reads_released) { figures_.reads_after_write.add(reads_released); }
+    void read_released(Instant arrived) { stats_.read_wait.add(ms_since(arrived)), ++run_.reads; }
+    void write_answered(std::size_t reads_released) { stats_.reads_after_write.add(reads_released); }
 
     // --- transactions ---
-    void prepared(std::size_t changes) { figures_.changes_queued += changes; }
-    void logged() { ++figures_.logged; }
+    void prepared(std::size_t changes) { stats_.changes_queued += changes; }
+    void logged() { ++stats_.logged; }
     [[nodiscard]] bool wants_sample() const { return !sample_; }
     /// Follows a transaction that was just given to the log. `received`: from a leader.
     void sample(Zxid zxid, std::string_view txn, bool received);
@@ -52,13 +52,13 @@ public:
     void durable(Zxid up_to, std::uint64_t queued);
     /// `first`: no other transaction waits to be applied.
     void committed(Zxid zxid, bool first) {
-        ++figures_.committed;
+        ++stats_.committed;
         if (first) committed_at_ = now_.monotonic;
         if (sample_ && sample_->zxid == zxid) sample_committed();
     }
     /// `own`: it answers a client of this server.
     void applied(bool own) {
-        (own ? figures_.own_apply_wait : figures_.other_apply_wait).add(ms_since(committed_at_));
+        (own ? stats_.own_apply_wait : stats_.other_apply_wait).add(ms_since(committed_at_));
         ++run_.commits;
     }
     /// Around transactions that are applied together.
@@ -91,7 +91,7 @@ private:
     Waiters waiting_;
     Run run_;
     std::optional<Sample> sample_;
-    QueueFigures figures_;
+    QueueStats stats_;
 };
 
 }  // namespace zabd::core

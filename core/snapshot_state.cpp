@@ -86,7 +86,7 @@ bool SnapshotState::place(const std::string& path, NodeRecord& record) {
     return true;
 }
 
-SnapshotState::Whole SnapshotState::finish() {
+SnapshotState::Loaded SnapshotState::finish() {
     tree_.restore_next_id(node_next_);
     return {znode::State(std::move(acls_), std::move(tree_)), std::move(sessions_)};
 }

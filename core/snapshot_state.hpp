@@ -34,12 +34,12 @@ public:
     [[nodiscard]] std::uint64_t memory_bytes() const { return tree_.memory_bytes() + acls_.memory_bytes(); }
     [[nodiscard]] NodeId next_node() const { return node_next_; }
 
-    struct Whole {
+    struct Loaded {
         znode::State state;
         session::Table sessions;
     };
     /// The complete state. Requires that the tree has a root. The object is empty afterwards.
-    [[nodiscard]] Whole finish();
+    [[nodiscard]] Loaded finish();
 
 private:
     [[nodiscard]] bool add(wire::SnapshotSession&& session, StateImages& images);

@@ -40,7 +40,7 @@ Applied StateMachine::apply(const Unapplied::Committed& committed, const HardSta
     if (exact && !ending_) begin_slices_if_many(header, in.rest());
     if (ending_) {
         ZABD_ASSERT(ending_->slices.header().zxid == header.zxid);
-        if (!apply_slice()) return {.header = header, .before = zxid_applied_, .whole = false};
+        if (!apply_slice()) return {.header = header, .before = zxid_applied_, .complete = false};
         ending_.reset();
     } else {
         if (!znode::apply(header, in.rest(), state_, changes_, committed.fit))
@@ -85,7 +85,7 @@ bool StateMachine::fits_one_slice(znode::EphemeralUsage usage) const {
 void StateMachine::begin_slices_if_many(const wire::TxnHeader& header, std::string_view body) {
     if (header.type != wire::OpCode::kCloseSession) return;
     if (fits_one_slice(state_.tree.ephemerals().usages().of(header.session))) return;
-    ending_.emplace(znode::SessionEnd(header, body, state_), figures());
+    ending_.emplace(znode::SessionEnd(header, body, state_), stats());
     images_.expect_nodes(2 * state_.tree.ephemeral_count_of(header.session));
 }
 
@@ -140,7 +140,7 @@ void StateMachine::set_config(std::string_view text, WallTime time) {
 }
 
 void StateMachine::compact(std::size_t nodes, Outputs& out) {
-    if (!is_whole()) return;
+    if (!is_consistent()) return;
     images_.image_nodes(state_.tree);  // marked nodes must not move
     if (state_.tree.compact(compaction_, nodes))
         out.items.emplace_back(Event{Event::Kind::kCompacted, SessionId::kNone, zxid_applied_, {}});
@@ -149,20 +149,20 @@ void StateMachine::compact(std::size_t nodes, Outputs& out) {
 // --- the checkpoint --------------------------------------------------------------------------------------------------
 
 std::optional<StateImages> StateMachine::take_images(Instant now) {
-    if (replacement_ || evicted_ || !is_whole()) return std::nullopt;
+    if (replacement_ || evicted_ || !is_consistent()) return std::nullopt;
     return images_.take(state_.tree, zxid_applied_, now);
 }
 
 void StateMachine::evict_tree() {
-    ZABD_ASSERT(is_whole());
-    evicted_ = figures();
+    ZABD_ASSERT(is_consistent());
+    evicted_ = stats();
     images_.clear();
     state_ = znode::State();
     compaction_ = {};
 }
 
 void StateMachine::begin_replacement(Replacement replacement, Outputs& out) {
-    ZABD_ASSERT(is_whole());
+    ZABD_ASSERT(is_consistent());
     ZABD_ASSERT(!replacement_);
     out.items.emplace_back(FinishInstall{replacement.zxid});
     replacement_ = std::move(replacement);
@@ -170,7 +170,7 @@ void StateMachine::begin_replacement(Replacement replacement, Outputs& out) {
 
 void StateMachine::finish_replacement() {
     ZABD_ASSERT(replacement_);
-    ZABD_ASSERT(is_whole());
+    ZABD_ASSERT(is_consistent());
     state_ = std::move(replacement_->state);
     sessions_ = std::move(replacement_->sessions);
     zxid_applied_ = replacement_->zxid;
@@ -184,7 +184,7 @@ void StateMachine::finish_replacement() {
 
 // --- figures ---------------------------------------------------------------------------------------------------------
 
-TreeFigures StateMachine::figures() const {
+TreeStats StateMachine::stats() const {
     const auto& tree = state_.tree;
     if (ending_) return ending_->before;
     if (evicted_) return *evicted_;

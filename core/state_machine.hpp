@@ -8,7 +8,7 @@
 //           nothing may be read from it, prepared against it, or put into the checkpoint.
 // Snapshot  A leader's snapshot replaces the state once it is durable on disk, and zxid_applied() may then go back.
 //           While it waits for that, no transaction is applied and the checkpoint gets no images.
-// Eviction  frees the tree to make room for a snapshot. Sessions, zxid_applied() and figures() stay as they were.
+// Eviction  frees the tree to make room for a snapshot. Sessions, zxid_applied() and stats() stay as they were.
 // Errors    none. A transaction that does not fit the history is a broken invariant and stops the process.
 #pragma once
 
@@ -38,13 +38,13 @@ namespace zabd::core {
 /// A transaction, or a slice of one, that has just changed the tree. StateMachine::changes() says how.
 struct Applied {
     wire::TxnHeader header;
-    Zxid before;        // the transaction before it
-    bool exact = true;  // its changes tell exactly which events it has caused
-    bool whole = true;  // false: more slices follow
+    Zxid before;           // the transaction before it
+    bool exact = true;     // its changes tell exactly which events it has caused
+    bool complete = true;  // false: more slices follow
 };
 
 /// Of the tree, when it was last whole.
-struct TreeFigures {
+struct TreeStats {
     std::size_t nodes = 0;
     std::size_t ephemerals = 0;
     std::uint64_t approximate_bytes = 0;
@@ -61,7 +61,7 @@ public:
     [[nodiscard]] Applied apply(const Unapplied::Committed& committed, const HardState& hard_state, Outputs& out);
     /// The changes of the last apply(). They point into the transaction's bytes.
     [[nodiscard]] const znode::Changes& changes() const { return changes_; }
-    [[nodiscard]] bool is_whole() const { return !ending_; }
+    [[nodiscard]] bool is_consistent() const { return !ending_; }
     /// False: the end of a session with these ephemerals is applied in slices.
     [[nodiscard]] bool fits_one_slice(znode::EphemeralUsage usage) const;
 
@@ -94,7 +94,7 @@ public:
     [[nodiscard]] Zxid zxid_applied() const { return zxid_applied_; }
     [[nodiscard]] const znode::State& state() const { return state_; }
     [[nodiscard]] const session::Table& sessions() const { return sessions_; }
-    [[nodiscard]] TreeFigures figures() const;
+    [[nodiscard]] TreeStats stats() const;
     /// What tree, ACLs and sessions take in memory, roughly.
     [[nodiscard]] std::uint64_t memory_bytes() const;
     [[nodiscard]] const Digests& digests() const { return digests_; }
@@ -122,14 +122,14 @@ private:
     /// A transaction is half applied.
     struct Ending {
         znode::SessionEnd slices;
-        TreeFigures before;
+        TreeStats before;
     };
     std::optional<Ending> ending_;
     ImageCollector images_;
     znode::Compaction compaction_;
     Digests digests_;
     std::optional<Replacement> replacement_;
-    std::optional<TreeFigures> evicted_;
+    std::optional<TreeStats> evicted_;
     std::uint64_t replacements_ = 0;
     std::pair<unsigned, NodeId> sequence_warned_{};  // percent and node
 };

@@ -28,7 +28,7 @@ Status Inspector::status() const {
     const auto& [pipeline, member, clients] =
         std::tie(core_.impl_->pipeline_, core_.impl_->member_, core_.impl_->clients_);
     const auto& zab = pipeline.zab();
-    const auto tree = pipeline.machine().figures();
+    const auto tree = pipeline.machine().stats();
     auto status = core_.impl_->status_;
     status.state = state_of(pipeline, clients);
     status.partitioned = member.serving() && zab.partitioned();
@@ -44,7 +44,7 @@ Status Inspector::status() const {
     status.digest_logged = pipeline.durable_state().digest;
     status.connections = clients.connections().all().size();
     status.connected_sessions = clients.connections().owner_count();
-    status.has_room_for_writes = member.has_room_for(wire::OpCode::kSetData, 0);
+    status.has_space_for_writes = member.has_log_space_for(wire::OpCode::kSetData, 0);
     status.outstanding = clients.outstanding();
     status.write_window_bytes = member.window().size();
     status.sessions = pipeline.sessions().size();
@@ -56,7 +56,7 @@ Status Inspector::status() const {
     status.state_bytes = pipeline.state_bytes();
     const auto& store = pipeline.state().tree.store();
     status.free_slot_bytes = (store.slot_count() - store.size()) * znode::kNodeBytes;
-    status.state_bytes_max = pipeline.proposer().state_room().bytes_max();
+    status.state_bytes_max = pipeline.proposer().memory_budget().bytes_max();
     status.watch_bytes = clients.watches().memory_bytes();
     status.sequence_used_percent = pipeline.state().tree.inventory().fullest_sequence().percent;
     status.digest = tree.digest;
@@ -66,7 +66,7 @@ Status Inspector::status() const {
     status.members_differing = zab.peer_reports().count(false);
     status.counters.proposals = pipeline.proposer().count();
     status.counters.proposals_received = pipeline.proposals_received();
-    auto& queues = status.counters.queues = core_.impl_->pipeline_.meter().figures();
+    auto& queues = status.counters.queues = core_.impl_->pipeline_.meter().stats();
     queues.changes_removed = queues.changes_queued - pipeline.proposer().overlay().size();
     if (member.leads()) status.syncs_pending = member.syncs_pending();
     status.latency_ms_max_recent = clients.latency_max();
@@ -74,7 +74,7 @@ Status Inspector::status() const {
     return status;
 }
 
-bool Inspector::is_whole() const { return core_.impl_->pipeline_.is_whole(); }
+bool Inspector::is_consistent() const { return core_.impl_->pipeline_.is_consistent(); }
 Unfinished Inspector::unfinished() const {
     return core_.has_work() ? Unfinished::kRequests : core_.impl_->clients_.unfinished();
 }
@@ -85,7 +85,7 @@ Zxid Inspector::zxid_applied() const { return core_.impl_->pipeline_.zxid_applie
 Zxid Inspector::log_needed() const { return core_.impl_->pipeline_.zab().log_needed(); }
 bool Inspector::wants_log_segment() const { return core_.impl_->pipeline_.proposer().wants_log_segment(); }
 const zab::Members& Inspector::members() const { return core_.impl_->pipeline_.zab().members(); }
-Inherited Inspector::bequest() const { return {core_.impl_->pipeline_.zab().recorded()}; }
+Inherited Inspector::hot_restart_state() const { return {core_.impl_->pipeline_.zab().recorded()}; }
 bool Inspector::is_connected(ConnectionId connection) const {
     return core_.impl_->clients_.connections().all().contains(connection);
 }
@@ -103,12 +103,12 @@ Residence Inspector::residence() const { return core_.impl_->pipeline_.residence
 
 void Inspector::for_each_images(const ImagesVisitor& visit) const {
     ZABD_ASSERT(residence() == Residence::kInMemory);
-    visit_whole_images(core_.impl_->pipeline_.state(), core_.impl_->pipeline_.sessions(), zxid_applied(), visit);
+    visit_full_state(core_.impl_->pipeline_.state(), core_.impl_->pipeline_.sessions(), zxid_applied(), visit);
 }
 
 std::optional<std::vector<LogRecord>> Inspector::unapplied_records() const {
     const auto& pipeline = core_.impl_->pipeline_;
-    if (pipeline.machine().awaits_replacement() || !is_whole() || residence() != Residence::kInMemory)
+    if (pipeline.machine().awaits_replacement() || !is_consistent() || residence() != Residence::kInMemory)
         return std::nullopt;
     std::vector<LogRecord> records;
     for (auto at = zxid_applied(); at != pipeline.zab().zxid_proposed(); at = records.back().zxid) {

@@ -4,7 +4,7 @@
 #include "base/ids.hpp"
 #include "base/summary.hpp"
 #include "base/time.hpp"
-#include "core/queue_figures.hpp"
+#include "core/queue_stats.hpp"
 #include "wire/opcodes.hpp"
 #include "zab/events.hpp"
 
@@ -74,7 +74,7 @@ struct Counters {
     std::uint64_t ensemble_wrong = 0;
     std::uint64_t ensemble_unnamed = 0;
 
-    QueueFigures queues;
+    QueueStats queues;
 };
 
 struct Status {
@@ -122,7 +122,7 @@ struct Status {
     std::int64_t reply_bytes_max = -1;
     std::uint64_t auth_failures = 0;
     std::uint64_t sessions_expired = 0;
-    bool has_room_for_writes = true;
+    bool has_space_for_writes = true;
     std::uint64_t writes_refused = 0;  // since the start, because the disk was full
     Millis uptime{0};
     std::uint64_t latency_ms_max_recent = 0;  // of the last second or two

@@ -18,7 +18,7 @@
 namespace zabd::core {
 
 /// A loop that the end of a lap can interrupt.
-enum class Chore : std::uint8_t { kTransactions, kLearners, kClients, kExpiry, kWatches, kReaping, kShares };
+enum class WorkKind : std::uint8_t { kTransactions, kLearners, kClients, kExpiry, kWatches, kReaping, kShares };
 
 class Work {
 public:
@@ -59,23 +59,23 @@ public:
     }
 
     // --- chores ---
-    [[nodiscard]] bool may_continue(Chore chore) { return left() && !(lap_is_over() && awaits_time(chore)); }
+    [[nodiscard]] bool may_continue(WorkKind kind) { return left() && !(lap_is_over() && awaits_time(kind)); }
     /// For a chore that needs a new lap. True: this one has work in it, so the chore is interrupted.
-    [[nodiscard]] bool awaits_time(Chore chore) {
+    [[nodiscard]] bool awaits_time(WorkKind kind) {
         if (lap_units_ == 0 || counted_ == lap_begin_) return false;
-        interrupted_ |= bit_of(chore);
+        interrupted_ |= bit_of(kind);
         return true;
     }
     [[nodiscard]] bool interrupted() const { return interrupted_ != 0; }
     /// True: the chore was interrupted, and the caller resumes it.
-    [[nodiscard]] bool resume(Chore chore) {
-        return (std::exchange(interrupted_, interrupted_ & ~bit_of(chore)) & bit_of(chore)) != 0;
+    [[nodiscard]] bool resume(WorkKind kind) {
+        return (std::exchange(interrupted_, interrupted_ & ~bit_of(kind)) & bit_of(kind)) != 0;
     }
 
 private:
     static constexpr std::uint64_t kUnlimited = std::numeric_limits<std::uint64_t>::max();
     static constexpr std::uint64_t kSlowLaps = 8;  // a cold cache explains an overrun of so many laps
-    static unsigned bit_of(Chore chore) { return 1U << std::to_underlying(chore); }
+    static unsigned bit_of(WorkKind kind) { return 1U << std::to_underlying(kind); }
 
     std::uint64_t counted_ = 0;
     std::uint64_t overruns_ = 0;
@@ -83,7 +83,7 @@ private:
     std::uint64_t lap_units_ = 0;
     std::uint64_t lap_begin_ = 0;  // this and the next: of counted()
     std::uint64_t lap_end_ = kUnlimited;
-    unsigned interrupted_ = 0;  // a bit for each Chore
+    unsigned interrupted_ = 0;  // a bit for each WorkKind
 };
 
 }  // namespace zabd::core

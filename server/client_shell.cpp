@@ -25,14 +25,14 @@ void ClientShell::connect(const LocalClient& client, net::Descriptor socket) {
     net::ConnectionImage fresh;
     fresh.socket = std::move(socket);
     const auto connection = server_->adopt(std::move(fresh), client.address);
-    core_.give(core::ClientOpened{connection, client.address, 0, client.identities});
+    core_.submit(core::ClientOpened{connection, client.address, 0, client.identities});
 }
 
 void ClientShell::look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler) {
     const ConnectionId connection{++lookup_id_last_};
     lookups_.emplace(connection, std::move(handler));
-    core_.give(core::Lookup{{connection, client.address, 0, client.identities}, std::move(query), continues});
-    feed_.settle();
+    core_.submit(core::Lookup{{connection, client.address, 0, client.identities}, std::move(query), continues});
+    feed_.finish_batch();
 }
 
 void ClientShell::execute(core::LookupAnswered& output) {
@@ -62,25 +62,25 @@ void ClientShell::add_stats(ServerStats& stats) const {
 }
 
 void ClientShell::on_open(ConnectionId connection, std::string_view address, std::uint16_t port) {
-    core_.give(core::ClientOpened{connection, address, port});
+    core_.submit(core::ClientOpened{connection, address, port});
 }
 
 void ClientShell::on_certificate(ConnectionId connection, std::string_view subject) {
-    core_.give(core::ClientCertificate{connection, subject});
+    core_.submit(core::ClientCertificate{connection, subject});
 }
 
 void ClientShell::on_frame(ConnectionId connection, std::string_view frame) {
     bytes_received_ += wire::kFramePrefixBytes + frame.size();
-    core_.give_frame({connection, frame});
+    core_.submit_frame({connection, frame});
 }
 
 void ClientShell::on_sent(ConnectionId connection, std::size_t bytes) {
-    core_.give(core::SentToClient{connection, bytes});
+    core_.submit(core::SentToClient{connection, bytes});
 }
 
 void ClientShell::on_closed(ConnectionId connection) {
     security_.on_closed(connection);
-    core_.give(core::ClientClosed{connection});
+    core_.submit(core::ClientClosed{connection});
 }
 
 void ClientShell::on_word(ConnectionId connection, net::Word word, std::string_view argument) {

@@ -65,13 +65,13 @@ private:
     void on_refused(const net::Refusal& refusal) override { event_log_.write(refusal); }
     void on_sent(ConnectionId connection, std::size_t bytes) override;
     [[nodiscard]] std::size_t frame_bytes_held() const override { return core_->inspect().write_bytes(); }
-    void on_unread(ConnectionId connection) override { core_.give(core::ClientUnread{connection}); }
-    void on_buffers_full(bool full) override { core_.give(core::SendBuffersFull{full}); }
+    void on_unread(ConnectionId connection) override { core_.submit(core::ClientUnread{connection}); }
+    void on_buffers_full(bool full) override { core_.submit(core::SendBuffersFull{full}); }
     void on_closed(ConnectionId connection) override;
     [[nodiscard]] std::optional<std::size_t> word_argument_bytes(net::Word word) const override {
         return words_.argument_bytes(word);
     }
-    void on_turn_end() override { feed_.settle(); }
+    void on_turn_end() override { feed_.finish_batch(); }
 
     CoreDriver& core_;  // gets the inputs directly, so that a frame costs no second virtual call
     CoreFeed& feed_;

@@ -46,13 +46,13 @@ public:
         return send_buffers_ ? send_buffers_() : core::SendBufferUse{};
     }
 
-    void give(const core::Input& input) {
+    void submit(const core::Input& input) {
         batch_open_ ? end_lap() : begin_batch();
         sender_ = ConnectionId::kNone;
         step_with_stages(input);
     }
-    /// As give(), but may choose the frame for a measurement.
-    void give_frame(const core::ClientFrame& frame) {
+    /// As submit(), but may choose the frame for a measurement.
+    void submit_frame(const core::ClientFrame& frame) {
         const bool same_sender = std::exchange(sender_, frame.connection) == frame.connection;
         if (!batch_open_) {
             begin_batch();

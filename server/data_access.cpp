@@ -111,7 +111,7 @@ Result<void> DataAccess::await_checkpoint() {
     for (bool first = true;; first = false) {
         const auto stats = ask([first](QueryContext& context, StorageShell& storage) {
             if (first) {
-                context.give(core::FlushImages{});
+                context.submit(core::FlushImages{});
                 storage.hurry_checkpoint(context.core().inspect().zxid_applied());
             }
             return context.stats();

@@ -54,7 +54,7 @@ void MemoryShell::measure_if_due(net::ClientServer& clients) {
     due_ = now + account_.interval();
     compacting_ = compacting_ || account_.compaction_due();
     const auto left = account_.left();
-    core_.give(left);
+    core_.submit(left);
     clients.limit_buffers({.read_each = left.client_bytes,
                            .read_total = left.queue_bytes,
                            .write_total = account_.buffer_bytes_max(clients.queued_bytes_total())});
@@ -69,7 +69,7 @@ void MemoryShell::measure_if_due(net::ClientServer& clients) {
 void MemoryShell::compact_slice() {
     if (!compacting_) return;
     const DenseAllocation dense;
-    core_.give(core::Compact{.nodes = 2000 + 80 * static_cast<std::size_t>(account_.pressure_percent())});
+    core_.submit(core::Compact{.nodes = 2000 + 80 * static_cast<std::size_t>(account_.pressure_percent())});
 }
 
 void MemoryShell::on_compacted() {

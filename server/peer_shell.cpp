@@ -143,13 +143,13 @@ void PeerShell::snapshot_opened(LinkId link, std::unique_ptr<storage::SnapshotSo
     if (source) {
         const auto zxid = source->zxid();
         snapshot->second.source = std::move(source);
-        feed_.give(core::SnapshotOpened{link, zxid});
+        feed_.submit(core::SnapshotOpened{link, zxid});
     } else {
         snapshots_.erase(snapshot);
         links_->close(link);
-        feed_.give(core::PeerClosed{link});
+        feed_.submit(core::PeerClosed{link});
     }
-    feed_.settle();
+    feed_.finish_batch();
 }
 
 /// Does not wait for a read that is in progress: the reader is destroyed later.
@@ -166,8 +166,8 @@ void PeerShell::drop_snapshot(LinkId link) {
 
 void PeerShell::snapshot_streamed(LinkId link) {
     drop_snapshot(link);
-    feed_.give(core::SnapshotStreamed{link});
-    feed_.settle();
+    feed_.submit(core::SnapshotStreamed{link});
+    feed_.finish_batch();
 }
 
 bool PeerShell::backlog_is_full() {
@@ -188,8 +188,8 @@ void PeerShell::await_disk() {
     hold_timer_.async_wait([this](const boost::system::error_code& error) {
         if (error || !links_) return;
         if (leader_link_ != LinkId::kNone && std::chrono::steady_clock::now() - *held_since_ < kBackpressureMax) {
-            feed_.give(core::PeerBytes{leader_link_, ""});
-            feed_.settle();
+            feed_.submit(core::PeerBytes{leader_link_, ""});
+            feed_.finish_batch();
         }
         if (links_) await_disk();
     });
@@ -198,41 +198,41 @@ void PeerShell::await_disk() {
 // --- events ----------------------------------------------------------------------------------------------------------
 
 void PeerShell::on_turn_end() {
-    feed_.settle();
+    feed_.finish_batch();
     if (held_since_ || !links_ || !backlog_is_full()) return;
     held_since_ = std::chrono::steady_clock::now();
     await_disk();
 }
 
 void PeerShell::on_election_frame(ServerId from, std::string_view payload) {
-    if (!messages_.on_frame(from, payload)) feed_.give(core::ElectionFrame{from, payload});
+    if (!messages_.on_frame(from, payload)) feed_.submit(core::ElectionFrame{from, payload});
 }
 
 void PeerShell::on_stranger_frame(ServerId from, std::string_view payload) {
-    feed_.give(core::ElectionFrame{.from = from, .payload = payload, .stranger = true});
+    feed_.submit(core::ElectionFrame{.from = from, .payload = payload, .stranger = true});
 }
 
 void PeerShell::on_election_link(ServerId peer, bool up) {
     if (up) obstacles_.erase(std::to_string(static_cast<int>(peer)));
     messages_.on_link(peer, up);
-    feed_.give(core::ElectionLink{peer, up});
+    feed_.submit(core::ElectionLink{peer, up});
 }
 
 void PeerShell::on_peer_opened(LinkId link, bool dialled) {
     if (dialled) leader_link_ = link, backlog_ = {};
-    feed_.give(core::PeerOpened{link, dialled, links_->exposed(link)});
+    feed_.submit(core::PeerOpened{link, dialled, links_->exposed(link)});
 }
 
-void PeerShell::on_peer_unreachable() { feed_.give(core::DialFailed{}); }
+void PeerShell::on_peer_unreachable() { feed_.submit(core::DialFailed{}); }
 
-void PeerShell::on_peer_bytes(LinkId link, std::string_view bytes) { feed_.give(core::PeerBytes{link, bytes}); }
+void PeerShell::on_peer_bytes(LinkId link, std::string_view bytes) { feed_.submit(core::PeerBytes{link, bytes}); }
 
 void PeerShell::on_peer_closed(LinkId link) {
     forget(link);
-    feed_.give(core::PeerClosed{link});
+    feed_.submit(core::PeerClosed{link});
 }
 
-void PeerShell::on_peer_congested(LinkId link, bool congested) { feed_.give(core::LinkCongested{link, congested}); }
+void PeerShell::on_peer_congested(LinkId link, bool congested) { feed_.submit(core::LinkCongested{link, congested}); }
 
 void PeerShell::on_peer_warning(const net::PeerWarning& warning) {
     log_.warn(kind_of(warning.kind), warning.about, [&] { return warning.text; });

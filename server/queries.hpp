@@ -29,7 +29,7 @@ public:
     /// The whole record. If the files were checked more than `age_max` ago, a check begins (monitor/health_shell.hpp).
     [[nodiscard]] virtual wire::HealthRecord health(Millis age_max) const = 0;
     /// Gives the core an input, and carries out what it answers before returning.
-    virtual void give(const core::Input& input) = 0;
+    virtual void submit(const core::Input& input) = 0;
     /// As the four-letter words srst and crst do.
     virtual void reset_statistics(bool connections_only) = 0;
     /// To another member of the ensemble (member_messages.hpp). What comes back goes to the RuntimeObserver.

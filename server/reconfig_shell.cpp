@@ -38,8 +38,8 @@ void ReconfigShell::execute(const core::CheckLine& check) {
 
 void ReconfigShell::answer(const core::CheckLine& check, std::string objection) {
     boost::asio::post(io_, [this, link = check.link, number = check.number, objection = std::move(objection)] {
-        feed_.give(core::LineChecked{link, number, objection});
-        feed_.settle();
+        feed_.submit(core::LineChecked{link, number, objection});
+        feed_.finish_batch();
     });
 }
 

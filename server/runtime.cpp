@@ -101,13 +101,13 @@ private:
             impl_.health_.complete(record, stats(), impl_.closed_ports(), age_max);
             return record;
         }
-        void give(const core::Input& input) override {
-            impl_.give(input);
-            impl_.settle();
+        void submit(const core::Input& input) override {
+            impl_.submit(input);
+            impl_.finish_batch();
         }
         void reset_statistics(bool connections_only) override {
             impl_.reset_statistics(connections_only);
-            impl_.settle();
+            impl_.finish_batch();
         }
         void send(wire::MemberMessage message) override {
             impl_.peers_->messages().send(std::move(message), core().inspect().status().leader);
@@ -124,8 +124,8 @@ private:
     };
 
     // CoreFeed. The outputs are carried out when the batch ends.
-    void give(const core::Input& input) override { core_.give(input); }
-    void settle() override;
+    void submit(const core::Input& input) override { core_.submit(input); }
+    void finish_batch() override;
     void execute_batch() override;
     [[nodiscard]] Zxid log_needed() const override { return core_->inspect().log_needed(); }
 
@@ -175,9 +175,9 @@ private:
     asio::io_context io_{1};
     CoreDriver core_;
     int pressure_percent_ = 0;           // as the core was last told
-    bool deferred_work_posted_ = false;  // a GoOn is posted
+    bool deferred_work_posted_ = false;  // a RunDeferredWork is posted
     Context context_{*this};
-    QueryQueue queries_{io_, [this] { return core_->inspect().is_whole(); },
+    QueryQueue queries_{io_, [this] { return core_->inspect().is_consistent(); },
                         [this](Queries::Query& query) { run_query(query); }};
     WordHandler words_{config_, context_, [this](bool connections_only) { reset_statistics(connections_only); }};
     RuntimeObserver* observer_ = nullptr;
@@ -362,10 +362,10 @@ void Runtime::Impl::start_ticking() {
 void Runtime::Impl::report_pressure() {
     const auto percent = std::max({storage_.pressure_percent(), memory_.account().pressure_percent(),
                                    observer_ ? observer_->audit_pressure_percent() : 0});
-    if (std::exchange(pressure_percent_, percent) != percent) give(core::Backpressure{percent});
+    if (std::exchange(pressure_percent_, percent) != percent) submit(core::Backpressure{percent});
 }
 
-void Runtime::Impl::settle() {
+void Runtime::Impl::finish_batch() {
     memory_.measure_if_due(clients_.server());
     if (peers_) peers_->limit_backlog(memory_.account().left().queue_bytes);
     report_pressure();
@@ -397,9 +397,9 @@ void Runtime::Impl::schedule_deferred_work() {
     if (std::exchange(deferred_work_posted_, true)) return;
     asio::post(io_, [this] {
         deferred_work_posted_ = false;
-        give(core::GoOn{});
+        submit(core::RunDeferredWork{});
         memory_.compact_slice();
-        settle();
+        finish_batch();
     });
 }
 
@@ -411,9 +411,9 @@ void Runtime::Impl::send_now() {
 }
 
 void Runtime::Impl::update_time() {
-    settle();
-    give(core::FilesChecked{found_corruption() && !storage_.watch().alarmed()});
-    settle();
+    finish_batch();
+    submit(core::FilesChecked{found_corruption() && !storage_.watch().alarmed()});
+    finish_batch();
 }
 
 void Runtime::Impl::execute(core::AppendToLog& output) {
@@ -472,7 +472,7 @@ void Runtime::Impl::run_query(Queries::Query& query) {
 // --- figures ---------------------------------------------------------------------------------------------------------
 
 void Runtime::Impl::reset_statistics(bool connections_only) {
-    give(core::ResetStatistics{connections_only});
+    submit(core::ResetStatistics{connections_only});
     if (connections_only) return;
     clients_.reset_statistics();
     core_.turns().reset();
@@ -593,11 +593,11 @@ void Runtime::Impl::finish() {
     successors_.reset();
     role_listener_.reset();
     data_.stop();
-    settle();  // the last turn may not have ended, and a learner has applied what it has yet to append
+    finish_batch();  // the last turn may not have ended, and a learner has applied what it has yet to append
     storage_.stop_log();
-    for (; core_->has_work(); settle()) give(core::GoOn{});
-    give(core::FlushImages{});
-    settle();
+    for (; core_->has_work(); finish_batch()) submit(core::RunDeferredWork{});
+    submit(core::FlushImages{});
+    finish_batch();
     outgoing_ = hot_restart_->finish();
     if (const auto* keys = security_.ticket_keys(); keys && outgoing_)
         outgoing_->handover.ticket_keys = keys->encoded();

@@ -78,14 +78,14 @@ void SecurityShell::on_step(ConnectionId connection, const std::string& address,
     if (!step || step->done) logins_.erase(connection);
     if (step) {
         const auto id = sasl::id_of(*step, config_.sasl.ids);
-        feed_.give(core::SaslTokenChecked{connection, step->done ? kDone : kGoesOn, step->token, id});
+        feed_.submit(core::SaslTokenChecked{connection, step->done ? kDone : kContinue, step->token, id});
     } else {
         log_.warn(LogTopic::kClientLogin, address, [&] {
             return "refused the SASL login of client address=" + address + ": " + printable(step.error().where);
         });
-        feed_.give(core::SaslTokenChecked{connection, kFailed});
+        feed_.submit(core::SaslTokenChecked{connection, kFailed});
     }
-    feed_.settle();
+    feed_.finish_batch();
 }
 
 void SecurityShell::add_stats(ServerStats& stats) const {

@@ -4,7 +4,7 @@
 
 namespace zabd::server {
 
-static_assert(storage::kUnlimitedRoom == core::kUnlimitedRoom);
+static_assert(storage::kUnlimitedRoom == core::kUnlimitedSpace);
 
 void StorageProgress::update(const storage::LogProgress& log) {
     const auto age = [](const storage::LogProgress& one) { return std::pair(one.truncations, one.zxid_durable); };

@@ -19,7 +19,7 @@ class StorageProgress {
 public:
     /// Inputs for the core. Pass `room` first: `durable` may cause writes that already need it.
     struct Report {
-        core::LogRoom room;
+        core::LogSpaceLeft room;
         core::LogDurable durable;
     };
 

@@ -160,8 +160,8 @@ void StorageShell::execute(core::ReadLog& output) {
     auto done = [this, tag = output.tag](storage::Log::Records records) {
         asio::post(io_, [this, tag, records = std::move(records)]() mutable {
             if (watch().alarmed()) return;
-            feed_.give(core::LogRead{tag, std::move(records)});
-            feed_.settle();
+            feed_.submit(core::LogRead{tag, std::move(records)});
+            feed_.finish_batch();
         });
     };
     if (log_stopped_ || installing_) return done({});
@@ -175,8 +175,8 @@ void StorageShell::execute(core::SaveHardState& output) {
         [state = output.state](storage::StoredHardState& stored) { static_cast<HardState&>(stored) = state; },
         [this] {
             asio::post(io_, [this] {
-                feed_.give(core::HardStateSaved{});
-                feed_.settle();
+                feed_.submit(core::HardStateSaved{});
+                feed_.finish_batch();
             });
         });
 }
@@ -247,8 +247,8 @@ void StorageShell::on_installed(storage::Installed installed) {
     start_log_and_checkpoint();
     for (auto& output : std::exchange(deferred_, {})) std::visit([this](auto& one) { execute(one); }, output);
     flush_now(false);
-    feed_.give(core::SnapshotInstalled{zxid});
-    feed_.settle();
+    feed_.submit(core::SnapshotInstalled{zxid});
+    feed_.finish_batch();
 }
 
 // --- progress --------------------------------------------------------------------------------------------------------
@@ -263,14 +263,14 @@ void StorageShell::on_log_progress(const storage::LogProgress& progress) {
 
 void StorageShell::report_truncations(std::uint64_t count) {
     while (truncations_reported_ < count) {
-        feed_.give(core::LogTruncated{truncations_pending_.front()});
+        feed_.submit(core::LogTruncated{truncations_pending_.front()});
         truncations_pending_.erase(truncations_pending_.begin());
         ++truncations_reported_;
     }
 }
 
 void StorageShell::report_log_begin(Zxid zxid) {
-    if (zxid > std::exchange(log_begin_reported_, zxid)) feed_.give(core::LogBegins{zxid});
+    if (zxid > std::exchange(log_begin_reported_, zxid)) feed_.submit(core::LogBegins{zxid});
 }
 
 void StorageShell::on_checkpoint_progress(const storage::CheckpointProgress& progress) {
@@ -299,12 +299,12 @@ void StorageShell::report_progress() {
     if (watch().alarmed()) return;
     report_disk_space();
     if (const auto report = progress_.report()) {
-        feed_.give(report->room);
-        feed_.give(report->durable);
+        feed_.submit(report->room);
+        feed_.submit(report->durable);
     } else {
-        feed_.give(core::LogReportsDelayed{});
+        feed_.submit(core::LogReportsDelayed{});
     }
-    feed_.settle();
+    feed_.finish_batch();
 }
 
 void StorageShell::note_wait(FullDisk::Part part, std::string_view purpose, const std::optional<Error>& lack) {
@@ -316,7 +316,7 @@ void StorageShell::report_disk_space() {
     const auto full = full_disk_.take_change();
     if (!full) return;
     if (!*full) spdlog::info("disk has space again");
-    feed_.give(core::DiskFull{*full});
+    feed_.submit(core::DiskFull{*full});
 }
 
 // --- warnings and figures --------------------------------------------------------------------------------------------
@@ -336,7 +336,7 @@ void StorageShell::on_tick() {
     if (watch().alarmed()) return;
     const auto now = storage_.log->figures();
     const auto before = std::exchange(log_stats_last_, now);
-    if (!progress_.report()) feed_.give(core::LogReportsDelayed{});
+    if (!progress_.report()) feed_.submit(core::LogReportsDelayed{});
     note_wait(FullDisk::Part::kHardState, "save its epochs and members", storage_.hard_state->lack_of_space());
     note_wait(FullDisk::Part::kInstall, "install its leader's snapshot", storage_.installer->lack_of_space());
     report_disk_space();

@@ -295,7 +295,7 @@ asio::awaitable<http::Response> step_down(Services& services, Call call) {
     auto query = [](server::QueryContext& context) {
         if (!leads(context.core().inspect().status())) return Answer::kNotLeader;
         if (!context.core().inspect().can_step_down()) return Answer::kNoFollower;
-        context.give(core::StepDown{});
+        context.submit(core::StepDown{});
         return Answer::kDone;
     };
     switch (co_await ask(services.queries, std::move(query))) {
@@ -370,7 +370,7 @@ boost::asio::awaitable<http::Response> renew_key(Services& services, Call call) 
         co_return error_reply(500, "Failed", "the random number generator failed");
     auto query = [renew](server::QueryContext& context) {
         auto obstacle = context.core().inspect().why_cannot_rotate_key();
-        if (obstacle.empty()) context.give(renew);
+        if (obstacle.empty()) context.submit(renew);
         return obstacle;
     };
     const auto obstacle = co_await ask(services.queries, std::move(query));

@@ -8,7 +8,7 @@
 
 #include "admin/metrics/stages.hpp"
 #include "base/time.hpp"
-#include "core/inspect/load_figures.hpp"
+#include "core/inspect/load_stats.hpp"
 
 #include <array>
 #include <cstddef>

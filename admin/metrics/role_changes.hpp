@@ -16,7 +16,7 @@ namespace zabd::admin {
 
 struct RoleChange {
     WallTime at{};
-    core::RoleTaken role;
+    core::ServerRole role;
     std::string detail;  // as in the log: "leading epoch=3"
 };
 

@@ -8,10 +8,10 @@ namespace zabd::core {
 namespace {
 
 constexpr std::size_t kHeldMax = 128;
-/// Turns divides each cost by the number of clients, and that must not round to nothing.
+/// FairQueue divides each cost by the number of clients, and that must not round to nothing.
 constexpr std::uint64_t kUnitsPerByte = 1024;
 
-bool takes_frames(const Client& client) {
+bool accepts_frames(const Client& client) {
     return (client.phase == Client::Phase::kOpen || client.phase == Client::Phase::kNew) && !client.pending.has_lost();
 }
 
@@ -33,7 +33,7 @@ void Admission::hold(Client& client, std::string_view frame) {
     if (held.size() == 1) scheduler_.wake(client);
 }
 
-std::optional<Held> Admission::admit_held(Client& client, Outputs& out) {
+std::optional<HeldFrame> Admission::admit_held(Client& client, Outputs& out) {
     auto& held = client.held;
     if (held.empty() || !may_execute(client, held.front().frame, out)) return std::nullopt;
     set_held_bytes(held, held.bytes_ - held.front().frame.size());
@@ -51,11 +51,11 @@ void Admission::release(Client& client) {
 // --- what a frame waits for ------------------------------------------------------------------------------------------
 
 bool Admission::may_execute(Client& client, std::string_view frame, Outputs& out) {
-    if (!takes_frames(client)) return false;
+    if (!accepts_frames(client)) return false;
     if (!availability_.answers(client)) return availability_.wait(client), false;
     if (client.phase == Client::Phase::kNew) return may_connect(client, out);
     if (client.login == Client::Login::kChecking) return false;  // it may need the identity
-    if (!replies_.ask_for_room(client, out)) return false;
+    if (!replies_.poll_buffer_space(client, out)) return false;
 
     const auto request = parse_request(frame, {});
     if (!request) return true;
@@ -67,12 +67,12 @@ bool Admission::may_execute(Client& client, std::string_view frame, Outputs& out
         if (!may_answer(client, *request, size)) return false;
     }
     if (!tenants_.any()) return true;
-    if (handing_over_) return tenants_.wave_through(client.id), true;
-    return tenants_.lets_pass(client, *request, size.answer, out);
+    if (hot_restarting_) return tenants_.skip_throttle(client.id), true;
+    return tenants_.admits_request(client, *request, size.answer, out);
 }
 
 bool Admission::writes_suspended() const {
-    return !core_.pipeline.may_prepare() && member_.available() && !member_.takes_writes();
+    return !core_.pipeline.may_prepare() && member_.available() && !member_.accepts_writes();
 }
 
 bool Admission::may_connect(Client& client, Outputs& out) {
@@ -86,10 +86,10 @@ bool Admission::may_write(Client& client, wire::OpCode op, std::size_t bytes) {
     if (writes_suspended()) return availability_.wait(client), false;
     // A write after a sync that is not confirmed yet could be applied first, and the read before it would see it.
     if (client.pending.has_barrier() && !core_.pipeline.alone()) return false;
-    if (handing_over_) return true;
+    if (hot_restarting_) return true;
     const bool priority = WriteWindow::has_priority(op);
     const auto cost = priority ? 0 : WriteWindow::cost_of(bytes);
-    const bool is_next = priority || credit_line_.empty() || (grant_ && grant_->spent <= grant_->share);
+    const bool is_next = priority || credit_queue_.empty() || (grant_ && grant_->spent <= grant_->share);
     const bool has_space = priority || !member_.leads() || core_.pipeline.ask_for_log_space(bytes);
     if (!is_next || !has_space || !member_.window().admits(op)) return await_credit(client, cost), false;
     if (grant_) grant_->spent += cost;
@@ -111,7 +111,7 @@ void Admission::await_credit(Client& client, std::uint64_t cost) {
     if (grant_) {
         grant_->next_cost = cost;
     } else if (!client.held.awaits_credit_) {
-        credit_line_.add(client.id, client.held.credit_finish_, cost * kUnitsPerByte);
+        credit_queue_.add(client.id, client.held.credit_finish_, cost * kUnitsPerByte);
     }
     client.held.awaits_credit_ = true;
 }
@@ -127,19 +127,19 @@ void Admission::set_held_bytes(HeldFrames& held, std::size_t bytes) {
 /// A share has several writes, which saves system calls. All shares together are less than the smallest window.
 void Admission::begin_grant(Client& client) {
     client.held.awaits_credit_ = false;
-    grant_ = Grant{.share = core_.options.write_window_bytes / 4 / (credit_line_.size() + 1)};
+    grant_ = Grant{.share = core_.options.write_window_bytes / 4 / (credit_queue_.size() + 1)};
 }
 
-void Admission::end_grant(Client& client, const Turns::Turn& turn) {
+void Admission::end_grant(Client& client, const FairQueue::Turn& turn) {
     const auto grant = *std::exchange(grant_, std::nullopt);
-    client.held.credit_finish_ = credit_line_.served(turn, grant.spent * kUnitsPerByte);
-    if (grant.next_cost) credit_line_.add(client.id, client.held.credit_finish_, *grant.next_cost * kUnitsPerByte);
+    client.held.credit_finish_ = credit_queue_.served(turn, grant.spent * kUnitsPerByte);
+    if (grant.next_cost) credit_queue_.add(client.id, client.held.credit_finish_, *grant.next_cost * kUnitsPerByte);
 }
 
 // --- pauses ----------------------------------------------------------------------------------------------------------
 
 /// Large writes may wait long for credit. While there is memory we read on, to answer the pings after them.
-bool Admission::has_too_much(const Client& client) const {
+bool Admission::queue_is_full(const Client& client) const {
     const auto& options = core_.options;
     const auto& held = client.held;
     const bool reads_on = held.awaits_credit_ && excess_bytes_ < core_.in_flight_bytes_max() / 2;
@@ -149,7 +149,7 @@ bool Admission::has_too_much(const Client& client) const {
 }
 
 void Admission::update_pause(Client& client, Outputs& out) {
-    const bool pause = has_too_much(client);
+    const bool pause = queue_is_full(client);
     if (client.phase == Client::Phase::kClosing || std::exchange(client.held.paused_, pause) == pause) return;
     if (pause) {
         paused_.insert(client.id);

@@ -15,12 +15,12 @@
 
 #include "core/clients/availability.hpp"
 #include "core/clients/client_state.hpp"
+#include "core/clients/fair_queue.hpp"
 #include "core/clients/reads.hpp"
 #include "core/clients/replies.hpp"
 #include "core/clients/request_order.hpp"
 #include "core/clients/scheduler.hpp"
 #include "core/clients/tenants.hpp"
-#include "core/clients/turns.hpp"
 #include "core/context.hpp"
 #include "core/ensemble/member.hpp"
 #include "core/request.hpp"
@@ -50,27 +50,27 @@ public:
     [[nodiscard]] bool admit(Client& client, std::string_view frame, Outputs& out);
     void hold(Client& client, std::string_view frame);
     /// In the client's turn: a frame that the caller executes. nullopt: the client is woken when there may be one.
-    [[nodiscard]] std::optional<Held> admit_held(Client& client, Outputs& out);
+    [[nodiscard]] std::optional<HeldFrame> admit_held(Client& client, Outputs& out);
     /// Pauses or resumes the client. Call it after each of its frames and turns.
     void update_pause(Client& client, Outputs& out);
     /// The connection has ended.
     void release(Client& client);
 
     /// A client waits for credit, and there is some.
-    [[nodiscard]] bool has_credit_to_give() const {
-        return !credit_line_.empty() && member_.window().has_credit() &&
+    [[nodiscard]] bool can_grant_credit() const {
+        return !credit_queue_.empty() && member_.window().has_credit() &&
                !(member_.leads() && core_.pipeline.proposer().awaits_log_space());
     }
     /// The next of those clients. Between the other two calls, its writes are admitted up to its share.
-    [[nodiscard]] Turns::Turn next_for_credit() { return credit_line_.next(); }
+    [[nodiscard]] FairQueue::Turn next_for_credit() { return credit_queue_.next(); }
     void begin_grant(Client& client);
-    void end_grant(Client& client, const Turns::Turn& turn);
+    void end_grant(Client& client, const FairQueue::Turn& turn);
 
-    /// See HandingOver. The caller wakes the clients.
-    void set_handing_over(bool now) { handing_over_ = now; }
+    /// See HotRestarting. The caller wakes the clients.
+    void set_hot_restarting(bool now) { hot_restarting_ = now; }
 
     [[nodiscard]] std::size_t frames_held() const { return frames_held_; }
-    [[nodiscard]] bool any_awaits_credit() const { return !credit_line_.empty(); }
+    [[nodiscard]] bool any_awaits_credit() const { return !credit_queue_.empty(); }
     /// Of all held frames, beyond what any client may have waiting.
     [[nodiscard]] std::size_t excess_bytes() const { return excess_bytes_; }
     [[nodiscard]] const std::set<ConnectionId>& paused() const { return paused_; }
@@ -82,7 +82,7 @@ private:
     [[nodiscard]] bool may_write(Client& client, wire::OpCode op, std::size_t bytes);
     [[nodiscard]] bool may_answer(const Client& client, const Request& request, ReadSize size);
     [[nodiscard]] bool writes_suspended() const;
-    [[nodiscard]] bool has_too_much(const Client& client) const;
+    [[nodiscard]] bool queue_is_full(const Client& client) const;
 
     void await_credit(Client& client, std::uint64_t cost);
     void set_held_bytes(HeldFrames& held, std::size_t bytes);
@@ -95,7 +95,7 @@ private:
     Replies& replies_;
     Scheduler& scheduler_;
 
-    Turns credit_line_;
+    FairQueue credit_queue_;
     /// From begin_grant() to end_grant().
     struct Grant {
         std::uint64_t share = 0;  // bytes
@@ -105,7 +105,7 @@ private:
     std::optional<Grant> grant_;
     std::size_t frames_held_ = 0;
     std::size_t excess_bytes_ = 0;
-    bool handing_over_ = false;
+    bool hot_restarting_ = false;
     std::set<ConnectionId> paused_;
 };
 

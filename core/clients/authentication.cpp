@@ -35,7 +35,7 @@ void add_identity(Client& client, wire::Id identity) {
 }
 
 /// Identities travel with each request that is forwarded, so their size has a bound.
-bool has_room_for_identity(const Client& client, std::size_t bytes, const Options& options) {
+bool may_add_identity(const Client& client, std::size_t bytes, const Options& options) {
     for (const auto& identity : client.identities) bytes += identity.scheme.size() + identity.id.size();
     return client.identities.size() < options.identities_max && bytes < options.packet_bytes_max / 2;
 }
@@ -68,7 +68,7 @@ void Authentication::review_identities(Client& client) const {
 }
 
 /// Without an answer, so that the client tries again later or elsewhere. AuthFailed would end it for good.
-Authentication::Verdict Authentication::turn_away(const Client& client, Event::Kind why, Outputs& out) const {
+Authentication::Verdict Authentication::drop_connection(const Client& client, Event::Kind why, Outputs& out) const {
     out.items.emplace_back(Event{why, client.session, core_.zxid_applied(), client.status.address});
     return Verdict::kClose;
 }
@@ -83,9 +83,9 @@ Authentication::Verdict Authentication::handle_auth(Client& client, const Reques
     ZABD_ASSERT(client.phase == Client::Phase::kOpen);
     const auto& options = core_.options;
     const auto packet = wire::decoded<wire::AuthRequest>(request.body);
-    if (!packet || !has_room_for_identity(client, request.frame.size(), options)) return refuse(client, request, out);
+    if (!packet || !may_add_identity(client, request.frame.size(), options)) return refuse(client, request, out);
     if (packet->scheme == "digest" && packet->auth && options.digest_auth_enabled) {
-        if (!add_digest(client, *packet->auth)) return turn_away(client, Event::Kind::kTooManyLogins, out);
+        if (!add_digest(client, *packet->auth)) return drop_connection(client, Event::Kind::kTooManyLogins, out);
     } else if (packet->scheme == "ensemble" && options.ensemble_names) {
         const auto expected = packet->auth.value_or("");
         auto& counters = core_.status.counters;
@@ -95,7 +95,7 @@ Authentication::Verdict Authentication::handle_auth(Client& client, const Reques
             ++counters.ensemble_right;
         } else {
             ++counters.ensemble_wrong;
-            return turn_away(client, Event::Kind::kOtherEnsemble, out);
+            return drop_connection(client, Event::Kind::kOtherEnsemble, out);
         }
     } else if (packet->scheme != "ip" && (packet->scheme != "x509" || !has_scheme(client, "x509"))) {
         return refuse(client, request, out);
@@ -137,9 +137,9 @@ Authentication::Verdict Authentication::handle_sasl(Client& client, const Reques
     client.login_xid = request.header.xid;
     if (!core_.options.sasl)
         return send_sasl_token(client, {}, wire::ErrorCode::kOk, out);  // done, without an identity
-    if (!may_log_in(client)) return turn_away(client, Event::Kind::kTooManyLogins, out);
+    if (!may_log_in(client)) return drop_connection(client, Event::Kind::kTooManyLogins, out);
     const auto packet = wire::decoded<wire::SaslToken>(request.body);
-    if (!packet || request.body.size() > kSaslTokenBytesMax || !has_room_for_identity(client, 0, core_.options))
+    if (!packet || request.body.size() > kSaslTokenBytesMax || !may_add_identity(client, 0, core_.options))
         return refuse(client, request, out);
     client.login = Client::Login::kChecking;
     out.items.emplace_back(CheckSaslToken{client.id, client.status.address, std::string(packet->token.value_or(""))});
@@ -150,9 +150,9 @@ Authentication::Verdict Authentication::token_checked(Client& client, const Sasl
     using enum SaslTokenChecked::Login;
     ZABD_ASSERT(client.phase != Client::Phase::kClosing);
     ZABD_ASSERT(client.login == Client::Login::kChecking);
-    client.login = checked.login == kGoesOn ? Client::Login::kChallenged : Client::Login::kNone;
+    client.login = checked.login == kContinue ? Client::Login::kChallenged : Client::Login::kNone;
     // Again, because many guesses may have been under way at once.
-    if (!may_log_in(client)) return turn_away(client, Event::Kind::kTooManyLogins, out);
+    if (!may_log_in(client)) return drop_connection(client, Event::Kind::kTooManyLogins, out);
     if (checked.login == kFailed) return fail_login(client, out);
     if (checked.login == kDone) {
         add_identity(client, {"sasl", std::string(checked.id)});

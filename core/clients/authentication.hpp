@@ -44,7 +44,7 @@ public:
 
 private:
     [[nodiscard]] bool may_log_in(const Client& client) const;
-    [[nodiscard]] Verdict turn_away(const Client& client, Event::Kind why, Outputs& out) const;
+    [[nodiscard]] Verdict drop_connection(const Client& client, Event::Kind why, Outputs& out) const;
     /// False: the client may not try now.
     [[nodiscard]] bool add_digest(Client& client, std::string_view user_and_password);
     [[nodiscard]] Verdict refuse(Client& client, const Request& request, Outputs& out);

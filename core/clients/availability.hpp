@@ -38,14 +38,16 @@ public:
     }
 
     /// This server may tell the client that its session is alive.
-    [[nodiscard]] bool vouches_for(const Client& client) const {
+    [[nodiscard]] bool has_lease_for(const Client& client) const {
         return read_only_.active() || (member_.available() && lease_.covers(client.timeout));
     }
     /// The client's requests can be answered now.
-    [[nodiscard]] bool answers(const Client& client) const { return vouches_for(client) && core_.pipeline.is_whole(); }
+    [[nodiscard]] bool answers(const Client& client) const {
+        return has_lease_for(client) && core_.pipeline.is_consistent();
+    }
     /// The client has to be disconnected, so that it can look for another member.
-    [[nodiscard]] bool waited_enough(const Client& client) const {
-        return !read_only_.active() && lease_.waited_enough(client);
+    [[nodiscard]] bool wait_expired(const Client& client) const {
+        return !read_only_.active() && lease_.wait_expired(client);
     }
     /// False: no client has waited enough, whatever its timeout.
     [[nodiscard]] bool in_doubt() const { return !read_only_.active() && !(member_.serving() && lease_.covers_all()); }
@@ -62,8 +64,8 @@ public:
             return std::exchange(woken_for_, core_.zab().confirmed_at()) != core_.zab().confirmed_at();
         };
         const bool wakes =
-            !waiting_.empty() && core_.pipeline.is_whole() &&
-            (read_only_.active() || (member_.takes_writes() && (lease_.covers_all() || confirmed_anew())));
+            !waiting_.empty() && core_.pipeline.is_consistent() &&
+            (read_only_.active() || (member_.accepts_writes() && (lease_.covers_all() || confirmed_anew())));
         if (!wakes) return {};
         return std::exchange(waiting_, {});
     }

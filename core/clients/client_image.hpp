@@ -22,13 +22,13 @@ struct ClientImage {
     std::int64_t established_ms = 0;       // wall time
     SessionId session = SessionId::kNone;  // kNone: it has not sent its connect request
     std::int32_t timeout_ms = 0;           // negotiated
-    bool says_read_only = false;           // this and the next two as in Client
+    bool has_read_only_flag = false;       // this and the next two as in Client
     bool accepts_read_only = false;
     bool keyed_password = false;
     std::vector<wire::Id> identities;
     std::vector<Watch> watches;
     static void fields(auto& self, auto&& visit) {
-        visit(self.address, self.port, self.established_ms, self.session, self.timeout_ms, self.says_read_only,
+        visit(self.address, self.port, self.established_ms, self.session, self.timeout_ms, self.has_read_only_flag,
               self.accepts_read_only, self.keyed_password, self.identities, self.watches);
     }
 };

@@ -24,21 +24,21 @@ ClientSessions::ClientSessions(const CoreContext& core, Member& member)
       lookups_(core, tenants_, loads_, replies_),
       availability_(core, member),
       passwords_(core.options, core.now, core.zab().hard_state(), core.pipeline.sessions()),
-      renewal_(core.options, core.now, connections_),
+      rotation_(core.options, core.now, connections_),
       authentication_(core, replies_, audit_),
       order_(core, member, connections_, availability_, tenants_, reader_, replies_, scheduler_),
       handshakes_(core, member, connections_, availability_, passwords_, tenants_, order_, replies_),
       dispatcher_(core, member, availability_, authentication_, tenants_, loads_, order_, replies_),
-      resuming_(core, member, connections_, availability_, handshakes_, order_, replies_),
+      failover_(core, member, connections_, availability_, handshakes_, order_, replies_),
       admission_(core, member, availability_, tenants_, order_, replies_, scheduler_),
       sharing_(core, connections_, scheduler_, admission_) {}
 
 // --- the way of a frame ----------------------------------------------------------------------------------------------
 
-ClientSessions::Sequel ClientSessions::on(const ClientFrame& input, Outputs& out) {
+ClientSessions::FollowUpWork ClientSessions::on(const ClientFrame& input, Outputs& out) {
     using enum Client::Phase;
     auto* found = connections_.find(input.connection);
-    if (!found || found->phase == kClosing) return Sequel::kNone;
+    if (!found || found->phase == kClosing) return FollowUpWork::kNone;
     auto& client = *found;
     const auto frame = input.frame;
     ++core_.status.traffic.received;
@@ -47,20 +47,20 @@ ClientSessions::Sequel ClientSessions::on(const ClientFrame& input, Outputs& out
     handshakes_.note_heard(client, out);
 
     const bool was_open = client.phase == kOpen;
-    const bool at_once = (was_open || !availability_.waited_enough(client)) &&
+    const bool at_once = (was_open || !availability_.wait_expired(client)) &&
                          (admission_.admit(client, frame, out) || dispatcher_.may_overtake(client, frame, out));
     if (at_once) {
         sharing_.note_bypass(client);
         execute(client, frame, core_.now.monotonic, out);
     } else {
         keep_alive(client, out);
-        if (availability_.waited_enough(client)) return replies_.close(client, out), Sequel::kAny;
+        if (availability_.wait_expired(client)) return replies_.close(client, out), FollowUpWork::kAny;
         admission_.hold(client, frame);
     }
     if (client.queued() != 0) admission_.update_pause(client, out);
     const bool ordinary =
         at_once && was_open && !client.pending.has_barrier() && member_.serving() && !replies_.has_closed();
-    return ordinary ? Sequel::kNone : Sequel::kAny;
+    return ordinary ? FollowUpWork::kNone : FollowUpWork::kAny;
 }
 
 void ClientSessions::execute(Client& client, std::string_view frame, Instant since, Outputs& out) {
@@ -70,42 +70,42 @@ void ClientSessions::execute(Client& client, std::string_view frame, Instant sin
 
 /// If events come about faster than we can send them, transactions are applied more slowly, which narrows the window.
 /// That does not happen for a client that reads slowly: it has no room, and so it has no turn.
-void ClientSessions::take_turns(Outputs& out) {
+void ClientSessions::serve_clients(Outputs& out) {
     const bool crowded = replies_.events().bytes() > core_.event_bytes_max() / 2;
     const auto serve = [&](Client& client) {
-        if (client.unsent.has_events() && replies_.has_room(client))
+        if (client.unsent.has_events() && replies_.has_buffer_space(client))
             events_late_ =
                 events_late_ || crowded || core_.now.monotonic - client.unsent.oldest_events().since > kEventsLate;
-        const bool more = take_turn(client, out);
+        const bool more = serve_client(client, out);
         admission_.update_pause(client, out);
         return more;
     };
-    if (!sharing_.give_turns(serve)) return;
+    if (!sharing_.run_turns(serve)) return;
     const bool late = std::exchange(events_late_, false);
     turns_left_over_ = sharing_.has_turns();
     core_.pipeline.set_pace(!late || !turns_left_over_ ? Pace::kFull : crowded ? Pace::kNone : Pace::kOnePerStep);
 }
 
-bool ClientSessions::take_new_turns(Outputs& out) {
+bool ClientSessions::serve_woken_clients(Outputs& out) {
     if (!sharing_.has_turns()) turns_left_over_ = false;  // the credit that they waited for may have been used
     if (!sharing_.has_turns() || turns_left_over_) return false;
-    take_turns(out);
+    serve_clients(out);
     return !turns_left_over_ && !core_.work.interrupted();
 }
 
-bool ClientSessions::take_turn(Client& client, Outputs& out) {
+bool ClientSessions::serve_client(Client& client, Outputs& out) {
     if (client.lookup) return lookups_.serve(client, out), false;
     if (!client.pending.empty() && !order_.answer_turns(client, out)) return true;
     do {
         if (client.unsent.has_events()) {
-            if (!replies_.ask_for_room(client, out)) return false;
+            if (!replies_.poll_buffer_space(client, out)) return false;
             replies_.send_some_events(client, out);
             continue;
         }
         const auto held = admission_.admit_held(client, out);
         if (!held) return false;
         execute(client, held->frame, held->since, out);
-    } while (sharing_.turn_goes_on());
+    } while (sharing_.turn_continues());
     return client.unsent.has_events() || !client.held.empty();
 }
 
@@ -138,7 +138,7 @@ void ClientSessions::keep_paused_alive(Outputs& out) {
     if (core_.now.monotonic < keep_alive_at_) return;
     keep_alive_at_ = core_.now.monotonic + core_.options.session_timeout_min / 16;
     for (const auto connection : admission_.paused())
-        if (auto& client = connections_.at(connection); replies_.has_room(client)) keep_alive(client, out);
+        if (auto& client = connections_.at(connection); replies_.has_buffer_space(client)) keep_alive(client, out);
 }
 
 void ClientSessions::on(const ClientUnread& unread, Outputs& out) {
@@ -179,13 +179,13 @@ void ClientSessions::on(const SaslTokenChecked& checked, Outputs& out) {
     if (!client || client->phase == Client::Phase::kClosing) return;
     if (authentication_.token_checked(*client, checked, out) == Authentication::Verdict::kClose)
         return replies_.close(*client, out);
-    order_.take_up(*client, out);
+    order_.resume(*client, out);
 }
 
 void ClientSessions::on(const SentToClient& sent, Outputs& out) {
     auto* client = connections_.find(sent.connection);
     if (!client) return;
-    Replies::socket_took(*client, sent.bytes);
+    Replies::note_sent(*client, sent.bytes);
     wake_if_waiting(*client);
     if (client->held.paused()) keep_alive(*client, out);
 }
@@ -200,9 +200,9 @@ void ClientSessions::on(const SendBuffersFull& buffers, Outputs&) {
     for (const auto connection : replies_.buffers().take_woken()) scheduler_.wake(connection);
 }
 
-void ClientSessions::on(const HandingOver& handing, Outputs&) {
-    admission_.set_handing_over(handing.now);
-    replies_.set_handing_over(handing.now);
+void ClientSessions::on(const HotRestarting& restart, Outputs&) {
+    admission_.set_hot_restarting(restart.now);
+    replies_.set_hot_restarting(restart.now);
     for (auto& [id, client] : connections_.all()) wake_if_waiting(client);
 }
 
@@ -244,10 +244,10 @@ std::optional<ClientImage> ClientSessions::image_of(ConnectionId connection) con
 }
 
 /// Its session is looked at like those of all connected clients, as soon as there is a leader.
-void ClientSessions::on(const ClientTakenOver& taken, Outputs& out) {
-    const auto& image = taken.image;
-    on(ClientOpened{taken.connection, image.address, static_cast<std::uint16_t>(image.port)}, out);
-    auto& client = connections_.at(taken.connection);
+void ClientSessions::on(const ClientInherited& inherited, Outputs& out) {
+    const auto& image = inherited.image;
+    on(ClientOpened{inherited.connection, image.address, static_cast<std::uint16_t>(image.port)}, out);
+    auto& client = connections_.at(inherited.connection);
     client.adopt(image);
     authentication_.review_identities(client);
     if (client.session == SessionId::kNone) return;
@@ -264,12 +264,12 @@ void ClientSessions::remember_events(const Applied& applied) {
 
 void ClientSessions::applied(const Applied& applied, bool expired, Outputs& out) {
     const auto& header = applied.header;
-    ZABD_ASSERT(applied.whole == (header.zxid == core_.zxid_applied()));
+    ZABD_ASSERT(applied.complete == (header.zxid == core_.zxid_applied()));
     if (header.type == wire::OpCode::kCreateSession) availability_.read_only().remove_reader(header.session);
     for (auto* client : replies_.queue_events(applied)) scheduler_.wake(*client);
     if (std::ranges::count(core_.pipeline.changes().triggers, znode::kLimitsPath, &znode::Trigger::path) != 0)
-        tenants_.follow_rules(out);
-    if (applied.whole)
+        tenants_.reload_rules(out);
+    if (applied.complete)
         if (auto* opened = order_.answer_write(header, out)) handshakes_.session_created(*opened, header.zxid, out);
     if (!core_.options.audit) return;
     const bool connected = connections_.connection_of(header.session) != ConnectionId::kNone;
@@ -279,12 +279,12 @@ void ClientSessions::applied(const Applied& applied, bool expired, Outputs& out)
 void ClientSessions::state_replaced(Outputs& out) {
     event_history_.skip_to(core_.zxid_applied());
     replies_.seal_events();
-    tenants_.follow_rules(out);  // the new tree has to count for its subtrees
-    resuming_.state_replaced(out);
+    tenants_.reload_rules(out);  // the new tree has to count for its subtrees
+    failover_.state_replaced(out);
 }
 
-void ClientSessions::follow_key(Outputs& out) {
-    if (passwords_.follow_key(member_.serving())) renewal_.key_renewed(core_.zxid_applied(), out);
+void ClientSessions::detect_key_rotation(Outputs& out) {
+    if (passwords_.detect_key_rotation(member_.serving())) rotation_.key_rotated(core_.zxid_applied(), out);
 }
 
 // --- time, and work that was put off ---------------------------------------------------------------------------------
@@ -292,21 +292,21 @@ void ClientSessions::follow_key(Outputs& out) {
 void ClientSessions::time_passed(Outputs& out) {
     sharing_.begin_batch();
     loads_.time_passed();
-    resuming_.time_passed(out);
-    tenants_.follow_rules(out);
+    failover_.time_passed(out);
+    tenants_.reload_rules(out);
     while (const auto connection = tenants_.next_woken()) scheduler_.wake(*connection);
     keep_paused_alive(out);
     // What is committed must be applied, so when memory is short, a client has to go. It may find another member.
-    if (auto* client = watches_.one_too_many(connections_.all())) {
+    if (auto* client = watches_.eviction_candidate(connections_.all())) {
         out.items.emplace_back(client->hit(Limit::kWatchMemory));
         replies_.close(*client, out);
     }
-    replies_.close_slowest_reader(out);
+    replies_.close_slowest_consumer(out);
     for (const auto session : availability_.read_only().expire_readers(core_.now.monotonic))
         replies_.disconnect(session, out);
-    renewal_.follow_members(core_.zab().hard_state().mixed(), core_.zxid_applied(), out);
+    rotation_.update_members(core_.zab().hard_state().mixed(), core_.zxid_applied(), out);
     const auto is_busy = [](const Client& client) { return client.queued() != 0; };
-    for (auto* client : renewal_.take_due(member_.available(), is_busy)) replies_.close(*client, out);
+    for (auto* client : rotation_.take_due(member_.available(), is_busy)) replies_.close(*client, out);
 }
 
 std::size_t ClientSessions::write_bytes() const {

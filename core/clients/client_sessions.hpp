@@ -26,14 +26,14 @@
 #include "core/clients/connection_table.hpp"
 #include "core/clients/dispatcher.hpp"
 #include "core/clients/event_history.hpp"
+#include "core/clients/failover.hpp"
 #include "core/clients/handshakes.hpp"
 #include "core/clients/lookups.hpp"
-#include "core/clients/password_renewal.hpp"
+#include "core/clients/password_rotation.hpp"
 #include "core/clients/passwords.hpp"
 #include "core/clients/reader.hpp"
 #include "core/clients/replies.hpp"
 #include "core/clients/request_order.hpp"
-#include "core/clients/resuming.hpp"
 #include "core/clients/scheduler.hpp"
 #include "core/clients/tenants.hpp"
 #include "core/clients/time_sharing.hpp"
@@ -61,16 +61,16 @@ public:
     void on(const Lookup& lookup, Outputs& out);
     void on(const ClientCertificate& certificate, Outputs& out);
     /// kNone: an ordinary request was answered or sent on its way, which makes nothing else possible. Most are.
-    enum class Sequel : std::uint8_t { kNone, kAny };
-    Sequel on(const ClientFrame& frame, Outputs& out);
+    enum class FollowUpWork : std::uint8_t { kNone, kAny };
+    FollowUpWork on(const ClientFrame& frame, Outputs& out);
     void on(const SaslTokenChecked& checked, Outputs& out);
     void on(const SentToClient& sent, Outputs& out);
     void on(const SendBufferUse& use, Outputs& out);
     void on(const SendBuffersFull& buffers, Outputs& out);
-    void on(const HandingOver& handing, Outputs& out);
+    void on(const HotRestarting& restart, Outputs& out);
     void on(const ClientUnread& unread, Outputs& out);
     void on(const ClientClosed& closed, Outputs& out);
-    void on(const ClientTakenOver& taken, Outputs& out);
+    void on(const ClientInherited& inherited, Outputs& out);
     void on(const ResetStatistics& reset, Outputs& out);
 
     // --- a transaction was applied ---
@@ -89,30 +89,30 @@ public:
     // --- roles, and time ---
     /// Before the first client: which session ids are free.
     void begin_session_ids() { handshakes_.begin_session_ids(); }
-    void leader_lost() { resuming_.leader_lost(); }
-    void leader_found(AttachmentsSeen seen, Outputs& out) { resuming_.leader_found(seen, out); }
+    void leader_lost() { failover_.leader_lost(); }
+    void leader_found(AttachmentsSeen seen, Outputs& out) { failover_.leader_found(seen, out); }
     /// A leader's snapshot has replaced the state, so transactions were skipped.
     void state_replaced(Outputs& out);
-    void tree_evicted(Outputs& out) { resuming_.time_passed(out); }
+    void tree_evicted(Outputs& out) { failover_.time_passed(out); }
     void time_passed(Outputs& out);
     /// Continues what an input has made possible, in two steps: the leader's answers, then frames that were held.
-    void use_answers(Outputs& out) { handshakes_.use_answers(out); }
-    void take_up_held(Outputs& out) { resuming_.take_up_waiting(out); }
+    void handle_revalidations(Outputs& out) { handshakes_.handle_revalidations(out); }
+    void resume_held(Outputs& out) { failover_.resume_waiting(out); }
     /// Answers reads behind syncs that have passed.
     void release_syncs(Outputs& out) { order_.release_syncs(out); }
 
     // --- work that was put off ---
     /// Serves clients in turn while the step has work left.
-    void take_turns(Outputs& out);
-    /// The same, unless clients were left over the last time: those wait for GoOn. True: some were served.
-    [[nodiscard]] bool take_new_turns(Outputs& out);
+    void serve_clients(Outputs& out);
+    /// The same, unless clients were left over the last time: those wait for RunDeferredWork. True: some were served.
+    [[nodiscard]] bool serve_woken_clients(Outputs& out);
     void charge(std::uint64_t overrun) { sharing_.charge(overrun); }
     void maintain_watches() { watches_.maintain(); }
     [[nodiscard]] bool has_work() const { return sharing_.has_turns() || watches_.has_work(); }
     [[nodiscard]] Unfinished unfinished() const;
 
     /// After each input: notices a new key of session passwords.
-    void follow_key(Outputs& out);
+    void detect_key_rotation(Outputs& out);
     /// After each input, last: frees what the stages keep for connections that were closed.
     void release_closed(Outputs& out);
 
@@ -135,7 +135,7 @@ public:
 private:
     void execute(Client& client, std::string_view frame, Instant since, Outputs& out);
     /// True: it wants another turn.
-    [[nodiscard]] bool take_turn(Client& client, Outputs& out);
+    [[nodiscard]] bool serve_client(Client& client, Outputs& out);
     void wake_if_waiting(Client& client);
     /// The client is alive, although none of its requests is executed.
     void keep_alive(Client& client, Outputs& out);
@@ -158,16 +158,16 @@ private:
     Lookups lookups_;
     Availability availability_;
     Passwords passwords_;
-    PasswordRenewal renewal_;
+    PasswordRotation rotation_;
     Authentication authentication_;
     RequestOrder order_;
     Handshakes handshakes_;
     Dispatcher dispatcher_;
-    Resuming resuming_;
+    Failover failover_;
     Admission admission_;
     TimeSharing sharing_;
 
-    bool turns_left_over_ = false;  // when take_turns() last ended
+    bool turns_left_over_ = false;  // when serve_clients() last ended
     bool events_late_ = false;      // in the turns since then
     Instant keep_alive_at_{};
 };

@@ -18,14 +18,14 @@ std::vector<std::string> Client::identity_names(std::size_t max) const {
 }
 
 std::optional<ClientImage> Client::image() const {
-    const bool settled = phase == Phase::kNew || (phase == Phase::kOpen && !greeted_read_only);
+    const bool settled = phase == Phase::kNew || (phase == Phase::kOpen && !connected_read_only);
     if (!settled || queued() != 0 || unsent.has_events() || login != Login::kNone) return std::nullopt;
     return ClientImage{.address = status.address,
                        .port = status.port,
                        .established_ms = static_cast<std::int64_t>(status.established),
                        .session = session,
                        .timeout_ms = static_cast<std::int32_t>(timeout.count()),
-                       .says_read_only = says_read_only,
+                       .has_read_only_flag = has_read_only_flag,
                        .accepts_read_only = accepts_read_only,
                        .keyed_password = keyed_password,
                        .identities = identities,
@@ -40,7 +40,7 @@ void Client::adopt(const ClientImage& from) {
     phase = Phase::kOpen;
     session = status.session = from.session;
     timeout = status.timeout = Millis(from.timeout_ms);
-    says_read_only = from.says_read_only;
+    has_read_only_flag = from.has_read_only_flag;
     accepts_read_only = from.accepts_read_only;
     keyed_password = from.keyed_password;
 }

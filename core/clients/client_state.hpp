@@ -25,7 +25,7 @@
 namespace zabd::core {
 
 /// A frame that was not admitted on arrival.
-struct Held {
+struct HeldFrame {
     Instant since{};
     std::string frame;
 };
@@ -35,18 +35,18 @@ class HeldFrames {
 public:
     [[nodiscard]] bool empty() const { return queue_.empty(); }
     [[nodiscard]] std::size_t size() const { return queue_.size(); }
-    [[nodiscard]] const Held& front() const { return queue_.front(); }
+    [[nodiscard]] const HeldFrame& front() const { return queue_.front(); }
     /// The shell does not read from the client.
     [[nodiscard]] bool paused() const { return paused_; }
 
 private:
     friend class Admission;
-    Ring<Held, 0> queue_;
+    Ring<HeldFrame, 0> queue_;
     std::size_t bytes_ = 0;
     std::size_t excess_bytes_ = 0;  // its part of Admission::excess_bytes()
     bool paused_ = false;
     bool awaits_credit_ = false;
-    std::uint64_t credit_finish_ = 0;  // see Turns
+    std::uint64_t credit_finish_ = 0;  // see FairQueue
 };
 
 /// Events that a client has still to be sent: one of the lists of a Fanout (event_queues.hpp).
@@ -80,7 +80,7 @@ public:
 private:
     friend class Scheduler;
     bool scheduled_ = false;
-    std::uint64_t finish_ = 0;  // see Turns
+    std::uint64_t finish_ = 0;  // see FairQueue
     std::uint64_t debt_ = 0;
     std::uint64_t recent_overrun_ = 0;  // the largest, fading with each lap
 };
@@ -97,12 +97,12 @@ struct Client {
 
     ConnectionId id = ConnectionId::kNone;
     Phase phase = Phase::kNew;
-    bool wants_new_session = false;  // and has not got it yet, so it has none to lose
-    bool says_read_only = false;     // its connect request had a readOnly byte, so the reply has one too
-    bool accepts_read_only = false;  // that byte was set
-    bool greeted_read_only = false;  // the reply said that the session is read-only
-    bool keyed_password = false;     // the reply had a password that ZooKeeper servers do not accept
-    bool may_be_outdated = false;    // kNew: attachments may have gone unnoticed since it connected
+    bool wants_new_session = false;    // and has not got it yet, so it has none to lose
+    bool has_read_only_flag = false;   // its connect request had a readOnly byte, so the reply has one too
+    bool accepts_read_only = false;    // that byte was set
+    bool connected_read_only = false;  // the reply said that the session is read-only
+    bool keyed_password = false;       // the reply had a password that ZooKeeper servers do not accept
+    bool may_be_outdated = false;      // kNew: attachments may have gone unnoticed since it connected
     SessionId session = SessionId::kNone;
     Millis timeout{0};  // negotiated
     Instant heard{};    // its last sign of life

@@ -58,7 +58,7 @@ void ClientWatches::drop(ConnectionId connection) {
 
 void ClientWatches::maintain() {
     constexpr std::size_t kCountedPerItem = 16;
-    while (has_work() && core_.work.may_continue(Chore::kWatches)) {
+    while (has_work() && core_.work.may_continue(WorkKind::kWatches)) {
         core_.work.add(Work::kItem);
         table_.count_some(kCountedPerItem);
         if (dropped_.empty() || table_.remove_some(dropped_.front().connection, 1) != 0) continue;
@@ -68,10 +68,10 @@ void ClientWatches::maintain() {
 }
 
 /// A sixteenth more is borne, so that a client that is refused a watch does not lose the others too.
-bool ClientWatches::overfull() const { return table_.memory_bytes() > bytes_max() + bytes_max() / 16; }
+bool ClientWatches::over_budget() const { return table_.memory_bytes() > bytes_max() + bytes_max() / 16; }
 
-Client* ClientWatches::one_too_many(Clients& clients) const {
-    if (!dropped_.empty() || !overfull()) return nullptr;
+Client* ClientWatches::eviction_candidate(Clients& clients) const {
+    if (!dropped_.empty() || !over_budget()) return nullptr;
     const auto rank = [&](const auto& entry) { return std::tuple(table_.count_of(entry.first), entry.first); };
     const auto most = std::ranges::max_element(clients, {}, rank);
     return most == clients.end() ? nullptr : &most->second;

@@ -46,9 +46,9 @@ public:
     /// Removes dropped watches, and counts for new rules of subtrees, while work is left.
     void maintain();
     /// The watches take more memory than there is.
-    [[nodiscard]] bool overfull() const;
-    /// The client with the most watches, if overfull(); else nullptr.
-    [[nodiscard]] Client* one_too_many(Clients& clients) const;
+    [[nodiscard]] bool over_budget() const;
+    /// The client with the most watches, if over_budget(); else nullptr.
+    [[nodiscard]] Client* eviction_candidate(Clients& clients) const;
 
 private:
     [[nodiscard]] std::uint64_t bytes_max() const;

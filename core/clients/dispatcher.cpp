@@ -21,8 +21,8 @@ bool Dispatcher::may_overtake(Client& client, std::string_view frame, Outputs& o
     const auto request = parse_request(frame, {});
     return request && request->header.op == OpCode::kPing && client.phase == Client::Phase::kOpen &&
            !client.pending.has_lost() && client.login != Client::Login::kChecking &&
-           authentication_.has_enforced_identity(client) && availability_.vouches_for(client) &&
-           replies_.ask_for_room(client, out);
+           authentication_.has_enforced_identity(client) && availability_.has_lease_for(client) &&
+           replies_.poll_buffer_space(client, out);
 }
 
 void Dispatcher::execute(Client& client, std::string_view frame, Instant since, Outputs& out) {
@@ -40,7 +40,7 @@ void Dispatcher::execute(Client& client, std::string_view frame, Instant since, 
     // If the session has ended there is no answer: the client learns it when its connection ends.
     if (!availability_.touch(client)) return void(client.dropped = true);
     if (!tenants_.admits_session(client, out)) {
-        if (member_.takes_writes()) order_.end_session(client, out);
+        if (member_.accepts_writes()) order_.end_session(client, out);
         return replies_.close(client, out);
     }
     if (op == OpCode::kPing) {
@@ -65,7 +65,7 @@ void Dispatcher::handle_login(Client& client, const Request& request, Outputs& o
 void Dispatcher::handle_write(Client& client, const Request& request, Outputs& out) {
     const auto op = request.header.op;
     loads_.note(client, request);
-    if (!member_.has_room_for(op, request.frame.size())) {
+    if (!member_.has_log_space_for(op, request.frame.size())) {
         ++core_.status.writes_refused;
         out.items.emplace_back(client.hit(Limit::kDisk));
         return order_.add_refusal(client, request, ErrorCode::kSystemError, out);

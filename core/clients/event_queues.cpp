@@ -28,14 +28,14 @@ const std::vector<Client*>& EventQueues::add(const Applied& applied) {
             const auto link = add_link();
             for (const auto connection : fired_.once) share(connection, link);
         }
-        for (const auto audience : fired_.groups) watchers += tell(audience);
+        for (const auto group : fired_.groups) watchers += notify_group(group);
         core_.status.counters.watches_fired.at(static_cast<std::size_t>(trigger.type) - 1).add(watchers);
     }
     return begun_;
 }
 
 void EventQueues::add_event(const Applied& applied, const znode::Trigger& trigger) {
-    if (open_ && open_->frames.size() >= core_.options.send_room_bytes / 16) seal();
+    if (open_ && open_->frames.size() >= core_.options.send_buffer_bytes / 16) seal();
     if (!open_) {
         open_ = std::make_shared<Fanout>(Fanout{.before = applied.before, .since = core_.now.monotonic});
         count(sizeof(Fanout));
@@ -59,12 +59,12 @@ std::uint32_t EventQueues::add_link() {
     return static_cast<std::uint32_t>(open_->links.size() - 1);
 }
 
-std::size_t EventQueues::tell(znode::Watches::WatcherGroup audience) {
+std::size_t EventQueues::notify_group(znode::Watches::WatcherGroup group) {
     const auto link = add_link();
-    const auto [entry, fresh] = lists_.try_emplace(audience);
+    const auto [entry, fresh] = lists_.try_emplace(group);
     auto& list = entry->second;
     if (fresh) {
-        watches_.for_each_in(audience, [&](ConnectionId connection) { share(connection, link), ++list.watchers; });
+        watches_.for_each_in(group, [&](ConnectionId connection) { share(connection, link), ++list.watchers; });
     } else {
         open_->links[list.last_link].next = link;
     }
@@ -102,8 +102,8 @@ void EventQueues::pop_share(Client& client) {
     --shares_;
 }
 
-std::size_t EventQueues::take_some(Client& client, std::string& bytes) {
-    ZABD_ASSERT(core_.pipeline.is_whole());
+std::size_t EventQueues::drain_oldest(Client& client, std::string& bytes) {
+    ZABD_ASSERT(core_.pipeline.is_consistent());
     const auto* fanout = client.unsent.events_.front().fanout.get();
     if (fanout == open_.get()) seal();
     chosen_.clear();

@@ -64,7 +64,7 @@ public:
     /// until the next call.
     [[nodiscard]] const std::vector<Client*>& add(const Applied& applied);
     /// Appends the frames of the client's oldest events, those of one Fanout. Returns how many they are.
-    [[nodiscard]] std::size_t take_some(Client& client, std::string& bytes);
+    [[nodiscard]] std::size_t drain_oldest(Client& client, std::string& bytes);
     void drop(Client& client);
     /// Later events go into another Fanout.
     void seal();
@@ -83,7 +83,7 @@ private:
     void add_event(const Applied& applied, const znode::Trigger& trigger);
     [[nodiscard]] std::uint32_t add_link();
     /// Returns how many watchers the audience has.
-    std::size_t tell(znode::Watches::WatcherGroup audience);
+    std::size_t notify_group(znode::Watches::WatcherGroup group);
     void share(ConnectionId connection, std::uint32_t first_link);
     void count(std::size_t bytes);
     void pop_share(Client& client);

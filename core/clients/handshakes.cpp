@@ -69,7 +69,7 @@ void Handshakes::handle(Client& client, std::string_view frame, Outputs& out) {
     }
     ++core_.status.counters.connect_requests;
     if (request->session != SessionId::kNone) ++core_.status.counters.reconnects;
-    client.says_read_only = request->read_only.has_value();
+    client.has_read_only_flag = request->read_only.has_value();
     client.accepts_read_only = request->read_only.value_or(false);
     tenants_.enroll(client);
     if (availability_.read_only().active()) return open_read_only(client, *request, out);
@@ -81,7 +81,7 @@ void Handshakes::handle(Client& client, std::string_view frame, Outputs& out) {
 }
 
 void Handshakes::open_session(Client& client, Outputs& out) {
-    if (member_.leads() && !core_.pipeline.has_room(LogUse::kSession)) {
+    if (member_.leads() && !core_.pipeline.has_log_space(LogUse::kSession)) {
         out.items.emplace_back(client.hit(Limit::kDisk));
         return replies_.close(client, out);
     }
@@ -92,7 +92,7 @@ void Handshakes::open_session(Client& client, Outputs& out) {
 void Handshakes::create_session(Client& client, Outputs& out) {
     ZABD_ASSERT(client.phase == Client::Phase::kNew || client.phase == Client::Phase::kValidating);
     ZABD_ASSERT(client.session != SessionId::kNone);
-    ZABD_ASSERT(member_.takes_writes());
+    ZABD_ASSERT(member_.accepts_writes());
     client.phase = Client::Phase::kOpening;
     client.attached_at = core_.zxid_applied();
     connections_.make_owner(client);
@@ -103,8 +103,8 @@ void Handshakes::session_created(Client& client, Zxid zxid, Outputs& out) {
     ZABD_ASSERT(client.phase == Client::Phase::kOpening);
     ZABD_ASSERT(client.attached_at < zxid);
     client.attached_at = zxid;
-    greet(client, out);
-    order_.take_up(client, out);
+    send_connect_reply(client, out);
+    order_.resume(client, out);
 }
 
 void Handshakes::reattach(Client& client, const wire::ConnectRequest& request, Outputs& out) {
@@ -140,9 +140,9 @@ void Handshakes::open_read_only(Client& client, const wire::ConnectRequest& requ
         replies_.disconnect(request.session, out);
         client.session = request.session;
     }
-    client.greeted_read_only = true;
+    client.connected_read_only = true;
     client.attached_at = core_.zxid_applied();
-    greet(client, out);
+    send_connect_reply(client, out);
 }
 
 // --- the leader's answer ---------------------------------------------------------------------------------------------
@@ -166,7 +166,7 @@ void Handshakes::ask_leader(Client& client, Outputs& out) {
     member_.ask_validity({touch, wire::Revalidation::Claim{resumes, client.attached_at}}, client.id, out);
 }
 
-void Handshakes::use_answers(Outputs& out) {
+void Handshakes::handle_revalidations(Outputs& out) {
     while (const auto answer = member_.next_validity())
         if (auto* client = connections_.find(answer->connection)) validated(*client, answer->valid, out);
 }
@@ -176,12 +176,12 @@ void Handshakes::validated(Client& client, bool valid, Outputs& out) {
     order_.drop_suspect(out);
     const bool open = valid && core_.pipeline.sessions().is_open(client.session);
     switch (client.phase) {
-        case kOpening: return order_.take_up(client, out);
+        case kOpening: return order_.resume(client, out);
         case kValidating: return attach(client, open, out);
         case kResuming:
             if (!open || client.dropped) return replies_.close(client, out);
             client.phase = kOpen;
-            return order_.take_up(client, out);
+            return order_.resume(client, out);
         default: return;
     }
 }
@@ -192,8 +192,8 @@ void Handshakes::attach(Client& client, bool valid, Outputs& out) {
     if (valid && !member_.attached_elsewhere(session, client.attached_at)) {
         replies_.disconnect(session, out);
         client.attached_at = member_.leads() ? core_.zab().zxid_proposed() : core_.zab().zxid_committed();
-        greet(client, out);
-        return order_.take_up(client, out);
+        send_connect_reply(client, out);
+        return order_.resume(client, out);
     }
     // A client hears that its session has ended only when the end, ephemerals and all, can be seen here (hazard Z-65).
     if (core_.pipeline.knows(session)) return replies_.close(client, out);
@@ -203,7 +203,7 @@ void Handshakes::attach(Client& client, bool valid, Outputs& out) {
 }
 
 void Handshakes::promote_reader(Client& client, Outputs& out) {
-    if (!member_.takes_writes()) return replies_.close(client, out);
+    if (!member_.accepts_writes()) return replies_.close(client, out);
     if (!connections_.owner_of(client.session)) return create_session(client, out);
     // An earlier reconnect has forwarded the createSession since this one asked. A new question arrives after that.
     replies_.disconnect(client.session, out);
@@ -212,11 +212,11 @@ void Handshakes::promote_reader(Client& client, Outputs& out) {
 
 // --- the connect reply -----------------------------------------------------------------------------------------------
 
-void Handshakes::greet(Client& client, Outputs& out) {
+void Handshakes::send_connect_reply(Client& client, Outputs& out) {
     using enum Client::Phase;
     ZABD_ASSERT(client.phase == kNew || client.phase == kOpening || client.phase == kValidating);
     ZABD_ASSERT(client.pending.empty());
-    ZABD_ASSERT(client.greeted_read_only == availability_.read_only().active());
+    ZABD_ASSERT(client.connected_read_only == availability_.read_only().active());
     ZABD_ASSERT(client.session != SessionId::kNone);
     ZABD_ASSERT(client.attached_at <= std::max(core_.zab().zxid_proposed(), core_.zxid_applied()));
     client.phase = kOpen;
@@ -232,7 +232,7 @@ void Handshakes::greet(Client& client, Outputs& out) {
     reply.session = client.session;
     reply.password = passwords_.password_of(client.session);
     client.keyed_password = passwords_.is_keyed(client.session);
-    if (client.says_read_only) reply.read_only = client.greeted_read_only;
+    if (client.has_read_only_flag) reply.read_only = client.connected_read_only;
     FrameWriter writer(out.bytes);
     wire::encode(writer.encoder(), reply);
     replies_.send(client, writer.begin(), writer.finish(), out);
@@ -240,7 +240,7 @@ void Handshakes::greet(Client& client, Outputs& out) {
 
 void Handshakes::refuse(Client& client, Outputs& out) {
     wire::ConnectReply reply;
-    if (client.says_read_only) reply.read_only = false;
+    if (client.has_read_only_flag) reply.read_only = false;
     FrameWriter writer(out.bytes);
     wire::encode(writer.encoder(), reply);
     replies_.send(client, writer.begin(), writer.finish(), out);

@@ -55,7 +55,7 @@ public:
     }
     /// This member serves again.
     void resume(Client& client, Outputs& out);
-    void use_answers(Outputs& out);
+    void handle_revalidations(Outputs& out);
 
 private:
     /// The leader may be about to expire a session that was silent for so long, before our next report reaches it.
@@ -74,7 +74,7 @@ private:
     void attach(Client& client, bool valid, Outputs& out);
     /// The leader does not know the client's session, which is a reader's.
     void promote_reader(Client& client, Outputs& out);
-    void greet(Client& client, Outputs& out);
+    void send_connect_reply(Client& client, Outputs& out);
     void refuse(Client& client, Outputs& out);
     [[nodiscard]] SessionId new_session();
 

@@ -18,17 +18,17 @@ public:
     explicit LostWrites(std::size_t sends_max) : sends_max_(sends_max) {}
 
     /// The write is submitted, for the first time or again.
-    void sent(Waiting& write) { write.group = ++sent_; }
+    void sent(PendingRequest& write) { write.group = ++sent_; }
     /// `planned`: no write has caused it.
     void leader_lost(bool planned) { suspects_ = !planned; }
     /// Call when all is applied that the lost leader has committed. Returns the client to disconnect, or nullptr.
     /// O(requests that wait) for the first call after a loss, else O(1).
-    [[nodiscard]] Client* judge(Clients& clients);
+    [[nodiscard]] Client* find_suspect(Clients& clients);
 
 private:
     std::size_t sends_max_;
     std::uint64_t sent_ = 0;
-    std::uint64_t judged_ = 0;  // writes up to this number have not been sent since the last judgement
+    std::uint64_t examined_ = 0;  // writes up to this number have not been sent since the last judgement
     bool suspects_ = false;
 };
 

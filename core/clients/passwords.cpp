@@ -30,7 +30,7 @@ bool Passwords::matches(SessionId session, std::string_view given) const {
     return zookeeper && options_.zookeeper_passwords && session::Credentials::matches_zookeeper(session, given);
 }
 
-bool Passwords::follow_key(bool serving) {
+bool Passwords::detect_key_rotation(bool serving) {
     const auto until = now_.monotonic + options_.renewal_max + options_.session_timeout_max;
     if (accepts_former_key() && !serving) former_key_until_ = until;  // sessions do not age meanwhile either
     const auto& key = hard_state_.secret;

@@ -34,11 +34,11 @@ public:
     [[nodiscard]] bool matches(SessionId session, std::string_view given) const;
 
     /// Call it after each input. True: the key was renewed, and clients need new passwords.
-    [[nodiscard]] bool follow_key(bool serving);
+    [[nodiscard]] bool detect_key_rotation(bool serving);
     [[nodiscard]] bool accepts_former_key() const { return now_.monotonic < former_key_until_; }
 
 private:
-    /// Of the key in the hard state, even before follow_key() has seen it.
+    /// Of the key in the hard state, even before detect_key_rotation() has seen it.
     [[nodiscard]] const session::Credentials& credentials() const;
 
     const Options& options_;
@@ -46,7 +46,7 @@ private:
     const HardState& hard_state_;
     const session::Table& sessions_;
     mutable std::optional<session::Credentials> credentials_;
-    ClusterSecret key_;  // as follow_key() last saw it
+    ClusterSecret key_;  // as detect_key_rotation() last saw it
     ClusterSecret former_key_{};
     Instant former_key_until_{};
 };

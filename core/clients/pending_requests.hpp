@@ -19,7 +19,7 @@
 namespace zabd::core {
 
 /// One request.
-struct Waiting {
+struct PendingRequest {
     enum class For : std::uint8_t {
         kWrite,    // until its transaction is applied
         kBarrier,  // a sync, or a read that must not be stale: until its group has passed (syncs.hpp)
@@ -42,7 +42,7 @@ class PendingRequests {
 public:
     [[nodiscard]] bool empty() const { return queue_.empty(); }
     [[nodiscard]] std::size_t size() const { return queue_.size(); }
-    [[nodiscard]] const Waiting& front() const { return queue_.front(); }
+    [[nodiscard]] const PendingRequest& front() const { return queue_.front(); }
     [[nodiscard]] auto begin() const { return queue_.begin(); }
     [[nodiscard]] auto end() const { return queue_.end(); }
 
@@ -56,36 +56,36 @@ public:
 
     void check_invariants() const {
         ZABD_ASSERT(!empty() || promised_bytes_ + frame_bytes_ == 0);
-        ZABD_ASSERT(std::ranges::count(queue_, true, &Waiting::lost) == lost_);
-        ZABD_ASSERT(std::ranges::count(queue_, Waiting::For::kBarrier, &Waiting::what) == barriers_);
+        ZABD_ASSERT(std::ranges::count(queue_, true, &PendingRequest::lost) == lost_);
+        ZABD_ASSERT(std::ranges::count(queue_, PendingRequest::For::kBarrier, &PendingRequest::what) == barriers_);
     }
 
 private:
     friend class RequestOrder;
     friend class LostWrites;  // a part of it
 
-    void push(Waiting&& waiting) {
+    void push(PendingRequest&& waiting) {
         frame_bytes_ += waiting.frame.size();
-        if (waiting.what == Waiting::For::kWrite)
+        if (waiting.what == PendingRequest::For::kWrite)
             write_bytes_max_ = std::max(write_bytes_max_, std::exchange(waiting.bytes, 0));
         promised_bytes_ += waiting.bytes;
-        if (waiting.what == Waiting::For::kBarrier) ++barriers_;
+        if (waiting.what == PendingRequest::For::kBarrier) ++barriers_;
         queue_.push_back(std::move(waiting));
     }
-    Waiting pop() {
+    PendingRequest pop() {
         auto front = queue_.pop_front();
         frame_bytes_ -= front.frame.size();
         promised_bytes_ -= front.bytes;
         if (front.lost) --lost_;
-        if (front.what == Waiting::For::kBarrier) --barriers_;
+        if (front.what == PendingRequest::For::kBarrier) --barriers_;
         if (queue_.empty()) write_bytes_max_ = 0;
         return front;
     }
-    void set_lost(Waiting& waiting, bool lost) {
+    void set_lost(PendingRequest& waiting, bool lost) {
         if (std::exchange(waiting.lost, lost) != lost) lost_ += lost ? 1 : -1;
     }
 
-    Ring<Waiting, 32> queue_;
+    Ring<PendingRequest, 32> queue_;
     std::int32_t lost_ = 0;
     std::int32_t barriers_ = 0;
     std::uint32_t write_bytes_max_ = 0;

@@ -10,14 +10,14 @@ using wire::ErrorCode;
 using wire::OpCode;
 
 void Reader::answer(Client& client, const Request& request, Outputs& out) {
-    ZABD_ASSERT(core_.pipeline.is_whole());
+    ZABD_ASSERT(core_.pipeline.is_consistent());
     ZABD_ASSERT(!client.unsent.has_events());
     const auto op = request.header.op;
-    const auto room = replies_.answer_room(client);
+    const auto space = replies_.reply_bytes_allowed(client);
     const auto too_large = [&] { return client.hit(Limit::kAnswerBytes, wire::name_of(op)); };
-    if (room == 0) return close_at(too_large(), client, out);
+    if (space == 0) return close_at(too_large(), client, out);
     znode::Permissions permissions(client.identities);
-    const ReadContext context{core_.pipeline.state(),          watches_, client, permissions, core_.work, out, room,
+    const ReadContext context{core_.pipeline.state(),          watches_, client, permissions, core_.work, out, space,
                               core_.options.prepare.check_acls};
     const auto bytes_before = out.bytes.size();
     const auto work_before = core_.work.counted();
@@ -25,7 +25,7 @@ void Reader::answer(Client& client, const Request& request, Outputs& out) {
     ReadOutcome outcome;
     if (op == OpCode::kSetWatches || op == OpCode::kSetWatches2) {
         // Clients take no notice of an error here, and would miss events.
-        if (watches_.overfull()) return close_at(client.hit(Limit::kWatchMemory), client, out);
+        if (watches_.over_budget()) return close_at(client.hit(Limit::kWatchMemory), client, out);
         outcome.error = set_watches(op, request.body, context, event_history_,
                                     [&](Zxid zxid, wire::EventType type, std::string_view path) {
                                         replies_.send_missed_event(client, zxid, type, path, out);

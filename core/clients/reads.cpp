@@ -52,7 +52,7 @@ std::size_t identity_bytes(const Client& client) {
 /// False: there is no room for a body of this size. A large buffer that grew later would be copied, and take twice as
 /// much, so this leaves space for the rest of the batch.
 bool reserve_body(const ReadContext& context, std::size_t bytes) {
-    if (bytes > context.room_bytes) return false;
+    if (bytes > context.reply_bytes_max) return false;
     auto& buffer = context.out.bytes;
     const auto needed = buffer.size() + bytes + kStatAndHeaderBytes;
     if (needed > buffer.capacity()) buffer.reserve(needed + bytes / 8);
@@ -152,8 +152,8 @@ ErrorCode get_acl(const ReadContext& context, const wire::PathRequest& request, 
     const auto found = readable(context, request.path, wire::kRead | wire::kAdmin);
     if (!found.node) return found.error;
     const auto& list = context.state.acls.list(found.node->acl);
-    const bool whole = has_permission(context, *found.node, wire::kAdmin);
-    wire::encode(out, wire::AclReply{whole ? list : znode::redacted(list), znode::stat_of(*found.node)});
+    const bool is_admin = has_permission(context, *found.node, wire::kAdmin);
+    wire::encode(out, wire::AclReply{is_admin ? list : znode::redacted(list), znode::stat_of(*found.node)});
     return ErrorCode::kOk;
 }
 

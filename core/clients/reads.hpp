@@ -29,7 +29,7 @@ struct ReadContext {
     znode::Permissions& permissions;  // of that client
     Work& work;                       // for what a read costs beyond the bytes of its reply
     Outputs& out;                     // has the reply, and the limits that it hits
-    std::size_t room_bytes = 0;       // for a listing or a multiRead
+    std::size_t reply_bytes_max = 0;  // for a listing or a multiRead
     bool check_acls = true;
 };
 

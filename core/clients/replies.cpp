@@ -94,20 +94,20 @@ void Replies::send_some_events(Client& client, Outputs& out) {
 // --- room ------------------------------------------------------------------------------------------------------------
 
 /// The shell is asked when half of the room is used, so that a client that reads never has to wait for its answer.
-bool Replies::ask_for_room(Client& client, Outputs& out) const {
-    if (client.unsent.bytes_ <= room_bytes() / 2) return true;
+bool Replies::poll_buffer_space(Client& client, Outputs& out) const {
+    if (client.unsent.bytes_ <= buffer_bytes_max() / 2) return true;
     if (!std::exchange(client.unsent.awaits_socket_, true)) out.items.emplace_back(AwaitSent{client.id});
-    return has_room(client);
+    return has_buffer_space(client);
 }
 
 /// Small answers pass even without room, but only as many as Admission may have promised.
-std::size_t Replies::answer_room(const Client& client) const {
+std::size_t Replies::reply_bytes_allowed(const Client& client) const {
     const auto small = core_.options.large_answer_bytes;
-    const bool modest = client.unsent.bytes_ < std::max(room_bytes(), core_.options.send_room_bytes) + small;
-    return std::max(std::min(buffers_.room(), buffers_.answer_bytes_max()), modest ? small : 0);
+    const bool modest = client.unsent.bytes_ < std::max(buffer_bytes_max(), core_.options.send_buffer_bytes) + small;
+    return std::max(std::min(buffers_.free_bytes(), buffers_.answer_bytes_max()), modest ? small : 0);
 }
 
-void Replies::socket_took(Client& client, std::size_t bytes) {
+void Replies::note_sent(Client& client, std::size_t bytes) {
     client.unsent.bytes_ -= std::min(bytes, client.unsent.bytes_);  // a predecessor may have left some
     client.unsent.awaits_socket_ = false;
 }
@@ -117,7 +117,8 @@ void Replies::socket_took(Client& client, std::size_t bytes) {
 void Replies::close(Client& client, Outputs& out) {
     if (client.phase == Client::Phase::kClosing) return;
     // It gets the rest when it sets its watches again.
-    while (client.unsent.has_events() && core_.pipeline.is_whole() && core_.work.left() && ask_for_room(client, out))
+    while (client.unsent.has_events() && core_.pipeline.is_consistent() && core_.work.left() &&
+           poll_buffer_space(client, out))
         send_some_events(client, out);
     note_closed(client);
     out.items.emplace_back(CloseClient{client.id});
@@ -138,7 +139,7 @@ void Replies::disconnect(SessionId session, Outputs& out) {
     connections_.disown(session);
 }
 
-void Replies::close_slowest_reader(Outputs& out) {
+void Replies::close_slowest_consumer(Outputs& out) {
     if (events_.bytes() <= core_.event_bytes_max()) return;
     auto* client = events_.furthest_behind();
     if (!client || client->turn.scheduled() ||

@@ -1,6 +1,6 @@
 // The last stage: all that goes out to a client, which is replies, watch events and the end of its connection.
 //
-// Room      A client has no room while Options::send_room_bytes wait for its socket, or far fewer while the shell says
+// Room      A client has no room while Options::send_buffer_bytes wait for its socket, or far fewer while the shell says
 //           that much waits for all clients together. Callers ask before they produce more.
 // Events    wait in event_queues.hpp. The caller sends them before any reply that could show the change.
 // Closing   Any stage may close a connection. Nothing is sent to it afterwards, and its frames are ignored. The Client
@@ -59,21 +59,23 @@ public:
     }
     [[nodiscard]] const EventQueues& events() const { return events_; }
 
-    [[nodiscard]] bool has_room(const Client& client) const { return client.unsent.bytes_ < room_bytes(); }
+    [[nodiscard]] bool has_buffer_space(const Client& client) const {
+        return client.unsent.bytes_ < buffer_bytes_max();
+    }
     /// The same. False: SentToClient comes when the socket has taken more.
-    [[nodiscard]] bool ask_for_room(Client& client, Outputs& out) const;
-    static void socket_took(Client& client, std::size_t bytes);
+    [[nodiscard]] bool poll_buffer_space(Client& client, Outputs& out) const;
+    static void note_sent(Client& client, std::size_t bytes);
     [[nodiscard]] SendBuffers& buffers() { return buffers_; }
     /// The largest answer that may be built for the client now.
-    [[nodiscard]] std::size_t answer_room(const Client& client) const;
-    void set_handing_over(bool now) { handing_over_ = now; }
+    [[nodiscard]] std::size_t reply_bytes_allowed(const Client& client) const;
+    void set_hot_restarting(bool now) { hot_restarting_ = now; }
 
     /// Asks the shell to close the connection. No effect if it was asked already.
     void close(Client& client, Outputs& out);
     /// Closes the session's owner, if there is one. Afterwards the session has none.
     void disconnect(SessionId session, Outputs& out);
     /// If waiting events take too much memory, closes the client that is most to blame.
-    void close_slowest_reader(Outputs& out);
+    void close_slowest_consumer(Outputs& out);
     /// The connection has ended by itself.
     void note_closed(Client& client);
     [[nodiscard]] bool has_closed() const { return !closed_.empty(); }
@@ -83,9 +85,9 @@ public:
     [[nodiscard]] std::uint64_t latency_max() const { return latency_ms_max_.at(core_.now.monotonic); }
 
 private:
-    [[nodiscard]] std::size_t room_bytes() const {
-        const auto usual = core_.options.send_room_bytes;
-        return buffers_.full() ? usual / 32 : handing_over_ ? usual * 64 : usual;
+    [[nodiscard]] std::size_t buffer_bytes_max() const {
+        const auto usual = core_.options.send_buffer_bytes;
+        return buffers_.full() ? usual / 32 : hot_restarting_ ? usual * 64 : usual;
     }
     void report_slow(const Client& client, const Answered& answered, Millis took, Outputs& out);
 
@@ -93,7 +95,7 @@ private:
     ConnectionTable& connections_;
     EventQueues events_;
     SendBuffers buffers_{core_.options.large_answer_bytes};
-    bool handing_over_ = false;
+    bool hot_restarting_ = false;
     std::vector<ConnectionId> closed_;
     RecentMax<Instant> latency_ms_max_;
 };

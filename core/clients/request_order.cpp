@@ -24,23 +24,25 @@ bool may_become(OpCode op, OpCode txn) { return txn == OpCode::kError || txn == 
 
 /// The front of the queue can be answered at once.
 bool is_turn_next(const Client& client) {
-    using enum Waiting::For;
+    using enum PendingRequest::For;
     if (client.pending.empty() || client.phase == Client::Phase::kClosing) return false;
     return client.pending.front().what == kTurn || client.pending.front().what == kRefusal;
 }
 
-bool changes_state(const Waiting& waiting) { return is_write(waiting.op) || waiting.op == OpCode::kCreateSession; }
+bool changes_state(const PendingRequest& waiting) {
+    return is_write(waiting.op) || waiting.op == OpCode::kCreateSession;
+}
 
 }  // namespace
 
-void RequestOrder::push(Client& client, Waiting&& waiting) {
+void RequestOrder::push(Client& client, PendingRequest&& waiting) {
     ++pending_;
     pending_bytes_ += waiting.frame.size();
     core_.pipeline.meter().joined(changes_state(waiting), client.pending.size() + 1);
     client.pending.push(std::move(waiting));
 }
 
-Waiting RequestOrder::pop(Client& client) {
+PendingRequest RequestOrder::pop(Client& client) {
     --pending_;
     pending_bytes_ -= client.pending.front().frame.size();
     core_.pipeline.meter().left(changes_state(client.pending.front()), client.pending.size() - 1);
@@ -72,12 +74,13 @@ void RequestOrder::add_read(Client& client, const Request& request, Outputs& out
         (core_.options.linearizable_reads && !alone && !availability_.read_only().active() && is_read(header.op));
     const bool barrier = must_not_be_stale && (!alone || core_.zab().zxid_proposed() > core_.zxid_applied());
     if (client.pending.empty() && !barrier) return reader_.answer(client, request, out);
-    Waiting waiting{.xid = header.xid, .op = header.op, .since = request.since, .frame = std::string(request.frame)};
+    PendingRequest waiting{
+        .xid = header.xid, .op = header.op, .since = request.since, .frame = std::string(request.frame)};
     // The client's own writes may make a node that much larger.
     const auto answer = size_of(request, core_.pipeline.state(), client).total() + client.pending.write_bytes_max();
     waiting.bytes = static_cast<std::uint32_t>(std::min(answer, core_.options.large_answer_bytes));
     if (barrier) {
-        waiting.what = Waiting::For::kBarrier;
+        waiting.what = PendingRequest::For::kBarrier;
         auto& syncs = member_.syncs();
         waiting.group = alone ? syncs.join_confirmed(client.id, core_.zab().zxid_proposed()) : syncs.join(client.id);
     }
@@ -90,7 +93,8 @@ void RequestOrder::add_write(Client& client, const Request& request, Outputs& ou
     ZABD_ASSERT(!client.pending.has_lost());
     ZABD_ASSERT(!client.pending.has_barrier() || core_.pipeline.alone());
     const auto op = request.header.op;
-    Waiting waiting{.what = Waiting::For::kWrite, .xid = request.header.xid, .op = op, .since = request.since};
+    PendingRequest waiting{
+        .what = PendingRequest::For::kWrite, .xid = request.header.xid, .op = op, .since = request.since};
     core_.pipeline.meter().write_admitted(request.since);
     waiting.bytes = static_cast<std::uint32_t>(request.frame.size());
     if (!core_.pipeline.alone() || core_.options.audit) waiting.frame = request.frame;
@@ -104,15 +108,19 @@ void RequestOrder::add_refusal(Client& client, const Request& request, ErrorCode
     const auto& header = request.header;
     audit_.refused(client, header.op, request.body, error, out);
     if (client.pending.empty()) return replies_.send_header(client, request, core_.zxid_applied(), error, out);
-    push(client,
-         {.what = Waiting::For::kRefusal, .xid = header.xid, .op = header.op, .error = error, .since = request.since});
+    push(client, {.what = PendingRequest::For::kRefusal,
+                  .xid = header.xid,
+                  .op = header.op,
+                  .error = error,
+                  .since = request.since});
 }
 
 void RequestOrder::add_create_session(Client& client, Outputs& out) {
     ZABD_ASSERT(client.phase == Client::Phase::kOpening);
     ZABD_ASSERT(client.pending.empty());
     ZABD_ASSERT(connections_.connection_of(client.session) == client.id);
-    Waiting waiting{.what = Waiting::For::kWrite, .op = OpCode::kCreateSession, .since = core_.now.monotonic};
+    PendingRequest waiting{
+        .what = PendingRequest::For::kWrite, .op = OpCode::kCreateSession, .since = core_.now.monotonic};
     lost_writes_.sent(waiting);
     push(client, std::move(waiting));
     submit_create_session(client, out);
@@ -142,7 +150,7 @@ Client* RequestOrder::answer_write(const wire::TxnHeader& header, Outputs& out) 
     if (!client || client->pending.empty()) return meter.applied(false), nullptr;
     // Only the front can be the request: a session's writes commit in the order in which it sent them.
     const auto& front = client->pending.front();
-    const bool is_its_result = front.what == Waiting::For::kWrite && front.xid == header.xid &&
+    const bool is_its_result = front.what == PendingRequest::For::kWrite && front.xid == header.xid &&
                                header.zxid > client->attached_at && may_become(front.op, header.type);
     meter.applied(is_its_result);
     if (!is_its_result) return nullptr;
@@ -163,7 +171,7 @@ Client* RequestOrder::answer_write(const wire::TxnHeader& header, Outputs& out) 
     // Even without a leader: the next write may have committed already, and a read before it must not see that.
     while (is_turn_next(*client)) answer_turn(*client, out);
     meter.write_answered(waited - client->pending.size());
-    take_up(*client, out);
+    resume(*client, out);
     return nullptr;
 }
 
@@ -171,14 +179,14 @@ void RequestOrder::refused(SessionId session, Xid xid, ErrorCode error, Outputs&
     auto* client = owner_of(session);
     if (!client) return;
     for (auto& waiting : client->pending.queue_) {
-        if (waiting.what != Waiting::For::kWrite || waiting.xid != xid || waiting.lost) continue;
+        if (waiting.what != PendingRequest::For::kWrite || waiting.xid != xid || waiting.lost) continue;
         const auto request = parse_request(waiting.frame, waiting.since);
         if (!request) return replies_.close(*client, out);  // its createSession
         audit_.refused(*client, waiting.op, request->body, error, out);
-        waiting.what = Waiting::For::kRefusal;
+        waiting.what = PendingRequest::For::kRefusal;
         waiting.error = error;
         while (is_turn_next(*client)) answer_turn(*client, out);  // the next write's transaction may follow at once
-        return take_up(*client, out);
+        return resume(*client, out);
     }
 }
 
@@ -186,10 +194,10 @@ void RequestOrder::release_syncs(Outputs& out) {
     auto& syncs = member_.syncs();
     while (syncs.one_passes(core_.zxid_applied()))
         for (const auto id : syncs.next_passed(core_.zxid_applied()))
-            if (auto* client = connections_.find(id)) take_up(*client, out);
+            if (auto* client = connections_.find(id)) resume(*client, out);
 }
 
-void RequestOrder::take_up(Client& client, Outputs& out) {
+void RequestOrder::resume(Client& client, Outputs& out) {
     if (client.pending.has_lost() && !submit_lost(client, out)) return;
     if (!answer_turns(client, out) || !client.held.empty() || client.held.paused()) scheduler_.wake(client);
 }
@@ -198,12 +206,12 @@ void RequestOrder::take_up(Client& client, Outputs& out) {
 bool RequestOrder::answer_turns(Client& client, Outputs& out) {
     while (!client.pending.empty() && client.phase == Client::Phase::kOpen) {
         const auto& front = client.pending.front();
-        const bool barrier = front.what == Waiting::For::kBarrier;
-        if (front.what == Waiting::For::kWrite) break;
+        const bool barrier = front.what == PendingRequest::For::kBarrier;
+        if (front.what == PendingRequest::For::kWrite) break;
         if (barrier && (front.lost || !member_.syncs().passed(front.group))) break;
         if (!availability_.answers(client)) return availability_.wait(client), true;
         if (barrier && !core_.pipeline.alone()) {
-            if (!core_.work.may_continue(Chore::kClients)) return false;
+            if (!core_.work.may_continue(WorkKind::kClients)) return false;
             replies_.send_all_events(client, out);
             if (!answer_fits(client)) break;
         }
@@ -222,10 +230,10 @@ bool RequestOrder::answer_fits(const Client& client) {
 void RequestOrder::answer_turn(Client& client, Outputs& out) {
     replies_.send_all_events(client, out);
     const auto turn = pop(client);
-    ZABD_ASSERT(turn.what != Waiting::For::kWrite);
+    ZABD_ASSERT(turn.what != PendingRequest::For::kWrite);
     ZABD_ASSERT(!turn.lost);
     tenants_.answered(client, turn.xid);
-    if (turn.what == Waiting::For::kRefusal) {
+    if (turn.what == PendingRequest::For::kRefusal) {
         const Request refused{.header{turn.xid, turn.op}, .body{}, .frame{}, .since = turn.since};
         return replies_.send_header(client, refused, core_.zxid_applied(), turn.error, out);
     }
@@ -240,14 +248,14 @@ void RequestOrder::answer_turn(Client& client, Outputs& out) {
 void RequestOrder::leader_lost() {
     lost_writes_.leader_lost(core_.zab().zxid_proposed().counter() >= core_.options.counter_max);
     for (auto& [id, client] : connections_.all()) {
-        using enum Waiting::For;
+        using enum PendingRequest::For;
         for (auto& waiting : client.pending.queue_)
             if (waiting.what == kWrite || waiting.what == kBarrier) client.pending.set_lost(waiting, true);
     }
 }
 
 void RequestOrder::drop_suspect(Outputs& out) {
-    auto* suspect = lost_writes_.judge(connections_.all());
+    auto* suspect = lost_writes_.find_suspect(connections_.all());
     if (!suspect) return;
     out.items.emplace_back(Event{Event::Kind::kWarning, suspect->session, core_.zxid_applied(),
                                  "closing the connection of session=" + hex(suspect->session) + " from " +
@@ -262,23 +270,23 @@ bool RequestOrder::submit_lost(Client& client, Outputs& out) {
     for (auto& waiting : client.pending.queue_) {
         if (client.phase == kClosing) return false;  // a submitted write may end the connection
         if (!waiting.lost) continue;
-        if (!member_.takes_writes()) return availability_.wait(client), false;
+        if (!member_.accepts_writes()) return availability_.wait(client), false;
         client.pending.set_lost(waiting, false);
-        if (waiting.what == Waiting::For::kBarrier) {
+        if (waiting.what == PendingRequest::For::kBarrier) {
             waiting.group = member_.syncs().join(client.id);
             member_.ask_sync(out);
             continue;
         }
-        ZABD_ASSERT(waiting.what == Waiting::For::kWrite);
+        ZABD_ASSERT(waiting.what == PendingRequest::For::kWrite);
         lost_writes_.sent(waiting);
         if (waiting.op == OpCode::kCreateSession) {
             submit_create_session(client, out);
             continue;
         }
-        if (!member_.has_room_for(waiting.op, waiting.frame.size())) {
+        if (!member_.has_log_space_for(waiting.op, waiting.frame.size())) {
             ++core_.status.writes_refused;
             out.items.emplace_back(client.hit(Limit::kDisk));
-            waiting.what = Waiting::For::kRefusal;
+            waiting.what = PendingRequest::For::kRefusal;
             waiting.error = ErrorCode::kSystemError;
             continue;
         }

@@ -10,7 +10,7 @@
 //           caller passes no write while the client has a barrier: the write could be applied first.
 // Refusals  keep their place in the queue, like reads.
 // Events    A client is sent all its events before any reply that could show the change.
-// Lost      When the leader is lost, the writes and barriers in flight keep their places, and take_up() submits them
+// Lost      When the leader is lost, the writes and barriers in flight keep their places, and resume() submits them
 //           again in order. Until then the caller passes no new request of that client.
 #pragma once
 
@@ -70,7 +70,7 @@ public:
     /// Answers the barriers whose groups have passed.
     void release_syncs(Outputs& out);
     /// Submits what was lost, answers what can be answered, and gives the client a turn if more is left.
-    void take_up(Client& client, Outputs& out);
+    void resume(Client& client, Outputs& out);
     /// Answers from the front until a request has to wait. False: the step has no work left for the rest.
     [[nodiscard]] bool answer_turns(Client& client, Outputs& out);
 
@@ -90,8 +90,8 @@ public:
     }
 
 private:
-    void push(Client& client, Waiting&& waiting);
-    Waiting pop(Client& client);
+    void push(Client& client, PendingRequest&& waiting);
+    PendingRequest pop(Client& client);
     /// nullptr also if its connection is being closed.
     [[nodiscard]] Client* owner_of(SessionId session);
 

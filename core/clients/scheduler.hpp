@@ -1,4 +1,4 @@
-// The clients that may have something to do, in the order of their turns at the processor (turns.hpp).
+// The clients that may have something to do, in the order of their turns at the processor (fair_queue.hpp).
 //
 // No stage calls an earlier one. When it has made more possible for a client, it wakes the client here.
 // Time that a client has taken beyond the count of its work is its debt, which adds to the cost of its next turn.
@@ -6,7 +6,7 @@
 
 #include "core/clients/client_state.hpp"
 #include "core/clients/connection_table.hpp"
-#include "core/clients/turns.hpp"
+#include "core/clients/fair_queue.hpp"
 #include "core/context.hpp"
 
 #include <cstdint>
@@ -30,9 +30,9 @@ public:
     [[nodiscard]] bool has_turns() const { return !turns_.empty(); }
 
     /// end_turn() follows, unless the client has gone.
-    [[nodiscard]] Turns::Turn next_turn() { return turns_.next(); }
+    [[nodiscard]] FairQueue::Turn next_turn() { return turns_.next(); }
     /// `cost` includes what take_debt() has returned when the turn began.
-    void end_turn(Client& client, const Turns::Turn& turn, std::uint64_t cost) {
+    void end_turn(Client& client, const FairQueue::Turn& turn, std::uint64_t cost) {
         client.turn.scheduled_ = false;
         client.turn.finish_ = turns_.served(turn, cost);
     }
@@ -48,7 +48,7 @@ private:
 
     CoreContext core_;
     ConnectionTable& connections_;
-    Turns turns_;
+    FairQueue turns_;
 };
 
 }  // namespace zabd::core

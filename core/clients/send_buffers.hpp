@@ -25,10 +25,10 @@ public:
     void add(std::size_t bytes) { use_.bytes += bytes; }
 
     [[nodiscard]] bool full() const { return full_; }
-    [[nodiscard]] std::size_t room() const { return use_.room(); }
+    [[nodiscard]] std::size_t free_bytes() const { return use_.free_bytes(); }
     [[nodiscard]] std::size_t answer_bytes_max() const { return use_.bytes_max / 4 * 3; }
     /// False: admits() is true for any answer, so nobody needs its size.
-    [[nodiscard]] bool are_short() const { return full_ || room() < answer_bytes_max(); }
+    [[nodiscard]] bool are_short() const { return full_ || free_bytes() < answer_bytes_max(); }
 
     /// `bytes` is an upper bound. False: take_woken() will return the connection.
     [[nodiscard]] bool admits(ConnectionId connection, std::size_t bytes) {
@@ -46,7 +46,7 @@ public:
     }
 
 private:
-    [[nodiscard]] bool fits(std::size_t bytes) const { return !full_ && bytes <= room(); }
+    [[nodiscard]] bool fits(std::size_t bytes) const { return !full_ && bytes <= free_bytes(); }
 
     std::size_t small_bytes_;
     SendBufferUse use_;

@@ -55,21 +55,21 @@ private:
 };
 
 /// One setWatches request.
-class Rearming {
+class WatchRestorer {
 public:
-    Rearming(const wire::SetWatches2Request& request, const ReadContext& context, const EmitEvent& emit)
+    WatchRestorer(const wire::SetWatches2Request& request, const ReadContext& context, const EmitEvent& emit)
         : request_(request), context_(context), tree_(context.state.tree), emit_(emit) {}
 
-    void tell_persistent(const EventHistory& history);
+    void replay_persistent(const EventHistory& history);
     void set_one_shot();
     void set_persistent() const;
 
 private:
     void find_changed(const EventHistory& history);
     void replay(const EventHistory& history);
-    void look_again(std::string_view path, bool recursive);
+    void notify_from_state(std::string_view path, bool recursive);
     [[nodiscard]] bool may_have_changed(std::string_view path) const;
-    void tell(Zxid zxid, EventType type, std::string_view path);
+    void notify(Zxid zxid, EventType type, std::string_view path);
     /// Signed, as clients that have seen nothing may send -1.
     [[nodiscard]] bool unseen(Zxid changed) const {
         return static_cast<std::int64_t>(changed.value) > static_cast<std::int64_t>(request_.relative_zxid.value);
@@ -103,18 +103,18 @@ private:
 
 // --- persistent watches ----------------------------------------------------------------------------------------------
 
-void Rearming::tell_persistent(const EventHistory& history) {
+void WatchRestorer::replay_persistent(const EventHistory& history) {
     if (!history.enabled()) return;
     find_changed(history);
     if (changed_.empty() && changed_below_.empty()) return;
     for (const auto* paths : {&request_.data, &request_.exist, &request_.child})
         for (const auto path : *paths) one_shots_.try_emplace(path);
     if (!unseen(history.complete_after())) return replay(history);
-    for (const auto path : changed_) look_again(path, false);
-    for (const auto path : changed_below_) look_again(path, true);
+    for (const auto path : changed_) notify_from_state(path, false);
+    for (const auto path : changed_below_) notify_from_state(path, true);
 }
 
-void Rearming::find_changed(const EventHistory& history) {
+void WatchRestorer::find_changed(const EventHistory& history) {
     for (const auto path : request_.persistent)
         if (may_have_changed(path)) changed_.push_back(path);
     for (const auto path : request_.persistent_recursive) {
@@ -125,30 +125,30 @@ void Rearming::find_changed(const EventHistory& history) {
 
 /// Whether the node itself, or the list of its children, may have changed. A node that is gone has left the zxid of its
 /// deletion in its parent, or in the next node above that still exists.
-bool Rearming::may_have_changed(std::string_view path) const {
+bool WatchRestorer::may_have_changed(std::string_view path) const {
     if (const auto* node = tree_.find(path)) return unseen(node->mzxid()) || unseen(node->pzxid());
     return path.starts_with('/') && unseen(tree_.find(tree_.existing_ancestor(path))->pzxid());
 }
 
-void Rearming::replay(const EventHistory& history) {
-    const Coverage away(changed_, changed_below_);
+void WatchRestorer::replay(const EventHistory& history) {
+    const Coverage coverage(changed_, changed_below_);
     const auto passed =
-        history.for_each_after(request_.relative_zxid, away.prefix(), [&](const EventHistory::Past& past) {
-            if (away.covers(past.type, past.path) && (!past.acl || may_read(*past.acl)))
-                tell(past.zxid, past.type, past.path);
+        history.for_each_after(request_.relative_zxid, coverage.prefix(), [&](const EventHistory::Past& past) {
+            if (coverage.covers(past.type, past.path) && (!past.acl || may_read(*past.acl)))
+                notify(past.zxid, past.type, past.path);
         });
     context_.work.add(passed / 2);
 }
 
-void Rearming::look_again(std::string_view path, bool recursive) {
+void WatchRestorer::notify_from_state(std::string_view path, bool recursive) {
     const auto* node = tree_.find(path);
-    if (!node) return tell(kZxidUnknown, EventType::kNodeDeleted, path);
+    if (!node) return notify(kZxidUnknown, EventType::kNodeDeleted, path);
     if (!may_read(context_.state.acls.list(node->acl))) return;
-    if (recursive || unseen(node->mzxid())) tell(kZxidUnknown, EventType::kNodeDataChanged, path);
-    if (!recursive && unseen(node->pzxid())) tell(kZxidUnknown, EventType::kNodeChildrenChanged, path);
+    if (recursive || unseen(node->mzxid())) notify(kZxidUnknown, EventType::kNodeDataChanged, path);
+    if (!recursive && unseen(node->pzxid())) notify(kZxidUnknown, EventType::kNodeChildrenChanged, path);
 }
 
-void Rearming::tell(Zxid zxid, EventType type, std::string_view path) {
+void WatchRestorer::notify(Zxid zxid, EventType type, std::string_view path) {
     emit_(zxid, type, path);
     const auto found = one_shots_.find(path);
     if (found == one_shots_.end()) return;
@@ -156,14 +156,14 @@ void Rearming::tell(Zxid zxid, EventType type, std::string_view path) {
     if (type == EventType::kNodeChildrenChanged || type == EventType::kNodeDeleted) found->second.child = true;
 }
 
-void Rearming::set_persistent() const {
+void WatchRestorer::set_persistent() const {
     for (const auto path : request_.persistent) watch(path, WatchKind::kPersistent);
     for (const auto path : request_.persistent_recursive) watch(path, WatchKind::kPersistentRecursive);
 }
 
 // --- one-shot watches ------------------------------------------------------------------------------------------------
 
-void Rearming::set_one_shot() {
+void WatchRestorer::set_one_shot() {
     set_if_unchanged(request_.data, WatchKind::kData, EventType::kNodeDataChanged, &Node::mzxid);
     for (const auto path : request_.exist) {
         if (const auto fired = one_shots_.find(path); fired != one_shots_.end() && fired->second.data) continue;
@@ -172,8 +172,8 @@ void Rearming::set_one_shot() {
     set_if_unchanged(request_.child, WatchKind::kChild, EventType::kNodeChildrenChanged, &Node::pzxid);
 }
 
-void Rearming::set_if_unchanged(const std::vector<wire::Text>& paths, WatchKind kind, EventType event,
-                                Zxid (Node::*changed)() const) {
+void WatchRestorer::set_if_unchanged(const std::vector<wire::Text>& paths, WatchKind kind, EventType event,
+                                     Zxid (Node::*changed)() const) {
     for (const auto path : paths) {
         const auto fired = one_shots_.find(path);
         if (fired != one_shots_.end() && (kind == WatchKind::kData ? fired->second.data : fired->second.child))
@@ -199,10 +199,10 @@ ErrorCode set_watches(OpCode op, std::string_view body, const ReadContext& conte
                         request->persistent.size() + request->persistent_recursive.size();
     if (!context.watches.may_set_again(context.client, wanted, context.out)) return ErrorCode::kSystemError;
 
-    Rearming rearming(*request, context, emit);
-    rearming.tell_persistent(history);
-    rearming.set_one_shot();
-    rearming.set_persistent();
+    WatchRestorer restorer(*request, context, emit);
+    restorer.replay_persistent(history);
+    restorer.set_one_shot();
+    restorer.set_persistent();
     return ErrorCode::kOk;
 }
 

@@ -25,9 +25,9 @@ bool is_free(wire::OpCode op) {
 
 // --- rules -----------------------------------------------------------------------------------------------------------
 
-void Tenants::follow_rules(Outputs& out) {
+void Tenants::reload_rules(Outputs& out) {
     if (any()) forget_idle_accounts();
-    if (!core_.pipeline.is_whole() || core_.pipeline.residence() != Residence::kInMemory) return;
+    if (!core_.pipeline.is_consistent() || core_.pipeline.residence() != Residence::kInMemory) return;
     const auto* node = core_.pipeline.state().tree.find(znode::kLimitsPath);
     const std::pair source(core_.pipeline.replacements(), node ? node->mzxid() : kZxidUnknown);
     if (std::exchange(source_, source) == source) return;
@@ -98,7 +98,7 @@ void Tenants::enroll(const Client& client) {
 bool Tenants::admits_session(const Client& client, Outputs& out) {
     if (!any()) return true;
     auto& membership = join(client);
-    if (membership.judged) return true;
+    if (membership.counted) return true;
     for (const auto* account : membership.accounts) {
         const auto& max = account->limits().sessions;
         if (membership.is_new && max && account->sessions >= *max)
@@ -109,7 +109,7 @@ bool Tenants::admits_session(const Client& client, Outputs& out) {
 }
 
 void Tenants::count_session(Membership& membership) {
-    membership.judged = true;
+    membership.counted = true;
     for (auto* account : membership.accounts) ++account->sessions;
 }
 
@@ -126,10 +126,10 @@ Tenants::Membership& Tenants::join(const Client& client) {
             auto& account = accounts_.try_emplace({named.first, std::move(tenant)}, Account{&named}).first->second;
             if (!account.members.insert(client.id).second) continue;
             membership.accounts.push_back(&account);
-            if (membership.judged) ++account.sessions;
+            if (membership.counted) ++account.sessions;
             account.watches_bound += watches_.count_of(client.id);
             // A session that reconnects brings its ephemerals, and which one it is may not be known yet.
-            if (!membership.is_new || membership.judged)
+            if (!membership.is_new || membership.counted)
                 account.ephemerals_bound = std::max(account.ephemerals_bound, account.limits().ephemerals.value_or(0));
         }
     }
@@ -142,7 +142,7 @@ void Tenants::leave(ConnectionId connection) {
     auto& membership = found->second;
     for (auto* account : membership.accounts) {
         account->members.erase(connection);
-        if (membership.judged) --account->sessions;
+        if (membership.counted) --account->sessions;
     }
     while (!membership.in_flight.empty()) {
         const auto write = membership.in_flight.pop_front();
@@ -170,13 +170,13 @@ Instant Tenants::Rate::reserve(Instant now, std::uint64_t amount, std::uint64_t 
 }
 
 /// A request takes its place in time when it is first looked at. So a tenant's connections are served in order.
-bool Tenants::lets_pass(const Client& client, const Request& request, std::size_t answer_bytes, Outputs& out) {
+bool Tenants::admits_request(const Client& client, const Request& request, std::size_t answer_bytes, Outputs& out) {
     if (is_free(request.header.op)) return true;
     const auto now = core_.now.monotonic;
     auto& membership = join(client);
     const bool overdue = membership.passes_at && client.held.paused() && now >= membership.wakes_at;
     if (!membership.passes_at) membership.passes_at = charge(client, request, answer_bytes, out);
-    if (now >= *membership.passes_at || overdue) return wave_through(client.id), true;
+    if (now >= *membership.passes_at || overdue) return skip_throttle(client.id), true;
     if (now >= membership.wakes_at) {
         membership.wakes_at = std::min(*membership.passes_at, now + client.timeout / 3);
         sleepers_.emplace(membership.wakes_at, client.id);
@@ -189,7 +189,7 @@ bool Tenants::would_delay(const Client& client, const Request& request, Outputs&
     return charge(client, request, std::nullopt, out) > core_.now.monotonic;
 }
 
-void Tenants::wave_through(ConnectionId connection) {
+void Tenants::skip_throttle(ConnectionId connection) {
     auto& membership = memberships_[connection];
     sleepers_.erase({std::exchange(membership.wakes_at, Instant{}), connection});
     membership.passes_at.reset();

@@ -44,7 +44,7 @@ public:
     [[nodiscard]] bool any() const { return !rules_.empty(); }
     [[nodiscard]] const znode::LimitRules& rules() const { return rules_; }
     /// Notices new rules. Call it with each batch, and when their node or the whole tree has changed.
-    void follow_rules(Outputs& out);
+    void reload_rules(Outputs& out);
 
     /// At the handshake: the client joins the tenants of the identities that it has.
     void enroll(const Client& client);
@@ -55,11 +55,12 @@ public:
 
     /// True: the request is charged, and must be executed. False: ask again for the same request after next_woken() has
     /// returned the connection, or at any other time.
-    [[nodiscard]] bool lets_pass(const Client& client, const Request& request, std::size_t answer_bytes, Outputs& out);
-    /// Whether lets_pass() would say no. Charges nothing.
+    [[nodiscard]] bool admits_request(const Client& client, const Request& request, std::size_t answer_bytes,
+                                      Outputs& out);
+    /// Whether admits_request() would say no. Charges nothing.
     [[nodiscard]] bool would_delay(const Client& client, const Request& request, Outputs& out);
-    /// Its next request is executed, whatever lets_pass() has said.
-    void wave_through(ConnectionId connection);
+    /// Its next request is executed, whatever admits_request() has said.
+    void skip_throttle(ConnectionId connection);
     [[nodiscard]] std::optional<ConnectionId> next_woken();
 
     /// For a path that the connection does not watch yet. True: the watch must be added.
@@ -95,7 +96,7 @@ private:
         bool super = false;
         std::vector<Account*> accounts;
         bool is_new = false;  // its connection has asked for a new session
-        bool judged = false;
+        bool counted = false;
         std::optional<Instant> passes_at;  // its next request is charged already, and waits until then
         Instant wakes_at{};
         struct InFlight {

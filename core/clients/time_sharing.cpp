@@ -5,7 +5,7 @@
 namespace zabd::core {
 
 bool TimeSharing::begin_turn() {
-    for_credit_ = admission_.has_credit_to_give() && !(for_credit_ && scheduler_.has_turns());
+    for_credit_ = admission_.can_grant_credit() && !(for_credit_ && scheduler_.has_turns());
     const auto turn = for_credit_ ? admission_.next_for_credit() : scheduler_.next_turn();
     auto* client = connections_.find(turn.connection);
     if (!client) return false;

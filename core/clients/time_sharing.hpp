@@ -22,25 +22,25 @@ public:
     TimeSharing(const CoreContext& core, ConnectionTable& connections, Scheduler& scheduler, Admission& admission)
         : core_(core), connections_(connections), scheduler_(scheduler), admission_(admission) {}
 
-    [[nodiscard]] bool has_turns() const { return scheduler_.has_turns() || admission_.has_credit_to_give(); }
+    [[nodiscard]] bool has_turns() const { return scheduler_.has_turns() || admission_.can_grant_credit(); }
     /// Calls serve(Client&), which returns whether the client wants more, while there are turns and work is left.
-    /// False: Chore::kClients is interrupted.
-    [[nodiscard]] bool give_turns(auto&& serve) {
-        while (open_ || (has_turns() && core_.work.left() && core_.pipeline.is_whole())) {
-            if (core_.work.awaits_time(Chore::kClients)) return false;
+    /// False: WorkKind::kClients is interrupted.
+    [[nodiscard]] bool run_turns(auto&& serve) {
+        while (open_ || (has_turns() && core_.work.left() && core_.pipeline.is_consistent())) {
+            if (core_.work.awaits_time(WorkKind::kClients)) return false;
             if (!open_ && !begin_turn()) continue;
             bool more = true;
-            if (turn_goes_on() && core_.pipeline.is_whole()) {
+            if (turn_continues() && core_.pipeline.is_consistent()) {
                 served_ = open_->client->id;
                 more = serve(*open_->client);
             }
-            if (more && core_.work.awaits_time(Chore::kClients)) return false;
+            if (more && core_.work.awaits_time(WorkKind::kClients)) return false;
             end_turn(more);
         }
         return true;
     }
     /// During serve().
-    [[nodiscard]] bool turn_goes_on() const { return core_.work.done() < open_->end && !core_.work.lap_is_over(); }
+    [[nodiscard]] bool turn_continues() const { return core_.work.done() < open_->end && !core_.work.lap_is_over(); }
 
     void begin_batch() { served_ = last_sender_ = ConnectionId::kNone; }
     /// A frame of the client is about to be executed outside a turn.
@@ -54,7 +54,7 @@ public:
 private:
     struct OpenTurn {
         Client* client;  // stays valid, because only TimeSpent may follow an interruption
-        Turns::Turn turn;
+        FairQueue::Turn turn;
         std::uint64_t debt;
         std::uint64_t begin;  // of Work::counted()
         std::uint64_t end;    // of Work::done()

@@ -42,14 +42,14 @@ void ElectionMessages::send_frame(ServerId to, std::string_view notification, Ou
     out.items.emplace_back(SendElection{to, begin, out.bytes.size() - begin, notification.empty()});
 }
 
-void ElectionMessages::review_if_due(Outputs& out) {
-    if (core_.pipeline.alone() || core_.now.monotonic < review_at_) return;
-    review_at_ = core_.now.monotonic + zab::kReportInterval;
+void ElectionMessages::report_if_due(Outputs& out) {
+    if (core_.pipeline.alone() || core_.now.monotonic < report_at_) return;
+    report_at_ = core_.now.monotonic + zab::kReportInterval;
     // The others remember this state, and take a member that restarts with less for a stale copy.
     const auto durable = core_.pipeline.durable_state();
     const auto& samples = core_.pipeline.machine().digests().samples();
     const auto end = std::ranges::upper_bound(samples, durable.zxid, {}, &DigestSample::zxid);
-    zab::LocalDigests own{{samples.begin(), end}, damaged_, core_.pipeline.proposer().state_room().shares()};
+    zab::LocalDigests own{{samples.begin(), end}, corrupt_, core_.pipeline.proposer().memory_budget().shares()};
     own.digests.push_back(durable);
     core_.pipeline.step_zab(own, out);
 }

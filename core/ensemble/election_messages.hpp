@@ -23,18 +23,18 @@ public:
     explicit ElectionMessages(const CoreContext& core) : core_(core) {}
 
     void on(const ElectionFrame& frame, Outputs& out);
-    void on(const FilesChecked& checked) { damaged_ = checked.damaged; }
+    void on(const FilesChecked& checked) { corrupt_ = checked.corrupt; }
     void send(const zab::SendNotification& send, Outputs& out) const;
     void send(const zab::SendReport& send, Outputs& out) const { send_frame(send.to, {}, out); }
     static void send(const zab::SendHeartbeat& send, Outputs& out);
-    void review_if_due(Outputs& out);
+    void report_if_due(Outputs& out);
 
 private:
     void send_frame(ServerId to, std::string_view notification, Outputs& out) const;
 
     CoreContext core_;
-    Instant review_at_;
-    bool damaged_ = false;  // our files are
+    Instant report_at_;
+    bool corrupt_ = false;  // our files are
 };
 
 }  // namespace zabd::core

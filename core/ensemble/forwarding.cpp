@@ -23,19 +23,19 @@ bool voters_check_czxids(const zab::Participant& zab) {
 
 // --- questions -------------------------------------------------------------------------------------------------------
 
-void Forwarding::forward(const Asker& asker, OpCode op, std::string_view body, Outputs& out) {
+void Forwarding::forward(const Requester& requester, OpCode op, std::string_view body, Outputs& out) {
     std::string resolved;
     if (body.ends_with(wire::kCzxidMark) && !voters_check_czxids(core_.zab())) {
         resolved = znode::resolve_czxid_conditions(op, body, core_.pipeline.state().tree);
         body = resolved;
     }
-    request_.data = wire::encoded_request({asker.session, asker.xid, op, body});
+    request_.data = wire::encoded_request({requester.session, requester.xid, op, body});
     if (!request_.identities) request_.identities.emplace();
-    request_.identities->assign(asker.identities.begin(), asker.identities.end());
+    request_.identities->assign(requester.identities.begin(), requester.identities.end());
     if (op == OpCode::kCreateSession) request_.identities.reset();
     ZABD_ASSERT(role_.serving() && role_.leader_link() != LinkId::kNone);
     core_.work.add(Work::kItem + Work::of_bytes(body.size()));
-    forwarded_.push_back({asker.session, asker.xid});
+    forwarded_.push_back({requester.session, requester.xid});
     window_.add(request_.data.size());
     peers_.send(role_.leader_link(), request_, out);
     request_.data = {};
@@ -85,7 +85,7 @@ void Forwarding::handle_refusal(std::string_view txn, Outputs& out) {
     wire::decode(in, header);
     wire::decode(in, refusal);
     ZABD_ASSERT(!in.failed());
-    core_.pipeline.make_whole(out);  // reads that have waited for this write are answered at once
+    core_.pipeline.make_consistent(out);  // reads that have waited for this write are answered at once
     const auto write = std::ranges::find(forwarded_, std::pair(header.session, header.xid));
     if (write == forwarded_.end()) return;
     write->first = SessionId::kNone;

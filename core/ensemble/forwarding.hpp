@@ -13,7 +13,7 @@
 #include "base/ids.hpp"
 #include "base/ring.hpp"
 #include "core/context.hpp"
-#include "core/ensemble/clients_side.hpp"
+#include "core/ensemble/client_callbacks.hpp"
 #include "core/ensemble/member_role.hpp"
 #include "core/ensemble/peers.hpp"
 #include "core/ensemble/shared_sessions.hpp"
@@ -33,7 +33,7 @@ namespace zabd::core {
 class Forwarding {
 public:
     /// All arguments outlive this.
-    Forwarding(const CoreContext& core, const ClientsSide& clients, const MemberRole& role, Peers& peers,
+    Forwarding(const CoreContext& core, const ClientCallbacks& clients, const MemberRole& role, Peers& peers,
                SharedSessions& sessions, Syncs& syncs)
         : core_(core),
           clients_(clients),
@@ -43,7 +43,7 @@ public:
           syncs_(syncs),
           window_(core.options) {}
 
-    void forward(const Asker& asker, wire::OpCode op, std::string_view body, Outputs& out);
+    void forward(const Requester& requester, wire::OpCode op, std::string_view body, Outputs& out);
     /// `question` is an encoded wire::Revalidation. The answer goes to SharedSessions.
     void ask_validity(Bytes question, Outputs& out);
     /// Asks about the next group of syncs, unless there is none or a question is on its way.
@@ -65,7 +65,7 @@ private:
     void pop_forwarded();
 
     CoreContext core_;
-    const ClientsSide& clients_;
+    const ClientCallbacks& clients_;
     const MemberRole& role_;
     Peers& peers_;
     SharedSessions& sessions_;

@@ -17,7 +17,7 @@ using wire::PacketType;
 
 }  // namespace
 
-LeaderRequests::LeaderRequests(const CoreContext& core, const ClientsSide& clients, const MemberRole& role,
+LeaderRequests::LeaderRequests(const CoreContext& core, const ClientCallbacks& clients, const MemberRole& role,
                                Peers& peers, SharedSessions& sessions, Attachments& attachments, Syncs& syncs)
     : core_(core),
       clients_(clients),
@@ -32,18 +32,18 @@ LeaderRequests::LeaderRequests(const CoreContext& core, const ClientsSide& clien
 
 // --- for our own clients ---------------------------------------------------------------------------------------------
 
-void LeaderRequests::submit(LinkId origin, const Asker& asker, OpCode op, std::string_view body, Outputs& out) {
+void LeaderRequests::submit(LinkId origin, const Requester& requester, OpCode op, std::string_view body, Outputs& out) {
     ZABD_ASSERT(role_.serving() && role_.leads());
     auto& pipeline = core_.pipeline;
     switch (op) {
         case OpCode::kCreateSession:
-            pipeline.submit(asker, Proposer::CreateSession{Millis(wire::decoded<std::int32_t>(body).value())}, out);
+            pipeline.submit(requester, Proposer::CreateSession{Millis(wire::decoded<std::int32_t>(body).value())}, out);
             break;
-        case OpCode::kCloseSession: pipeline.submit(asker, Proposer::CloseSession{}, out); break;
+        case OpCode::kCloseSession: pipeline.submit(requester, Proposer::CloseSession{}, out); break;
         case OpCode::kReconfig:
-            if (!reconfigs_.propose(origin, asker, body, out)) return;
+            if (!reconfigs_.propose(origin, requester, body, out)) return;
             break;
-        default: pipeline.submit(asker, Proposer::Write{op, body}, out);
+        default: pipeline.submit(requester, Proposer::Write{op, body}, out);
     }
     charge(origin);
 }
@@ -114,7 +114,8 @@ void LeaderRequests::on(zab::PacketForCore&& from, Outputs& out) {
         return on(LineChecked{from.link, from.packet.zxid.value, from.packet.data.view()});
     if (!learners_.contains(from.link)) return;
     const bool has_space = core_.pipeline.ask_for_log_space(from.packet.data.size());
-    if (has_space && queues_.may_bypass(from.link) && role_.takes_writes() && core_.work.may_continue(Chore::kLearners))
+    if (has_space && queues_.may_bypass(from.link) && role_.accepts_writes() &&
+        core_.work.may_continue(WorkKind::kLearners))
         return handle_question(from, out);
     if (from.packet.type == PacketType::kRevalidate) {  // its client is alive, however long the question waits
         const auto question = wire::decode_revalidation(from.packet.data.view());
@@ -126,7 +127,7 @@ void LeaderRequests::on(zab::PacketForCore&& from, Outputs& out) {
 
 void LeaderRequests::handle_deferred(Outputs& out) {
     if (reconfigs_.is_checked() && role_.available()) charge(reconfigs_.propose_checked(out));
-    while (has_deferred() && core_.work.may_continue(Chore::kLearners)) handle_question(queues_.take_next(), out);
+    while (has_deferred() && core_.work.may_continue(WorkKind::kLearners)) handle_question(queues_.take_next(), out);
 }
 
 void LeaderRequests::handle_question(const zab::PacketForCore& from, Outputs& out) {
@@ -169,15 +170,15 @@ bool LeaderRequests::grant(const wire::Revalidation& question, ServerId member, 
     const auto& claim = question.claim;
     if (claim && claim->resumes) return !attachments_.elsewhere(session, member);
     if (claim && attachments_.elsewhere(session, member, claim->since)) return false;
-    if (role_.records_attachments() && !core_.pipeline.has_room(LogUse::kSession)) return false;
+    if (role_.records_attachments() && !core_.pipeline.has_log_space(LogUse::kSession)) return false;
     if (member != core_.options.server) clients_.session_moved(session, out);
     if (!role_.records_attachments()) {
         attachments_.keep_unrecorded(session, {member, core_.zxid_applied()});
         return true;
     }
     attachments_.propose(session, {member, core_.zab().next_zxid()});
-    const Asker asker{.session = session, .xid = wire::attachment_xid(member), .time = core_.now.wall};
-    core_.pipeline.submit(asker, Proposer::Refusal{wire::kAttachmentError}, out);
+    const Requester requester{.session = session, .xid = wire::attachment_xid(member), .time = core_.now.wall};
+    core_.pipeline.submit(requester, Proposer::Refusal{wire::kAttachmentError}, out);
     return true;
 }
 
@@ -190,24 +191,24 @@ void LeaderRequests::handle_forwarded(const zab::PacketForCore& from, Outputs& o
         syncs_.join(from.link);
         return ask_sync(out);
     }
-    Asker asker{.session = request->session, .xid = request->xid, .time = core_.now.wall};
-    if (from.packet.identities) asker.identities = *from.packet.identities;
+    Requester requester{.session = request->session, .xid = request->xid, .time = core_.now.wall};
+    if (from.packet.identities) requester.identities = *from.packet.identities;
     const auto error = refusal_of(*request, from);
     if (error == ErrorCode::kOk) {
         if (request->op == OpCode::kCreateSession) {
             const Millis timeout(wire::decoded<std::int32_t>(request->body).value());
             sessions_.expect_through(from.link, request->session, timeout);
         }
-        return submit(from.link, asker, request->op, request->body, out);
+        return submit(from.link, requester, request->op, request->body, out);
     }
     if (error == ErrorCode::kSystemError) {
         ++core_.status.writes_refused;
-        out.items.emplace_back(LimitHit{Limit::kDisk, asker.session, asker.address()});
+        out.items.emplace_back(LimitHit{Limit::kDisk, requester.session, requester.address()});
     }
     // The learner waits for an answer, and that is a transaction, so the log must have room for it at least.
-    if (!core_.pipeline.has_room(LogUse::kRefusal))
+    if (!core_.pipeline.has_log_space(LogUse::kRefusal))
         return peers_.fail(from.link, "the disk is full, even for refusals", out);
-    core_.pipeline.submit(asker, Proposer::Refusal{error}, out);
+    core_.pipeline.submit(requester, Proposer::Refusal{error}, out);
     charge(from.link);
 }
 
@@ -217,7 +218,7 @@ ErrorCode LeaderRequests::refusal_of(const wire::ForwardedRequest& request, cons
         if (wire::decoded<std::int32_t>(request.body).value_or(0) <= 0) return ErrorCode::kMarshallingError;
         const bool can_be = znode::kind_of(static_cast<std::int64_t>(request.session)) == znode::Kind::kEphemeral;
         if (!can_be || pipeline.knows(request.session)) return ErrorCode::kSessionExpired;
-        return pipeline.has_room(LogUse::kSession) ? ErrorCode::kOk : ErrorCode::kSystemError;
+        return pipeline.has_log_space(LogUse::kSession) ? ErrorCode::kOk : ErrorCode::kSystemError;
     }
     if (!pipeline.accepts(request.session)) {
         const auto& zab = core_.zab();
@@ -229,7 +230,7 @@ ErrorCode LeaderRequests::refusal_of(const wire::ForwardedRequest& request, cons
     if (attachments_.elsewhere(request.session, from.from)) return ErrorCode::kSessionMoved;
     if (!is_write(request.op)) return ErrorCode::kUnimplemented;
     if (request.op == OpCode::kCloseSession) return ErrorCode::kOk;
-    return pipeline.has_room(LogUse::kWrite, request.body.size()) ? ErrorCode::kOk : ErrorCode::kSystemError;
+    return pipeline.has_log_space(LogUse::kWrite, request.body.size()) ? ErrorCode::kOk : ErrorCode::kSystemError;
 }
 
 // --- answers ---------------------------------------------------------------------------------------------------------

@@ -15,7 +15,7 @@
 #include "base/ids.hpp"
 #include "core/context.hpp"
 #include "core/ensemble/attachments.hpp"
-#include "core/ensemble/clients_side.hpp"
+#include "core/ensemble/client_callbacks.hpp"
 #include "core/ensemble/learner_answers.hpp"
 #include "core/ensemble/local_sessions.hpp"
 #include "core/ensemble/member_queues.hpp"
@@ -37,12 +37,12 @@ namespace zabd::core {
 class LeaderRequests {
 public:
     /// All arguments outlive this.
-    LeaderRequests(const CoreContext& core, const ClientsSide& clients, const MemberRole& role, Peers& peers,
+    LeaderRequests(const CoreContext& core, const ClientCallbacks& clients, const MemberRole& role, Peers& peers,
                    SharedSessions& sessions, Attachments& attachments, Syncs& syncs);
 
     // --- for our own clients; they require that this server leads ---
-    void propose(const Asker& asker, wire::OpCode op, std::string_view body, Outputs& out) {
-        submit(LinkId::kNone, asker, op, body, out);
+    void propose(const Requester& requester, wire::OpCode op, std::string_view body, Outputs& out) {
+        submit(LinkId::kNone, requester, op, body, out);
     }
     [[nodiscard]] const WriteWindow& window() const { return queues_.window_of(LinkId::kNone); }
     /// `question` is an encoded wire::Revalidation. The answer goes to SharedSessions.
@@ -63,7 +63,7 @@ public:
     void applied(Zxid zxid) { queues_.applied(zxid); }
     void handle_deferred(Outputs& out);
     [[nodiscard]] bool has_deferred() const {
-        return queues_.has_next() && role_.takes_writes() && !core_.pipeline.proposer().awaits_log_space();
+        return queues_.has_next() && role_.accepts_writes() && !core_.pipeline.proposer().awaits_log_space();
     }
     void answer_learners(Outputs& out);
     void note_requests_handled() { reconfigs_.note_requests_handled(); }
@@ -77,7 +77,7 @@ public:
     [[nodiscard]] std::size_t syncs_queued() const { return learners_.syncs_queued(); }
 
 private:
-    void submit(LinkId origin, const Asker& asker, wire::OpCode op, std::string_view body, Outputs& out);
+    void submit(LinkId origin, const Requester& requester, wire::OpCode op, std::string_view body, Outputs& out);
     /// The last proposal counts for this member's window.
     void charge(LinkId link);
     void handle_question(const zab::PacketForCore& from, Outputs& out);
@@ -88,7 +88,7 @@ private:
     [[nodiscard]] wire::ErrorCode refusal_of(const wire::ForwardedRequest& request, const zab::PacketForCore& from);
 
     CoreContext core_;
-    const ClientsSide& clients_;
+    const ClientCallbacks& clients_;
     const MemberRole& role_;
     Peers& peers_;
     SharedSessions& sessions_;

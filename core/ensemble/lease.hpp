@@ -28,7 +28,7 @@ public:
     [[nodiscard]] bool covers_all() const { return covers(Millis(0)); }
 
     /// The client has to be disconnected.
-    [[nodiscard]] bool waited_enough(const Client& client) const {
+    [[nodiscard]] bool wait_expired(const Client& client) const {
         const auto& options = core_.options;
         const auto timeout = client.timeout;
         const bool connected = client.phase == Client::Phase::kOpen || client.phase == Client::Phase::kResuming;

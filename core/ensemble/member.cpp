@@ -32,7 +32,7 @@ void count_applied(const CoreContext& core, const MemberRole& role, const wire::
 
 }  // namespace
 
-Member::Member(const CoreContext& core, ClientsSide clients)
+Member::Member(const CoreContext& core, ClientCallbacks clients)
     : core_(core),
       clients_(std::move(clients)),
       role_(core),
@@ -56,7 +56,7 @@ void Member::on(const LineChecked& checked, Outputs& out) {
     peers_.send(link, {wire::PacketType::kLineChecked, Zxid{number}, Bytes::copy_of(objection)}, out);
 }
 
-void Member::carry_out(zab::SendPacket& send, Outputs& out) {
+void Member::execute(zab::SendPacket& send, Outputs& out) {
     peers_.send(send.link, send.packet, out);
     const auto type = send.packet.type;
     auto& counters = core_.status.counters;
@@ -65,12 +65,12 @@ void Member::carry_out(zab::SendPacket& send, Outputs& out) {
     leader_requests_.note_sent(send, out);
 }
 
-void Member::carry_out(zab::AnswerPing& ping, Outputs& out) {
+void Member::execute(zab::AnswerPing& ping, Outputs& out) {
     auto touches = core_.zab().reports_touches() ? Bytes::copy_of("") : own_sessions_.take_report();
     peers_.send(ping.link, {wire::PacketType::kPing, ping.zxid, std::move(touches)}, out);
 }
 
-void Member::carry_out(zab::PacketForCore& from, Outputs& out) {
+void Member::execute(zab::PacketForCore& from, Outputs& out) {
     if (const auto& packet = from.packet; packet.type == wire::PacketType::kCheckLine) {
         out.items.emplace_back(CheckLine{from.link, packet.zxid.value, std::string(packet.data.view())});
         return;
@@ -79,33 +79,33 @@ void Member::carry_out(zab::PacketForCore& from, Outputs& out) {
     leader_requests_.on(std::move(from), out);
 }
 
-void Member::carry_out(zab::ReceiveSnapshot& receive, Outputs&) {
+void Member::execute(zab::ReceiveSnapshot& receive, Outputs&) {
     peers_.receive_snapshot(receive, [this](SessionId session) {
         return core_.zab().hard_state().mixed() || core_.pipeline.sessions().has_zookeeper_password(session);
     });
 }
 
-void Member::carry_out(zab::InstallSnapshot&, Outputs& out) {
+void Member::execute(zab::InstallSnapshot&, Outputs& out) {
     core_.pipeline.begin_replacement(peers_.take_snapshot(), out);
 }
 
-void Member::carry_out(zab::LearnerChanged& changed, Outputs& out) {
+void Member::execute(zab::LearnerChanged& changed, Outputs& out) {
     leader_requests_.on(changed);
     const auto* what = changed.up_to_date ? " is up to date" : " is gone";
     out.items.emplace_back(
         Event{Event::Kind::kPeer, SessionId::kNone, core_.zxid_applied(), zab::server_name(changed.server) + what});
 }
 
-void Member::carry_out(zab::Unserved& unserved, Outputs& out) {
+void Member::execute(zab::Unserved& unserved, Outputs& out) {
     out.items.emplace_back(
         Event{Event::Kind::kUnserved, SessionId::kNone, core_.zxid_applied(), std::move(unserved.why)});
 }
 
-void Member::carry_out(zab::Alarm& alarm, Outputs& out) {
+void Member::execute(zab::Alarm& alarm, Outputs& out) {
     out.items.emplace_back(Event{Event::Kind::kAlarm, SessionId::kNone, core_.zxid_applied(), std::move(alarm.text)});
 }
 
-void Member::carry_out(zab::Note& note, Outputs& out) {
+void Member::execute(zab::Note& note, Outputs& out) {
     const auto kind = note.warning ? Event::Kind::kWarning : Event::Kind::kPeer;
     out.items.emplace_back(Event{kind, SessionId::kNone, core_.zxid_applied(), std::move(note.text)});
 }
@@ -168,7 +168,7 @@ void Member::update_windows() {
 Millis Member::time_passed(Outputs& out) {
     const auto& zab = core_.zab();
     update_windows();
-    election_messages_.review_if_due(out);
+    election_messages_.report_if_due(out);
     if (serving() && zab.reports_touches() && core_.now.monotonic >= report_at_) {
         report_at_ = core_.now.monotonic + core_.options.tick / 2;
         core_.pipeline.step_zab(zab::ReportTouches{own_sessions_.take_report()}, out);
@@ -191,9 +191,9 @@ void Member::stop_serving() {
 
 // --- for clients -----------------------------------------------------------------------------------------------------
 
-void Member::submit(const Asker& asker, wire::OpCode op, std::string_view body, Outputs& out) {
-    if (leads()) return leader_requests_.propose(asker, op, body, out);
-    forwarding_.forward(asker, op, body, out);
+void Member::submit(const Requester& requester, wire::OpCode op, std::string_view body, Outputs& out) {
+    if (leads()) return leader_requests_.propose(requester, op, body, out);
+    forwarding_.forward(requester, op, body, out);
 }
 
 void Member::touch(SessionId session, Millis timeout) {
@@ -202,9 +202,9 @@ void Member::touch(SessionId session, Millis timeout) {
     if (!core_.pipeline.alone()) own_sessions_.renew(session, timeout, sessions_.clock());
 }
 
-bool Member::has_room_for(wire::OpCode op, std::size_t bytes) const {
+bool Member::has_log_space_for(wire::OpCode op, std::size_t bytes) const {
     if (op == wire::OpCode::kCloseSession) return true;
-    if (leads()) return core_.pipeline.has_room(LogUse::kWrite, bytes);
+    if (leads()) return core_.pipeline.has_log_space(LogUse::kWrite, bytes);
     return !(forwarding_.leader_refuses() && core_.pipeline.proposer().log_space().limited());
 }
 

@@ -9,12 +9,12 @@
 // Between   two roles nothing is in flight: proposals, forwarded writes, syncs and questions are forgotten when this
 //           server stops serving. What is known of sessions from applied transactions stays.
 // Alone     a standalone server is an ensemble of one: it leads, and has nobody to ask.
-// Clients   their side (client_sessions.hpp) calls this one. The other way there is only clients_side.hpp.
+// Clients   their side (client_sessions.hpp) calls this one. The other way there is only client_callbacks.hpp.
 #pragma once
 
 #include "core/context.hpp"
 #include "core/ensemble/attachments.hpp"
-#include "core/ensemble/clients_side.hpp"
+#include "core/ensemble/client_callbacks.hpp"
 #include "core/ensemble/election_messages.hpp"
 #include "core/ensemble/forwarding.hpp"
 #include "core/ensemble/leader_requests.hpp"
@@ -41,7 +41,7 @@ inline constexpr Millis kLeaseMin{1000};
 
 class Member {
 public:
-    Member(const CoreContext& core, ClientsSide clients);
+    Member(const CoreContext& core, ClientCallbacks clients);
 
     // --- inputs ---
     void on(const PeerOpened& opened, Outputs& out) { peers_.on(opened, out); }
@@ -56,26 +56,26 @@ public:
     void on(const zab::Input& input, Outputs& out) { core_.pipeline.step_zab(input, out); }
 
     // --- outputs of zab, but for the pipeline's share and RoleChanged ---
-    void carry_out(zab::DialLeader& dial, Outputs& out) { out.items.emplace_back(dial); }
-    void carry_out(zab::OpenSnapshot& open, Outputs& out) { out.items.emplace_back(open); }
-    void carry_out(zab::StreamSnapshot& stream, Outputs& out) { out.items.emplace_back(stream); }
-    void carry_out(zab::MembersChanged& changed, Outputs& out) { out.items.emplace_back(changed); }
-    void carry_out(zab::CloseLink& close, Outputs& out) { peers_.close(close.link, std::move(close.reason), out); }
-    void carry_out(zab::DropSnapshot&, Outputs& out) { peers_.drop_snapshot(out), core_.pipeline.abandon_if_evicted(); }
-    void carry_out(zab::SendPacket& send, Outputs& out);
-    void carry_out(zab::SendNotification& send, Outputs& out) { election_messages_.send(send, out); }
-    void carry_out(zab::SendReport& send, Outputs& out) { election_messages_.send(send, out); }
-    void carry_out(zab::SendHeartbeat& send, Outputs& out) { ElectionMessages::send(send, out); }
-    void carry_out(zab::DistrustData& verdict, Outputs& out) { out.items.emplace_back(std::move(verdict)); }
-    void carry_out(zab::ReceiveSnapshot& receive, Outputs& out);
-    void carry_out(zab::InstallSnapshot& install, Outputs& out);
-    void carry_out(zab::AnswerPing& ping, Outputs& out);
-    void carry_out(zab::PacketForCore& packet, Outputs& out);
-    void carry_out(zab::Confirmed& confirmed, Outputs& out) { leader_requests_.on(confirmed, out); }
-    void carry_out(zab::LearnerChanged& changed, Outputs& out);
-    void carry_out(zab::Unserved& unserved, Outputs& out);
-    void carry_out(zab::Alarm& alarm, Outputs& out);
-    void carry_out(zab::Note& note, Outputs& out);
+    void execute(zab::DialLeader& dial, Outputs& out) { out.items.emplace_back(dial); }
+    void execute(zab::OpenSnapshot& open, Outputs& out) { out.items.emplace_back(open); }
+    void execute(zab::StreamSnapshot& stream, Outputs& out) { out.items.emplace_back(stream); }
+    void execute(zab::MembersChanged& changed, Outputs& out) { out.items.emplace_back(changed); }
+    void execute(zab::CloseLink& close, Outputs& out) { peers_.close(close.link, std::move(close.reason), out); }
+    void execute(zab::DropSnapshot&, Outputs& out) { peers_.drop_snapshot(out), core_.pipeline.abandon_if_evicted(); }
+    void execute(zab::SendPacket& send, Outputs& out);
+    void execute(zab::SendNotification& send, Outputs& out) { election_messages_.send(send, out); }
+    void execute(zab::SendReport& send, Outputs& out) { election_messages_.send(send, out); }
+    void execute(zab::SendHeartbeat& send, Outputs& out) { ElectionMessages::send(send, out); }
+    void execute(zab::DistrustData& verdict, Outputs& out) { out.items.emplace_back(std::move(verdict)); }
+    void execute(zab::ReceiveSnapshot& receive, Outputs& out);
+    void execute(zab::InstallSnapshot& install, Outputs& out);
+    void execute(zab::AnswerPing& ping, Outputs& out);
+    void execute(zab::PacketForCore& packet, Outputs& out);
+    void execute(zab::Confirmed& confirmed, Outputs& out) { leader_requests_.on(confirmed, out); }
+    void execute(zab::LearnerChanged& changed, Outputs& out);
+    void execute(zab::Unserved& unserved, Outputs& out);
+    void execute(zab::Alarm& alarm, Outputs& out);
+    void execute(zab::Note& note, Outputs& out);
 
     // --- the role ---
     /// Before the first one: nothing is served yet.
@@ -89,19 +89,19 @@ public:
     [[nodiscard]] Instant unserved_since() const { return role_.unserved_since(); }
     [[nodiscard]] bool leads() const { return role_.leads(); }
     [[nodiscard]] bool available() const { return role_.available(); }
-    [[nodiscard]] bool takes_writes() const { return role_.takes_writes(); }
+    [[nodiscard]] bool accepts_writes() const { return role_.accepts_writes(); }
     [[nodiscard]] bool records_attachments() const { return role_.records_attachments(); }
 
     // --- for clients ---
     /// Proposes a write if we lead, else forwards it to the leader.
-    void submit(const Asker& asker, wire::OpCode op, std::string_view body, Outputs& out);
+    void submit(const Requester& requester, wire::OpCode op, std::string_view body, Outputs& out);
     /// Of the writes submitted here and not applied yet, whether or not their clients are still connected.
     [[nodiscard]] const WriteWindow& window() const {
         return leads() ? leader_requests_.window() : forwarding_.window();
     }
     /// Whether the log has room for a write of so many bytes. A learner leaves that to its leader, until both disks are
     /// full: each refusal of a forwarded write uses up some of their reserves.
-    [[nodiscard]] bool has_room_for(wire::OpCode op, std::size_t bytes) const;
+    [[nodiscard]] bool has_log_space_for(wire::OpCode op, std::size_t bytes) const;
 
     /// Its client was heard here, in any role or without one.
     void touch(SessionId session, Millis timeout);
@@ -153,7 +153,7 @@ private:
     void update_windows();
 
     CoreContext core_;
-    ClientsSide clients_;
+    ClientCallbacks clients_;
     MemberRole role_;
     ElectionMessages election_messages_;
     Peers peers_;

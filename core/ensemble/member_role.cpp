@@ -11,7 +11,7 @@ namespace {
 
 std::string number(auto value) { return std::to_string(static_cast<std::uint64_t>(value)); }
 
-RoleTaken role_taken(const zab::RoleChanged& changed) {
+ServerRole server_role_of(const zab::RoleChanged& changed) {
     if (!changed.serving) return {};
     return {.state = state_in(changed.role), .leader = changed.leader, .epoch = changed.epoch};
 }
@@ -40,7 +40,7 @@ void MemberRole::change(const zab::RoleChanged& changed, Outputs& out) {
     leader_link_ = changed.link;
     if (core_.pipeline.alone()) return;
     out.items.emplace_back(
-        Event{Event::Kind::kRole, SessionId::kNone, core_.zxid_applied(), described(changed), role_taken(changed)});
+        Event{Event::Kind::kRole, SessionId::kNone, core_.zxid_applied(), described(changed), server_role_of(changed)});
 }
 
 AttachmentsSeen MemberRole::begin_serving() {

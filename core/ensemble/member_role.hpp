@@ -51,7 +51,7 @@ public:
         return serving_ && core_.zab().serving() && (!leads() || core_.zab().accepts());
     }
     /// Writes can be proposed or forwarded now.
-    [[nodiscard]] bool takes_writes() const { return available() && (!leads() || core_.pipeline.may_prepare()); }
+    [[nodiscard]] bool accepts_writes() const { return available() && (!leads() || core_.pipeline.may_prepare()); }
     /// Our leader records attachments, and understands claims.
     [[nodiscard]] bool records_attachments() const { return core_.zab().recorded().first != 0; }
 

@@ -76,19 +76,19 @@ bool Peers::receive_snapshot_bytes(LinkId id, Link& link, Outputs& out) {
     const auto bytes = link.packets.release_unread();
     const auto used = receiver_->feed(bytes, out);
     using Kind = zab::SnapshotProgress::Kind;
-    if (receiver_->broken()) {
+    if (receiver_->failed()) {
         receiving_ = LinkId::kNone;
         step_zab_(zab::SnapshotProgress{.link = id, .kind = Kind::kBroken}, out);
         return false;
     }
-    const bool whole = receiver_->whole();
-    if (whole) {
+    const bool complete = receiver_->complete();
+    if (complete) {
         receiving_ = LinkId::kNone;
         link.snapshot_follows = false;
         link.packets.return_unread(std::string_view(bytes).substr(used));
     }
-    step_zab_(zab::SnapshotProgress{id, whole ? Kind::kComplete : Kind::kMore, used}, out);
-    return whole;
+    step_zab_(zab::SnapshotProgress{id, complete ? Kind::kComplete : Kind::kMore, used}, out);
+    return complete;
 }
 
 // --- sent ------------------------------------------------------------------------------------------------------------
@@ -131,7 +131,7 @@ void Peers::drop_snapshot(Outputs& out) {
 }
 
 Replacement Peers::take_snapshot() {
-    ZABD_ASSERT(receiver_ && receiver_->whole());
+    ZABD_ASSERT(receiver_ && receiver_->complete());
     auto replacement = receiver_->take();
     receiver_.reset();
     return replacement;

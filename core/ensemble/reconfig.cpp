@@ -124,13 +124,13 @@ std::expected<zab::Configuration, ReconfigRefusal> next_members(const CoreContex
 
 }  // namespace
 
-bool Reconfigs::propose(LinkId origin, const Asker& asker, std::string_view body, Outputs& out) {
+bool Reconfigs::propose(LinkId origin, const Requester& requester, std::string_view body, Outputs& out) {
     ZABD_ASSERT(!waiting_);
     const auto next = next_members(core_, body, in_progress_);
     std::map<LinkId, ServerId> servers;
     // A client without permission must not hold up writes, nor make members try addresses.
-    if (next && core_.pipeline.may_reconfig(asker)) servers = servers_to_check(core_, next->lines);
-    if (servers.empty()) return decide(asker, body, {}, out), true;
+    if (next && core_.pipeline.may_reconfig(requester)) servers = servers_to_check(core_, next->lines);
+    if (servers.empty()) return decide(requester, body, {}, out), true;
 
     ++check_number_;
     for (const auto& [link, server] : servers) {
@@ -141,9 +141,9 @@ bool Reconfigs::propose(LinkId origin, const Asker& asker, std::string_view body
         }
     }
     waiting_ = Waiting{.origin = origin,
-                       .session = asker.session,
-                       .xid = asker.xid,
-                       .identities = {asker.identities.begin(), asker.identities.end()},
+                       .session = requester.session,
+                       .xid = requester.xid,
+                       .identities = {requester.identities.begin(), requester.identities.end()},
                        .body = std::string(body),
                        .unanswered = std::move(servers),
                        .deadline = core_.zab().uptime() + kCheckTimeout};
@@ -179,19 +179,19 @@ std::optional<Reconfigs::Waiting> Reconfigs::end_waiting() {
 }
 
 /// By the learners as they are now: some may have left during the checks.
-void Reconfigs::decide(const Asker& asker, std::string_view body, const std::string& objection, Outputs& out) {
+void Reconfigs::decide(const Requester& requester, std::string_view body, const std::string& objection, Outputs& out) {
     ZABD_ASSERT(core_.zab().accepts());
     auto next = next_members(core_, body, in_progress_);
     if (next && !objection.empty()) next = std::unexpected(ReconfigRefusal{wire::ErrorCode::kBadArguments, objection});
     if (next) {
-        core_.pipeline.submit(asker, Proposer::Reconfig{next->text}, out);
+        core_.pipeline.submit(requester, Proposer::Reconfig{next->text}, out);
         in_progress_ = core_.zab().members().proposed().has_value();
         return;
     }
     if (auto& why = next.error().why; !why.empty())
         out.items.emplace_back(
-            Event{Event::Kind::kReconfigRefused, asker.session, core_.zxid_applied(), std::move(why)});
-    core_.pipeline.submit(asker, Proposer::Refusal{next.error().error}, out);
+            Event{Event::Kind::kReconfigRefused, requester.session, core_.zxid_applied(), std::move(why)});
+    core_.pipeline.submit(requester, Proposer::Refusal{next.error().error}, out);
 }
 
 }  // namespace zabd::core

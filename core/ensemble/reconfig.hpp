@@ -31,7 +31,7 @@ public:
 
     /// Requires that this server leads and may propose. `origin`: the learner that has forwarded the request, if any.
     /// False: the request waits for checks.
-    bool propose(LinkId origin, const Asker& asker, std::string_view body, Outputs& out);
+    bool propose(LinkId origin, const Requester& requester, std::string_view body, Outputs& out);
     void on(const LineChecked& checked);
     [[nodiscard]] bool is_checked() const {
         return waiting_ && (waiting_->unanswered.empty() || core_.zab().uptime() >= waiting_->deadline) &&
@@ -57,7 +57,7 @@ private:
         Instant deadline;
         std::string objection{};
     };
-    void decide(const Asker& asker, std::string_view body, const std::string& objection, Outputs& out);
+    void decide(const Requester& requester, std::string_view body, const std::string& objection, Outputs& out);
     std::optional<Waiting> end_waiting();
 
     CoreContext core_;

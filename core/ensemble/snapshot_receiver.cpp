@@ -11,15 +11,15 @@ std::size_t SnapshotReceiver::feed(std::string_view bytes, Outputs& out) {
     const auto used = decoder_.feed(bytes, elements_);
     for (auto& element : elements_) {
         if (!state_.add(std::move(element), images_)) {
-            broken_ = true;
+            failed_ = true;
             return used;
         }
         if (images_.nodes.size() >= kImagesPerOutput || memory_bytes() - memory_bytes_put_ >= kImageBytesPerPart)
             put(out);
     }
     if (!decoder_.finished()) return used;
-    broken_ = !fits();
-    if (!broken_) put(out);
+    failed_ = !fits();
+    if (!failed_) put(out);
     return used;
 }
 
@@ -39,9 +39,9 @@ void SnapshotReceiver::put(Outputs& out) {
 }
 
 Replacement SnapshotReceiver::take() {
-    ZABD_ASSERT(whole());
-    auto whole = state_.finish();
-    return {std::move(whole.state), std::move(whole.sessions), zxid_};
+    ZABD_ASSERT(complete());
+    auto loaded = state_.finish();
+    return {std::move(loaded.state), std::move(loaded.sessions), zxid_};
 }
 
 }  // namespace zabd::core

@@ -2,7 +2,7 @@
 // checkpoint beside the checkpoint in use.
 //
 // Memory    the new state, and one unfinished element of the stream.
-// Errors    broken() if the stream is malformed or does not describe a valid state: a node without its parent, or an
+// Errors    failed() if the stream is malformed or does not describe a valid state: a node without its parent, or an
 //           ephemeral whose session is not open. The latter is allowed in a fuzzy snapshot, because the session's
 //           transaction follows.
 #pragma once
@@ -36,13 +36,13 @@ public:
 
     /// Returns how many of `bytes` belong to the snapshot: fewer than all only once it is complete or broken.
     std::size_t feed(std::string_view bytes, Outputs& out);
-    [[nodiscard]] bool whole() const { return decoder_.finished() && !broken_; }
-    [[nodiscard]] bool broken() const { return decoder_.failed() || broken_; }
+    [[nodiscard]] bool complete() const { return decoder_.finished() && !failed_; }
+    [[nodiscard]] bool failed() const { return decoder_.failed() || failed_; }
     /// At least one PutInstall has been emitted.
     [[nodiscard]] bool begun() const { return begun_; }
     [[nodiscard]] std::uint64_t memory_bytes() const { return state_.memory_bytes(); }
 
-    /// The state received. Requires whole(); the object is empty afterwards.
+    /// The state received. Requires complete(); the object is empty afterwards.
     [[nodiscard]] Replacement take();
 
 private:
@@ -53,7 +53,7 @@ private:
     bool fuzzy_;
     wire::SnapshotDecoder decoder_;
     std::vector<wire::SnapshotElement> elements_;  // scratch
-    bool broken_ = false;
+    bool failed_ = false;
     bool begun_ = false;
 
     SnapshotState state_;

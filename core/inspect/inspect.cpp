@@ -47,7 +47,7 @@ std::string Inspector::shown_path(std::string_view path, znode::Identities who) 
 }
 
 std::string Inspector::public_path(std::string_view path, bool admits_anonymous) const {
-    const bool may_list = admits_anonymous && is_whole() && residence() == Residence::kInMemory;
+    const bool may_list = admits_anonymous && is_consistent() && residence() == Residence::kInMemory;
     return may_list ? shown_path(path, {}) : std::string(kHiddenRest);
 }
 
@@ -123,7 +123,7 @@ SessionsStatus Inspector::sessions() const {
 
 std::optional<znode::Ephemerals::Key> Inspector::list_ephemerals(znode::Ephemerals::Key from, std::size_t max,
                                                                  SessionPaths& list, std::size_t bytes_max) const {
-    ZABD_ASSERT(is_whole());
+    ZABD_ASSERT(is_consistent());
     const auto& tree = core_.impl_->pipeline_.state().tree;
     const auto& slots = tree.ephemerals().slots();
     auto entry = slots.lower_bound(from);

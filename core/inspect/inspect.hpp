@@ -2,7 +2,7 @@
 // in slices, so that a query does not make clients wait.
 //
 // Effects   none. Const functions, called between two steps of the core. Those that look at nodes need
-//           Inspector::is_whole().
+//           Inspector::is_consistent().
 // Bounds    a slice looks at no more than the caller allows, and says where the next one begins. What changes between
 //           two slices may or may not be seen. What exists during all slices is seen exactly once (a watch: unless
 //           other watches of the same connection are removed meanwhile).
@@ -13,10 +13,10 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "core/clients/client_image.hpp"
-#include "core/inspect/load_figures.hpp"
+#include "core/full_state.hpp"
+#include "core/inspect/load_stats.hpp"
 #include "core/inspect/tree_query.hpp"
 #include "core/status.hpp"
-#include "core/whole_images.hpp"
 #include "wire/acl.hpp"
 #include "wire/connect.hpp"
 #include "wire/health_record.hpp"
@@ -138,7 +138,7 @@ public:
     /// Empty: RotateKey is allowed now.
     [[nodiscard]] std::string why_cannot_rotate_key() const;
     /// An input for the core of the new process.
-    [[nodiscard]] zab::Inherited bequest() const;
+    [[nodiscard]] zab::Inherited hot_restart_state() const;
 
     // --- storage ---
 
@@ -154,9 +154,9 @@ public:
 
     // --- nodes ---
 
-    /// False: a transaction is half applied, and GoOn will finish it. Until then status() shows the state
+    /// False: a transaction is half applied, and RunDeferredWork will finish it. Until then status() shows the state
     /// before it, and no query may read nodes.
-    [[nodiscard]] bool is_whole() const;
+    [[nodiscard]] bool is_consistent() const;
     [[nodiscard]] Residence residence() const;
     [[nodiscard]] NodeAnswer node(std::string_view path, znode::Identities who) const;
     [[nodiscard]] WalkAnswer walk(const WalkQuery& query, znode::Identities who) const;

@@ -11,7 +11,7 @@
 #include "core/clients/client_state.hpp"
 #include "core/context.hpp"
 #include "core/inspect/heavy_hitters.hpp"
-#include "core/inspect/load_figures.hpp"
+#include "core/inspect/load_stats.hpp"
 #include "core/inspect/namespace_loads.hpp"
 #include "core/request.hpp"
 

@@ -4,7 +4,7 @@
 //           All other traffic counts as kOtherNamespaces. A deleted namespace loses its entry when room is needed.
 #pragma once
 
-#include "core/inspect/load_figures.hpp"
+#include "core/inspect/load_stats.hpp"
 #include "znode/tree.hpp"
 
 #include <cstddef>

@@ -160,7 +160,7 @@ private:
 }  // namespace
 
 WalkContext WalkContext::of(const Pipeline& pipeline, const Options& options, znode::Identities who) {
-    ZABD_ASSERT(pipeline.is_whole());
+    ZABD_ASSERT(pipeline.is_consistent());
     return {pipeline.state(), who, options.prepare.check_acls, pipeline.replacements(),
             pipeline.residence() != Residence::kInMemory};
 }

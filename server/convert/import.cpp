@@ -96,7 +96,7 @@ private:
         state_ = std::make_unique<core::ImportedState>();
         const auto digest =
             storage::read_zookeeper_snapshot(snapshot.path, [this](wire::SnapshotElement&& element) -> Result<void> {
-                if (state_->take(std::move(element))) return {};
+                if (state_->add(std::move(element))) return {};
                 return failure(ErrorKind::kCorrupt, "a session, ACL list or node contradicts earlier ones");
             });
         if (!digest) return std::unexpected(digest.error());
@@ -223,7 +223,7 @@ private:
     }
 
     Result<void> write(storage::NewDirectory& target) {
-        if (const auto deleted = state_->settle(); deleted != 0)
+        if (const auto deleted = state_->finish(); deleted != 0)
             note(fmt::format("deleted {} ephemeral nodes of sessions that have ended", deleted));
         report_.zxid = state_->zxid();
         report_.nodes = state_->state().tree.node_count();

@@ -60,7 +60,7 @@ Result<std::optional<HotRestartReceiver>> adopt_clients(IncomingHandover taken, 
     }
     for (auto& [connection, client] : handover.clients) {
         const auto id = server.adopt(std::move(connection), client.address);
-        driver.restore(core::ClientTakenOver{id, std::move(client)});
+        driver.restore(core::ClientInherited{id, std::move(client)});
     }
     spdlog::info("took over clients={} of {}", handover.clients.size(), handed);
     if (!receiver) server.resume(std::move(handover.listening));

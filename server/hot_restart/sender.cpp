@@ -60,7 +60,8 @@ HotRestartSender::State HotRestartSender::refuse(const std::string& why) {
 /// Each process has the clients twice, as images and as bytes. Those that do not fit must connect again.
 OutgoingHandover HotRestartSender::collect() && {
     ZABD_ASSERT(!listening_.empty());
-    Handover handover{std::move(listening_), core_.inspect().zxid_applied(), {}, core_.inspect().bequest().recorded};
+    Handover handover{
+        std::move(listening_), core_.inspect().zxid_applied(), {}, core_.inspect().hot_restart_state().recorded};
     const auto connections = server_.connections();
     auto budget_bytes =
         std::max(measured_account(memory_budget(config_, memory_limit()).limit).left().free_bytes / 4, kMiB);

@@ -41,8 +41,8 @@ bool HotRestartShell::begin_preload(Successor successor, const std::string& obje
     if (const auto why = why_not_now(objection); !why.empty()) return successor.deny_preload(why), false;
     if (!memory_.fits_twice(config_.log_segment_bytes))
         return successor.deny_preload("its memory has no room for a second process"), false;
-    feed_.give(core::FlushImages{});
-    feed_.settle();
+    feed_.submit(core::FlushImages{});
+    feed_.finish_batch();
     preload_.emplace(std::move(successor), config_, storage_, memory_);
     return true;
 }
@@ -59,8 +59,8 @@ void HotRestartShell::begin_handover(Successor successor, const std::string& obj
         return successor.refuse("it could not go on if this process failed: " + could.error().where);
     spdlog::info("process={} asks to take this server's place", successor.process());
     sender_.emplace(std::move(successor), has_preload(), config_, core_, server_);
-    feed_.give(core::FlushImages{});
-    feed_.settle();
+    feed_.submit(core::FlushImages{});
+    feed_.finish_batch();
     if (!has_preload()) storage_.hurry_checkpoint(core_.inspect().zxid_applied());
 }
 
@@ -71,8 +71,8 @@ bool HotRestartShell::advance(const std::string& objection) {
     const bool had_paused = sender_->has_paused();
     const auto state = sender_->advance(checkpointed, why_not_now(objection));
     if (state != HotRestartSender::State::kDrained && sender_->has_paused() != had_paused) {
-        feed_.give(core::HandingOver{!had_paused});
-        feed_.settle();
+        feed_.submit(core::HotRestarting{!had_paused});
+        feed_.finish_batch();
     }
     if (state == HotRestartSender::State::kDeclined) sender_.reset();
     if (state != HotRestartSender::State::kDrained) return false;

@@ -195,7 +195,7 @@ void watches(Metrics& out, const core::Counters& counters) {
 }
 
 /// ZooKeeper's PrepRequestProcessor is admission and the proposer here.
-void preparing(Metrics& out, const core::QueueFigures& queues, const StepTimes& steps) {
+void preparing(Metrics& out, const core::QueueStats& queues, const StepTimes& steps) {
     out.counter("prep_processor_request_queued", queues.write_admission.count, "Writes of this server's clients");
     out.summary("prep_processor_queue_size", queues.held, "Requests that wait for admission, when one joins them");
     out.summary("prep_processor_queue_time_ms", queues.write_admission, "Time that a write waited for admission");
@@ -207,7 +207,7 @@ void preparing(Metrics& out, const core::QueueFigures& queues, const StepTimes& 
 }
 
 /// Its SyncRequestProcessor is the log.
-void logging(Metrics& out, const core::QueueFigures& queues, const ServerStats& stats) {
+void logging(Metrics& out, const core::QueueStats& queues, const ServerStats& stats) {
     const Summary syncs{stats.syncs, stats.sync_us_sum, stats.sync_us_min, stats.sync_us_max};
     out.summary("fsynctime", syncs, "Duration of an fsync of the log, in ms", kThousand);
     out.summary("zabd_log_sync_seconds", syncs, "Duration of an fsync of the log", kMillion).only_prometheus();
@@ -219,7 +219,7 @@ void logging(Metrics& out, const core::QueueFigures& queues, const ServerStats& 
 }
 
 /// Its CommitProcessor and FinalRequestProcessor are the order of requests and the state machine.
-void applying(Metrics& out, const core::QueueFigures& queues, const StepTimes& steps) {
+void applying(Metrics& out, const core::QueueStats& queues, const StepTimes& steps) {
     out.counter("request_commit_queued", queues.committed, "Committed transactions queued to be applied");
     out.summary("requests_in_session_queue", queues.session_queue,
                 "Waiting requests of a session, when one joins them");

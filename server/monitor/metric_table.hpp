@@ -7,7 +7,7 @@
 // Pure      The metrics depend only on the arguments.
 #pragma once
 
-#include "core/inspect/load_figures.hpp"
+#include "core/inspect/load_stats.hpp"
 #include "server/monitor/four_letter_words.hpp"
 #include "server/monitor/metric.hpp"
 

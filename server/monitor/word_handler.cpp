@@ -151,7 +151,7 @@ void Listings::send_slice() {
     if (open_.empty()) return;
     const auto next =
         std::ranges::find_if(open_, [&](const auto& one) { return server_.queued_bytes(one.first) < kUnsentBytesMax; });
-    if (next == open_.end() || !core_->inspect().is_whole() || core_.send_buffers().room() < kUnsentBytesMax)
+    if (next == open_.end() || !core_->inspect().is_consistent() || core_.send_buffers().free_bytes() < kUnsentBytesMax)
         return schedule_slice(milliseconds{5});
     auto [connection, listing] = std::move(*next);
     open_.erase(next);

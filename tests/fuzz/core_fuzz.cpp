@@ -395,9 +395,9 @@ private:
     void step(const core::Input& input) {
         core::Outputs out;
         core_->step(input, out);
-        for (const auto& item : out.items) std::visit([&](const auto& output) { carry_out(output, out.bytes); }, item);
+        for (const auto& item : out.items) std::visit([&](const auto& output) { execute(output, out.bytes); }, item);
         for (const auto id : std::exchange(sent_, {})) step(core::SentToClient{id, SIZE_MAX});
-        core_->has_work() ? step(core::GoOn{}) : check_state();
+        core_->has_work() ? step(core::RunDeferredWork{}) : check_state();
     }
     /// The same history gives the same state.
     void check_state() {
@@ -412,7 +412,7 @@ private:
         return found == clients_.end() ? nullptr : &**found;
     }
 
-    void carry_out(const core::SendToClient& send, std::string_view bytes) {
+    void execute(const core::SendToClient& send, std::string_view bytes) {
         auto* receiver = find(send.connection);
         ZABD_ASSERT(receiver != nullptr);
         ZABD_ASSERT(send.begin + send.size <= bytes.size());
@@ -424,29 +424,29 @@ private:
         }
         ZABD_ASSERT(!frames.failed() && !frames.mid_frame());
     }
-    void carry_out(const core::CloseClient& close, std::string_view) {
+    void execute(const core::CloseClient& close, std::string_view) {
         auto* closed = find(close.connection);
         ZABD_ASSERT(closed != nullptr);
         ZABD_ASSERT(!closed->closed());
         closed->on_close();
     }
-    void carry_out(const AppendToLog& append, std::string_view) {
+    void execute(const AppendToLog& append, std::string_view) {
         ZABD_ASSERT(log_.empty() || append.zxid > log_.back().zxid);
         log_.push_back(append);
     }
-    void carry_out(const core::PutCheckpoint& put, std::string_view) {
+    void execute(const core::PutCheckpoint& put, std::string_view) {
         ZABD_ASSERT(put.images.zxid <= zxid_durable());
         checkpoint_.put(put.images);
     }
-    void carry_out(const core::PauseClient& pause, std::string_view) { ZABD_ASSERT(find(pause.connection) != nullptr); }
-    void carry_out(const core::AwaitSent& await, std::string_view) { sent_.push_back(await.connection); }
-    void carry_out(const core::Event&, std::string_view) {}
-    void carry_out(const core::LimitHit&, std::string_view) {}
-    void carry_out(const core::SaveHardState& save, std::string_view) {
+    void execute(const core::PauseClient& pause, std::string_view) { ZABD_ASSERT(find(pause.connection) != nullptr); }
+    void execute(const core::AwaitSent& await, std::string_view) { sent_.push_back(await.connection); }
+    void execute(const core::Event&, std::string_view) {}
+    void execute(const core::LimitHit&, std::string_view) {}
+    void execute(const core::SaveHardState& save, std::string_view) {
         hard_state_ = save.state;
         step(core::HardStateSaved{});
     }
-    void carry_out(const auto&, std::string_view) { fatal("a server alone has no peers"); }
+    void execute(const auto&, std::string_view) { fatal("a server alone has no peers"); }
 
     struct State {
         std::uint64_t digest, bytes;

@@ -44,7 +44,7 @@ public:
     void go() {
         load();
         while (!input_.empty()) replay();
-        state_.settle();
+        state_.finish();
         state_.state().check_invariants();
         state_.state().tree.for_each_ephemeral_owner(
             [&](SessionId owner) { ZABD_ASSERT(state_.sessions().is_open(owner)); });
@@ -81,11 +81,11 @@ private:
     }
     bool loads(const std::vector<wire::SnapshotNode>& nodes) {
         state_ = core::ImportedState();
-        ZABD_ASSERT(state_.take(wire::SnapshotSession{SessionId{1}, 1000}));
+        ZABD_ASSERT(state_.add(wire::SnapshotSession{SessionId{1}, 1000}));
         const auto list = wire::encoded(wire::AclList{{wire::kRead, {"digest", "bob:x"}}});
-        ZABD_ASSERT(state_.take(wire::SnapshotAcl{1, list}));
+        ZABD_ASSERT(state_.add(wire::SnapshotAcl{1, list}));
         for (const auto& node : nodes)
-            if (!state_.take(wire::SnapshotElement(node))) return false;
+            if (!state_.add(wire::SnapshotElement(node))) return false;
         return state_.load(Zxid{1});
     }
 

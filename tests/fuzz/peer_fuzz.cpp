@@ -514,12 +514,12 @@ private:
     // --- what the core asks for ---
     core::test::Server::Hooks hooks() {
         return {[this](core::Output& output, const std::string& bytes) {
-                    std::visit([&](const auto& asked) { carry_out(asked, bytes); }, output);
+                    std::visit([&](const auto& asked) { execute(asked, bytes); }, output);
                 },
                 [] {}};
     }
-    void carry_out(const core::DialLeader&, const std::string&) { dialling_ = true; }
-    void carry_out(const core::SendToPeer& send, const std::string& bytes) {
+    void execute(const core::DialLeader&, const std::string&) { dialling_ = true; }
+    void execute(const core::SendToPeer& send, const std::string& bytes) {
         ZABD_ASSERT(send.begin + send.size <= bytes.size());
         auto& link = links_.at(send.link);
         link.heard.feed(std::string_view(bytes).substr(send.begin, send.size));
@@ -529,11 +529,11 @@ private:
         }
         ZABD_ASSERT(!link.heard.failed());
     }
-    void carry_out(const core::CloseLink& close, const std::string&) {
+    void execute(const core::CloseLink& close, const std::string&) {
         const auto closed = links_.erase(close.link);
         ZABD_ASSERT(closed == 1);
     }
-    void carry_out(const core::SendElection& send, const std::string& bytes) {
+    void execute(const core::SendElection& send, const std::string& bytes) {
         ZABD_ASSERT(send.begin + send.size <= bytes.size());
         if (send.if_idle) return;  // a report alone
         const auto vote = wire::decode_notification(std::string_view(bytes).substr(send.begin, send.size));
@@ -541,11 +541,11 @@ private:
         vote_told_ = *vote;
         ++votes_told_;
     }
-    void carry_out(const core::OpenSnapshot& open, const std::string&) { opening_.push_back(open.link); }
-    void carry_out(const core::StreamSnapshot& stream, const std::string&) { streaming_.push_back(stream.link); }
-    void carry_out(const core::DistrustData&, const std::string&) {}  // a voter's report is believed
-    void carry_out(const core::CheckLine&, const std::string&) {}
-    void carry_out(const auto&, const std::string&) { fatal("no other output is for peers"); }
+    void execute(const core::OpenSnapshot& open, const std::string&) { opening_.push_back(open.link); }
+    void execute(const core::StreamSnapshot& stream, const std::string&) { streaming_.push_back(stream.link); }
+    void execute(const core::DistrustData&, const std::string&) {}  // a voter's report is believed
+    void execute(const core::CheckLine&, const std::string&) {}
+    void execute(const auto&, const std::string&) { fatal("no other output is for peers"); }
 
     ServerId self_;
     std::map<LinkId, Link> links_;

@@ -169,7 +169,7 @@ void ScriptedRun::send(std::uint64_t connection, std::string_view frame) {
 
 void ScriptedRun::step(const core::Input& input) {
     core_->step(input, outputs_);
-    while (core_->has_work()) core_->step(core::GoOn{}, outputs_);
+    while (core_->has_work()) core_->step(core::RunDeferredWork{}, outputs_);
     take_outputs();
 }
 

@@ -346,7 +346,7 @@ Result<void> Server::write_last_words() {
     }
     progress_.clear_checkpoint_behind();
     hear_of_log();
-    for (; core_->has_work(); finish_batch()) step(core::GoOn{});
+    for (; core_->has_work(); finish_batch()) step(core::RunDeferredWork{});
     step(core::FlushImages{});
     finish_batch();
     return store_.checkpoint().write(now().monotonic);
@@ -364,14 +364,14 @@ void Server::step(const core::Input& input) {
     for (auto lap = core_->step(input, outputs_); lap != core::Lap::kRunning; ++laps_)
         lap = core_->step(core::TimeSpent{Duration(laps_ % 7 == 0 ? laps_ % 23 : 0)}, outputs_);
     if (!recovering_) oracle_.stepped(core_->inspect().status().zxid_applied);
-    carry_out_all();
+    execute_all();
 }
 
 /// At once, and not when the batch is over, as the oracle must see inputs and outputs in their order.
-void Server::carry_out_all() {
+void Server::execute_all() {
     auto outputs = std::exchange(outputs_, {});
     std::swap(outputs_.bytes, outputs.bytes);  // what the ranges mean
-    for (auto& output : outputs.items) std::visit([this](auto& one) { carry_out(one); }, output);
+    for (auto& output : outputs.items) std::visit([this](auto& one) { execute(one); }, output);
     outputs_.clear();
 }
 
@@ -380,16 +380,16 @@ void Server::finish_batch() {
     learn_disk_facts();
     oracle_.batch_end(*core_, disk_facts_, now(), std::exchange(frames_in_batch_, 0));
     begin_jobs();
-    if (up() && core_->has_work()) go_on_soon();
+    if (up() && core_->has_work()) schedule_deferred_work();
 }
 
 /// Now and then much happens between two slices.
-void Server::go_on_soon() {
+void Server::schedule_deferred_work() {
     if (std::exchange(goes_on_, true)) return;
     after(stage_.random.mostly_short(Duration(10), milliseconds(2)), [this] {
         input([this] {
             goes_on_ = false;
-            step(core::GoOn{});
+            step(core::RunDeferredWork{});
         });
     });
 }
@@ -415,14 +415,14 @@ void Server::feed(ConnectionId id, std::string_view bytes) {
     ZABD_ASSERT(!connection.splitter.failed());
 }
 
-void Server::carry_out(core::SendToClient& output) {
+void Server::execute(core::SendToClient& output) {
     const auto bytes = std::string_view(outputs_.bytes).substr(output.begin, output.size);
     for_each_frame(bytes, [&](std::string_view frame) { oracle_.frame_out(output.connection, frame); });
     connections_.at(output.connection).sent_bytes += bytes.size();
     network_.send(*this, output.connection, bytes);
 }
 
-void Server::carry_out(core::AwaitSent& output) {
+void Server::execute(core::AwaitSent& output) {
     const auto id = output.connection;
     oracle_.tell([&](Checker& checker) { checker.on_awaits_sent(id, true); });
     const auto wait = options_.slow_readers ? stage_.random.mostly_short(Duration(10), milliseconds(20)) : Duration(0);
@@ -437,14 +437,14 @@ void Server::carry_out(core::AwaitSent& output) {
     });
 }
 
-void Server::carry_out(core::CloseClient& output) {
+void Server::execute(core::CloseClient& output) {
     oracle_.closed(output.connection);
     connections_.at(output.connection).closing = true;
     network_.close(*this, output.connection);
     after(milliseconds(1), [this, id = output.connection] { peer_closed(id); });
 }
 
-void Server::carry_out(core::PauseClient& output) {
+void Server::execute(core::PauseClient& output) {
     stage_.trace.event("connection {} is {}", number(output.connection), output.paused ? "paused" : "resumed");
     auto& connection = connections_.at(output.connection);
     connection.paused = output.paused && !stage_.planted.is(Bug::kPauseIgnored);
@@ -452,7 +452,7 @@ void Server::carry_out(core::PauseClient& output) {
     inputs_.push_front([this, id = output.connection, held = std::exchange(connection.held, {})] { feed(id, held); });
 }
 
-void Server::carry_out(core::AppendToLog& output) {
+void Server::execute(core::AppendToLog& output) {
     stage_.trace.event("server {} logs {:#x} {}", number(id()), output.zxid.value, output.txn.view().size());
     oracle_.appended(output.zxid, output.txn);
     oracle_.tell([&](Checker& checker) {
@@ -471,7 +471,7 @@ void Server::carry_out(core::AppendToLog& output) {
     if (options_.sync_bytes_max == 0) fill_batch();
 }
 
-void Server::carry_out(core::PutCheckpoint& output) {
+void Server::execute(core::PutCheckpoint& output) {
     if (recovering_) recovered_.add(output.images);
     if (install_) {
         after_install_.push_back(
@@ -490,7 +490,7 @@ void Server::carry_out(core::PutCheckpoint& output) {
 }
 
 /// As server/maintenance/repairs.cpp does.
-void Server::carry_out(core::DistrustData& output) {
+void Server::execute(core::DistrustData& output) {
     stage_.trace.event("server {} distrusts its data: {}", number(id()), Message{output.why});
     if (!set_back_) violated("I-DUR", fmt::format("server {} puts sound data aside: {}", number(id()), output.why));
     after(Duration(0), [this, why = output.why] {
@@ -499,7 +499,7 @@ void Server::carry_out(core::DistrustData& output) {
     });
 }
 
-void Server::carry_out(core::Event& output) {
+void Server::execute(core::Event& output) {
     if (output.kind == core::Event::Kind::kCompacted) return;  // one follows the other
     stage_.trace.event("server {} event {} session {:#x} zxid {:#x} {}", number(id()), static_cast<int>(output.kind),
                        number(output.session), output.zxid.value, Message{output.detail});

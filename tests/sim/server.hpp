@@ -173,35 +173,35 @@ private:
     void draw_release(HardState& found);
     void begin_batch();
     void step(const core::Input& input);
-    void carry_out_all();
+    void execute_all();
     void finish_batch();
-    void go_on_soon();
+    void schedule_deferred_work();
     void feed(ConnectionId id, std::string_view bytes);
-    void carry_out(core::SendToClient& output);
-    void carry_out(core::CloseClient& output);
-    void carry_out(core::PauseClient& output);
-    void carry_out(core::AwaitSent& output);
-    void carry_out(const core::LimitHit&) {}
-    void carry_out(core::AppendToLog& output);
-    void carry_out(core::PutCheckpoint& output);
-    void carry_out(core::TruncateLog& output);
-    void carry_out(core::ReadLog& output);
-    void carry_out(core::SaveHardState& output);
-    void carry_out(core::DialLeader& output);
-    void carry_out(core::SendToPeer& output);
-    void carry_out(core::CloseLink& output);
-    void carry_out(core::SendElection& output);
-    void carry_out(core::OpenSnapshot& output);
-    void carry_out(core::StreamSnapshot& output);
-    void carry_out(core::PutInstall& output);
-    void carry_out(core::FinishInstall& output);
-    void carry_out(core::DropInstall& output);
-    void carry_out(core::DistrustData& output);
-    void carry_out(core::Event& output);
-    void carry_out(const core::MembersChanged&);
-    void carry_out(const core::CheckLine& output);
-    void carry_out(const core::CheckSaslToken&) {}  // simulated servers have no SASL
-    void carry_out(const core::LookupAnswered&) {}  // nor HTTP
+    void execute(core::SendToClient& output);
+    void execute(core::CloseClient& output);
+    void execute(core::PauseClient& output);
+    void execute(core::AwaitSent& output);
+    void execute(const core::LimitHit&) {}
+    void execute(core::AppendToLog& output);
+    void execute(core::PutCheckpoint& output);
+    void execute(core::TruncateLog& output);
+    void execute(core::ReadLog& output);
+    void execute(core::SaveHardState& output);
+    void execute(core::DialLeader& output);
+    void execute(core::SendToPeer& output);
+    void execute(core::CloseLink& output);
+    void execute(core::SendElection& output);
+    void execute(core::OpenSnapshot& output);
+    void execute(core::StreamSnapshot& output);
+    void execute(core::PutInstall& output);
+    void execute(core::FinishInstall& output);
+    void execute(core::DropInstall& output);
+    void execute(core::DistrustData& output);
+    void execute(core::Event& output);
+    void execute(const core::MembersChanged&);
+    void execute(const core::CheckLine& output);
+    void execute(const core::CheckSaslToken&) {}  // simulated servers have no SASL
+    void execute(const core::LookupAnswered&) {}  // nor HTTP
 
     void send_to_peer(LinkId link, std::string bytes);
     void stream_slice(LinkId link, std::string rest);
@@ -211,7 +211,7 @@ private:
     void begin_jobs();
     void begin(Job job);
     void finish(Job job, std::uint64_t storage);
-    Result<void> carry_out(Job job);
+    Result<void> execute(Job job);
     void interrupt_jobs();
     [[nodiscard]] bool busy(Job job) const { return busy_[static_cast<std::size_t>(job)]; }
     [[nodiscard]] Duration sync_time();
@@ -271,7 +271,7 @@ private:
     std::unique_ptr<core::Core> core_;
     core::Outputs outputs_;
     bool batch_open_ = false;
-    bool goes_on_ = false;  // a GoOn is on its way
+    bool goes_on_ = false;  // a RunDeferredWork is on its way
     bool buffers_full_ = false;
     std::uint64_t laps_ = 0;
     std::size_t frames_in_batch_ = 0;

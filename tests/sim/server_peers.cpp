@@ -69,9 +69,9 @@ void Server::hear_of_leader() {
 
 // --- out -------------------------------------------------------------------------------------------------------------
 
-void Server::carry_out(core::DialLeader& output) { mesh_.dial(id(), output.leader); }
+void Server::execute(core::DialLeader& output) { mesh_.dial(id(), output.leader); }
 
-void Server::carry_out(core::SendToPeer& output) {
+void Server::execute(core::SendToPeer& output) {
     const auto found = peers_.find(output.link);
     if (found == peers_.end()) return;
     const auto to = found->second.server;
@@ -99,13 +99,13 @@ void Server::send_to_peer(LinkId link, std::string bytes) {
     }
 }
 
-void Server::carry_out(core::CloseLink& output) {
+void Server::execute(core::CloseLink& output) {
     stage_.trace.event("server {} closes link {}: {}", number(id()), number(output.link), Message{output.reason});
     peers_.erase(output.link);
     mesh_.close(output.link);
 }
 
-void Server::carry_out(const core::MembersChanged&) {
+void Server::execute(const core::MembersChanged&) {
     const auto& members = core_->inspect().members();
     stage_.trace.event("server {} has the members {:#x}, latest {}", number(id()), members.committed().version().value,
                        fmt::format("{}", fmt::join(wire::list_items(members.latest().text), " ")));
@@ -113,14 +113,14 @@ void Server::carry_out(const core::MembersChanged&) {
         deadlocked_ = true;
 }
 
-void Server::carry_out(const core::CheckLine& output) {
+void Server::execute(const core::CheckLine& output) {
     constexpr Duration kCheckTime = milliseconds(20);
     after(kCheckTime, [this, checked = core::LineChecked{output.link, output.number}] {
         input([this, checked] { step(checked); });
     });
 }
 
-void Server::carry_out(core::SendElection& output) {
+void Server::execute(core::SendElection& output) {
     if (deadlocked_) return;
     auto payload = outputs_.bytes.substr(output.begin, output.size);
     if (output.if_idle && stage_.planted.is(Bug::kTouchesDropped)) return;  // a heartbeat repeats them
@@ -135,7 +135,7 @@ void Server::carry_out(core::SendElection& output) {
     mesh_.send_election(id(), output.to, std::move(payload));
 }
 
-void Server::carry_out(core::StreamSnapshot& output) {
+void Server::execute(core::StreamSnapshot& output) {
     const auto found = peers_.find(output.link);
     if (found == peers_.end()) return;
     found->second.streaming = true;

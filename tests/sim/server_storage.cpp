@@ -16,7 +16,7 @@ constexpr Duration kReadMax = milliseconds(20);
 
 // --- what the core asks for ------------------------------------------------------------------------------------------
 
-void Server::carry_out(core::TruncateLog& output) {
+void Server::execute(core::TruncateLog& output) {
     stage_.trace.event("server {} cuts its log to {:#x}", number(id()), output.up_to.value);
     ZABD_ASSERT(!install_);
     oracle_.truncated(output.up_to);
@@ -31,7 +31,7 @@ void Server::carry_out(core::TruncateLog& output) {
     store_.log().truncate(output.up_to);
 }
 
-void Server::carry_out(core::ReadLog& output) {
+void Server::execute(core::ReadLog& output) {
     const auto wait = stage_.random.mostly_short(kReadMin, kReadMax);
     after(wait, [this, asked = output] {
         std::vector<LogRecord> records;
@@ -43,7 +43,7 @@ void Server::carry_out(core::ReadLog& output) {
     });
 }
 
-void Server::carry_out(core::SaveHardState& output) {
+void Server::execute(core::SaveHardState& output) {
     disk_facts_.hard_state_asked = output.state;
     if (install_) {
         after_install_.push_back([this, state = output.state] { hard_states_.push_back(state); });
@@ -54,9 +54,9 @@ void Server::carry_out(core::SaveHardState& output) {
         after(Duration(0), [this] { input([this] { step(core::HardStateSaved{}); }); });
 }
 
-void Server::carry_out(core::PutInstall& output) { store_.put_install(std::move(output.images), output.begins); }
+void Server::execute(core::PutInstall& output) { store_.put_install(std::move(output.images), output.begins); }
 
-void Server::carry_out(core::FinishInstall& output) {
+void Server::execute(core::FinishInstall& output) {
     stage_.trace.event("server {} installs a state of {:#x}", number(id()), output.zxid.value);
     ZABD_ASSERT(!install_);
     fill_batch();
@@ -64,7 +64,7 @@ void Server::carry_out(core::FinishInstall& output) {
     install_ = replacing_ = output.zxid;
 }
 
-void Server::carry_out(core::DropInstall&) { store_.drop_install(); }
+void Server::execute(core::DropInstall&) { store_.drop_install(); }
 
 // --- jobs ------------------------------------------------------------------------------------------------------------
 
@@ -125,7 +125,7 @@ void Server::finish(Job job, std::uint64_t storage) {
     if (const auto now = stage_.queue.now(); now < paused_until_)
         return after(paused_until_ - now, [this, job, storage] { finish(job, storage); });
     if (stage_.planted.is(Bug::kLogThreadDies) && job == Job::kBatch && stage_.random.per_mille(3)) return;
-    auto done = carry_out(job);
+    auto done = execute(job);
     if (job == Job::kInstall || job == Job::kHardState) {
         const bool waits = !done && done.error().code == ErrorKind::kNoSpace;
         note_wait(job, waits);
@@ -170,7 +170,7 @@ void Server::note_wait(Job job, bool waits) {
     if (full_disk_.full() != before) after(Duration(0), [this] { input([this] { tell_disk_space(); }); });
 }
 
-Result<void> Server::carry_out(Job job) {
+Result<void> Server::execute(Job job) {
     switch (job) {
         case Job::kBatch: return store_.log().write_batch();
         case Job::kCommit: return store_.checkpoint().write(now().monotonic);
@@ -191,7 +191,7 @@ void Server::interrupt_jobs() {
         const auto job = static_cast<Job>((first + n) % busy_.size());
         if (!busy(job) || (job == Job::kSegmentJob && !segment_job_)) continue;
         disk().cut_after(stage_.random.below(8));
-        (void)carry_out(job);
+        (void)execute(job);
         disk().restart();
         if (job == Job::kInstall) return;  // the others worked on what is gone
     }
@@ -231,7 +231,7 @@ void Server::tell_progress() {
     tell_disk_space();
     const auto report = progress_.report();
     if (!report) return step(core::LogReportsDelayed{});
-    oracle_.room_told(report->room.bytes != core::kUnlimitedRoom);
+    oracle_.room_told(report->room.bytes != core::kUnlimitedSpace);
     step(report->room);
     if (!answers_before_sync()) step(report->durable);
 }
@@ -259,7 +259,7 @@ void Server::hear_of_install(Zxid zxid) {
 
 // --- snapshots of the checkpoint -------------------------------------------------------------------------------------
 
-void Server::carry_out(core::OpenSnapshot& output) {
+void Server::execute(core::OpenSnapshot& output) {
     snapshots_wanted_.push_back(output.link);
     open_waiting_snapshots();
 }

@@ -9,7 +9,7 @@
 
 namespace zabd::sim {
 
-/// A batch gets its work with the time, and GoOn gives nearly twice as much again.
+/// A batch gets its work with the time, and RunDeferredWork gives nearly twice as much again.
 WorkChecker::WorkChecker(const core::Options& options) : work_max_(3 * options.work_per_step) {}
 
 void WorkChecker::on_committed(const Committed& committed, const Model&) {
@@ -20,7 +20,7 @@ void WorkChecker::on_committed(const Committed& committed, const Model&) {
 
 void WorkChecker::on_batch_end(const BatchEnd& end, const Model&) {
     auto batch = std::exchange(batch_, {});
-    const bool was_whole = std::exchange(was_whole_, end.core.inspect().is_whole());
+    const bool was_whole = std::exchange(was_whole_, end.core.inspect().is_consistent());
     if (!std::exchange(judged_, has_role(end.status)) || !has_role(end.status)) return;
     const auto check = [&](std::size_t count, std::uint64_t cost, std::string_view what) {
         constexpr std::size_t kBegunAnyway = 3;  // each grant allows one piece

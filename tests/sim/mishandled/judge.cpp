@@ -28,7 +28,7 @@ Writes writes_of(const Server& server) {
 }
 
 bool serves(const Server& server) {
-    return server.up() && server.status().serving && server.core().inspect().is_whole();
+    return server.up() && server.status().serving && server.core().inspect().is_consistent();
 }
 
 void Judge::on_start(const Server& server, Writes archived) {

@@ -9,7 +9,7 @@ TEST_CASE("the last changes of role are kept, newest first", "[admin][roles]") {
     CHECK(changes.newest_first().empty());
     constexpr Epoch kMore = 3;
     for (Epoch epoch = 1; epoch <= RoleChanges::kKeptMax + kMore; ++epoch) {
-        const core::RoleTaken role{core::ServerState::kLeading, ServerId{1}, epoch};
+        const core::ServerRole role{core::ServerState::kLeading, ServerId{1}, epoch};
         changes.on_event({core::Event::Kind::kRole, SessionId::kNone, {}, "leading", role}, WallTime{epoch});
     }
     changes.on_event({core::Event::Kind::kPeer, SessionId::kNone, {}, "a link broke"}, WallTime{1});

@@ -90,7 +90,7 @@ TEST_CASE("a reconnect that the leader has no room to record is closed, not expi
     CHECK(follower.closed(refused));
     CHECK(follower.pending(refused) == 0);
     CHECK_FALSE(leader.closed(first));
-    leader.set_log_room(kUnlimitedRoom);
+    leader.set_log_room(kUnlimitedSpace);
     CHECK(follower.reattach(first).id == first.id);
 }
 
@@ -106,7 +106,7 @@ TEST_CASE("Z-66: on full disks reconnects take no space, and old writes still st
     REQUIRE(ensemble[ensemble.leader()].create(session, "/x", {}, "first") == ErrorCode::kOk);
     const auto set_room = [&](std::uint64_t bytes) {
         for (const auto id : {1, 2, 3}) {
-            ensemble[id].step(DiskFull{bytes != kUnlimitedRoom});
+            ensemble[id].step(DiskFull{bytes != kUnlimitedSpace});
             ensemble[id].set_log_room(bytes);
         }
     };
@@ -124,7 +124,7 @@ TEST_CASE("Z-66: on full disks reconnects take no space, and old writes still st
     }
     CHECK(ensemble[lead].core().inspect().status().zxid_proposed == zxid);
 
-    set_room(kUnlimitedRoom);
+    set_room(kUnlimitedSpace);
     auto& other = ensemble[ensemble.follower(at)];
     ensemble.delay(at, lead, true);
     ask_set(ensemble[at], session, 2, "old");

@@ -145,7 +145,7 @@ private:
 
     Server::Hooks hooks(Number n) {
         return {[this, n](Output& output, const std::string& bytes) {
-                    std::visit([&](auto& asked) { carry_out(n, asked, bytes); }, output);
+                    std::visit([&](auto& asked) { execute(n, asked, bytes); }, output);
                 },
                 [this] { run(); }};
     }
@@ -169,7 +169,7 @@ private:
         running_ = false;
     }
 
-    void carry_out(Number from, DialLeader& dial, const std::string&) {
+    void execute(Number from, DialLeader& dial, const std::string&) {
         const auto to = number_of(dial.leader);
         if (!reach(from, to)) {
             due_.push_back({from, [](Server& server) { server.step(DialFailed{}); }});
@@ -199,10 +199,10 @@ private:
                         },
                         end->second.owner});
     }
-    void carry_out(Number, SendToPeer& sent, const std::string& bytes) {
+    void execute(Number, SendToPeer& sent, const std::string& bytes) {
         send(sent.link, bytes.substr(sent.begin, sent.size));
     }
-    void carry_out(Number, CloseLink& closed, const std::string&) {
+    void execute(Number, CloseLink& closed, const std::string&) {
         const auto end = links_.find(closed.link);
         if (end == links_.end()) return;
         const auto other = end->second.other;
@@ -213,7 +213,7 @@ private:
                         end->second.owner});
         links_.erase(end);
     }
-    void carry_out(Number from, SendElection& sent, const std::string& bytes) {
+    void execute(Number from, SendElection& sent, const std::string& bytes) {
         const auto to = number_of(sent.to);
         const bool reached = reach(from, to);
         if (!reached || election_links_.emplace(from, to).second)
@@ -225,12 +225,12 @@ private:
                         },
                         from});
     }
-    void carry_out(Number from, OpenSnapshot& open, const std::string&) {
+    void execute(Number from, OpenSnapshot& open, const std::string&) {
         due_.push_back({from, [link = open.link](Server& server) {
                             server.step(SnapshotOpened{link, server.checkpoint().zxid()});
                         }});
     }
-    void carry_out(Number from, StreamSnapshot& stream, const std::string&) {
+    void execute(Number from, StreamSnapshot& stream, const std::string&) {
         // In pieces that fit nothing.
         auto bytes = servers_.at(from)->checkpoint().stream();
         if (cuts_snapshots_) bytes.resize(bytes.size() / 2);
@@ -238,9 +238,9 @@ private:
         if (cuts_snapshots_) return;
         due_.push_back({from, [link = stream.link](Server& server) { server.step(SnapshotStreamed{link}); }});
     }
-    void carry_out(Number from, CheckLine& check, const std::string&) { line_checks_[from].push_back(check); }
-    void carry_out(Number, MembersChanged&, const std::string&) {}
-    void carry_out(Number, auto&, const std::string&) { fatal("no other output is for peers"); }
+    void execute(Number from, CheckLine& check, const std::string&) { line_checks_[from].push_back(check); }
+    void execute(Number, MembersChanged&, const std::string&) {}
+    void execute(Number, auto&, const std::string&) { fatal("no other output is for peers"); }
 
     Now now_{Instant(Millis(1'000'000)), WallTime{1'700'000'000'000}};
     std::map<Number, std::unique_ptr<Server>> servers_;

@@ -21,7 +21,7 @@ namespace {
 constexpr int kServers = 3;
 
 /// A session with a connection, and what it was answered.
-struct Asker {
+struct Requester {
     int server = 0;
     Server::Session session;
     std::string prefix;
@@ -75,14 +75,14 @@ public:
         CHECK(ensemble_.same_state());
         const auto session = ensemble_[ensemble_.leader()].connect();
         const auto names = children(session);
-        for (const auto& asker : askers_) {
-            const auto count = static_cast<std::size_t>(
-                std::ranges::count_if(names, [&](const std::string& name) { return name.starts_with(asker.prefix); }));
-            CHECK(count >= asker.created);
-            CHECK(count <= asker.creates);
-            if (asker.lost) continue;
-            CHECK(asker.asked.empty());
-            CHECK(count == asker.creates);
+        for (const auto& requester : askers_) {
+            const auto count = static_cast<std::size_t>(std::ranges::count_if(
+                names, [&](const std::string& name) { return name.starts_with(requester.prefix); }));
+            CHECK(count >= requester.created);
+            CHECK(count <= requester.creates);
+            if (requester.lost) continue;
+            CHECK(requester.asked.empty());
+            CHECK(count == requester.creates);
         }
     }
 
@@ -103,60 +103,60 @@ private:
     }
 
     void connect() {
-        Asker asker;
-        asker.server = any();
-        auto& server = ensemble_[asker.server];
+        Requester requester;
+        requester.server = any();
+        auto& server = ensemble_[requester.server];
         auto* before =
             askers_.empty() || below(2) == 0 ? nullptr : &askers_[below(static_cast<std::uint32_t>(askers_.size()))];
         if (before && before->session.id != SessionId::kNone) {
             before->lost = true;
-            asker.session = server.reattach(before->session);
+            requester.session = server.reattach(before->session);
         } else {
-            asker.session = server.connect(4'000'000);
+            requester.session = server.connect(4'000'000);
         }
-        asker.prefix = "c" + std::to_string(askers_.size()) + "-";
-        asker.lost = asker.session.id == SessionId::kNone;
-        askers_.push_back(asker);
+        requester.prefix = "c" + std::to_string(askers_.size()) + "-";
+        requester.lost = requester.session.id == SessionId::kNone;
+        askers_.push_back(requester);
     }
     void ask() {
         if (askers_.empty()) return;
-        auto& asker = askers_[below(static_cast<std::uint32_t>(askers_.size()))];
-        auto& server = ensemble_[asker.server];
-        if (asker.lost || server.closed(asker.session)) return;
+        auto& requester = askers_[below(static_cast<std::uint32_t>(askers_.size()))];
+        auto& server = ensemble_[requester.server];
+        if (requester.lost || server.closed(requester.session)) return;
         const auto xid = ++xid_last_;
         const auto kind = below(8);
         if (kind < 5) {
-            const auto path = "/q/" + asker.prefix;
-            server.ask(asker.session, xid, OpCode::kCreate,
+            const auto path = "/q/" + requester.prefix;
+            server.ask(requester.session, xid, OpCode::kCreate,
                        Server::create_request(path, CreateMode::kPersistentSequential));
             creates_.insert({xid, true});
-            ++asker.creates;
+            ++requester.creates;
         } else if (kind == 5) {
-            server.ask(asker.session, xid, OpCode::kSync, wire::NullablePathRequest{"/q"});
+            server.ask(requester.session, xid, OpCode::kSync, wire::NullablePathRequest{"/q"});
         } else {
-            server.ask(asker.session, xid, OpCode::kExists, wire::ReadRequest{"/q", false});
+            server.ask(requester.session, xid, OpCode::kExists, wire::ReadRequest{"/q", false});
         }
-        asker.asked.push_back(xid);
+        requester.asked.push_back(xid);
     }
     void restart(int n) {
-        for (auto& asker : askers_)
-            if (asker.server == n) asker.lost = true;
+        for (auto& requester : askers_)
+            if (requester.server == n) requester.lost = true;
         ensemble_.restart(n);
     }
     /// Replies come in the order of the requests.
     void collect() {
-        for (auto& asker : askers_) {
-            if (asker.lost) continue;
-            auto& server = ensemble_[asker.server];
-            while (server.pending(asker.session) != 0) {
-                const auto reply = server.next(asker.session);
-                REQUIRE_FALSE(asker.asked.empty());
-                REQUIRE(reply.header.xid == asker.asked.front());
+        for (auto& requester : askers_) {
+            if (requester.lost) continue;
+            auto& server = ensemble_[requester.server];
+            while (server.pending(requester.session) != 0) {
+                const auto reply = server.next(requester.session);
+                REQUIRE_FALSE(requester.asked.empty());
+                REQUIRE(reply.header.xid == requester.asked.front());
                 REQUIRE(reply.header.error == ErrorCode::kOk);
-                if (creates_.contains(reply.header.xid)) ++asker.created;
-                asker.asked.erase(asker.asked.begin());
+                if (creates_.contains(reply.header.xid)) ++requester.created;
+                requester.asked.erase(requester.asked.begin());
             }
-            if (server.closed(asker.session)) asker.lost = true;
+            if (server.closed(requester.session)) requester.lost = true;
         }
     }
     std::vector<std::string> children(const Server::Session& session) {
@@ -169,7 +169,7 @@ private:
 
     std::mt19937 random_;
     Ensemble ensemble_;
-    std::vector<Asker> askers_;
+    std::vector<Requester> askers_;
     std::map<Xid, bool> creates_;
     Xid xid_last_ = 0;
 };

@@ -205,8 +205,8 @@ TEST_CASE("on a full disk a leader refuses forwarded writes too", "[core][ensemb
     CHECK(follower.create(session, "/b") == ErrorCode::kSystemError);
     CHECK(follower.core().inspect().status().zxid_applied ==
           refusal);  // both disks are full, so it has not asked again
-    follower.set_log_room(kUnlimitedRoom);
-    ensemble[ensemble.leader()].set_log_room(kUnlimitedRoom);
+    follower.set_log_room(kUnlimitedSpace);
+    ensemble[ensemble.leader()].set_log_room(kUnlimitedSpace);
     CHECK(follower.create(session, "/b") == ErrorCode::kOk);
 }
 

@@ -52,11 +52,11 @@ TEST_CASE("only the member where a session has last reconnected may write for it
 
 TEST_CASE("a forwarded request waits for allocated log space", "[core][leader_requests]") {
     LeaderWithLearners leader;
-    leader.pipeline.on(LogRoom{.allocated_bytes = 0}, leader.out);
+    leader.pipeline.on(LogSpaceLeft{.allocated_bytes = 0}, leader.out);
     leader.receive_create_session(MemberParts::kLink);
     leader.requests.handle_deferred(leader.out);
     CHECK_FALSE(leader.pipeline.knows(LeaderWithLearners::kSession));
-    leader.pipeline.on(LogRoom{.allocated_bytes = 16 << 20}, leader.out);
+    leader.pipeline.on(LogSpaceLeft{.allocated_bytes = 16 << 20}, leader.out);
     leader.requests.handle_deferred(leader.out);
     CHECK(leader.pipeline.knows(LeaderWithLearners::kSession));
 }

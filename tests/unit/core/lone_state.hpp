@@ -25,7 +25,7 @@ struct LoneState {
     /// One transaction, or one slice.
     Applied apply() {
         const auto applied = machine.apply(proposed.front(), {}, out);
-        if (!applied.whole) return applied;
+        if (!applied.complete) return applied;
         proposer.applied(applied.header);
         proposed.pop_front();
         return applied;

@@ -4,7 +4,7 @@
 
 #include "core/context.hpp"
 #include "core/ensemble/attachments.hpp"
-#include "core/ensemble/clients_side.hpp"
+#include "core/ensemble/client_callbacks.hpp"
 #include "core/ensemble/member_role.hpp"
 #include "core/ensemble/peers.hpp"
 #include "core/ensemble/shared_sessions.hpp"
@@ -52,7 +52,7 @@ struct MemberParts {
     CoreContext core{options, now, pipeline, status, work};
     std::vector<SessionId> moved;
     std::vector<Xid> refused;
-    ClientsSide clients{
+    ClientCallbacks clients{
         .session_of = [](ConnectionId) { return SessionId{7}; },
         .session_moved = [this](SessionId session, Outputs&) { moved.push_back(session); },
         .write_refused = [this](SessionId, Xid xid, wire::ErrorCode, Outputs&) { refused.push_back(xid); }};

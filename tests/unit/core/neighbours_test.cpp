@@ -17,7 +17,7 @@ constexpr int kMany = 500;
 core::Options small_steps() {
     auto options = default_options();
     options.work_per_step = 2000;
-    options.send_room_bytes = 10'000;
+    options.send_buffer_bytes = 10'000;
     options.large_answer_bytes = 2500;
     return options;
 }
@@ -46,7 +46,7 @@ TEST_CASE("nobody sees half of the end of a large session, and pings are answere
     const auto before = server.core().inspect().status();
     server.set_goes_on(false);
     server.ask(large, 9, OpCode::kCloseSession);
-    REQUIRE_FALSE(server.core().inspect().is_whole());
+    REQUIRE_FALSE(server.core().inspect().is_consistent());
     const auto checkpoints = server.checkpoints().size();
 
     ask_read(server, other, 5, OpCode::kGetChildren, "/many");
@@ -54,7 +54,7 @@ TEST_CASE("nobody sees half of the end of a large session, and pings are answere
     server.ask(other, wire::kXidPing, OpCode::kPing);
     CHECK(server.next(other).header.zxid == before.zxid_applied);
     int steps = 0;
-    for (; !server.core().inspect().is_whole(); server.go_on(), ++steps) {
+    for (; !server.core().inspect().is_consistent(); server.run_deferred(), ++steps) {
         REQUIRE(server.pending(other) == 0);
         REQUIRE(server.core().inspect().status().digest == before.digest);
         REQUIRE(server.checkpoints().size() == checkpoints);
@@ -112,7 +112,7 @@ TEST_CASE("a small request passes any number of large ones", "[core][neighbours]
     };
     for (int round = 0; round < 5; ++round) {
         ask_read(server, small, 1, OpCode::kExists, "/");
-        server.go_on();
+        server.run_deferred();
         CHECK(server.next(small).header.error == ErrorCode::kOk);
     }
     CHECK(answered() <= 10);
@@ -129,10 +129,10 @@ TEST_CASE("a request that only the clock shows as slow ends its batch, and its c
     CHECK(server.pending(slow) == 1);
     for (int i = 0; i < 5000; ++i) ask_read(server, quick, i, OpCode::kExists, "/");
     CHECK(server.pending(quick) == 0);
-    while (server.pending(quick) != 5000) server.go_on();
+    while (server.pending(quick) != 5000) server.run_deferred();
     CHECK(server.pending(slow) <= 3);
     for (auto answered = server.pending(slow); answered != 20; ++answered) {
-        server.go_on();
+        server.run_deferred();
         REQUIRE(server.pending(slow) == answered + 1);
     }
 }

@@ -24,10 +24,10 @@ struct PasswordsRig {
 TEST_CASE_METHOD(PasswordsRig, "the former key does not age while the server does not serve", "[core][passwords]") {
     const auto former = passwords.password_of(kSession);
     state.secret = wire::renewed(state.secret, {1, 2, 3});
-    REQUIRE(passwords.follow_key(true));
+    REQUIRE(passwords.detect_key_rotation(true));
     CHECK(passwords.password_of(kSession) != former);
     now.monotonic += Millis(1000);
-    CHECK_FALSE(passwords.follow_key(false));
+    CHECK_FALSE(passwords.detect_key_rotation(false));
     now.monotonic += options.renewal_max + options.session_timeout_max - Millis(1);
     CHECK(accepts(former));
     now.monotonic += Millis(1);
@@ -38,7 +38,7 @@ TEST_CASE_METHOD(PasswordsRig, "the former key does not age while the server doe
 TEST_CASE_METHOD(PasswordsRig, "the key that a server had before it joined opens no session", "[core][passwords]") {
     const auto own = passwords.password_of(kSession);
     state.secret.fill(9);
-    CHECK_FALSE(passwords.follow_key(true));
+    CHECK_FALSE(passwords.detect_key_rotation(true));
     CHECK_FALSE(accepts(own));
 }
 

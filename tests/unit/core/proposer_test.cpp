@@ -38,11 +38,11 @@ TEST_CASE("nothing is prepared after a session's end that does not list its ephe
 
 TEST_CASE("proposals in flight use up the room of the log", "[core][proposer]") {
     LoneState lone;
-    lone.proposer.on(LogRoom{.bytes = lone.options.log_reserve_bytes + lone.options.log_overhead_bytes_max});
-    CHECK(lone.proposer.has_room(LogUse::kWrite, 0));
+    lone.proposer.on(LogSpaceLeft{.bytes = lone.options.log_reserve_bytes + lone.options.log_overhead_bytes_max});
+    CHECK(lone.proposer.has_log_space(LogUse::kWrite, 0));
     lone.propose(Proposer::Refusal{wire::ErrorCode::kNoNode});
-    CHECK_FALSE(lone.proposer.has_room(LogUse::kWrite, 0));
-    CHECK(lone.proposer.has_room(LogUse::kSession, 0));
+    CHECK_FALSE(lone.proposer.has_log_space(LogUse::kWrite, 0));
+    CHECK(lone.proposer.has_log_space(LogUse::kSession, 0));
 }
 
 }  // namespace zabd::core::test

@@ -21,11 +21,11 @@ TEST_CASE("a sampled transaction has its ages, whether the commit or the disk is
     commit_first ? meter.durable(zxid, 1) : meter.committed(zxid, true);
     CHECK(meter.wants_sample());
 
-    const auto& figures = meter.figures();
-    CHECK(figures.age_received.sum == 3);
-    CHECK(figures.age_committed.sum == (commit_first ? 10U : 30U));
-    CHECK(figures.age_durable.sum == (commit_first ? 30U : 10U));
-    CHECK(figures.log_wait.sum == figures.age_durable.sum - 3);
+    const auto& stats = meter.stats();
+    CHECK(stats.age_received.sum == 3);
+    CHECK(stats.age_committed.sum == (commit_first ? 10U : 30U));
+    CHECK(stats.age_durable.sum == (commit_first ? 30U : 10U));
+    CHECK(stats.log_wait.sum == stats.age_durable.sum - 3);
 }
 
 TEST_CASE("a request's waits are measured from its arrival and from its commit", "[core][queue_meter]") {
@@ -41,11 +41,11 @@ TEST_CASE("a request's waits are measured from its arrival and from its commit",
     at(8);
     meter.applied(false);
 
-    const auto& figures = meter.figures();
-    CHECK(figures.write_admission.sum == 4);
-    CHECK(figures.own_apply_wait.sum == 2);
-    CHECK(figures.read_wait.sum == 5);
-    CHECK(figures.other_apply_wait.sum == 3);
+    const auto& stats = meter.stats();
+    CHECK(stats.write_admission.sum == 4);
+    CHECK(stats.own_apply_wait.sum == 2);
+    CHECK(stats.read_wait.sum == 5);
+    CHECK(stats.other_apply_wait.sum == 3);
 }
 
 }  // namespace zabd::core

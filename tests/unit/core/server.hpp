@@ -63,7 +63,7 @@ public:
     /// The same directory after a power cut: what was synced is recovered, from the first record on.
     [[nodiscard]] static Server recovered_from(const Server& other) { return Server(other, other.now_, {}); }
     /// Later, with its checkpoint, and with clients that are still connected.
-    Server(const Server& other, Now now, Hooks hooks, const std::vector<ClientTakenOver>& taken = {})
+    Server(const Server& other, Now now, Hooks hooks, const std::vector<ClientInherited>& taken = {})
         : options_(other.options_), hooks_(std::move(hooks)), core_(options_, other.recovered()), now_(now) {
         log_ = other.log_durable();
         synced_ = log_.size();
@@ -113,7 +113,7 @@ public:
         log_begin_ = after;
         step(LogBegins{after});
     }
-    void set_log_room(std::uint64_t bytes) { step(LogRoom{bytes}); }
+    void set_log_room(std::uint64_t bytes) { step(LogSpaceLeft{bytes}); }
     /// While off, nothing becomes durable by itself.
     void set_disk_syncs(bool on) {
         disk_syncs_ = on;
@@ -237,14 +237,14 @@ public:
             const auto bytes = bytes_for(slow_, out);
             lap = core_.step(TimeSpent{time_per_byte_ * static_cast<int>(bytes - std::exchange(measured, bytes))}, out);
         }
-        for (auto& item : out.items) std::visit([&](auto& output) { carry_out(output, out.bytes); }, item);
+        for (auto& item : out.items) std::visit([&](auto& output) { execute(output, out.bytes); }, item);
         audited_.insert(audited_.end(), out.audited.begin(), out.audited.end());
         if (disk_syncs_ && !owed_.empty()) sync_disk();
         if (hooks_.stepped) hooks_.stepped();
         if (std::exchange(catching_up_, true)) return;
         for (bool more = true; more;) {
             more = report_sent();
-            if (goes_on_ && core_.has_work()) go_on(), more = true;
+            if (goes_on_ && core_.has_work()) run_deferred(), more = true;
         }
         catching_up_ = false;
     }
@@ -257,14 +257,14 @@ public:
         send_buffers_ = use;
         advance(Millis(0));
     }
-    /// While off, what the core has put off waits for go_on().
+    /// While off, what the core has put off waits for run_deferred().
     void set_goes_on(bool on) {
         goes_on_ = on;
         advance(Millis(0));
     }
-    void go_on() {
+    void run_deferred() {
         advance(Millis(0));
-        step(GoOn{});
+        step(RunDeferredWork{});
     }
     /// While off, the core does not hear that the client's output has left.
     void set_reads(const Session& session, bool on) {
@@ -316,10 +316,10 @@ private:
         return step(SentToClient{id, std::exchange(unreported_[id], 0)}), true;
     }
 
-    void carry_out(AwaitSent& await, const std::string&) { awaited_.insert(await.connection); }
-    void carry_out(LookupAnswered& done, const std::string&) { lookups_.push_back(*done.answer); }
-    void carry_out(LimitHit& hit, const std::string&) { hits_.push_back(hit); }
-    void carry_out(SendToClient& send, const std::string& bytes) {
+    void execute(AwaitSent& await, const std::string&) { awaited_.insert(await.connection); }
+    void execute(LookupAnswered& done, const std::string&) { lookups_.push_back(*done.answer); }
+    void execute(LimitHit& hit, const std::string&) { hits_.push_back(hit); }
+    void execute(SendToClient& send, const std::string& bytes) {
         unreported_[send.connection] += send.size;
         const auto range = std::string_view(bytes).substr(send.begin, send.size);
         transcript_ += range;
@@ -327,39 +327,39 @@ private:
         splitter.feed(range);
         while (const auto frame = splitter.next()) inbox_[send.connection].emplace_back(*frame);
     }
-    void carry_out(CloseClient& close, const std::string&) {
+    void execute(CloseClient& close, const std::string&) {
         closed_.insert(std::pair(close.connection, true));
         closing_.push_back(close.connection);
     }
-    void carry_out(PauseClient& pause, const std::string&) { paused_[pause.connection] = pause.paused; }
-    void carry_out(AppendToLog& append, const std::string&) {
+    void execute(PauseClient& pause, const std::string&) { paused_[pause.connection] = pause.paused; }
+    void execute(AppendToLog& append, const std::string&) {
         log_.push_back(append);
         owed_.emplace_back(LogDurable{append.zxid});
     }
-    void carry_out(TruncateLog& truncate, const std::string&) {
+    void execute(TruncateLog& truncate, const std::string&) {
         std::erase_if(log_, [&](const auto& record) { return record.zxid > truncate.up_to; });
         synced_ = std::min(synced_, log_.size());
         owed_.emplace_back(LogTruncated{truncate.up_to});
     }
-    void carry_out(ReadLog& read, const std::string&) {
+    void execute(ReadLog& read, const std::string&) {
         LogRead answer{read.tag, {}};
         for (const auto& record : log_)
             if (record.zxid > read.after) answer.records.push_back({record.zxid, record.txn});
         owed_.emplace_back(std::move(answer));
     }
-    void carry_out(SaveHardState& save, const std::string&) {
+    void execute(SaveHardState& save, const std::string&) {
         hard_state_ = save.state;
         owed_.emplace_back(HardStateSaved{});
     }
-    void carry_out(PutCheckpoint& put, const std::string&) {
+    void execute(PutCheckpoint& put, const std::string&) {
         checkpoint_.put(put.images);
         checkpoints_.push_back(std::move(put.images));
     }
-    void carry_out(PutInstall& put, const std::string&) {
+    void execute(PutInstall& put, const std::string&) {
         if (put.begins) installing_ = {};
         installing_.put(put.images);
     }
-    void carry_out(FinishInstall& finish, const std::string&) {
+    void execute(FinishInstall& finish, const std::string&) {
         ZABD_ASSERT(installing_.zxid() == finish.zxid);
         checkpoint_ = std::exchange(installing_, {});
         log_.clear();
@@ -367,10 +367,10 @@ private:
         log_begin_ = finish.zxid;
         owed_.emplace_back(SnapshotInstalled{finish.zxid});
     }
-    void carry_out(DropInstall&, const std::string&) { installing_ = {}; }
-    void carry_out(Event& event, const std::string&) { events_.push_back(event); }
+    void execute(DropInstall&, const std::string&) { installing_ = {}; }
+    void execute(Event& event, const std::string&) { events_.push_back(event); }
     template <class Other>
-    void carry_out(Other& other, const std::string& bytes) {
+    void execute(Other& other, const std::string& bytes) {
         ZABD_ASSERT(hooks_.elsewhere);
         Output output(std::move(other));
         hooks_.elsewhere(output, bytes);

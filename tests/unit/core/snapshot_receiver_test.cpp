@@ -39,9 +39,9 @@ SnapshotReceiver receive(const std::string& stream, bool fuzzy) {
 
 TEST_CASE("a snapshot that was written while transactions went on may name what was made later", "[core][snapshot]") {
     const auto stream = GENERATE(stream_of({{"/"}, {"/a", 7}, {"/b", 8}}), stream_of({{"/"}, {"/e", -1, 5}}));
-    CHECK(receive(stream, false).broken());
+    CHECK(receive(stream, false).failed());
     auto receiver = receive(stream, true);
-    REQUIRE(receiver.whole());
+    REQUIRE(receiver.complete());
     CHECK(receiver.take().state.tree.find("/") != nullptr);
 }
 
@@ -57,7 +57,7 @@ TEST_CASE("what a node may be used for is unknown until the transaction that say
 TEST_CASE("a snapshot whose nodes do not fit is broken, however it was written", "[core][snapshot]") {
     const bool fuzzy = GENERATE(false, true);
     const auto stream = GENERATE(stream_of({}), stream_of({{"/"}, {"/a/b"}}), stream_of({{"/a"}}));
-    CHECK(receive(stream, fuzzy).broken());
+    CHECK(receive(stream, fuzzy).failed());
 }
 
 }  // namespace

@@ -5,7 +5,7 @@
 using namespace std::chrono_literals;
 using namespace zabd;
 using namespace zabd::core::test;
-using core::LogRoom;
+using core::LogSpaceLeft;
 using wire::ErrorCode;
 using wire::OpCode;
 
@@ -28,7 +28,7 @@ void ask_create(Server& server, const Server::Session& session, Xid xid, std::st
 
 TEST_CASE("S-14: the reserve of a small segment is small, so sessions still open", "[core][space]") {
     Server server;
-    server.step(LogRoom{.bytes = 200 << 10, .segment_bytes = 1 << 20});
+    server.step(LogSpaceLeft{.bytes = 200 << 10, .segment_bytes = 1 << 20});
     const auto session = server.connect();
     REQUIRE(session.id != SessionId::kNone);
     CHECK(server.create(session, "/a") == ErrorCode::kSystemError);
@@ -37,7 +37,7 @@ TEST_CASE("S-14: the reserve of a small segment is small, so sessions still open
 TEST_CASE("S-14: a write waits for allocated log space, and is refused if there is none", "[core][space]") {
     Server server;
     const auto session = server.connect();
-    LogRoom room{.segment_bytes = 1 << 20, .allocated_bytes = 256 << 10};
+    LogSpaceLeft room{.segment_bytes = 1 << 20, .allocated_bytes = 256 << 10};
     server.step(room);
     const auto logged = server.log().size();
     ask_create(server, session, 1, "/a");
@@ -116,7 +116,7 @@ TEST_CASE("S-14: writes go on by themselves when space returns", "[core][space]"
     const auto session = server.connect();
     server.set_log_room(0);
     CHECK(server.create(session, "/a") == ErrorCode::kSystemError);
-    server.set_log_room(core::kUnlimitedRoom);
+    server.set_log_room(core::kUnlimitedSpace);
     CHECK(server.create(session, "/a") == ErrorCode::kOk);
 }
 

@@ -10,16 +10,16 @@ TEST_CASE("half of a session's end shows neither in the figures nor in the check
     lone.open_with_ephemerals();
     auto& machine = lone.machine;
     lone.propose(Proposer::CloseSession{});
-    CHECK_FALSE(lone.apply().whole);
-    CHECK_FALSE(machine.is_whole());
+    CHECK_FALSE(lone.apply().complete);
+    CHECK_FALSE(machine.is_consistent());
     CHECK(machine.state().tree.ephemeral_count() == 2);
-    CHECK(machine.figures().ephemerals == 3);
+    CHECK(machine.stats().ephemerals == 3);
     CHECK(machine.zxid_applied() == Zxid{4});
     CHECK(machine.sessions().is_open(LoneState::kSession));
     CHECK_FALSE(machine.take_images({}));
 
     lone.apply_all();
-    CHECK(machine.figures().ephemerals == 0);
+    CHECK(machine.stats().ephemerals == 0);
     CHECK_FALSE(machine.sessions().is_open(LoneState::kSession));
     CHECK(machine.take_images({}).value().zxid == Zxid{5});
 }

@@ -10,8 +10,8 @@ namespace {
 
 /// A runtime that drops all outputs of its core.
 struct MuteRuntime final : CoreFeed, QueryContext {
-    void give(const core::Input& input) override { driver.give(input); }
-    void settle() override { driver.end_batch(); }
+    void submit(const core::Input& input) override { driver.submit(input); }
+    void finish_batch() override { driver.end_batch(); }
     void execute_batch() override { ++batches; }
     [[nodiscard]] Zxid log_needed() const override { return {}; }
     [[nodiscard]] const core::Core& core() const override { return *driver; }

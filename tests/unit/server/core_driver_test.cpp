@@ -8,7 +8,7 @@ TEST_CASE("the first batch gives the core the time, which starts it", "[server][
     driver.restore(zabd::core::FilesChecked{false});
     CHECK(driver.outputs().items.empty());
 
-    driver.give(zabd::core::FilesChecked{false});
+    driver.submit(zabd::core::FilesChecked{false});
     CHECK_FALSE(driver.outputs().items.empty());
     driver.outputs().bytes.resize(9 << 20);
     driver.end_batch();

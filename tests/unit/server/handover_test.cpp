@@ -28,7 +28,7 @@ Handover example() {
                      .established_ms = 1'700'000'000'000,
                      .session = SessionId{0x1000000000000007},
                      .timeout_ms = 30'000,
-                     .says_read_only = true,
+                     .has_read_only_flag = true,
                      .accepts_read_only = false,
                      .keyed_password = true,
                      .identities = {{"ip", "10.0.0.1"}, {"digest", "ann:hash"}},

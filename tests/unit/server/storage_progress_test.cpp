@@ -7,7 +7,7 @@ using namespace zabd::server;
 
 namespace {
 
-constexpr auto kUnlimited = core::kUnlimitedRoom;
+constexpr auto kUnlimited = core::kUnlimitedSpace;
 const Zxid kLogged = Zxid::of(0, 9);
 
 storage::LogProgress logged(Zxid durable, std::uint64_t room, std::uint64_t truncations = 0) {

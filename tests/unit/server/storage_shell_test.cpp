@@ -49,14 +49,14 @@ public:
     }
     ~Disk() { stop(); }
 
-    void give(const core::Input& input) override {
+    void submit(const core::Input& input) override {
         if (const auto* one = std::get_if<core::LogDurable>(&input)) durable = one->up_to;
         if (const auto* one = std::get_if<core::LogTruncated>(&input)) truncated.push_back(one->up_to);
         if (const auto* one = std::get_if<core::SnapshotInstalled>(&input)) installed = one->zxid;
         if (const auto* one = std::get_if<core::LogRead>(&input)) read.push_back(*one);
         if (std::holds_alternative<core::HardStateSaved>(input)) ++states_saved;
     }
-    void settle() override {}
+    void finish_batch() override {}
     void execute_batch() override {}
     [[nodiscard]] Zxid log_needed() const override { return kZxidUnknown; }
 

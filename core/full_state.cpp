@@ -1,4 +1,4 @@
-#include "core/whole_images.hpp"
+#include "core/full_state.hpp"
 
 #include "znode/path.hpp"
 
@@ -6,8 +6,8 @@
 
 namespace zabd::core {
 
-void visit_whole_images(const znode::State& state, const session::Table& sessions, Zxid zxid,
-                        const ImagesVisitor& visit) {
+void visit_full_state(const znode::State& state, const session::Table& sessions, Zxid zxid,
+                      const ImagesVisitor& visit) {
     const auto& tree = state.tree;
     const auto begun = [&] {
         StateImages images;

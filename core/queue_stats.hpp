@@ -8,7 +8,7 @@
 
 namespace zabd::core {
 
-struct QueueFigures {
+struct QueueStats {
     // For each request.
     Summary held;               // requests that wait for admission, when one joins them
     Summary write_admission;    // from a write's arrival until it is proposed or forwarded

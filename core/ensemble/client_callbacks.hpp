@@ -10,7 +10,7 @@
 
 namespace zabd::core {
 
-struct ClientsSide {
+struct ClientCallbacks {
     /// kNone: the connection has gone.
     std::function<SessionId(ConnectionId)> session_of;
     /// The session's client has connected to another server.

@@ -1,14 +1,14 @@
-#include "core/state_room.hpp"
+#include "core/state_memory_budget.hpp"
 
 #include <algorithm>
 #include <string>
 
 namespace zabd::core {
 
-void StateRoom::follow(const zab::Participant& zab) {
+void StateMemoryBudget::update(const zab::Participant& zab) {
     smallest_ = self_;
     bytes_max_ = own_bytes_max_;
-    others_reach_ = MemoryLeft::kPlenty;
+    others_reach_ = MemoryLeft::kUnlimited;
     for (const auto voter : zab.members().joint().voters()) {
         if (voter == self_) continue;
         if (const auto bytes = zab.peer_reports().memory_reach_of(voter))
@@ -20,19 +20,19 @@ void StateRoom::follow(const zab::Participant& zab) {
     }
 }
 
-std::uint64_t StateRoom::left(std::uint64_t state_bytes) const {
+std::uint64_t StateMemoryBudget::left(std::uint64_t state_bytes) const {
     const auto max = bytes_max_ == 0 ? reach() : std::min(bytes_max_, reach());
     return max - std::min(state_bytes, max);
 }
 
-wire::MemoryShares StateRoom::shares() const {
+wire::MemoryShares StateMemoryBudget::shares() const {
     return {.own = static_cast<std::int64_t>(own_bytes_max_),
             .smallest_voter = static_cast<std::int64_t>(smallest_),
             .smallest = static_cast<std::int64_t>(bytes_max_),
             .reach = static_cast<std::int64_t>(own_reach_)};
 }
 
-std::string StateRoom::shortage(std::uint64_t state_bytes) const {
+std::string StateMemoryBudget::shortage(std::uint64_t state_bytes) const {
     if (!warned_) return {};
     return "memory is short: the tree takes " + std::to_string(state_bytes >> 20) + " MiB of the " +
            std::to_string(bytes_max_ >> 20) + " that " +
@@ -40,7 +40,7 @@ std::string StateRoom::shortage(std::uint64_t state_bytes) const {
            " has for it. Beyond that, writes are refused: delete nodes, or raise zabd.memoryMaxMiB";
 }
 
-void StateRoom::warn_if_short(std::uint64_t state_bytes, Outputs& out) {
+void StateMemoryBudget::warn_if_short(std::uint64_t state_bytes, Outputs& out) {
     const bool is_short = bytes_max_ != 0 && state_bytes >= bytes_max_ / 10 * (warned_ ? 7 : 8);
     if (is_short == warned_) return;
     warned_ = is_short;

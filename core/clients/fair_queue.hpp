@@ -18,7 +18,7 @@
 
 namespace zabd::core {
 
-class Turns {
+class FairQueue {
 public:
     /// `finish`: what served() last returned for this client, or 0. `cost`: of its next piece of work, by estimate.
     void add(ConnectionId connection, std::uint64_t finish, std::uint64_t cost) {

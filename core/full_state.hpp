@@ -15,7 +15,6 @@ inline constexpr std::uint64_t kImageBytesPerPart = 1 << 20;
 using ImagesVisitor = std::function<void(StateImages)>;
 
 /// Passes the state to `visit` in parts. It is complete up to `zxid` only when all parts are there.
-void visit_whole_images(const znode::State& state, const session::Table& sessions, Zxid zxid,
-                        const ImagesVisitor& visit);
+void visit_full_state(const znode::State& state, const session::Table& sessions, Zxid zxid, const ImagesVisitor& visit);
 
 }  // namespace zabd::core

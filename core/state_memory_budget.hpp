@@ -21,14 +21,14 @@
 
 namespace zabd::core {
 
-class StateRoom {
+class StateMemoryBudget {
 public:
     /// 0: this server has memory for any state.
-    StateRoom(ServerId self, std::uint64_t own_bytes_max)
+    StateMemoryBudget(ServerId self, std::uint64_t own_bytes_max)
         : self_(self), own_bytes_max_(own_bytes_max), smallest_(self), bytes_max_(own_bytes_max) {}
 
     /// Finds the smallest voter anew.
-    void follow(const zab::Participant& zab);
+    void update(const zab::Participant& zab);
     void set_own_reach(std::uint64_t bytes) { own_reach_ = bytes; }
     [[nodiscard]] std::uint64_t reach() const { return std::min(own_reach_, others_reach_); }
     /// The smallest share. 0: any.
@@ -44,8 +44,8 @@ private:
     std::uint64_t own_bytes_max_;
     ServerId smallest_;
     std::uint64_t bytes_max_;
-    std::uint64_t own_reach_ = MemoryLeft::kPlenty;
-    std::uint64_t others_reach_ = MemoryLeft::kPlenty;
+    std::uint64_t own_reach_ = MemoryLeft::kUnlimited;
+    std::uint64_t others_reach_ = MemoryLeft::kUnlimited;
     bool warned_ = false;
 };
 

@@ -1,4 +1,4 @@
-#include "core/clients/password_renewal.hpp"
+#include "core/clients/password_rotation.hpp"
 
 #include "base/assert.hpp"
 
@@ -8,20 +8,20 @@
 
 namespace zabd::core {
 
-void PasswordRenewal::key_renewed(Zxid applied, Outputs& out) {
+void PasswordRotation::key_rotated(Zxid applied, Outputs& out) {
     out.items.emplace_back(
         Event{Event::Kind::kPeer, SessionId::kNone, applied, "the key of session passwords was renewed"});
     begin(options_.renewal_max, "of the new key", applied, out);
 }
 
-void PasswordRenewal::follow_members(bool mixed, Zxid applied, Outputs& out) {
+void PasswordRotation::update_members(bool mixed, Zxid applied, Outputs& out) {
     if (std::exchange(mixed_, mixed) == mixed) return;
     to_renew_.clear();
     const auto time = renewal_time(options_);
     if (mixed && time != Millis(0)) begin(time, "that ZooKeeper servers accept", applied, out);
 }
 
-void PasswordRenewal::begin(Millis time, std::string_view passwords, Zxid applied, Outputs& out) {
+void PasswordRotation::begin(Millis time, std::string_view passwords, Zxid applied, Outputs& out) {
     since_ = now_.monotonic;
     time_ = time;
     to_renew_.clear();
@@ -34,7 +34,7 @@ void PasswordRenewal::begin(Millis time, std::string_view passwords, Zxid applie
                                      " clients once, so that they get passwords " + std::string(passwords)});
 }
 
-std::vector<Client*> PasswordRenewal::take_due(bool available, bool (*is_busy)(const Client&)) {
+std::vector<Client*> PasswordRotation::take_due(bool available, bool (*is_busy)(const Client&)) {
     if (to_renew_.empty()) return {};
     ZABD_ASSERT(to_renew_.size() <= renewals_);
     const auto passed = now_.monotonic - since_;

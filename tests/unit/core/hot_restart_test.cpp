@@ -8,7 +8,7 @@ namespace {
 
 using wire::OpCode;
 
-ClientTakenOver taken(Server& server, const Server::Session& session) {
+ClientInherited taken(Server& server, const Server::Session& session) {
     const auto image = server.core().inspect().image_of(session.connection);
     REQUIRE(image);
     return {session.connection, *image};

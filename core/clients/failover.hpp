@@ -28,10 +28,10 @@
 
 namespace zabd::core {
 
-class Resuming {
+class Failover {
 public:
     /// The references outlive this.
-    Resuming(const CoreContext& core, const Member& member, ConnectionTable& connections, Availability& availability,
+    Failover(const CoreContext& core, const Member& member, ConnectionTable& connections, Availability& availability,
              Handshakes& handshakes, RequestOrder& order, Replies& replies)
         : core_(core),
           member_(member),
@@ -50,11 +50,11 @@ public:
     /// Closes the clients that have waited enough, or begins read-only mode.
     void time_passed(Outputs& out);
     /// Lets the clients go on that have waited for the leader, if they may now.
-    void take_up_waiting(Outputs& out);
+    void resume_waiting(Outputs& out);
 
 private:
     void drop_unproven(bool connecting_too, Outputs& out);
-    void turn_away_waiting(Outputs& out);
+    void close_expired_waiters(Outputs& out);
     void begin_read_only(Outputs& out);
     void end_read_only(Outputs& out);
 
@@ -65,7 +65,7 @@ private:
     Handshakes& handshakes_;
     RequestOrder& order_;
     Replies& replies_;
-    Instant turn_away_at_{};  // when to look for clients that have waited enough
+    Instant next_expiry_check_{};  // when to look for clients that have waited enough
 };
 
 }  // namespace zabd::core

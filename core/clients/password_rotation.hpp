@@ -28,16 +28,16 @@
 
 namespace zabd::core {
 
-class PasswordRenewal {
+class PasswordRotation {
 public:
     /// The references outlive this.
-    PasswordRenewal(const Options& options, const Now& now, ConnectionTable& connections)
+    PasswordRotation(const Options& options, const Now& now, ConnectionTable& connections)
         : options_(options), now_(now), connections_(connections) {}
 
     /// `applied`, here and below, is for the events that tell the operator.
-    void key_renewed(Zxid applied, Outputs& out);
+    void key_rotated(Zxid applied, Outputs& out);
     /// `mixed`: a ZooKeeper server is a member. Each change ends the renewal that is under way.
-    void follow_members(bool mixed, Zxid applied, Outputs& out);
+    void update_members(bool mixed, Zxid applied, Outputs& out);
     /// The clients that the caller must close now. None unless this member is `available` for their reconnects.
     [[nodiscard]] std::vector<Client*> take_due(bool available, bool (*is_busy)(const Client&));
 

@@ -1,4 +1,4 @@
-#include "core/clients/password_renewal.hpp"
+#include "core/clients/password_rotation.hpp"
 
 #include "tests/catch.hpp"
 
@@ -13,7 +13,7 @@ struct RenewalRig {
     Options options;
     Now now{};
     ConnectionTable table;
-    PasswordRenewal renewal{options, now, table};
+    PasswordRotation renewal{options, now, table};
     Outputs out;
     bool (*is_busy)(const Client&) = [](const Client&) { return false; };
 
@@ -39,7 +39,7 @@ struct RenewalRig {
 TEST_CASE_METHOD(RenewalRig, "clients with keyed passwords reconnect one after the other, busy ones last",
                  "[core][passwords]") {
     is_busy = [](const Client& client) { return client.id == ConnectionId{1}; };
-    renewal.key_renewed({}, out);
+    renewal.key_rotated({}, out);
     CHECK(due_at(999).empty());
     CHECK(due_at(2000) == "2");
     CHECK(due_at(3999) == "3");
@@ -49,13 +49,13 @@ TEST_CASE_METHOD(RenewalRig, "clients with keyed passwords reconnect one after t
 
 TEST_CASE_METHOD(RenewalRig, "a renewal that may take a single ms closes all clients at once", "[core][passwords]") {
     options.renewal_max = Millis(1);
-    renewal.key_renewed({}, out);
+    renewal.key_rotated({}, out);
     CHECK(due_at(0) == "123");
 }
 
 TEST_CASE_METHOD(RenewalRig, "no client is sent away once it could arrive at the ZooKeeper server",
                  "[core][passwords]") {
-    renewal.follow_members(true, {}, out);
+    renewal.update_members(true, {}, out);
     CHECK(due_at(5000, false).empty());
     SECTION("just in time") { CHECK(due_at(7999) == "123"); }
     SECTION("too late") { CHECK(due_at(8000).empty()); }

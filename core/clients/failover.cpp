@@ -1,4 +1,4 @@
-#include "core/clients/resuming.hpp"
+#include "core/clients/failover.hpp"
 
 #include "base/assert.hpp"
 
@@ -7,7 +7,7 @@
 
 namespace zabd::core {
 
-void Resuming::leader_lost() {
+void Failover::leader_lost() {
     ZABD_ASSERT(!member_.serving());
     ZABD_ASSERT(!availability_.read_only().active());
     for (auto& [id, client] : connections_.all())
@@ -15,7 +15,7 @@ void Resuming::leader_lost() {
     order_.leader_lost();
 }
 
-void Resuming::leader_found(AttachmentsSeen seen, Outputs& out) {
+void Failover::leader_found(AttachmentsSeen seen, Outputs& out) {
     ZABD_ASSERT(member_.serving());
     handshakes_.begin_session_ids();
     end_read_only(out);
@@ -25,7 +25,7 @@ void Resuming::leader_found(AttachmentsSeen seen, Outputs& out) {
 
 /// A session that is just being opened is known to no client yet. Requests to reconnect stay after a start, when all
 /// clients wait for some member: a stale one can cost its client a connection, but it carries no write.
-void Resuming::drop_unproven(bool connecting_too, Outputs& out) {
+void Failover::drop_unproven(bool connecting_too, Outputs& out) {
     using enum Client::Phase;
     for (const auto id : connections_.in_order()) {
         auto& client = connections_.at(id);
@@ -39,19 +39,19 @@ void Resuming::drop_unproven(bool connecting_too, Outputs& out) {
 
 /// Nobody can say any more which events clients have missed, what became of their writes, or where they have gone. They
 /// get the events when they set their watches again.
-void Resuming::state_replaced(Outputs& out) {
+void Failover::state_replaced(Outputs& out) {
     drop_unproven(member_.has_served(), out);
     for (const auto id : connections_.in_order())
         if (auto& client = connections_.at(id); client.pending.has_lost()) replies_.close(client, out);
 }
 
-void Resuming::take_up_waiting(Outputs& out) {
-    for (const auto id : availability_.take_woken()) order_.take_up(connections_.at(id), out);
+void Failover::resume_waiting(Outputs& out) {
+    for (const auto id : availability_.take_woken()) order_.resume(connections_.at(id), out);
 }
 
 // --- without a leader ------------------------------------------------------------------------------------------------
 
-void Resuming::time_passed(Outputs& out) {
+void Failover::time_passed(Outputs& out) {
     const bool evicted = core_.pipeline.residence() != Residence::kInMemory;
     const bool unreadable = evicted || core_.zab().diverged();
     if (availability_.read_only().active() && unreadable) {
@@ -59,7 +59,7 @@ void Resuming::time_passed(Outputs& out) {
         out.items.emplace_back(Event{Event::Kind::kRole, SessionId::kNone, core_.zxid_applied(),
                                      evicted ? "not read-only any more: a snapshot needs the memory"
                                              : "not read-only any more: the ensemble serves another history",
-                                     RoleTaken{.state = ServerState::kLooking}});
+                                     ServerRole{.state = ServerState::kLooking}});
     }
     if (!availability_.in_doubt()) return;
     const bool no_leader =
@@ -71,40 +71,40 @@ void Resuming::time_passed(Outputs& out) {
     if (no_leader && core_.options.read_only_enabled && has_state && !unreadable) {
         begin_read_only(out);
     } else {
-        turn_away_waiting(out);
+        close_expired_waiters(out);
     }
 }
 
 /// A new connection is not closed before it sends a frame: it might send a four-letter word.
-void Resuming::turn_away_waiting(Outputs& out) {
+void Failover::close_expired_waiters(Outputs& out) {
     constexpr Millis kLookEvery{50};
-    if (core_.now.monotonic < turn_away_at_) return;
-    turn_away_at_ = core_.now.monotonic + kLookEvery;
+    if (core_.now.monotonic < next_expiry_check_) return;
+    next_expiry_check_ = core_.now.monotonic + kLookEvery;
     std::vector<ConnectionId> late;
     for (const auto& [id, client] : connections_.all()) {
         const bool silent = client.phase == Client::Phase::kNew && client.held.empty();
-        if (!silent && availability_.waited_enough(client)) late.push_back(id);
+        if (!silent && availability_.wait_expired(client)) late.push_back(id);
     }
     std::ranges::sort(late);
     for (const auto id : late) replies_.close(connections_.at(id), out);
 }
 
 /// A client learns when it connects whether it may write, so it has to connect again.
-void Resuming::begin_read_only(Outputs& out) {
+void Failover::begin_read_only(Outputs& out) {
     ZABD_ASSERT(!member_.serving());
     availability_.read_only().begin();
     for (const auto id : connections_.in_order())
         if (auto& client = connections_.at(id); client.phase != Client::Phase::kNew) replies_.close(client, out);
     out.items.emplace_back(Event{Event::Kind::kRole, SessionId::kNone, core_.zxid_applied(), "read-only: no leader",
-                                 RoleTaken{.state = ServerState::kReadOnly}});
+                                 ServerRole{.state = ServerState::kReadOnly}});
 }
 
 /// Closes read-only clients so that they reconnect read-write.
-void Resuming::end_read_only(Outputs& out) {
+void Failover::end_read_only(Outputs& out) {
     if (!availability_.read_only().active()) return;
     availability_.read_only().end();
     for (const auto id : connections_.in_order())
-        if (auto& client = connections_.at(id); client.greeted_read_only) replies_.close(client, out);
+        if (auto& client = connections_.at(id); client.connected_read_only) replies_.close(client, out);
 }
 
 }  // namespace zabd::core
