@@ -73,7 +73,7 @@ Result<void> Channel::load(const Tls& options) {
             .location = options.ca, .password = options.ca_password, .needs_no_trusted_entries = true};
         wanted.trusts_system = options.ca.empty();
         wanted.checks_server_host = options.check_server_name;
-        if (auto state = tls::state_of_files(wanted); !context_ || state != files_state_) {
+        if (auto state = tls::fingerprint_of_files(wanted); !context_ || state != files_state_) {
             auto opened = tls::Context::open(wanted, {.as_client = true});
             if (!opened) return std::unexpected(opened.error());
             context_ = std::move(*opened);
@@ -98,7 +98,7 @@ asio::awaitable<Result<void>> Channel::encrypt(const Tls& options, const std::st
     if (auto begun = begin_tls(options, host); !begun) co_return begun;
     while (tls_) {
         auto progress = Progress::kFailed;
-        if constexpr (kHasSecurity) progress = tls_->shake_hands();
+        if constexpr (kHasSecurity) progress = tls_->handshake();
         if (progress == Progress::kDone) co_return Result<void>();
         if (progress == Progress::kFailed) {
             const auto why =

@@ -31,7 +31,7 @@ constexpr std::chrono::microseconds kLookupPollMin{250};
 constexpr std::chrono::microseconds kLookupPollMax{16'000};
 constexpr std::size_t kNamesKeptMax = 1024;
 
-Answer ask_resolver(const std::string& name) {
+Answer resolve_blocking(const std::string& name) {
     Answer answer;
     asio::io_context unused;
     for (const auto& entry : asio::ip::tcp::resolver(unused).resolve(name, "0", answer.error)) {
@@ -73,7 +73,7 @@ public:
         if (running_.size() >= running_max_) return nullptr;
         auto query = running_[name] = std::make_shared<Query>();
         lock.unlock();
-        const auto work = [this, name] { finish(name, ask_resolver(name)); };
+        const auto work = [this, name] { finish(name, resolve_blocking(name)); };
         if (!detach_without_signals(work)) work();  // blocking the caller is better than never connecting
         return query;
     }
@@ -82,7 +82,7 @@ public:
     Answer answer_now(const std::string& name, const Query* query) {
         const std::scoped_lock lock(mutex_);
         auto answer = query != nullptr && query->answer ? *query->answer : Answer{.error = asio::error::timed_out};
-        if (const auto found = good_.find(name); answer.error && found != good_.end()) {
+        if (const auto found = cache_.find(name); answer.error && found != cache_.end()) {
             found->second.used = steady_clock::now();
             answer.addresses = found->second.addresses;
             answer.withdrawn = found->second.withdrawn;
@@ -96,7 +96,7 @@ public:
     }
 
 private:
-    struct Good {
+    struct CachedAnswer {
         Addresses addresses;
         steady_clock::time_point used;
         bool withdrawn = false;
@@ -109,17 +109,17 @@ private:
 
     void finish(const std::string& name, Answer answer) {
         const std::scoped_lock lock(mutex_);
-        if (!answer.error) good_[name] = {.addresses = answer.addresses, .used = steady_clock::now()};
-        if (answer.error == asio::error::host_not_found && good_.contains(name)) good_[name].withdrawn = true;
-        if (good_.size() > kNamesKeptMax)
-            good_.erase(std::ranges::min_element(good_, {}, [](const auto& entry) { return entry.second.used; }));
+        if (!answer.error) cache_[name] = {.addresses = answer.addresses, .used = steady_clock::now()};
+        if (answer.error == asio::error::host_not_found && cache_.contains(name)) cache_[name].withdrawn = true;
+        if (cache_.size() > kNamesKeptMax)
+            cache_.erase(std::ranges::min_element(cache_, {}, [](const auto& entry) { return entry.second.used; }));
         running_.extract(name).mapped()->answer = std::move(answer);
     }
 
     std::mutex mutex_;  // held during fork()
     std::map<std::string, std::shared_ptr<Query>> running_;
     std::size_t running_max_ = 256;
-    std::map<std::string, Good> good_;
+    std::map<std::string, CachedAnswer> cache_;
 };
 
 }  // namespace

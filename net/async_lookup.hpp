@@ -2,7 +2,7 @@
 #pragma once
 
 #include "dns/lookup.hpp"
-#include "net/peer_timer.hpp"
+#include "net/timer.hpp"
 
 #include <chrono>
 #include <functional>
@@ -25,7 +25,7 @@ public:
     void stop() { timer_.stop(); }
 
 private:
-    PeerTimer timer_;
+    Timer timer_;
 };
 
 }  // namespace zabd::net

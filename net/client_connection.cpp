@@ -1,6 +1,7 @@
+#include "net/client_connection.hpp"
+
 #include "base/assert.hpp"
 #include "base/host_port.hpp"
-#include "net/connections.hpp"
 #include "tls/first_byte.hpp"
 
 #include <boost/asio/post.hpp>
@@ -32,7 +33,7 @@ Refusal::Reason reason_of(std::size_t frame_bytes, bool first) {
     return frame_bytes >= kNegative ? kNoFrame : kTooLong;
 }
 
-void count_plaintext(ConnectionFigures& counts, std::string_view address) {
+void count_plaintext(ConnectionStats& counts, std::string_view address) {
     ++(is_loopback(address) ? counts.plaintext_local : counts.plaintext_remote);
 }
 
@@ -59,8 +60,8 @@ std::optional<Transfer> Connection::begin_transfer(Direction direction, bool may
     (direction == Direction::kRead ? in_read_queue_ : in_write_queue_) = false;
     if (in_transfer_ || state_ == State::kClosed) return std::nullopt;
     if (may_read && can_read() && server_.options.tls_on_plain_port) detect_tls();
-    const bool reads = may_read && can_read() && has_frame_room();
-    const bool cannot_answer = shaking_hands_ && (can_write() || can_finish());
+    const bool reads = may_read && can_read() && try_reserve_frame();
+    const bool cannot_answer = in_handshake_ && (can_write() || can_finish());
     if (cannot_answer || is_reset_unread()) close_now();
     if (can_finish()) linger();
     if (state_ == State::kClosed || !(reads || can_write())) return std::nullopt;
@@ -85,8 +86,8 @@ void Connection::end_transfer(const Transfer& transfer) {
     in_transfer_ = false;
     if (state_ == State::kClosed) return release_socket();
     if (transfer.write == kBroken || transfer.read == kBroken) return close_now();
-    if (transfer.write != kNotAsked) on_written(transfer);
-    if (transfer.read != kNotAsked) on_read(transfer);
+    if (transfer.write != kNotRequested) on_written(transfer);
+    if (transfer.read != kNotRequested) on_read(transfer);
     request_io();
 }
 
@@ -108,12 +109,12 @@ void Connection::detect_tls() {
 }
 
 void Connection::begin_tls() {
-    if (!server_.admission.enter_handshake()) {
+    if (!server_.limiter.try_admit_handshake()) {
         ++server_.counts.rejected;
         server_.refused.push_back({Refusal::Reason::kFull, address_});
         return close_now();
     }
-    shaking_hands_ = true;
+    in_handshake_ = true;
     server_.options.tls->accept(
         socket_.descriptor(), {.timeout = server_.options.first_frame_timeout, .hosts = {address_}},
         [self = shared_from_this(), &io = server_.io](tls::Handshake handshake) {
@@ -139,30 +140,30 @@ void Connection::on_handshake(tls::Handshake handshake) {
 }
 
 void Connection::end_handshake() {
-    if (std::exchange(shaking_hands_, false)) server_.admission.leave_handshake();
+    if (std::exchange(in_handshake_, false)) server_.limiter.release_handshake();
 }
 
-bool Connection::has_frame_room() {
+bool Connection::try_reserve_frame() {
     const auto bytes = splitter_.unfinished_frame_bytes();
-    if (state_ != State::kOpen || room_bytes_ != 0 || bytes <= server_.read_bytes_each / 2) return true;
-    awaits_room_ = true;
-    server_.frame_room.ask({id_, bytes});
-    server_.grant_frame_room();
-    return !awaits_room_;
+    if (state_ != State::kOpen || reserved_bytes_ != 0 || bytes <= server_.read_bytes_each / 2) return true;
+    awaits_reservation_ = true;
+    server_.frame_budget.request({id_, bytes});
+    server_.grant_reservations();
+    return !awaits_reservation_;
 }
 
 std::size_t Connection::read_bytes_max() const {
-    const auto reserved = room_bytes_ - std::min(splitter_.unfinished().size(), room_bytes_);
+    const auto reserved = reserved_bytes_ - std::min(splitter_.unfinished().size(), reserved_bytes_);
     return std::min(reserved + server_.read_bytes_each, kBytesPerReadMax);
 }
 
-void Connection::take_frame_room(std::size_t bytes) {
-    room_bytes_ = bytes;
-    awaits_room_ = false;
+void Connection::on_frame_reserved(std::size_t bytes) {
+    reserved_bytes_ = bytes;
+    awaits_reservation_ = false;
     request_io();
 }
 
-void Connection::return_frame_room() { server_.frame_room.give_back(std::exchange(room_bytes_, 0)); }
+void Connection::release_reservation() { server_.frame_budget.release(std::exchange(reserved_bytes_, 0)); }
 
 void Connection::handle_input(std::string_view bytes) {
     if (input_ == Input::kStart) return handle_start(bytes);
@@ -191,7 +192,7 @@ void Connection::handle_frames(std::string_view bytes) {
         if (count % kFramesPerHint == 0 && !splitter_.ahead().empty())
             server_.events.on_frames_ahead(splitter_.ahead(), {});
         began_here = had_frame_ = true;
-        if (room_bytes_ != 0) return_frame_room();
+        if (reserved_bytes_ != 0) release_reservation();
         server_.events.on_frame(id_, *frame);
         if (state_ != State::kOpen) return;
     }
@@ -235,7 +236,7 @@ void Connection::on_written(const Transfer& transfer) {
         writable_ = true;
         return_buffer();
     } else if (has_stalled()) {
-        close_unread();
+        close_slow_consumer();
     } else if (!socket_.watch(EPOLLOUT)) {
         close_now();
     }
@@ -287,7 +288,7 @@ void Connection::close_now() {
     server_.queued_total -= queued_bytes();
     outbox_ = {};
     end_handshake();
-    return_frame_room();
+    release_reservation();
     if (before != State::kLingering) server_.retire(id_);
     if (!in_transfer_) release_socket();
 }
@@ -300,19 +301,19 @@ void Connection::release_socket() {
 
 void Connection::close_if_overdue() {
     const bool kept_waiting = state_ == State::kOpen && had_frame_ && !wants_input();
-    if (kept_waiting && awaits_room_ && !paused_) server_.events.on_unread(id_), server_.schedule_turn();
+    if (kept_waiting && awaits_reservation_ && !paused_) server_.events.on_unread(id_), server_.schedule_turn();
     if (kept_waiting && deadline_ != kNever) deadline_ = server_.after(server_.options.frame_timeout);
     if (state_ == State::kOpen && !had_frame_ && server_.now > deadline_) ++server_.counts.expired;
     // The kernel reports a socket as writable only when much of its buffer is free. So a slow reader would look like
     // one that does not read, unless we try. The outcome of that write decides whether it has stalled.
     if (blocked_) on_ready(EPOLLOUT);
     if (state_ == State::kClosing) return;
-    if (state_ == State::kOpen && room_bytes_ != 0 && !kept_waiting && server_.frame_room.is_wanted())
+    if (state_ == State::kOpen && reserved_bytes_ != 0 && !kept_waiting && server_.frame_budget.has_waiters())
         deadline_ = std::min(deadline_, server_.after(server_.options.write_grace / 5));
     if (server_.now <= deadline_) return;
-    if (state_ == State::kOpen && room_bytes_ != 0)
+    if (state_ == State::kOpen && reserved_bytes_ != 0)
         server_.events.on_refused(
-            {.reason = Refusal::Reason::kSlowFrame, .address = address_, .frame_bytes = room_bytes_});
+            {.reason = Refusal::Reason::kSlowFrame, .address = address_, .frame_bytes = reserved_bytes_});
     close_now();
 }
 
@@ -323,7 +324,7 @@ bool Connection::has_stalled() {
     return server_.now - stalled_since_ > server_.options.write_grace / (server_.buffers_full ? 5 : 1);
 }
 
-void Connection::close_unread() {
+void Connection::close_slow_consumer() {
     server_.refused.push_back({Refusal::Reason::kNotReading, address_, queued_bytes()});
     close_now();
 }
@@ -334,17 +335,17 @@ void Connection::abandon() {
 }
 
 bool Connection::is_plain_tcp() const {
-    if (shaking_hands_ || socket_.encrypted()) return false;
+    if (in_handshake_ || socket_.encrypted()) return false;
     int family = AF_UNIX;
     socklen_t size = sizeof family;
     ::getsockopt(descriptor(), SOL_SOCKET, SO_DOMAIN, &family, &size);
     return family != AF_UNIX;
 }
 
-std::optional<ConnectionImage> Connection::take_image() {
+std::optional<ConnectionImage> Connection::release_image() {
     ZABD_ASSERT(!in_transfer_);
     if (state_ != State::kOpen || input_ == Input::kDone) return std::nullopt;
-    if (shaking_hands_ || socket_.encrypted()) return std::nullopt;  // the keys stay in this process
+    if (in_handshake_ || socket_.encrypted()) return std::nullopt;  // the keys stay in this process
     ConnectionImage image;
     image.socket = socket_.release();
     image.ipv6 = ipv6_;
@@ -354,7 +355,7 @@ std::optional<ConnectionImage> Connection::take_image() {
     return image;
 }
 
-void Connection::go_on_with(const ConnectionImage& image) {
+void Connection::restore(const ConnectionImage& image) {
     adopted_ = true;
     if (image.had_frame) {
         count_plaintext(server_.counts, address_);

@@ -2,7 +2,7 @@
 
 #include "base/assert.hpp"
 #include "base/prefetch.hpp"
-#include "net/connections.hpp"
+#include "net/client_connection.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>
@@ -27,9 +27,9 @@ IoScheduler::IoScheduler(boost::asio::io_context& io, const ServerOptions& optio
       epoll_(epoll),
       batch_min_(options.io_batch_min),
       on_returned_(std::make_shared<OnReturned>(std::move(on_returned))),
-      inline_(options.io_uring ? SocketBatch::Way::kIoUring : SocketBatch::Way::kSystemCalls) {
-    ZABD_ASSERT(batch_min_ >= 1 && batch_min_ <= Transfers::kMax);
-    while (batches_.size() < kBatchesPerThread * options.io_threads) idle_.push_back(&batches_.emplace_back(way()));
+      inline_(options.io_uring ? SocketBatch::Backend::kIoUring : SocketBatch::Backend::kSystemCalls) {
+    ZABD_ASSERT(batch_min_ >= 1 && batch_min_ <= TransferBatch::kMax);
+    while (batches_.size() < kBatchesPerThread * options.io_threads) idle_.push_back(&batches_.emplace_back(backend()));
     while (threads_.size() < options.io_threads) {
         threads_.emplace_back([this](const std::stop_token& token) {
             const auto work = boost::asio::make_work_guard(jobs_);
@@ -52,7 +52,7 @@ void IoScheduler::enqueue(Direction direction, std::shared_ptr<Connection> conne
 void IoScheduler::offload() {
     const auto waiting = [this] { return readers_.size() + writers_.size(); };
     while (!idle_.empty() && waiting() >= batch_min_) {
-        const auto size = std::min(waiting() / std::min(idle_.size(), waiting() / batch_min_), Transfers::kMax);
+        const auto size = std::min(waiting() / std::min(idle_.size(), waiting() / batch_min_), TransferBatch::kMax);
         auto& batch = *idle_.back();
         // Neither queue can starve the other. A writer is also read, because it may never be free in its other turn.
         fill(batch, Direction::kWrite, size - std::min(readers_.size(), size / 2), true);
@@ -89,7 +89,7 @@ void IoScheduler::write_inline() {
 
 void IoScheduler::run_inline(Direction direction) {
     ZABD_ASSERT(inline_.connections.empty());
-    fill(inline_, direction, Transfers::kMax, direction == Direction::kRead);
+    fill(inline_, direction, TransferBatch::kMax, direction == Direction::kRead);
     inline_.transfers.run();
     finish(inline_);
 }

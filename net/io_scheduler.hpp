@@ -55,13 +55,13 @@ public:
     [[nodiscard]] bool has_readers() const { return !readers_.empty(); }
     [[nodiscard]] bool has_batches_in_flight() const { return idle_.size() != batches_.size(); }
     [[nodiscard]] std::uint64_t transfers_offloaded() const { return offloaded_; }
-    [[nodiscard]] SocketBatch::Way way() const { return inline_.transfers.way(); }
+    [[nodiscard]] SocketBatch::Backend backend() const { return inline_.transfers.backend(); }
 
 private:
     struct Batch {
-        explicit Batch(SocketBatch::Way way) : transfers(way) {}
+        explicit Batch(SocketBatch::Backend backend) : transfers(backend) {}
 
-        Transfers transfers;
+        TransferBatch transfers;
         SocketEvents events;
         std::vector<std::shared_ptr<Connection>> connections;  // one for each transfer
     };

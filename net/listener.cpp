@@ -2,7 +2,7 @@
 
 #include "base/host_port.hpp"
 #include "net/async_lookup.hpp"
-#include "net/peer_timer.hpp"
+#include "net/timer.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -27,8 +27,8 @@ using asio::ip::tcp;
 using boost::system::error_code;
 
 constexpr std::chrono::milliseconds kExhaustedPause{100};  // pause after running out of file descriptors
-constexpr std::chrono::seconds kNamePause{1};              // between two look-ups of our own name
-constexpr std::chrono::seconds kNameSilence{4};            // of the name server, until that is the obstacle
+constexpr std::chrono::seconds kLookupRetryDelay{1};       // between two look-ups of our own name
+constexpr std::chrono::seconds kLookupTimeout{4};          // of the name server, until that is the obstacle
 constexpr int kAcceptsPerTurnMax = 64;                     // so that other sockets are served in between
 
 int open_spare() { return ::open("/dev/null", O_RDONLY | O_CLOEXEC); }
@@ -93,11 +93,11 @@ struct Listener::Impl : std::enable_shared_from_this<Impl> {
     }
 
     void look_up() {
-        lookup.start({address, kNameSilence}, [this](const dns::Answer& answer) {
+        lookup.start({address, kLookupTimeout}, [this](const dns::Answer& answer) {
             auto listening = listen_on(address, answer, port, backlog);
-            obstacle = listening ? std::string() : listening.error().where;
+            listen_error = listening ? std::string() : listening.error().where;
             if (listening) return accept_from(std::move(*listening));
-            retry.start(kNamePause, [this] { look_up(); });
+            retry.start(kLookupRetryDelay, [this] { look_up(); });
         });
     }
 
@@ -148,12 +148,12 @@ struct Listener::Impl : std::enable_shared_from_this<Impl> {
     asio::io_context& io;
     std::list<Socket> sockets;
     AsyncLookup lookup;
-    PeerTimer retry;
+    Timer retry;
     OnAccept on_accept;
     std::string address;
     std::uint16_t port = 0;
     int backlog = -1;
-    std::string obstacle;
+    std::string listen_error;
     int spare = open_spare();
 };
 
@@ -173,11 +173,11 @@ Result<std::unique_ptr<Listener>> Listener::open(asio::io_context& io, const std
                                                  int backlog, OnAccept on_accept) {
     auto listening = listen_on(address, port, backlog);
     if (!listening) return std::unexpected(listening.error());
-    return go_on(io, std::move(*listening), backlog, std::move(on_accept));
+    return adopt(io, std::move(*listening), backlog, std::move(on_accept));
 }
 
-Result<std::unique_ptr<Listener>> Listener::open_patiently(asio::io_context& io, const std::string& address,
-                                                           std::uint16_t port, int backlog, OnAccept on_accept) {
+Result<std::unique_ptr<Listener>> Listener::open_when_resolved(asio::io_context& io, const std::string& address,
+                                                               std::uint16_t port, int backlog, OnAccept on_accept) {
     if (!is_host_name(address)) return open(io, address, port, backlog, std::move(on_accept));
     auto impl = std::make_shared<Impl>(io, std::move(on_accept));
     impl->address = address;
@@ -187,7 +187,7 @@ Result<std::unique_ptr<Listener>> Listener::open_patiently(asio::io_context& io,
     return std::unique_ptr<Listener>(new Listener(std::move(impl)));
 }
 
-std::unique_ptr<Listener> Listener::go_on(asio::io_context& io, ListeningSockets listening, int backlog,
+std::unique_ptr<Listener> Listener::adopt(asio::io_context& io, ListeningSockets listening, int backlog,
                                           OnAccept on_accept) {
     auto impl = std::make_shared<Impl>(io, std::move(on_accept));
     for (const auto& socket : listening) start_listening(socket, backlog);
@@ -204,7 +204,7 @@ ListeningSockets Listener::duplicate() const {
 
 bool Listener::listens() const { return !impl_->sockets.empty(); }
 
-const std::string& Listener::obstacle() const { return impl_->obstacle; }
+const std::string& Listener::listen_error() const { return impl_->listen_error; }
 
 std::uint16_t Listener::port() const { return impl_->port; }
 

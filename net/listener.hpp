@@ -2,7 +2,7 @@
 //
 // Threads   Everything runs on the thread of the io_context.
 // Names     A host name may begin to resolve, or to lead to this machine, after the process has started, as the names of
-//           containers do. open_patiently() waits for it.
+//           containers do. open_when_resolved() waits for it.
 // Bounds    When the process has no file descriptor left, the listener closes a spare one, accepts the waiting
 //           connection with it, closes that connection and pauses for 100 ms. So the peer sees a close instead of a
 //           hang, and the loop does not spin.
@@ -55,16 +55,16 @@ public:
     static Result<std::unique_ptr<Listener>> open(boost::asio::io_context& io, const std::string& address,
                                                   std::uint16_t port, int backlog, OnAccept on_accept);
     /// The same, but a host name is looked up while the loop runs, again and again, until it leads to this machine.
-    static Result<std::unique_ptr<Listener>> open_patiently(boost::asio::io_context& io, const std::string& address,
-                                                            std::uint16_t port, int backlog, OnAccept on_accept);
+    static Result<std::unique_ptr<Listener>> open_when_resolved(boost::asio::io_context& io, const std::string& address,
+                                                                std::uint16_t port, int backlog, OnAccept on_accept);
     /// With sockets that listen already, or did until somebody shut them down.
-    static std::unique_ptr<Listener> go_on(boost::asio::io_context& io, ListeningSockets listening, int backlog,
+    static std::unique_ptr<Listener> adopt(boost::asio::io_context& io, ListeningSockets listening, int backlog,
                                            OnAccept on_accept);
     ~Listener();
 
     [[nodiscard]] bool listens() const;
     /// Why it does not listen yet, with address and port; empty: it does, or begins to just now.
-    [[nodiscard]] const std::string& obstacle() const;
+    [[nodiscard]] const std::string& listen_error() const;
     [[nodiscard]] std::uint16_t port() const;
     /// A socket listens as long as anybody has a descriptor of it, and connections wait until somebody accepts them.
     /// Empty: no descriptor is left.

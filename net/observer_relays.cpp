@@ -1,7 +1,7 @@
 #include "net/observer_relays.hpp"
 
 #include "net/peer_socket.hpp"
-#include "net/peer_timer.hpp"
+#include "net/timer.hpp"
 #include "wire/quorum.hpp"
 
 #include <unistd.h>
@@ -29,9 +29,9 @@ private:
             if (!other.socket) return relay.on_first_bytes(bytes);
             other.socket->send(bytes);
             other.socket->flush();
-            other.on_room();
+            other.on_writable();
         }
-        void on_room() override {
+        void on_writable() override {
             other.socket->hold_input(socket->waiting_bytes() > relay.all_.options_.congested_bytes);
         }
         void on_lost() override { relay.end(); }
@@ -82,7 +82,7 @@ private:
     Side observer_{*this, leader_};
     Side leader_{*this, observer_};
     std::string first_bytes_;  // of the observer, until the leader is connected
-    PeerTimer deadline_;
+    Timer deadline_;
     std::unique_ptr<PeerDial> dial_;
 };
 

@@ -5,7 +5,7 @@
 #include "base/text.hpp"
 #include "net/async_lookup.hpp"
 #include "net/peer_login.hpp"
-#include "net/peer_timer.hpp"
+#include "net/timer.hpp"
 #include "tls/endpoint.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -26,8 +26,9 @@ namespace asio = boost::asio;
 using asio::ip::tcp;
 using boost::system::error_code;
 constexpr int kResolveShare = 4;  // 1/n of the timeout is for the name lookup if there is another way to the server
-constexpr std::chrono::milliseconds kHeadStart{100};   // of each address over the next one
-constexpr std::chrono::milliseconds kLookAgain{1000};  // without an answer from any address, the name may have changed
+constexpr std::chrono::milliseconds kHeadStart{100};  // of each address over the next one
+constexpr std::chrono::milliseconds kResolveRetryDelay{
+    1000};  // without an answer from any address, the name may have changed
 
 /// When a local port is dialled on which nothing listens, the system may pick that same port as the source, and the
 /// socket connects to itself.
@@ -51,7 +52,7 @@ PeerWarning unreachable(ServerId server, const DialOutcome& outcome) {
 }
 
 struct PeerDial::Impl : std::enable_shared_from_this<Impl> {
-    struct Way {
+    struct Candidate {
         tcp::endpoint endpoint;
         std::string host;  // that has led to it
     };
@@ -70,20 +71,21 @@ struct PeerDial::Impl : std::enable_shared_from_this<Impl> {
     }
 
     void start() {
-        deadline.start(timeout, [this] { give_up(); });
+        deadline.start(timeout, [this] { fail(); });
         for (const auto& target : targets)
-            if (is_ip_address(target.host)) add_way(target, asio::ip::make_address(target.host));
+            if (is_ip_address(target.host)) add_candidate(target, asio::ip::make_address(target.host));
         look_up();
-        if (!ways.empty()) asio::post(io, [self = shared_from_this()] { self->try_next(); });
+        if (!candidates.empty()) asio::post(io, [self = shared_from_this()] { self->try_next(); });
     }
 
     void look_up() {
-        const bool has_way = !ways.empty() || std::ranges::any_of(targets, [this](const wire::Endpoint& target) {
-            return known.dialled_from.contains(target.host) || !dns::last_good_answer(target.host).empty();
-        });
+        const bool has_candidate =
+            !candidates.empty() || std::ranges::any_of(targets, [this](const wire::Endpoint& target) {
+                return known.dialled_from.contains(target.host) || !dns::last_good_answer(target.host).empty();
+            });
         for (const auto& target : targets) {
             if (is_ip_address(target.host) || !lookups.try_emplace(target, io).second) continue;
-            lookups.at(target).start({target.host, has_way ? timeout / kResolveShare : timeout},
+            lookups.at(target).start({target.host, has_candidate ? timeout / kResolveShare : timeout},
                                      [this, &target](const dns::Answer& answer) { on_resolved(target, answer); });
         }
     }
@@ -91,31 +93,32 @@ struct PeerDial::Impl : std::enable_shared_from_this<Impl> {
     void on_resolved(const wire::Endpoint& target, const dns::Answer& answer) {
         lookups.erase(target);
         if (answer.error) name_error = "the name " + target.host + " does not resolve: " + answer.message();
-        for (const auto& address : answer.addresses) add_way(target, address);
+        for (const auto& address : answer.addresses) add_candidate(target, address);
         if (known.dialled_from.contains(target.host))
-            add_way(target, asio::ip::make_address(known.dialled_from.at(target.host)));
+            add_candidate(target, asio::ip::make_address(known.dialled_from.at(target.host)));
         try_next();
     }
 
-    void add_way(const wire::Endpoint& target, const asio::ip::address& address) {
+    void add_candidate(const wire::Endpoint& target, const asio::ip::address& address) {
         const tcp::endpoint endpoint{address, target.port};
-        if (std::ranges::count(ways, endpoint, &Way::endpoint) == 0) ways.push_back({endpoint, target.host});
+        if (std::ranges::count(candidates, endpoint, &Candidate::endpoint) == 0)
+            candidates.push_back({endpoint, target.host});
     }
 
     /// The attempts that run go on.
     void try_next() {
         if (!done || connected) return;
-        if (failed == ways.size() && lookups.empty()) return give_up();
-        if (tried == ways.size()) return timer.start(kLookAgain, [this] { look_up(); });
-        const auto way = ways[tried++];
+        if (failed == candidates.size() && lookups.empty()) return fail();
+        if (tried == candidates.size()) return timer.start(kResolveRetryDelay, [this] { look_up(); });
+        const auto candidate = candidates[tried++];
         timer.start(kHeadStart, [this] { try_next(); });
         auto& socket = sockets.emplace_back(io);
-        socket.async_connect(way.endpoint, [self = shared_from_this(), way, &socket](error_code error) {
+        socket.async_connect(candidate.endpoint, [self = shared_from_this(), candidate, &socket](error_code error) {
             if (!self->done || self->connected) return;
             if (!error && connected_to_itself(socket)) error = asio::error::connection_refused;
-            if (error) return self->on_failure(way.endpoint, error);
-            self->host = way.host;
-            self->on_connected(way.endpoint, socket);
+            if (error) return self->on_failure(candidate.endpoint, error);
+            self->host = candidate.host;
+            self->on_connected(candidate.endpoint, socket);
         });
     }
 
@@ -136,10 +139,10 @@ struct PeerDial::Impl : std::enable_shared_from_this<Impl> {
                             .ipv6 = endpoint.protocol() == tcp::v6(),
                             .address = endpoint.address().to_string(),
                             .port = endpoint.port()};
-        tls.dials ? shake_hands(made) : log_in(made);
+        tls.dials ? start_handshake(made) : log_in(made);
     }
 
-    void shake_hands(const Accepted& made) {
+    void start_handshake(const Accepted& made) {
         tls.endpoint->connect(
             made.descriptor, host, timeout, [self = shared_from_this(), made](const tls::Handshake& handshake) {
                 asio::post(self->io, [self, made, handshake] { self->on_handshake(made, handshake); });
@@ -165,8 +168,9 @@ struct PeerDial::Impl : std::enable_shared_from_this<Impl> {
         login->log_in(host, hello);
     }
 
-    void give_up() {
-        if (last_error.empty()) last_error = ways.empty() ? name_error : text_of(ways.front().endpoint) + ": no answer";
+    void fail() {
+        if (last_error.empty())
+            last_error = candidates.empty() ? name_error : text_of(candidates.front().endpoint) + ": no answer";
         finish({.socket = {}, .refused = refused, .error = last_error});
     }
 
@@ -187,8 +191,8 @@ struct PeerDial::Impl : std::enable_shared_from_this<Impl> {
     }
 
     asio::io_context& io;
-    PeerTimer deadline;
-    PeerTimer timer;        // for each head start, then for the next lookup
+    Timer deadline;
+    Timer timer;            // for each head start, then for the next lookup
     KnownAddresses& known;  // not to be used after `done`: its owner may be gone
     const std::vector<wire::Endpoint> targets;
     const std::chrono::milliseconds timeout;
@@ -197,7 +201,7 @@ struct PeerDial::Impl : std::enable_shared_from_this<Impl> {
     const PeerLinksOptions* login_options = nullptr;
     std::string hello;
     std::unique_ptr<PeerLogin> login;
-    std::vector<Way> ways;
+    std::vector<Candidate> candidates;
     std::list<tcp::socket> sockets;                 // one for each way that was tried
     std::map<wire::Endpoint, AsyncLookup> lookups;  // that run
     std::size_t tried = 0;

@@ -6,7 +6,7 @@
 #include "base/text.hpp"
 #include "net/peer_dial.hpp"
 #include "net/peer_socket.hpp"
-#include "net/peer_timer.hpp"
+#include "net/timer.hpp"
 #include "tls/stream.hpp"
 #include "wire/election_packets.hpp"
 #include "wire/frame.hpp"
@@ -51,7 +51,7 @@ bool has_certificate(const Accepted& accepted) { return accepted.tls && !accepte
 }  // namespace
 
 struct PeerElection::Impl {
-    class Asking;
+    class CallbackRequest;
     class Peer;
     class Incoming;
 
@@ -59,7 +59,7 @@ struct PeerElection::Impl {
          PeerEvents& mesh_events, std::function<void()> ask_for_turn, std::function<bool()> is_reachable);
     ~Impl();
 
-    void follow_options();
+    void apply_options();
     Peer& peer_at(const PeerAddress& address);
     void admit(const wire::Hello& received, const std::string& from);
     [[nodiscard]] Peer* peer_for(const wire::Hello& received, const std::string& from);
@@ -84,16 +84,16 @@ struct PeerElection::Impl {
 
 /// Asks a server with a larger id to dial back. With TLS the connection must stay until that has happened: there may
 /// be unread input then, so that closing could cost the other server our hello.
-class PeerElection::Impl::Asking final : public PeerSocketEvents {
+class PeerElection::Impl::CallbackRequest final : public PeerSocketEvents {
 public:
-    Asking(const Impl& mesh, const Accepted& accepted) : socket_(mesh.io, accepted, *this) {
+    CallbackRequest(const Impl& mesh, const Accepted& accepted) : socket_(mesh.io, accepted, *this) {
         if (!mesh.logs_in()) socket_.send(mesh.hello);
         socket_.flush();
     }
 
 private:
     void on_bytes(std::string_view) override {}
-    void on_room() override {}
+    void on_writable() override {}
     void on_lost() override {}
 
     PeerSocket socket_;
@@ -144,20 +144,20 @@ private:
     void handle_input(std::string_view bytes);
 
     void on_bytes(std::string_view bytes) override { handle_input(bytes); }
-    void on_room() override { mesh_.schedule_turn(); }
+    void on_writable() override { mesh_.schedule_turn(); }
     void on_lost() override;
 
     Impl& mesh_;
     PeerAddress address_;
     const bool stranger_;
     const bool we_have_larger_id_;
-    std::unique_ptr<Asking> asking_;
+    std::unique_ptr<CallbackRequest> callback_request_;
     std::unique_ptr<PeerSocket> link_;
     bool verified_ = false;  // the peer has shown a certificate on link_
     Clock::time_point connected_at_;
     wire::FrameSplitter splitter_;
     std::unique_ptr<PeerDial> dial_;
-    PeerTimer pause_timer_;
+    Timer pause_timer_;
     milliseconds pause_;                       // before the next attempt; doubles with each one
     std::optional<std::string> next_message_;  // the newest message that is not sent yet
     std::string last_sent_;                    // empty: a posted frame has followed it
@@ -193,7 +193,7 @@ public:
 
 private:
     void on_bytes(std::string_view bytes) override;
-    void on_room() override {}
+    void on_writable() override {}
     void on_lost() override { mesh_.drop(*this); }
 
     Impl& mesh_;
@@ -202,7 +202,7 @@ private:
     const std::string from_;  // address and port
     const bool verified_;
     const std::shared_ptr<const tls::Stream> stranger_;
-    PeerTimer deadline_;
+    Timer deadline_;
     std::string bytes_;
 };
 
@@ -241,10 +241,10 @@ void PeerElection::Impl::Peer::on_dialled(const DialOutcome& outcome) {
         return report(false);
     }
     if (!we_have_larger_id_) {
-        auto asking = std::make_unique<Asking>(mesh_, accepted);
-        if (accepted.tls) asking_ = std::move(asking);
+        auto asking = std::make_unique<CallbackRequest>(mesh_, accepted);
+        if (accepted.tls) callback_request_ = std::move(asking);
         return pause_timer_.start(mesh_.options.callback_timeout,
-                                  [this] { asking_.reset(), connect(), report(false); });
+                                  [this] { callback_request_.reset(), connect(), report(false); });
     }
     link_ = std::make_unique<PeerSocket>(mesh_.io, accepted, *this);
     verified_ = has_certificate(accepted);
@@ -287,13 +287,13 @@ void PeerElection::Impl::Peer::note_address(const std::string& address) {
 
 void PeerElection::Impl::Peer::on_connected() {
     dial_.reset();
-    asking_.reset();
+    callback_request_.reset();
     pause_timer_.stop();
     call_back_due_ = false;
     connected_at_ = Clock::now();
     splitter_ = wire::FrameSplitter(mesh_.options.frame_bytes_max);
     drop_posted();
-    link_->watch_for_silence();
+    link_->enable_keep_alive();
     report(true);
 }
 
@@ -320,7 +320,7 @@ void PeerElection::Impl::Peer::handle_input(std::string_view bytes) {
     mesh_.schedule_turn();
     splitter_.feed(bytes);
     while (const auto frame = splitter_.next()) {
-        if (frame->empty()) return link_->break_off();
+        if (frame->empty()) return link_->disconnect();
         pause_ = mesh_.options.redial_min;
         if (stranger_) {
             mesh_.events.on_stranger_frame(address_.server, *frame);
@@ -328,7 +328,7 @@ void PeerElection::Impl::Peer::handle_input(std::string_view bytes) {
             mesh_.events.on_election_frame(address_.server, *frame);
         }
     }
-    if (splitter_.failed()) link_->break_off();
+    if (splitter_.failed()) link_->disconnect();
 }
 
 bool PeerElection::Impl::Peer::post(std::string_view payload) {
@@ -369,11 +369,11 @@ PeerElection::Impl::Impl(asio::io_context& io_context, const PeerLinksOptions& m
       events(mesh_events),
       schedule_turn(std::move(ask_for_turn)),
       reachable(std::move(is_reachable)) {
-    follow_options();
+    apply_options();
 }
 
 /// Servers that have left stay as guests.
-void PeerElection::Impl::follow_options() {
+void PeerElection::Impl::apply_options() {
     if (options.peers.size() > 1) strangers.clear();  // one that has become a member calls again
     for (const auto& address : options.peers) {
         const auto id = static_cast<std::int64_t>(address.server);
@@ -469,7 +469,7 @@ PeerElection::~PeerElection() = default;
 
 void PeerElection::accept(const Accepted& accepted) { impl_->accept(accepted); }
 
-void PeerElection::follow_options() { impl_->follow_options(); }
+void PeerElection::apply_options() { impl_->apply_options(); }
 
 void PeerElection::send(ServerId to, std::string_view payload) {
     ZABD_ASSERT(!payload.empty() && payload.size() <= impl_->options.frame_bytes_max);

@@ -22,7 +22,7 @@ public:
     /// Handles a connection that was accepted on the election port.
     void accept(const Accepted& accepted);
     /// The peers in the options have changed.
-    void follow_options();
+    void apply_options();
     void send(ServerId to, std::string_view payload);
     void flush();
     void offer(ServerId to, std::string_view payload);

@@ -58,11 +58,11 @@ struct PeerLinks::Impl : std::enable_shared_from_this<Impl> {
     void accept(const Accepted& accepted, PeerPort to) {
         const auto& tls = options.tls;
         if (tls.endpoint == nullptr) return check_login(accepted, to);
-        if (shaking_hands.size() == options.incoming_max) {  // else silent connections could keep all members out
-            ::shutdown(shaking_hands.front(), SHUT_RDWR);
-            shaking_hands.pop_front();
+        if (handshakes.size() == options.incoming_max) {  // else silent connections could keep all members out
+            ::shutdown(handshakes.front(), SHUT_RDWR);
+            handshakes.pop_front();
         }
-        shaking_hands.push_back(accepted.descriptor);
+        handshakes.push_back(accepted.descriptor);
         tls::HandshakeOptions wanted{.timeout = options.hello_timeout, .plain_too = tls.accepts_plain};
         tls.endpoint->accept(accepted.descriptor, std::move(wanted),
                              [weak = weak_from_this(), &io = io, accepted, to](const tls::Handshake& handshake) {
@@ -75,7 +75,7 @@ struct PeerLinks::Impl : std::enable_shared_from_this<Impl> {
     }
 
     void on_handshake(Accepted accepted, const tls::Handshake& handshake, PeerPort to) {
-        std::erase(shaking_hands, accepted.descriptor);
+        std::erase(handshakes, accepted.descriptor);
         accepted.tls = handshake.stream;
         const auto error = accepted.tls ? accepted.tls->host_mismatch(options.hosts()) : handshake.error;
         if (!error.empty()) warn(accepted, "TLS: " + printable(error));
@@ -124,7 +124,7 @@ struct PeerLinks::Impl : std::enable_shared_from_this<Impl> {
     PeerEvents& events;
     KnownAddresses known;
     bool turn_scheduled = false;
-    std::deque<int> shaking_hands;                 // sockets of incoming connections, oldest first
+    std::deque<int> handshakes;                    // sockets of incoming connections, oldest first
     std::list<std::unique_ptr<PeerLogin>> logins;  // of incoming connections, oldest first
     PeerElection election;
     PeerQuorum quorum;
@@ -137,15 +137,15 @@ PeerLinks::PeerLinks(boost::asio::io_context& io, PeerLinksOptions options, Peer
 
 PeerLinks::~PeerLinks() = default;
 
-Result<void> PeerLinks::listen() { return impl_->listeners.follow_options(); }
+Result<void> PeerLinks::listen() { return impl_->listeners.apply_options(); }
 
 void PeerLinks::set_peers(std::vector<PeerAddress> peers) {
     impl_->options.peers = std::move(peers);
-    impl_->election.follow_options();
-    (void)impl_->listeners.follow_options();  // obstacle() has the error
+    impl_->election.apply_options();
+    (void)impl_->listeners.apply_options();  // listen_error() has the error
 }
 
-std::string PeerLinks::obstacle() const { return impl_->listeners.obstacle(); }
+std::string PeerLinks::listen_error() const { return impl_->listeners.listen_error(); }
 
 void PeerLinks::send_election(ServerId to, std::string_view payload) { impl_->election.send(to, payload); }
 

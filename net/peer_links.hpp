@@ -160,7 +160,7 @@ public:
     /// because one that the others cannot reach must not take part in an election.
     Result<void> listen();
     /// Why it does not listen yet; empty: it does.
-    [[nodiscard]] std::string obstacle() const;
+    [[nodiscard]] std::string listen_error() const;
 
     /// The configuration has changed; this server is among `peers`. Connections stay. If our own address is another
     /// one, the server listens there, and tries again every second while that fails.

@@ -9,19 +9,19 @@
 namespace zabd::net {
 namespace {
 
-std::set<std::pair<PeerPort, wire::Endpoint>> places_in(const PeerLinksOptions& options) {
+std::set<std::pair<PeerPort, wire::Endpoint>> bindings_in(const PeerLinksOptions& options) {
     const auto own = std::ranges::find(options.peers, options.self, &PeerAddress::server);
     ZABD_ASSERT(own != options.peers.end());
-    std::set<std::pair<PeerPort, wire::Endpoint>> places;
+    std::set<std::pair<PeerPort, wire::Endpoint>> bindings;
     const auto add = [&](PeerPort port, const std::string& host, std::uint16_t number) {
-        places.insert({port, {options.listen_on_all ? std::string() : host, number}});
+        bindings.insert({port, {options.listen_on_all ? std::string() : host, number}});
     };
     for (const auto& [host, number] : own->election) add(PeerPort::kElection, host, number);
     for (const auto& [host, number] : own->quorum) {
         add(PeerPort::kQuorum, host, number);
         if (options.observer_port != 0) add(PeerPort::kObservers, host, options.observer_port);
     }
-    return places;
+    return bindings;
 }
 
 }  // namespace
@@ -30,10 +30,10 @@ PeerListeners::PeerListeners(boost::asio::io_context& io, const PeerLinksOptions
                              OnAccept on_accept)
     : io_(io), options_(options), events_(events), on_accept_(std::move(on_accept)), retry_(io) {}
 
-Result<void> PeerListeners::follow_options() {
-    const auto places = places_in(options_);
-    std::erase_if(sockets_, [&](const auto& entry) { return !places.contains(entry.first); });
-    for (const auto& place : places) sockets_.try_emplace(place);
+Result<void> PeerListeners::apply_options() {
+    const auto bindings = bindings_in(options_);
+    std::erase_if(sockets_, [&](const auto& entry) { return !bindings.contains(entry.first); });
+    for (const auto& binding : bindings) sockets_.try_emplace(binding);
     open_missing();
     for (const auto port : {PeerPort::kElection, PeerPort::kQuorum}) {
         const auto has_listener = [&](const auto& entry) { return entry.first.first == port && entry.second.listener; };
@@ -44,11 +44,11 @@ Result<void> PeerListeners::follow_options() {
 }
 
 void PeerListeners::open_missing() {
-    for (auto& [place, socket] : sockets_) {
+    for (auto& [binding, socket] : sockets_) {
         if (socket.listener) continue;
-        auto opened = Listener::open_patiently(
-            io_, place.second.host, place.second.port, -1,
-            [this, port = place.first](const Accepted& accepted) { on_accept_(port, accepted); });
+        auto opened = Listener::open_when_resolved(
+            io_, binding.second.host, binding.second.port, -1,
+            [this, port = binding.first](const Accepted& accepted) { on_accept_(port, accepted); });
         if (opened) {
             socket.listener = std::move(*opened);
         } else {
@@ -60,12 +60,12 @@ void PeerListeners::open_missing() {
 }
 
 void PeerListeners::warn_of_missing() {
-    for (const auto& [place, socket] : sockets_) {
-        if (socket.obstacle().empty() || !reachable()) continue;
-        const auto* what = place.first == PeerPort::kObservers ? "observerMasterPort: " : "";
+    for (const auto& [binding, socket] : sockets_) {
+        if (socket.listen_error().empty() || !reachable()) continue;
+        const auto* what = binding.first == PeerPort::kObservers ? "observerMasterPort: " : "";
         events_.on_peer_warning({.kind = PeerWarning::Kind::kCannotListen,
-                                 .about = host_port_text(place.second.host, place.second.port),
-                                 .text = what + socket.obstacle() + ". Going on without it, and trying again"});
+                                 .about = host_port_text(binding.second.host, binding.second.port),
+                                 .text = what + socket.listen_error() + ". Going on without it, and trying again"});
     }
 }
 
@@ -75,9 +75,9 @@ bool PeerListeners::lacks(PeerPort port) const {
                                 [&](const auto& entry) { return entry.first.first == port && entry.second.listens(); });
 }
 
-std::string PeerListeners::obstacle() const {
-    for (const auto& [place, socket] : sockets_)
-        if (lacks(place.first) && !socket.obstacle().empty()) return socket.obstacle();
+std::string PeerListeners::listen_error() const {
+    for (const auto& [binding, socket] : sockets_)
+        if (lacks(binding.first) && !socket.listen_error().empty()) return socket.listen_error();
     return {};
 }
 

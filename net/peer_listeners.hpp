@@ -9,7 +9,7 @@
 #include "base/result.hpp"
 #include "net/listener.hpp"
 #include "net/peer_links.hpp"
-#include "net/peer_timer.hpp"
+#include "net/timer.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -31,20 +31,20 @@ public:
 
     /// Listens where the options say, and nowhere else. Fails if a needed port can be opened on no address, and waits
     /// for no name either.
-    Result<void> follow_options();
+    Result<void> apply_options();
     /// The needed ports are open.
     [[nodiscard]] bool reachable() const { return !lacks(PeerPort::kElection) && !lacks(PeerPort::kQuorum); }
     /// Why they are not; empty: they are, or are being opened just now.
-    [[nodiscard]] std::string obstacle() const;
+    [[nodiscard]] std::string listen_error() const;
 
 private:
-    using Place = std::pair<PeerPort, wire::Endpoint>;
+    using Binding = std::pair<PeerPort, wire::Endpoint>;
     struct Socket {
         std::unique_ptr<Listener> listener;  // null: see `error`
         std::string error;
 
         [[nodiscard]] bool listens() const { return listener && listener->listens(); }
-        [[nodiscard]] const std::string& obstacle() const { return listener ? listener->obstacle() : error; }
+        [[nodiscard]] const std::string& listen_error() const { return listener ? listener->listen_error() : error; }
     };
 
     void open_missing();
@@ -55,8 +55,8 @@ private:
     const PeerLinksOptions& options_;
     PeerEvents& events_;
     OnAccept on_accept_;
-    std::map<Place, Socket> sockets_;
-    PeerTimer retry_;
+    std::map<Binding, Socket> sockets_;
+    Timer retry_;
 };
 
 }  // namespace zabd::net

@@ -11,7 +11,7 @@ namespace {
 using AuthStatus = wire::QuorumAuth::Status;
 constexpr std::size_t kLoginInputBytesMax = 1 << 20;
 /// A server that dials back without a login may have nothing to say before we have spoken.
-constexpr std::chrono::milliseconds kLoginBeginsWithin{500};
+constexpr std::chrono::milliseconds kLoginStartTimeout{500};
 
 }  // namespace
 
@@ -24,10 +24,10 @@ PeerLogin::PeerLogin(boost::asio::io_context& io, const PeerLinksOptions& option
       done_(std::move(done)) {
     connection_.descriptor = Descriptor::duplicate_of(connection.descriptor).release();
     socket_.emplace(io, connection_, *this);
-    wait_at_most(options.hello_timeout);
+    set_deadline(options.hello_timeout);
 }
 
-void PeerLogin::wait_at_most(std::chrono::milliseconds time) {
+void PeerLogin::set_deadline(std::chrono::milliseconds time) {
     deadline_.start(time, [this] { exchange_ ? fail("the login takes too long") : handle_without_login(); });
 }
 
@@ -61,7 +61,7 @@ void PeerLogin::handle_input() {
         awaits_hello_ = false;
         connection_.unread = input_.substr(0, hello.bytes);
         input_.erase(0, hello.bytes);
-        if (!options_.sasl.required) wait_at_most(kLoginBeginsWithin);
+        if (!options_.sasl.required) set_deadline(kLoginStartTimeout);
     }
     using enum wire::QuorumAuthOutcome::Kind;
     auto next = wire::decode_quorum_auth(input_);
@@ -72,7 +72,7 @@ void PeerLogin::handle_input() {
     if (dialled_) return handle_answer(next.packet);
     if (!exchange_) {
         exchange_ = sasl::server_exchange(*options_.sasl.check);
-        wait_at_most(options_.hello_timeout);
+        set_deadline(options_.hello_timeout);
     }
     step(std::move(next.packet.token));
 }
@@ -83,8 +83,8 @@ void PeerLogin::handle_without_login() {
 
 void PeerLogin::handle_answer(const wire::QuorumAuth& packet) {
     admitted_ = packet.status == AuthStatus::kSuccess;
-    if (convinced_ && admitted_) return succeed();
-    if (convinced_ || packet.status == AuthStatus::kError) return fail("it refuses our login: its log says why");
+    if (peer_verified_ && admitted_) return succeed();
+    if (peer_verified_ || packet.status == AuthStatus::kError) return fail("it refuses our login: its log says why");
     step(packet.token);
 }
 
@@ -93,19 +93,19 @@ void PeerLogin::step(std::string token) {
     auto* worker = dialled_ ? options_.sasl.login_worker : options_.sasl.check_worker;
     worker->step(exchange_, std::move(token), [this](const Result<sasl::Step>& step) {
         stepping_ = false;
-        dialled_ ? on_own_step(step) : on_checked_step(step);
+        dialled_ ? on_client_step(step) : on_server_step(step);
     });
 }
 
-void PeerLogin::on_own_step(const Result<sasl::Step>& step) {
+void PeerLogin::on_client_step(const Result<sasl::Step>& step) {
     if (!step) return fail(printable(step.error().where));
-    convinced_ = step->done;
-    if (admitted_) return convinced_ ? succeed() : fail("it has not proved who it is");
+    peer_verified_ = step->done;
+    if (admitted_) return peer_verified_ ? succeed() : fail("it has not proved who it is");
     send({.token = step->token});
     handle_input();
 }
 
-void PeerLogin::on_checked_step(const Result<sasl::Step>& step) {
+void PeerLogin::on_server_step(const Result<sasl::Step>& step) {
     if (step && !step->done) return send({.token = step->token}), handle_input();
     if (step && sasl::is_member(*step, options_.hosts())) return send({AuthStatus::kSuccess, step->token}), succeed();
     send({.status = AuthStatus::kError});

@@ -9,8 +9,8 @@
 #include "net/descriptor.hpp"
 #include "net/peer_links.hpp"
 #include "net/peer_socket.hpp"
-#include "net/peer_timer.hpp"
 #include "net/sasl_worker.hpp"
+#include "net/timer.hpp"
 #include "wire/quorum_auth.hpp"
 
 #include <functional>
@@ -35,16 +35,16 @@ public:
 
 private:
     void on_bytes(std::string_view bytes) override;
-    void on_room() override {}
+    void on_writable() override {}
     void on_lost() override;
 
-    void wait_at_most(std::chrono::milliseconds time);
+    void set_deadline(std::chrono::milliseconds time);
     void handle_input();
     void handle_without_login();
     void handle_answer(const wire::QuorumAuth& packet);
     void step(std::string token);
-    void on_own_step(const Result<sasl::Step>& step);
-    void on_checked_step(const Result<sasl::Step>& step);
+    void on_client_step(const Result<sasl::Step>& step);
+    void on_server_step(const Result<sasl::Step>& step);
     void send(const wire::QuorumAuth& packet);
     void succeed();
     void fail(std::string why);
@@ -53,15 +53,15 @@ private:
     Accepted connection_;
     Descriptor descriptor_;
     std::optional<PeerSocket> socket_;  // on a duplicate of it
-    PeerTimer deadline_;
+    Timer deadline_;
     OnDone done_;
     std::shared_ptr<sasl::Exchange> exchange_;  // null: no login has begun
     std::string input_;
     bool dialled_ = false;
     bool awaits_hello_ = false;
     bool stepping_ = false;
-    bool convinced_ = false;  // dialled: the peer has proved that it knows our password or its key
-    bool admitted_ = false;   // dialled: the peer has reported success
+    bool peer_verified_ = false;  // dialled: the peer has proved that it knows our password or its key
+    bool admitted_ = false;       // dialled: the peer has reported success
 };
 
 }  // namespace zabd::net

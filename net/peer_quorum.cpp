@@ -3,7 +3,7 @@
 #include "base/assert.hpp"
 #include "net/peer_dial.hpp"
 #include "net/peer_socket.hpp"
-#include "net/peer_timer.hpp"
+#include "net/timer.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <unistd.h>
@@ -50,7 +50,7 @@ struct PeerQuorum::Impl {
     LinkId link_to_leader = LinkId::kNone;
     int attempts = 0;
     std::unique_ptr<PeerDial> dialling;
-    PeerTimer retry_timer;
+    Timer retry_timer;
 };
 
 class PeerQuorum::Impl::Link final : public PeerSocketEvents {
@@ -76,7 +76,9 @@ public:
     [[nodiscard]] bool encrypted() const { return encrypted_; }
     [[nodiscard]] std::size_t queued_bytes() const { return socket_.waiting_bytes() + after_stream_.size(); }
     /// pump() has something to do.
-    [[nodiscard]] bool wants_turn() const { return socket_.open() && stream_ && !stream_->later && little_waits(); }
+    [[nodiscard]] bool wants_turn() const {
+        return socket_.open() && stream_ && !stream_->later && below_low_watermark();
+    }
 
 private:
     struct Stream {
@@ -85,14 +87,14 @@ private:
         bool later = false;
     };
 
-    [[nodiscard]] bool little_waits() const { return socket_.waiting_bytes() < quorum_.options.relieved_bytes; }
+    [[nodiscard]] bool below_low_watermark() const { return socket_.waiting_bytes() < quorum_.options.relieved_bytes; }
     std::function<void()> end_stream();
 
     void on_bytes(std::string_view bytes) override {
         quorum_.schedule_turn();
         quorum_.events.on_peer_bytes(id_, bytes);
     }
-    void on_room() override { quorum_.schedule_turn(); }
+    void on_writable() override { quorum_.schedule_turn(); }
     void on_lost() override;
 
     Impl& quorum_;
@@ -108,7 +110,7 @@ private:
 };
 
 void PeerQuorum::Impl::Link::send(std::string_view bytes) {
-    if (queued_bytes() > quorum_.options.outbox_bytes_max) return socket_.break_off();
+    if (queued_bytes() > quorum_.options.outbox_bytes_max) return socket_.disconnect();
     if (stream_) {
         after_stream_.append(bytes);
     } else {
@@ -137,7 +139,7 @@ std::function<void()> PeerQuorum::Impl::Link::pump() {
             case StreamPull::kChunk: socket_.send(chunk_); break;
             case StreamPull::kLater: stream_->later = true; break;
             case StreamPull::kEnd: return end_stream();
-            case StreamPull::kBroken: stream_.reset(), socket_.break_off(); break;
+            case StreamPull::kBroken: stream_.reset(), socket_.disconnect(); break;
         }
     }
     return {};

@@ -75,7 +75,7 @@ struct PeerSocket::Impl : std::enable_shared_from_this<Impl> {
             if (!self->open) return;
             if (error) return self->lose();
             self->flush();
-            if (self->open) self->events->on_room();
+            if (self->open) self->events->on_writable();
         });
     }
 
@@ -120,7 +120,7 @@ PeerSocket::~PeerSocket() {
 
 void PeerSocket::set_events(PeerSocketEvents& events) { impl_->events = &events; }
 
-void PeerSocket::watch_for_silence() {
+void PeerSocket::enable_keep_alive() {
     const int descriptor = impl_->socket.tcp().native_handle();
     set(descriptor, SOL_SOCKET, SO_KEEPALIVE, 1);
     set(descriptor, IPPROTO_TCP, TCP_KEEPIDLE, 2);
@@ -144,6 +144,6 @@ std::size_t PeerSocket::waiting_bytes() const { return impl_->outbox.size(); }
 
 bool PeerSocket::open() const { return impl_->open; }
 
-void PeerSocket::break_off() { impl_->lose(); }
+void PeerSocket::disconnect() { impl_->lose(); }
 
 }  // namespace zabd::net

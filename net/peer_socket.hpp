@@ -18,8 +18,8 @@ public:
     /// The view is valid during the call.
     virtual void on_bytes(std::string_view bytes) = 0;
     /// The socket was writable again and queued bytes were written.
-    virtual void on_room() = 0;
-    /// The peer closed the connection, the connection broke, or break_off() was called.
+    virtual void on_writable() = 0;
+    /// The peer closed the connection, the connection broke, or disconnect() was called.
     virtual void on_lost() = 0;
 
 protected:
@@ -36,7 +36,7 @@ public:
     /// Sends further events to this object instead.
     void set_events(PeerSocketEvents& events);
     /// Turns on TCP keep-alive, so that a peer that vanished without closing is detected within a few seconds.
-    void watch_for_silence();
+    void enable_keep_alive();
 
     /// While held, nothing more is read, so the peer has to wait and its close is not noticed.
     void hold_input(bool held);
@@ -48,7 +48,7 @@ public:
     /// False: the connection is lost, and on_lost() was called or will be.
     [[nodiscard]] bool open() const;
     /// Closes the connection; on_lost() follows.
-    void break_off();
+    void disconnect();
 
 private:
     struct Impl;

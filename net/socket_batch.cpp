@@ -33,8 +33,8 @@ ssize_t call(const SocketBatch::Write& write) {
 
 }  // namespace
 
-SocketBatch::SocketBatch(Way wanted) {
-    if (wanted != Way::kIoUring) return;
+SocketBatch::SocketBatch(Backend wanted) {
+    if (wanted != Backend::kIoUring) return;
     auto ring = std::make_unique<io_uring>();
     if (io_uring_queue_init(kTransfersMax, ring.get(), IORING_SETUP_SUBMIT_ALL) == 0) ring_.reset(ring.release());
 }

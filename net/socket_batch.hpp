@@ -28,10 +28,10 @@ public:
     using Read = Transfer<char>;
     using Write = Transfer<const char>;
 
-    enum class Way { kIoUring, kSystemCalls };
+    enum class Backend { kIoUring, kSystemCalls };
     /// Takes kSystemCalls if the kernel refuses io_uring.
-    explicit SocketBatch(Way wanted);
-    [[nodiscard]] Way way() const { return ring_ ? Way::kIoUring : Way::kSystemCalls; }
+    explicit SocketBatch(Backend wanted);
+    [[nodiscard]] Backend backend() const { return ring_ ? Backend::kIoUring : Backend::kSystemCalls; }
 
     /// At most kTransfersMax, each on another socket. Sets their results.
     void run(std::span<Read> reads);

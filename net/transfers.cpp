@@ -52,12 +52,12 @@ void note_plain_read(Transfer& transfer, const SocketBatch::Read& read, std::spa
 
 }  // namespace
 
-void Transfers::add(const Transfer& transfer) {
+void TransferBatch::add(const Transfer& transfer) {
     ZABD_ASSERT(transfers_.size() < kMax);
     transfers_.push_back(transfer);
 }
 
-void Transfers::run() {
+void TransferBatch::run() {
     const std::size_t reads = std::ranges::count_if(transfers_, &Transfer::read_bytes_max);
     // No power of two, or all reads would begin in the same cache set.
     const auto share = buffer_->size() / std::bit_ceil(reads) - kCacheLineBytes;
@@ -70,7 +70,7 @@ void Transfers::run() {
     }
 }
 
-void Transfers::write(std::span<Transfer> group) {
+void TransferBatch::write(std::span<Transfer> group) {
     SocketGroup<SocketBatch::Write> writes;
     for (const auto& transfer : group)
         if (!transfer.output.empty() && transfer.plain_descriptor >= 0)
@@ -84,7 +84,7 @@ void Transfers::write(std::span<Transfer> group) {
     }
 }
 
-void Transfers::read(std::span<Transfer> group, std::size_t share, std::span<char>& buffer) {
+void TransferBatch::read(std::span<Transfer> group, std::size_t share, std::span<char>& buffer) {
     SocketGroup<SocketBatch::Read> reads;
     const auto bytes_max = [share](const Transfer& transfer) { return std::min(share, transfer.read_bytes_max); };
     for (auto rest = buffer; const auto& transfer : group) {

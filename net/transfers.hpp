@@ -20,7 +20,7 @@ namespace zabd::net {
 /// A write to a socket, a read from it, or both.
 struct Transfer {
     enum class Outcome : std::uint8_t {
-        kNotAsked,
+        kNotRequested,
         kReady,    // the socket may have more input, or room for more output
         kBlocked,  // it has not, and epoll will report when that changes
         kEnd,      // of the input
@@ -32,17 +32,17 @@ struct Transfer {
     std::size_t read_bytes_max = 0;  // 0: no read
     int plain_descriptor = -1;       // of the stream, unless it is encrypted
 
-    Outcome write = Outcome::kNotAsked;
-    Outcome read = Outcome::kNotAsked;
+    Outcome write = Outcome::kNotRequested;
+    Outcome read = Outcome::kNotRequested;
     std::size_t written_bytes = 0;
     std::string_view input{};  // valid until Transfers::clear()
 };
 
-class Transfers {
+class TransferBatch {
 public:
     static constexpr std::size_t kMax = 128;
 
-    explicit Transfers(SocketBatch::Way way) : sockets_(way) {}
+    explicit TransferBatch(SocketBatch::Backend backend) : sockets_(backend) {}
 
     /// At most kMax, each on another socket.
     void add(const Transfer& transfer);
@@ -54,7 +54,7 @@ public:
         return {transfers_[index].input.begin(), transfers_.back().input.end()};
     }
     void clear() { transfers_.clear(); }
-    [[nodiscard]] SocketBatch::Way way() const { return sockets_.way(); }
+    [[nodiscard]] SocketBatch::Backend backend() const { return sockets_.backend(); }
 
 private:
     using Buffer = std::array<char, 1 << 20>;

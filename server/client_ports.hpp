@@ -4,7 +4,7 @@
 // Threads   the core thread only.
 #pragma once
 
-#include "net/connection.hpp"
+#include "net/client_server.hpp"
 #include "server/config/listeners.hpp"
 #include "server/monitor/rate_limited_log.hpp"
 

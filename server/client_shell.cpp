@@ -49,7 +49,7 @@ void ClientShell::add_stats(ServerStats& stats) const {
     stats.words_received = words_received_;
     stats.words_sent = words_sent_;
     stats.bytes_received = bytes_received_;
-    const auto counts = server_->figures();
+    const auto counts = server_->stats();
     stats.connections_rejected = counts.rejected;
     stats.connections_expired = counts.expired;
     stats.connections_full = counts.full;

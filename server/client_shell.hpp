@@ -8,7 +8,7 @@
 #pragma once
 
 #include "core/core.hpp"
-#include "net/connection.hpp"
+#include "net/client_server.hpp"
 #include "server/core_driver.hpp"
 #include "server/core_feed.hpp"
 #include "server/monitor/event_log.hpp"

@@ -4,7 +4,7 @@
 // Threads   MemoryShell is for the core thread only.
 #pragma once
 
-#include "net/connection.hpp"
+#include "net/client_server.hpp"
 #include "server/config/budgets.hpp"
 #include "server/core_driver.hpp"
 #include "server/memory_account.hpp"

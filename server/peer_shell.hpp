@@ -48,7 +48,7 @@ public:
     /// Writes queued bytes now instead of at the end of the turn.
     void flush();
     /// Why the other members cannot connect to this one yet; empty: they can.
-    [[nodiscard]] std::string obstacle() const { return links_ ? links_->obstacle() : std::string(); }
+    [[nodiscard]] std::string obstacle() const { return links_ ? links_->listen_error() : std::string(); }
     /// What lately kept this server from reaching others, in parentheses after a space; empty: nothing.
     [[nodiscard]] std::string obstacles() const;
     void execute(const core::DialLeader& output);

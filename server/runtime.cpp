@@ -2,7 +2,7 @@
 
 #include "base/text.hpp"
 #include "dns/lookup.hpp"
-#include "net/connection.hpp"
+#include "net/client_server.hpp"
 #include "server/client_ports.hpp"
 #include "server/client_shell.hpp"
 #include "server/config/derived_options.hpp"
@@ -325,14 +325,14 @@ void Runtime::Impl::join_ensemble() {
 void Runtime::Impl::warn_of_own_name() {
     for (const auto& warning : loopback_name_warnings(config_))
         if (name_warnings_.insert(warning).second) spdlog::warn("{}", warning);
-    for (const auto& obstacle : {clients_.server().obstacle(), peers_ ? peers_->obstacle() : std::string()}) {
+    for (const auto& obstacle : {clients_.server().listen_error(), peers_ ? peers_->obstacle() : std::string()}) {
         if (obstacle.empty()) continue;
         warnings_.warn(LogTopic::kOwnName, "", [&] { return obstacle + ". This member joins when that has changed"; });
     }
 }
 
 HealthShell::ClosedPorts Runtime::Impl::closed_ports() {
-    return {.for_clients = client_ports_.lacks_port() || !clients_.server().obstacle().empty(),
+    return {.for_clients = client_ports_.lacks_port() || !clients_.server().listen_error().empty(),
             .for_members = peers_ && !peers_->obstacle().empty()};
 }
 

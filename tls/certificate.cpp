@@ -10,7 +10,7 @@
 
 namespace zabd::tls {
 
-std::chrono::sys_seconds end_of(const X509* certificate) {
+std::chrono::sys_seconds expiry_of(const X509* certificate) {
     std::tm time{};
     ::ASN1_TIME_to_tm(::X509_get0_notAfter(certificate), &time);
     return std::chrono::sys_seconds(std::chrono::seconds(::timegm(&time)));

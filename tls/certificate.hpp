@@ -9,7 +9,7 @@
 
 namespace zabd::tls {
 
-[[nodiscard]] std::chrono::sys_seconds end_of(const X509* certificate);
+[[nodiscard]] std::chrono::sys_seconds expiry_of(const X509* certificate);
 [[nodiscard]] bool is_valid_now(const X509* certificate);
 /// `host`: a name or an address.
 [[nodiscard]] bool is_for_host(X509* certificate, const std::string& host);

@@ -27,7 +27,7 @@ std::unexpected<Error> refused(const std::string& why) { return failure(ErrorKin
 
 /// A connection keeps one identity for each type of key, the last one, and shows what its peer can verify. False: OpenSSL
 /// takes none of them, such as a key that is too short.
-bool show(SSL* connection, std::span<const Identity> identities, Use use) {
+bool install_identities(SSL* connection, std::span<const Identity> identities, Use use) {
     bool any = false;
     for (const auto* identity : best_identities(identities, use)) {
         bool done =
@@ -42,7 +42,7 @@ bool show(SSL* connection, std::span<const Identity> identities, Use use) {
 /// In each handshake, because certificates begin and end while the files stay the same.
 int choose_identity(SSL* connection, void* identities) {
     const auto use = ::SSL_is_server(connection) == 1 ? Use::kAsServer : Use::kAsClient;
-    const bool shown = show(connection, *static_cast<const std::vector<Identity>*>(identities), use);
+    const bool shown = install_identities(connection, *static_cast<const std::vector<Identity>*>(identities), use);
     if (shown) ::ERR_clear_error();
     return shown ? 1 : 0;
 }
@@ -170,8 +170,8 @@ int verify_chain(X509_STORE_CTX* check, void* revocation) {
 
 }  // namespace
 
-std::string state_of_files(const Options& options) {
-    return state_of(options.key_store) + state_of(options.trust_store);
+std::string fingerprint_of_files(const Options& options) {
+    return fingerprint_of(options.key_store) + fingerprint_of(options.trust_store);
 }
 
 Context::Context(Options options)
@@ -223,15 +223,15 @@ bool Context::accepts(SSL* connection, X509* certificate, STACK_OF(X509) * chain
     return checked.has_value();
 }
 
-ChainEnd Context::chain_end() const {
+ChainExpiry Context::chain_expiry() const {
     if (identities_.empty()) return {};
-    const auto end_for = [&](Use use) {
-        return chain_ends_[static_cast<std::size_t>(best_identities(identities_, use).back() - identities_.data())];
+    const auto expiry_for = [&](Use use) {
+        return chain_expiries_[static_cast<std::size_t>(best_identities(identities_, use).back() - identities_.data())];
     };
-    return std::ranges::min({end_for(Use::kAsServer), end_for(Use::kAsClient)}, {}, &ChainEnd::time);
+    return std::ranges::min({expiry_for(Use::kAsServer), expiry_for(Use::kAsClient)}, {}, &ChainExpiry::time);
 }
 
-std::chrono::sys_seconds Context::expires() const { return chain_end().time; }
+std::chrono::sys_seconds Context::expires() const { return chain_expiry().time; }
 
 Result<void> Context::load_stores() {
     if (!options_.key_store.location.empty()) {
@@ -239,14 +239,15 @@ Result<void> Context::load_stores() {
         if (!identities) return std::unexpected(identities.error());
         identities_ = std::move(*identities);
         const Owned<SSL, SSL_free> trial(::SSL_new(get()));
-        if (!show(trial.get(), identities_, Use::kAsServer))
+        if (!install_identities(trial.get(), identities_, Use::kAsServer))
             return refused("the certificate cannot be used: " + openssl_error());
         ::SSL_CTX_set_cert_cb(get(), choose_identity, &identities_);
     }
     if (options_.trusts_system) ::SSL_CTX_set_default_verify_paths(get());
     auto trusted = options_.trust_store.location.empty() ? Result<Trusted>() : load_trusted(options_.trust_store);
     if (!trusted) return std::unexpected(trusted.error());
-    for (const auto& identity : identities_) chain_ends_.push_back(end_of_chain(identity, trusted->certificates));
+    for (const auto& identity : identities_)
+        chain_expiries_.push_back(expiry_of_chain(identity, trusted->certificates));
     if (trusted->certificates.empty()) return {};
     trust(get(), trusted->certificates);
     for (const auto& authority : trusted->left_out) untrusted_.push_back(subject_of(authority.get()));

@@ -23,11 +23,11 @@ namespace zabd::tls {
 class Revocation;
 class TicketCache;
 class TicketKeys;
-struct ChainEnd;
+struct ChainExpiry;
 struct Identity;
 
 /// Changes whenever a file that the options name is replaced.
-[[nodiscard]] std::string state_of_files(const Options& options);
+[[nodiscard]] std::string fingerprint_of_files(const Options& options);
 
 /// See resumption.hpp. By default all handshakes are full.
 struct Resumption {
@@ -45,7 +45,7 @@ public:
     [[nodiscard]] ssl_ctx_st* get() const { return context_.get(); }
     [[nodiscard]] const Options& options() const { return options_; }
     /// Of the own certificate that is shown now, with its authorities; the farthest future without one.
-    [[nodiscard]] ChainEnd chain_end() const;
+    [[nodiscard]] ChainExpiry chain_expiry() const;
     [[nodiscard]] std::chrono::sys_seconds expires() const;
     /// The subjects of authorities that the trust store has, but not as trusted entries.
     [[nodiscard]] const std::vector<std::string>& untrusted() const { return untrusted_; }
@@ -67,7 +67,7 @@ private:
     std::shared_ptr<TicketKeys> ticket_keys_;
     std::unique_ptr<TicketCache> ticket_cache_;
     std::vector<Identity> identities_;
-    std::vector<ChainEnd> chain_ends_;  // one for each identity
+    std::vector<ChainExpiry> chain_expiries_;  // one for each identity
     std::vector<std::string> untrusted_;
 };
 

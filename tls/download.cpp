@@ -31,7 +31,7 @@ constexpr std::size_t kBodyBytesMax = 32 << 20;
 void free_text(char* text) { OPENSSL_free(text); }
 void close_http(OSSL_HTTP_REQ_CTX* connection) { ::OSSL_HTTP_close(connection, 1); }
 
-struct WebAnswer {
+struct HttpResponse {
     std::string body{};
     std::string redirect{};  // where to ask instead
 };
@@ -82,7 +82,7 @@ Result<Bio> connect_directly(const char* host, std::uint16_t port, std::time_t d
     return failure(ErrorKind::kIo, why);
 }
 
-Result<WebAnswer> ask_once(const std::string& url, const std::string& ocsp_request, std::time_t deadline) {
+Result<HttpResponse> request_once(const std::string& url, const std::string& ocsp_request, std::time_t deadline) {
     char *host = nullptr, *port = nullptr, *path = nullptr, *redirect = nullptr;
     int https = 0, number = 0;
     const int parsed =
@@ -100,9 +100,9 @@ Result<WebAnswer> ask_once(const std::string& url, const std::string& ocsp_reque
                                                               request ? "application/ocsp-request" : nullptr,
                                                               request.get(), nullptr, 0, kBodyBytesMax, -1, 0) == 1;
     const Bio answer(asked ? ::OSSL_HTTP_exchange(connection.get(), &redirect) : nullptr);
-    if (const Owned<char, free_text> owned_redirect{redirect}) return WebAnswer{.redirect = redirect};
+    if (const Owned<char, free_text> owned_redirect{redirect}) return HttpResponse{.redirect = redirect};
     if (!answer) return failure(ErrorKind::kIo, url + " does not answer: " + openssl_error());
-    return WebAnswer{.body = body_in(answer.get(), deadline)};
+    return HttpResponse{.body = body_in(answer.get(), deadline)};
 }
 
 /// A redirect may name a whole address, a path, or a name in the same folder.
@@ -119,7 +119,7 @@ std::string resolved(const std::string& url, const std::string& redirect) {
 Result<std::string> download(std::string url, const std::string& ocsp_request) {
     const auto deadline = std::time(nullptr) + kDownloadSeconds;
     for (int redirects = 0; redirects <= kRedirectsMax && std::time(nullptr) <= deadline; ++redirects) {
-        auto answer = ask_once(url, ocsp_request, deadline);
+        auto answer = request_once(url, ocsp_request, deadline);
         if (!answer) return std::unexpected(answer.error());
         if (answer->redirect.empty()) return std::move(answer->body);
         url = resolved(url, answer->redirect);

@@ -64,15 +64,15 @@ private:
 class Endpoint::Impl {
 public:
     Impl(EndpointOptions options, std::shared_ptr<TicketKeys> keys, std::shared_ptr<const Context> context,
-         std::string state)
+         std::string fingerprint)
         : options_(std::move(options)),
           ticket_keys_(std::move(keys)),
           context_(std::move(context)),
-          state_(std::move(state)) {
+          fingerprint_(std::move(fingerprint)) {
         for (unsigned i = 0; i < options_.threads; ++i) workers_.emplace_back(options_.niceness);
         next_ = workers_.begin();
-        look_timer_.emplace(workers_.front().io());
-        asio::post(workers_.front().io(), [this] { look_later(); });
+        reload_timer_.emplace(workers_.front().io());
+        asio::post(workers_.front().io(), [this] { schedule_reload(); });
     }
     Impl(const Impl&) = delete;
     Impl& operator=(const Impl&) = delete;
@@ -93,7 +93,7 @@ public:
             if (handshake.stream) ++(handshake.stream->resumed() ? handshakes_resumed_ : handshakes_full_);
             done(std::move(handshake));
         };
-        auto handshaking = std::make_shared<Handshaking>(io, queue, duplicate, socket, std::move(counted));
+        auto handshaking = std::make_shared<AsyncHandshake>(io, queue, duplicate, socket, std::move(counted));
         asio::post(io, [handshaking = std::move(handshaking), context = context_, side, options = std::move(options)] {
             handshaking->begin(context, side, options);
         });
@@ -112,14 +112,14 @@ public:
     }
 
 private:
-    void look_later() {
-        warn_of_end();
+    void schedule_reload() {
+        warn_of_expiry();
         if (ticket_keys_) ticket_keys_->rotate();
-        look_timer_->expires_after(options_.look_every);
-        look_timer_->async_wait([this](const error_code& error) {
+        reload_timer_->expires_after(options_.reload_interval);
+        reload_timer_->async_wait([this](const error_code& error) {
             if (error) return;
-            if (options_.tls.reloads) look();
-            look_later();
+            if (options_.tls.reloads) reload_if_changed();
+            schedule_reload();
         });
     }
 
@@ -131,24 +131,24 @@ private:
         return context;
     }
 
-    void look() {
-        const auto state = state_of_files(options_.tls);
-        if (state == state_) return;
+    void reload_if_changed() {
+        const auto fingerprint = fingerprint_of_files(options_.tls);
+        if (fingerprint == fingerprint_) return;
         auto context = open_tested();
         if (!context) {  // the files may be half written, or not valid yet: look again, but complain once
-            if (std::exchange(state_refused_, state) != state)
+            if (std::exchange(fingerprint_refused_, fingerprint) != fingerprint)
                 options_.on_warning("new certificates are not used: " + context.error().where);
             return;
         }
-        state_ = state;
+        fingerprint_ = fingerprint;
         warned_ = {};
         const std::lock_guard lock(mutex_);
         context_ = std::move(*context);
     }
 
-    void warn_of_end() {
+    void warn_of_expiry() {
         const auto now = std::chrono::time_point_cast<std::chrono::seconds>(system_clock::now());
-        const auto [end, authority] = context_->chain_end();
+        const auto [end, authority] = context_->chain_expiry();
         if (end - now > kExpiresSoon || now - warned_ < kWarnEvery) return;
         warned_ = now;
         const auto hours = std::chrono::duration_cast<std::chrono::hours>(end - now).count();
@@ -165,13 +165,13 @@ private:
     std::shared_ptr<const Context> context_;  // for new connections. The first worker sets it, and reads it freely
     // Only for the first worker:
     Purpose purpose_;
-    std::string state_;
-    std::string state_refused_;
+    std::string fingerprint_;
+    std::string fingerprint_refused_;
     std::chrono::sys_seconds warned_{};
 
     std::list<Worker> workers_;
     std::list<Worker>::iterator next_;
-    std::optional<asio::steady_timer> look_timer_;
+    std::optional<asio::steady_timer> reload_timer_;
 };
 
 Result<void> check(const Options& options) {
@@ -189,12 +189,12 @@ Endpoint::~Endpoint() = default;
 
 Result<std::unique_ptr<Endpoint>> Endpoint::open(EndpointOptions options) {
     ZABD_ASSERT(options.threads > 0);
-    auto state = state_of_files(options.tls);
+    auto fingerprint = fingerprint_of_files(options.tls);
     auto keys = options.ticket_lifetime.count() == 0 ? nullptr : std::make_shared<TicketKeys>(options.ticket_lifetime);
     auto context = Context::open(options.tls, {.keys = keys});
     if (!context) return std::unexpected(context.error());
     return std::unique_ptr<Endpoint>(new Endpoint(
-        std::make_unique<Impl>(std::move(options), std::move(keys), std::move(*context), std::move(state))));
+        std::make_unique<Impl>(std::move(options), std::move(keys), std::move(*context), std::move(fingerprint))));
 }
 
 void Endpoint::accept(int socket, HandshakeOptions options, OnDone done) {

@@ -48,7 +48,7 @@ struct EndpointOptions {
     std::chrono::seconds ticket_lifetime{0};  // 0: no session resumption
     unsigned threads = 1;
     int niceness = 0;  // of the threads, as in nice(1)
-    std::chrono::milliseconds look_every{5'000};
+    std::chrono::milliseconds reload_interval{5'000};
     /// Something about the certificates that an operator must know. Called on a thread of the endpoint.
     std::function<void(const std::string& text)> on_warning = [](const std::string&) {};
 };

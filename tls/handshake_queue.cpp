@@ -15,14 +15,14 @@ HandshakeQueue::Ticket HandshakeQueue::enter(std::function<void()> begin) {
 
 void HandshakeQueue::leave(Ticket ticket) {
     waiting_.erase(ticket);
-    places_.erase(ticket);
+    slots_.erase(ticket);
     admit();
 }
 
 void HandshakeQueue::admit() {
-    if (waiting_.empty() || places_.size() == kPlaces) return;
+    if (waiting_.empty() || slots_.size() == kSlots) return;
     const auto newest = waiting_.extract(std::prev(waiting_.end()));
-    auto& timer = places_.try_emplace(newest.key(), io_, kPlaceTime).first->second;
+    auto& timer = slots_.try_emplace(newest.key(), io_, kSlotTimeout).first->second;
     timer.async_wait([this, ticket = newest.key()](const boost::system::error_code& error) {
         if (!error) leave(ticket);
     });

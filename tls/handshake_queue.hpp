@@ -2,7 +2,7 @@
 //
 // Why       If thousands begin at once, the first halves of their handshakes take longer than anybody waits. All time
 //           out and come again, and none ever finishes.
-// Places    Only kPlaces handshakes are under way. One that stalls makes room after kPlaceTime, and may still finish.
+// Places    Only kSlots handshakes are under way. One that stalls makes room after kSlotTimeout, and may still finish.
 // Order     Newest first. The oldest client is the one most likely to leave before its handshake is over.
 #pragma once
 
@@ -18,8 +18,8 @@ namespace zabd::tls {
 
 class HandshakeQueue {
 public:
-    static constexpr std::size_t kPlaces = 64;
-    static constexpr std::chrono::milliseconds kPlaceTime{500};
+    static constexpr std::size_t kSlots = 64;
+    static constexpr std::chrono::milliseconds kSlotTimeout{500};
     using Ticket = std::uint64_t;  // never 0
 
     explicit HandshakeQueue(boost::asio::io_context& io) : io_(io) {}
@@ -35,7 +35,7 @@ private:
     boost::asio::io_context& io_;
     Ticket ticket_last_ = 0;
     std::map<Ticket, std::function<void()>> waiting_;
-    std::map<Ticket, boost::asio::steady_timer> places_;
+    std::map<Ticket, boost::asio::steady_timer> slots_;
 };
 
 }  // namespace zabd::tls

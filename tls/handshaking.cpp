@@ -9,33 +9,34 @@ namespace zabd::tls {
 namespace asio = boost::asio;
 using boost::system::error_code;
 
-Handshaking::Handshaking(asio::io_context& io, HandshakeQueue& queue, int socket, int original, Endpoint::OnDone done)
+AsyncHandshake::AsyncHandshake(asio::io_context& io, HandshakeQueue& queue, int socket, int original,
+                               Endpoint::OnDone done)
     : socket_(io, socket), timer_(io), queue_(queue), original_(original), done_(std::move(done)) {}
 
-void Handshaking::begin(std::shared_ptr<const Context> context, Stream::Side side, const HandshakeOptions& options) {
+void AsyncHandshake::begin(std::shared_ptr<const Context> context, Stream::Side side, const HandshakeOptions& options) {
     stream_ = std::make_shared<Stream>(std::move(context), socket_.native_handle(), side, options.hosts);
     timer_.expires_after(options.timeout);
     timer_.async_wait([self = shared_from_this()](const error_code& error) {
         if (!error) self->finish({.error = "the TLS handshake takes too long"});
     });
-    side == Stream::Side::kServer ? await_hello(options.plain_too) : go_on();
+    side == Stream::Side::kServer ? await_hello(options.plain_too) : advance();
 }
 
 /// A client that says nothing takes no place in the queue.
-void Handshaking::await_hello(bool plain_too) {
+void AsyncHandshake::await_hello(bool plain_too) {
     socket_.async_wait(asio::posix::descriptor_base::wait_read,
                        [self = shared_from_this(), plain_too](const error_code& error) {
                            if (error || !self->done_) return;
                            if (plain_too && first_byte(self->socket_.native_handle()) == FirstByte::kOther)
                                return self->finish({.plain = true});
-                           self->ticket_ = self->queue_.enter([self] { self->go_on(); });
+                           self->ticket_ = self->queue_.enter([self] { self->advance(); });
                        });
 }
 
-void Handshaking::go_on() {
+void AsyncHandshake::advance() {
     using enum Stream::Progress;
     if (!done_) return;
-    const auto progress = stream_->shake_hands();
+    const auto progress = stream_->handshake();
     if (progress == kFailed) return finish({.error = stream_->failure()});
     if (progress == kDone) {
         stream_->use_descriptor(original_);
@@ -44,11 +45,11 @@ void Handshaking::go_on() {
     socket_.async_wait(
         progress == kWantsRead ? asio::posix::descriptor_base::wait_read : asio::posix::descriptor_base::wait_write,
         [self = shared_from_this()](const error_code& error) {
-            if (!error) self->go_on();
+            if (!error) self->advance();
         });
 }
 
-void Handshaking::finish(Handshake handshake) {
+void AsyncHandshake::finish(Handshake handshake) {
     auto done = std::exchange(done_, {});
     if (!done) return;
     error_code ignored;

@@ -14,17 +14,17 @@
 
 namespace zabd::tls {
 
-class Handshaking : public std::enable_shared_from_this<Handshaking> {
+class AsyncHandshake : public std::enable_shared_from_this<AsyncHandshake> {
 public:
     /// `socket` is a duplicate that this object closes. `original` is for the stream.
-    Handshaking(boost::asio::io_context& io, HandshakeQueue& queue, int socket, int original, Endpoint::OnDone done);
+    AsyncHandshake(boost::asio::io_context& io, HandshakeQueue& queue, int socket, int original, Endpoint::OnDone done);
 
     /// As the client, `options` has the server's host.
     void begin(std::shared_ptr<const Context> context, Stream::Side side, const HandshakeOptions& options);
 
 private:
     void await_hello(bool plain_too);
-    void go_on();
+    void advance();
     void finish(Handshake handshake);
 
     boost::asio::posix::stream_descriptor socket_;

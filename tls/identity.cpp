@@ -22,15 +22,17 @@ std::tuple<bool, bool, bool> rank_of(X509* certificate, Use use) {
 }
 
 /// `path` leads from the identity's certificate to the one whose issuers are looked for.
-ChainEnd end_above(std::vector<X509*>& path, std::span<const Certificate> trusted, std::span<const Certificate> sent) {
+ChainExpiry expiry_above(std::vector<X509*>& path, std::span<const Certificate> trusted,
+                         std::span<const Certificate> sent) {
     auto* certificate = path.back();
-    ChainEnd own{end_of(certificate), path.size() == 1 ? std::string() : subject_of(certificate)};
+    ChainExpiry own{expiry_of(certificate), path.size() == 1 ? std::string() : subject_of(certificate)};
     if (is_signed_by(certificate, certificate)) return own;
-    std::optional<ChainEnd> latest;
+    std::optional<ChainExpiry> latest;
     const auto follow = [&](const Certificate& issuer, std::span<const Certificate> further) {
         if (std::ranges::count(path, issuer.get()) != 0 || !is_signed_by(certificate, issuer.get())) return;
         path.push_back(issuer.get());
-        if (auto end = end_above(path, trusted, further); !latest || end.time > latest->time) latest = std::move(end);
+        if (auto end = expiry_above(path, trusted, further); !latest || end.time > latest->time)
+            latest = std::move(end);
         path.pop_back();
     };
     for (const auto& issuer : trusted) follow(issuer, {});
@@ -41,12 +43,12 @@ ChainEnd end_above(std::vector<X509*>& path, std::span<const Certificate> truste
 
 }  // namespace
 
-ChainEnd end_of_chain(const Identity& identity, std::span<const Certificate> trusted) {
+ChainExpiry expiry_of_chain(const Identity& identity, std::span<const Certificate> trusted) {
     std::vector path{identity.certificate.get()};
-    return end_above(path, trusted, identity.chain);
+    return expiry_above(path, trusted, identity.chain);
 }
 
-std::chrono::sys_seconds Identity::end() const { return end_of(certificate.get()); }
+std::chrono::sys_seconds Identity::expiry() const { return expiry_of(certificate.get()); }
 
 std::vector<const Identity*> best_identities(std::span<const Identity> all, Use use) {
     ZABD_ASSERT(!all.empty());
@@ -59,7 +61,7 @@ std::vector<const Identity*> best_identities(std::span<const Identity> all, Use 
         rank_best = rank;
         best.push_back(&identity);
     }
-    std::ranges::sort(best, {}, &Identity::end);
+    std::ranges::sort(best, {}, &Identity::expiry);
     return best;
 }
 

@@ -18,18 +18,18 @@ struct Identity {
     Certificate certificate;
     std::vector<Certificate> chain;  // the authorities between it and a root
 
-    [[nodiscard]] std::chrono::sys_seconds end() const;
+    [[nodiscard]] std::chrono::sys_seconds expiry() const;
 };
 
 /// Of the certificate in a chain that expires first.
-struct ChainEnd {
+struct ChainExpiry {
     std::chrono::sys_seconds time = std::chrono::sys_seconds::max();
     std::string authority{};  // its subject; empty: it is the identity's own certificate
 };
 
 /// An issuer among the `trusted` wins over one in the identity's chain, as in a handshake. If an authority has several
 /// certificates, the chain that lasts longest counts.
-[[nodiscard]] ChainEnd end_of_chain(const Identity& identity, std::span<const Certificate> trusted);
+[[nodiscard]] ChainExpiry expiry_of_chain(const Identity& identity, std::span<const Certificate> trusted);
 
 enum class Use { kAsServer, kAsClient };
 

@@ -68,7 +68,7 @@ std::string sha1_of(std::string first, std::string_view second) {
 }
 
 /// Null: the password does not open it.
-Key opened_key(std::string_view der, const std::string& password) {
+Key decrypted_key(std::string_view der, const std::string& password) {
     const auto info = from_der<X509_SIG, X509_SIG_free>(::d2i_X509_SIG, der);
     if (!info) return {};
     const ASN1_OCTET_STRING* data = nullptr;
@@ -96,7 +96,7 @@ void read_entry(JksReader& in, std::uint64_t version, const std::string& passwor
     in.take(8);
     if (kind == kTrustedEntry) return read_certificate(in, version, contents.trusted);
     if (kind != kKeyEntry) return in.fail();
-    if (auto key = opened_key(in.counted(4), password)) contents.keys.push_back(std::move(key));
+    if (auto key = decrypted_key(in.counted(4), password)) contents.keys.push_back(std::move(key));
     for (auto left = in.number(4); left > 0 && !in.failed(); --left)
         read_certificate(in, version, contents.certificates);
 }

@@ -50,7 +50,7 @@ Bio socket_bio(int socket) {
     return Bio(::BIO_push(::BIO_new(kMethod), ::BIO_new_socket(socket, BIO_NOCLOSE)));
 }
 
-bool take_drained(BIO* socket) {
+bool test_and_clear_drained(BIO* socket) {
     const bool drained = ::BIO_test_flags(socket, kDrainedFlag) != 0;
     ::BIO_clear_flags(socket, kDrainedFlag);
     return drained;

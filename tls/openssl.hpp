@@ -60,7 +60,7 @@ template <class Object, auto free>
 /// program that uses our client.
 [[nodiscard]] Bio socket_bio(int socket);
 /// Whether a socket_bio() was read since the last call, and the last read left the socket empty.
-bool take_drained(BIO* socket);
+bool test_and_clear_drained(BIO* socket);
 
 /// Why the last call failed, for a message. Clears the thread's list of errors.
 [[nodiscard]] std::string openssl_error();

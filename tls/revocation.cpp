@@ -14,9 +14,9 @@ namespace {
 
 constexpr long kClockSkewSeconds = 300;
 constexpr long kUndatedAnswerSeconds = 900;  // how long an OCSP answer holds that does not say so itself
-constexpr std::size_t kKeptMax = 20'000;
-constexpr std::chrono::seconds kVerdictKept{300};
-constexpr std::chrono::seconds kFetchedKept{10};
+constexpr std::size_t kCacheEntriesMax = 20'000;
+constexpr std::chrono::seconds kVerdictTtl{300};
+constexpr std::chrono::seconds kFetchedTtl{10};
 
 std::unexpected<Error> unknown(std::string why) { return failure(ErrorKind::kIo, std::move(why)); }
 
@@ -112,7 +112,7 @@ std::optional<Value> Revocation::Cache<Value>::find(const std::string& key) {
 template <class Value>
 void Revocation::Cache<Value>::keep(const std::string& key, Value value, std::chrono::seconds time) {
     const std::lock_guard lock(mutex_);
-    if (entries_.size() >= kKeptMax) entries_.clear();
+    if (entries_.size() >= kCacheEntriesMax) entries_.clear();
     entries_[key] = {std::move(value), std::chrono::steady_clock::now() + time};
 }
 
@@ -121,13 +121,13 @@ Result<bool> Revocation::is_revoked(X509* certificate, X509* issuer) {
     if (::X509_digest(certificate, ::EVP_sha256(), reinterpret_cast<unsigned char*>(hash.data()), nullptr) != 1)
         return unknown(openssl_error());
     if (const auto known = verdicts_.find(hash)) return *known;
-    auto revoked = ocsp_ ? ask_responder(certificate, issuer) : look_in_lists(certificate, issuer);
-    if (!revoked && ocsp_ && crl_) revoked = look_in_lists(certificate, issuer);
-    if (revoked) verdicts_.keep(hash, *revoked, kVerdictKept);
+    auto revoked = ocsp_ ? check_ocsp(certificate, issuer) : check_crls(certificate, issuer);
+    if (!revoked && ocsp_ && crl_) revoked = check_crls(certificate, issuer);
+    if (revoked) verdicts_.keep(hash, *revoked, kVerdictTtl);
     return revoked;
 }
 
-Result<bool> Revocation::ask_responder(X509* certificate, X509* issuer) {
+Result<bool> Revocation::check_ocsp(X509* certificate, X509* issuer) {
     const Owned<STACK_OF(OPENSSL_STRING), X509_email_free> urls(::X509_get1_ocsp(certificate));
     if (sk_OPENSSL_STRING_num(urls.get()) <= 0) return unknown("it names no OCSP responder");
     const Owned<OCSP_CERTID, OCSP_CERTID_free> id(::OCSP_cert_to_id(nullptr, certificate, issuer));
@@ -136,14 +136,14 @@ Result<bool> Revocation::ask_responder(X509* certificate, X509* issuer) {
     return says_revoked(*answer, id.get(), issuer);
 }
 
-Result<bool> Revocation::look_in_lists(X509* certificate, X509* issuer) {
+Result<bool> Revocation::check_crls(X509* certificate, X509* issuer) {
     auto revoked = is_listed(certificate, issuer, lists_);
     for (const auto& url : distribution_points(certificate))
-        if (!revoked) revoked = look_at(url, certificate, issuer);
+        if (!revoked) revoked = check_distribution_point(url, certificate, issuer);
     return revoked;
 }
 
-Result<bool> Revocation::look_at(const std::string& url, X509* certificate, X509* issuer) {
+Result<bool> Revocation::check_distribution_point(const std::string& url, X509* certificate, X509* issuer) {
     const auto bytes = fetch(url, {});
     if (!bytes) return std::unexpected(bytes.error());
     std::vector<RevocationList> fetched;
@@ -154,7 +154,7 @@ Result<bool> Revocation::look_at(const std::string& url, X509* certificate, X509
 Result<std::string> Revocation::fetch(const std::string& url, const std::string& request) {
     if (auto known = fetched_.find(url)) return std::move(*known);
     auto answer = download(url, request);
-    if (request.empty() || !answer) fetched_.keep(url, answer, kFetchedKept);
+    if (request.empty() || !answer) fetched_.keep(url, answer, kFetchedTtl);
     return answer;
 }
 

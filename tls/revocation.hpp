@@ -42,9 +42,9 @@ private:
         std::map<std::string, std::pair<Value, std::chrono::steady_clock::time_point>> entries_;
     };
 
-    Result<bool> ask_responder(X509* certificate, X509* issuer);
-    Result<bool> look_in_lists(X509* certificate, X509* issuer);
-    Result<bool> look_at(const std::string& url, X509* certificate, X509* issuer);
+    Result<bool> check_ocsp(X509* certificate, X509* issuer);
+    Result<bool> check_crls(X509* certificate, X509* issuer);
+    Result<bool> check_distribution_point(const std::string& url, X509* certificate, X509* issuer);
     /// GET, or with an OCSP `request` POST.
     Result<std::string> fetch(const std::string& url, const std::string& request);
 

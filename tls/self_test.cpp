@@ -26,7 +26,7 @@ public:
 
     std::vector<Flaw> run() && {
         connect_sides();
-        if (shake_hands() && purpose_.between_members) check_hosts();
+        if (handshake() && purpose_.between_members) check_hosts();
         check_trust_store();
         ::ERR_clear_error();
         return std::move(flaws_);
@@ -53,13 +53,14 @@ private:
         ::X509_VERIFY_PARAM_set_flags(::SSL_get0_param(side), X509_V_FLAG_PARTIAL_CHAIN);
     }
 
-    bool shake_hands() {
-        const auto goes_on = [](SSL* side) {
+    bool handshake() {
+        const auto step_succeeds = [](SSL* side) {
             ::ERR_clear_error();
             const int error = ::SSL_get_error(side, ::SSL_do_handshake(side));
             return error == SSL_ERROR_NONE || error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE;
         };
-        for (int turn = 0; turn < kHandshakeTurnsMax && goes_on(client_.get()) && goes_on(server_.get()); ++turn)
+        for (int turn = 0; turn < kHandshakeTurnsMax && step_succeeds(client_.get()) && step_succeeds(server_.get());
+             ++turn)
             if (::SSL_is_init_finished(client_.get()) == 1 && ::SSL_is_init_finished(server_.get()) == 1) return true;
         add(kHandshake, options_.key_store,
             "no TLS handshake succeeds: " + openssl_error() +
@@ -69,11 +70,11 @@ private:
 
     /// Lets the handshake go on after an objection, so that one flaw does not hide another.
     static int on_verified(int passed, X509_STORE_CTX* check) {
-        if (passed == 0) static_cast<SelfTest*>(SSL_get_app_data(connection_of(check)))->note_objection(check);
+        if (passed == 0) static_cast<SelfTest*>(SSL_get_app_data(connection_of(check)))->record_verify_error(check);
         return 1;
     }
 
-    void note_objection(X509_STORE_CTX* check) {
+    void record_verify_error(X509_STORE_CTX* check) {
         const int error = ::X509_STORE_CTX_get_error(check);
         const bool own = ::X509_STORE_CTX_get_error_depth(check) == 0;
         const auto* certificate = ::X509_STORE_CTX_get_current_cert(check);

@@ -13,7 +13,7 @@ constexpr std::string_view kJceksMagic = "\xce\xce\xce\xce";
 constexpr char kDerSequence = 0x30;
 
 /// For OpenSSL, which would otherwise ask at the terminal.
-int give_password(char* buffer, int size, int, void* password) {
+int password_callback(char* buffer, int size, int, void* password) {
     const std::string_view text = *static_cast<const std::string*>(password);
     return static_cast<int>(text.copy(buffer, static_cast<std::size_t>(size)));
 }
@@ -22,7 +22,7 @@ int give_password(char* buffer, int size, int, void* password) {
 template <class Object>
 bool read_all(std::string_view text, std::string password, auto read, std::vector<Object>& objects) {
     const auto bytes = memory_bio(text);
-    while (Object one{read(bytes.get(), nullptr, give_password, &password)}) objects.push_back(std::move(one));
+    while (Object one{read(bytes.get(), nullptr, password_callback, &password)}) objects.push_back(std::move(one));
     return ERR_GET_REASON(::ERR_peek_last_error()) == PEM_R_NO_START_LINE;
 }
 
@@ -37,7 +37,7 @@ Result<StoreContents> parse_pem(std::string_view text, const std::string& passwo
     return contents;
 }
 
-Result<StoreContents> parse_by_form(std::string_view bytes, const std::string& password) {
+Result<StoreContents> parse_any_format(std::string_view bytes, const std::string& password) {
     if (bytes.starts_with(kJksMagic)) return parse_jks(bytes, password);
     if (bytes.starts_with(kDerSequence)) return parse_pkcs12(bytes, password);
     if (!bytes.starts_with(kJceksMagic)) return parse_pem(bytes, password);
@@ -49,7 +49,7 @@ Result<StoreContents> parse_by_form(std::string_view bytes, const std::string& p
 
 Result<StoreContents> parse_store(std::string_view bytes, const std::string& password) {
     ::ERR_clear_error();
-    auto contents = parse_by_form(bytes, password);
+    auto contents = parse_any_format(bytes, password);
     ::ERR_clear_error();  // the end of a PEM text counts as one
     return contents;
 }

@@ -45,13 +45,13 @@ Result<StoreContents> read_contents(const fs::path& file, const Store& store) {
     return contents;
 }
 
-bool is_folder(const Store& store) {
+bool is_directory_store(const Store& store) {
     std::error_code ignored;
     return fs::is_directory(store.location, ignored);
 }
 
 std::vector<fs::path> files_of(const Store& store) {
-    if (!is_folder(store)) return {store.location, store.key, store.password_file};
+    if (!is_directory_store(store)) return {store.location, store.key, store.password_file};
     return {store.location / "tls.key", store.location / "tls.crt", store.location / "ca.crt", store.password_file};
 }
 
@@ -98,7 +98,7 @@ Result<std::string> password_of(const Store& store) {
 }
 
 Result<std::vector<Identity>> load_identities(const Store& store) {
-    const bool folder = is_folder(store);
+    const bool folder = is_directory_store(store);
     auto contents = read_contents(folder ? store.location / "tls.crt" : store.location, store);
     if (!contents) return std::unexpected(contents.error());
     const auto key_path = folder ? store.location / "tls.key" : store.key.empty() ? store.location : store.key;
@@ -115,7 +115,7 @@ Result<std::vector<Identity>> load_identities(const Store& store) {
 }
 
 Result<Trusted> load_trusted(const Store& store) {
-    auto contents = read_contents(is_folder(store) ? store.location / "ca.crt" : store.location, store);
+    auto contents = read_contents(is_directory_store(store) ? store.location / "ca.crt" : store.location, store);
     if (!contents) return std::unexpected(contents.error());
     Trusted trusted{std::move(contents->trusted), std::move(contents->revocations)};
     auto& others = contents->certificates;
@@ -134,7 +134,7 @@ Result<Trusted> load_trusted(const Store& store) {
     return trusted;
 }
 
-std::string state_of(const Store& store) {
+std::string fingerprint_of(const Store& store) {
     std::string state;
     for (const auto& file : files_of(store)) {
         struct stat found{};

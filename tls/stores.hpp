@@ -29,6 +29,6 @@ struct Trusted {
 [[nodiscard]] Result<Trusted> load_trusted(const Store& store);
 
 /// Changes whenever one of the store's files is replaced, also through a symbolic link on the way to it.
-[[nodiscard]] std::string state_of(const Store& store);
+[[nodiscard]] std::string fingerprint_of(const Store& store);
 
 }  // namespace zabd::tls

@@ -60,7 +60,7 @@ void Stream::use_descriptor(int socket) {
     ::SSL_set_bio(connection_.get(), bio, bio);
 }
 
-Stream::Progress Stream::shake_hands() {
+Stream::Progress Stream::handshake() {
     ::ERR_clear_error();
     if (::SSL_do_handshake(connection_.get()) == 1) {
         ticket_due_ = next_ticket_time(connection_.get());
@@ -113,7 +113,7 @@ std::size_t Stream::read_some(std::span<char> buffer, boost::system::error_code&
     error.clear();
     clear_errors();
     auto* socket = ::SSL_get_rbio(connection_.get());
-    take_drained(socket);
+    test_and_clear_drained(socket);
     while (total < buffer.size() && !error) {
         std::size_t size = 0;
         if (::SSL_read_ex(connection_.get(), buffer.data() + total, buffer.size() - total, &size) != 1) {
@@ -122,7 +122,8 @@ std::size_t Stream::read_some(std::span<char> buffer, boost::system::error_code&
         }
         total += size;
         // Saves the system call that would only say so.
-        if (::SSL_has_pending(connection_.get()) == 0 && take_drained(socket)) error = boost::asio::error::would_block;
+        if (::SSL_has_pending(connection_.get()) == 0 && test_and_clear_drained(socket))
+            error = boost::asio::error::would_block;
     }
     more_ = total != 0 && error != boost::asio::error::would_block;
     if (total != 0) error.clear();  // the next call returns it again

@@ -29,7 +29,7 @@ public:
     ~Stream();
 
     /// Call it first, and again whenever the socket is ready for what it wants.
-    [[nodiscard]] Progress shake_hands();
+    [[nodiscard]] Progress handshake();
     /// Whether the handshake has used a session ticket.
     [[nodiscard]] bool resumed() const;
     /// Goes on with another descriptor of the same socket.

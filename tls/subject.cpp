@@ -22,7 +22,7 @@ constexpr int kWithKeyword[] = {NID_commonName,          NID_countryName,      N
 // Likewise for the types of values.
 constexpr int kTextTypes[] = {V_ASN1_PRINTABLESTRING, V_ASN1_T61STRING, V_ASN1_IA5STRING,
                               V_ASN1_GENERALSTRING,   V_ASN1_BMPSTRING, V_ASN1_UTF8STRING};
-constexpr std::string_view kLostLetter = "\xef\xbf\xbd";  // U+FFFD
+constexpr std::string_view kReplacementCharacter = "\xef\xbf\xbd";  // U+FFFD
 
 // --- values ----------------------------------------------------------------------------------------------------------
 
@@ -50,7 +50,7 @@ std::string decoded(const ASN1_STRING* value) {
 }
 
 /// Java's reading of any bytes as UTF-8: it puts one U+FFFD for each character that begins and does not end well.
-std::string taken_for_utf8(std::string_view bytes) {
+std::string lossy_utf8(std::string_view bytes) {
     std::string text;
     const auto byte = [&](std::size_t at) { return static_cast<unsigned char>(at < bytes.size() ? bytes[at] : 0); };
     while (!bytes.empty()) {
@@ -65,7 +65,7 @@ std::string taken_for_utf8(std::string_view bytes) {
         std::size_t size = 1;
         while (in_range && size < wanted && (byte(size) & 0xc0) == 0x80) ++size;
         const bool surrogate = first == 0xed && byte(1) >= 0xa0;
-        text += size == wanted && !surrogate ? bytes.substr(0, size) : kLostLetter;
+        text += size == wanted && !surrogate ? bytes.substr(0, size) : kReplacementCharacter;
         bytes.remove_prefix(size);
     }
     return text;
@@ -92,7 +92,7 @@ std::string printed_by_openssl(const ASN1_STRING* value) {
 std::string text_of(const ASN1_STRING* value, Speller speller) {
     if (speller == Speller::kOpenSsl) return printed_by_openssl(value);
     if (std::ranges::find(kTextTypes, ::ASN1_STRING_type(value)) == std::end(kTextTypes)) return hex_of(value);
-    return escaped_as_in_java(speller == Speller::kJava17 ? taken_for_utf8(bytes_of(value)) : decoded(value));
+    return escaped_as_in_java(speller == Speller::kJava17 ? lossy_utf8(bytes_of(value)) : decoded(value));
 }
 
 // --- names -----------------------------------------------------------------------------------------------------------
@@ -136,7 +136,7 @@ std::vector<std::string> spellings_of_subject(const x509_st* certificate) {
     for (const auto speller : {Speller::kJava17, Speller::kJava25, Speller::kOpenSsl}) {
         auto text = spelled(::X509_get_subject_name(certificate), speller);
         if (std::ranges::find(spellings, text) != spellings.end()) continue;
-        const bool first = speller == Speller::kJava25 && spellings.front().contains(kLostLetter);
+        const bool first = speller == Speller::kJava25 && spellings.front().contains(kReplacementCharacter);
         spellings.insert(first ? spellings.begin() : spellings.end(), std::move(text));
     }
     return spellings;

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "core/options.hpp"
-#include "net/connection.hpp"
+#include "net/client_server.hpp"
 #include "server/config/budgets.hpp"
 #include "server/config/config.hpp"
 #include "tls/endpoint.hpp"

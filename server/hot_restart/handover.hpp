@@ -12,7 +12,7 @@
 #include "base/ids.hpp"
 #include "base/result.hpp"
 #include "core/clients/client_image.hpp"
-#include "net/connection.hpp"
+#include "net/client_server.hpp"
 #include "net/descriptor.hpp"
 #include "wire/quorum.hpp"
 

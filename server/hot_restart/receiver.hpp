@@ -8,7 +8,7 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "net/connection.hpp"
+#include "net/client_server.hpp"
 #include "server/config/config.hpp"
 #include "server/core_driver.hpp"
 #include "server/hot_restart/inherited_port.hpp"

@@ -70,7 +70,7 @@ OutgoingHandover HotRestartSender::collect() && {
         if (!client) continue;
         auto bytes = server_.queued_bytes(id);
         for (const auto& watch : client->watches) bytes += sizeof watch + watch.path.size();
-        auto connection = bytes <= budget_bytes ? server_.take_image(id) : std::nullopt;
+        auto connection = bytes <= budget_bytes ? server_.release_image(id) : std::nullopt;
         if (!connection) continue;
         budget_bytes -= bytes;
         handover.clients.push_back({std::move(*connection), std::move(*client)});

@@ -9,7 +9,7 @@
 #pragma once
 
 #include "core/core.hpp"
-#include "net/connection.hpp"
+#include "net/client_server.hpp"
 #include "server/config/config.hpp"
 #include "server/hot_restart/successor.hpp"
 

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "core/core.hpp"
-#include "net/connection.hpp"
+#include "net/client_server.hpp"
 #include "server/monitor/four_letter_words.hpp"
 #include "server/monitor/rate_limited_log.hpp"
 

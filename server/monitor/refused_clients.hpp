@@ -2,7 +2,7 @@
 #pragma once
 
 #include "core/core.hpp"
-#include "net/connection.hpp"
+#include "net/client_server.hpp"
 #include "server/monitor/log_rate_limiter.hpp"
 
 #include <optional>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "core/core.hpp"
-#include "net/connection.hpp"
+#include "net/client_server.hpp"
 #include "server/config/config.hpp"
 #include "server/core_driver.hpp"
 #include "server/queries.hpp"

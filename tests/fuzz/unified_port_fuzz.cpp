@@ -25,6 +25,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     }
     ZABD_ASSERT(data[0] != 0 && data[0] < 'a');
     tls::Stream stream(kContext, server.get(), tls::Stream::Side::kServer, {});
-    ZABD_ASSERT(stream.shake_hands() == tls::Stream::Progress::kFailed);
+    ZABD_ASSERT(stream.handshake() == tls::Stream::Progress::kFailed);
     return 0;
 }

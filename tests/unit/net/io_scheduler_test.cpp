@@ -1,5 +1,5 @@
-// What may happen while an I/O thread has a socket. connection_test.cpp runs its cases with threads too.
-#include "net/connection.hpp"
+// What may happen while an I/O thread has a socket. client_server_test.cpp runs its cases with threads too.
+#include "net/client_server.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/net/loopback.hpp"
 
@@ -23,7 +23,7 @@ TEST_CASE("replies that are queued during a write follow it, and the close follo
     loop.server.close_after_send(loop.recorder.last);
     CHECK((loop.read_to_end(client) == all));
     CHECK(loop.until([&] { return loop.server.queued_bytes_total() == 0; }));
-    CHECK(loop.server.figures().transfers_offloaded != 0);
+    CHECK(loop.server.stats().transfers_offloaded != 0);
 }
 
 TEST_CASE("a connection that always has output is read all the same", "[net][io]") {
@@ -50,7 +50,7 @@ TEST_CASE("a pause during a read loses no byte, and gets the socket back", "[net
     loop.server.send(loop.recorder.last, "written");
     loop.server.flush();
     loop.server.send(loop.recorder.last, "unsent");
-    const auto image = loop.server.take_image(loop.recorder.last);
+    const auto image = loop.server.release_image(loop.recorder.last);
     REQUIRE(image);
     CHECK(image->received == part);
     CHECK(image->unsent == "unsent");

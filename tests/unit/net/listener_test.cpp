@@ -63,16 +63,16 @@ TEST_CASE("a name that does not resolve is an error, or is waited for", "[net][l
     const auto refused = Listener::open(io, name, 2181, 16, [](const Accepted&) {});
     REQUIRE_FALSE(refused);
     CHECK_THAT(refused.error().where, Catch::Matchers::StartsWith("cannot listen on " + name + ":2181: "));
-    const auto waits = Listener::open_patiently(io, name, 2181, 16, [](const Accepted&) {});
+    const auto waits = Listener::open_when_resolved(io, name, 2181, 16, [](const Accepted&) {});
     REQUIRE(waits);
-    REQUIRE(run_until(io, [&] { return !(*waits)->obstacle().empty(); }));
-    CHECK((*waits)->obstacle() == refused.error().where);
+    REQUIRE(run_until(io, [&] { return !(*waits)->listen_error().empty(); }));
+    CHECK((*waits)->listen_error() == refused.error().where);
     CHECK_FALSE((*waits)->listens());
     CHECK((*waits)->port() == 2181);
-    const auto listens = Listener::open_patiently(io, "localhost", 0, 16, [](const Accepted&) {});
+    const auto listens = Listener::open_when_resolved(io, "localhost", 0, 16, [](const Accepted&) {});
     REQUIRE(listens);
     REQUIRE(run_until(io, [&] { return (*listens)->listens(); }));
-    CHECK((*listens)->obstacle().empty());
+    CHECK((*listens)->listen_error().empty());
     CHECK((*listens)->port() != 0);
 }
 
@@ -80,7 +80,7 @@ TEST_CASE("a listener has all addresses of its name that are this machine's", "[
     asio::io_context io{1};
     const MockName name("fe80::1 127.0.0.2 127.0.0.3");  // the first cannot be bound without an interface
     std::vector<std::string> reached;
-    const auto open = GENERATE(&Listener::open, &Listener::open_patiently);
+    const auto open = GENERATE(&Listener::open, &Listener::open_when_resolved);
     const auto listener = open(io, name.text, 0, 16, [&](const Accepted& one) {
         reached.push_back(local_end_of(Descriptor(one.descriptor)).address);
     });

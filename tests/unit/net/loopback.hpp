@@ -1,7 +1,7 @@
 // A ClientServer on loopback, and plain sockets that talk to it, in the test's own thread.
 #pragma once
 
-#include "net/connection.hpp"
+#include "net/client_server.hpp"
 #include "tests/catch.hpp"
 #include "tests/waiting.hpp"
 

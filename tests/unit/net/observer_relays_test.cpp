@@ -74,7 +74,7 @@ TEST_CASE("without a leader of its own, a server takes observers like any learne
     mesh.start(2);
     REQUIRE(mesh.until([&] { return !mesh.heard[2].warnings.empty(); }));
     CHECK(mesh.heard[2].warnings.front().kind == PeerWarning::Kind::kCannotListen);
-    CHECK(mesh[2].obstacle().empty());
+    CHECK(mesh[2].listen_error().empty());
     taken.reset();
     const auto began = timings::Clock::now();
     tcp::socket observer{mesh.io};

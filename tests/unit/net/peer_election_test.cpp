@@ -113,8 +113,8 @@ TEST_CASE("a server that cannot be reached under its own name yet calls nobody",
     auto port = mesh.listen(mesh.election_port(1));
     mesh.configure_hosts(2, {std::string(70, 'x')});
     mesh.start(2).send_election(ServerId{1}, "vote");
-    REQUIRE(mesh.until([&] { return !mesh[2].obstacle().empty(); }));
-    CHECK_THAT(mesh[2].obstacle(), Catch::Matchers::StartsWith("cannot listen on xxx"));
+    REQUIRE(mesh.until([&] { return !mesh[2].listen_error().empty(); }));
+    CHECK_THAT(mesh[2].listen_error(), Catch::Matchers::StartsWith("cannot listen on xxx"));
     mesh.run_for(200ms);
     tcp::socket nobody{mesh.io};
     boost::system::error_code error;

@@ -16,7 +16,7 @@
 #include <thread>
 
 using namespace zabd::net;
-using Way = SocketBatch::Way;
+using Backend = SocketBatch::Backend;
 
 namespace {
 
@@ -48,16 +48,16 @@ bool forbid_system_call(std::uint32_t number) {
     return ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 && ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter) == 0;
 }
 
-SocketBatch batch_of(Way way) {
-    SocketBatch batch(way);
-    if (batch.way() != way) WARN("this kernel refuses io_uring, so only system calls are tested");
+SocketBatch batch_of(Backend backend) {
+    SocketBatch batch(backend);
+    if (batch.backend() != backend) WARN("this kernel refuses io_uring, so only system calls are tested");
     return batch;
 }
 
 }  // namespace
 
 TEST_CASE("each read of a batch has its own result, and none waits", "[net][batch]") {
-    auto batch = batch_of(GENERATE(Way::kIoUring, Way::kSystemCalls));
+    auto batch = batch_of(GENERATE(Backend::kIoUring, Backend::kSystemCalls));
     std::array<SocketPair, 4> pairs;
     REQUIRE(::send(pairs[0].theirs.get(), "abc", 3, 0) == 3);
     pairs[2].theirs = {};
@@ -76,7 +76,7 @@ TEST_CASE("each read of a batch has its own result, and none waits", "[net][batc
 }
 
 TEST_CASE("each write of a batch has its own result, and none waits or raises a signal", "[net][batch]") {
-    auto batch = batch_of(GENERATE(Way::kIoUring, Way::kSystemCalls));
+    auto batch = batch_of(GENERATE(Backend::kIoUring, Backend::kSystemCalls));
     std::array<SocketPair, 3> pairs;
     pairs[1].theirs = {};
     const std::string little = "abc";
@@ -101,16 +101,16 @@ TEST_CASE("where io_uring is forbidden, a batch makes system calls, each once", 
     const std::string bytes = "abc";
     std::array<SocketBatch::Write, 2> writes{{{pairs[0].ours.get(), bytes}, {pairs[1].ours.get(), bytes}}};
     bool filtered = false;
-    auto way = Way::kIoUring;
+    auto backend = Backend::kIoUring;
 
     std::thread([&] {
         filtered = forbid_system_call(forbidden);
-        SocketBatch batch(Way::kIoUring);
+        SocketBatch batch(Backend::kIoUring);
         batch.run(writes);
         batch.run(writes);
-        way = batch.way();
+        backend = batch.backend();
     }).join();
     REQUIRE(filtered);
-    CHECK(way == Way::kSystemCalls);
+    CHECK(backend == Backend::kSystemCalls);
     for (const auto& pair : pairs) CHECK(pair.received_by_them() == "abcabc");
 }

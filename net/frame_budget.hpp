@@ -14,35 +14,35 @@
 
 namespace zabd::net {
 
-class FrameRoom {
+class FrameBudget {
 public:
-    explicit FrameRoom(std::size_t bytes_max) : bytes_max_(bytes_max) {}
+    explicit FrameBudget(std::size_t bytes_max) : bytes_max_(bytes_max) {}
     void resize(std::size_t bytes_max) { bytes_max_ = bytes_max; }
 
-    struct Share {
+    struct Reservation {
         ConnectionId connection;
         std::size_t bytes;
     };
-    void ask(Share share) { waiting_.push_back(share); }
+    void request(Reservation reservation) { waiting_.push_back(reservation); }
     /// The next share that fits, which counts as taken. `used`: by complete frames that the owner still holds.
-    [[nodiscard]] std::optional<Share> grant(std::size_t used) {
+    [[nodiscard]] std::optional<Reservation> grant(std::size_t used) {
         if (waiting_.empty() || used > bytes_max_) return std::nullopt;
-        const auto share = waiting_.front();
-        if (taken_ != 0 && used + taken_ + share.bytes > bytes_max_) return std::nullopt;
+        const auto reservation = waiting_.front();
+        if (reserved_ != 0 && used + reserved_ + reservation.bytes > bytes_max_) return std::nullopt;
         waiting_.pop_front();
-        taken_ += share.bytes;
-        return share;
+        reserved_ += reservation.bytes;
+        return reservation;
     }
-    void give_back(std::size_t bytes) {
-        ZABD_ASSERT(bytes <= taken_);
-        taken_ -= bytes;
+    void release(std::size_t bytes) {
+        ZABD_ASSERT(bytes <= reserved_);
+        reserved_ -= bytes;
     }
-    [[nodiscard]] bool is_wanted() const { return !waiting_.empty(); }
+    [[nodiscard]] bool has_waiters() const { return !waiting_.empty(); }
 
 private:
     std::size_t bytes_max_;
-    std::size_t taken_ = 0;
-    std::deque<Share> waiting_;
+    std::size_t reserved_ = 0;
+    std::deque<Reservation> waiting_;
 };
 
 }  // namespace zabd::net

@@ -1,4 +1,4 @@
-#include "net/peer_timer.hpp"
+#include "net/timer.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -8,7 +8,7 @@
 
 namespace zabd::net {
 
-struct PeerTimer::Impl {
+struct Timer::Impl {
     explicit Impl(boost::asio::io_context& io) : timer(io) {}
 
     boost::asio::steady_timer timer;
@@ -16,11 +16,11 @@ struct PeerTimer::Impl {
     std::uint64_t starts = 0;
 };
 
-PeerTimer::PeerTimer(boost::asio::io_context& io) : impl_(std::make_shared<Impl>(io)) {}
+Timer::Timer(boost::asio::io_context& io) : impl_(std::make_shared<Impl>(io)) {}
 
-PeerTimer::~PeerTimer() { stop(); }
+Timer::~Timer() { stop(); }
 
-void PeerTimer::start(std::chrono::nanoseconds wait, std::function<void()> action) {
+void Timer::start(std::chrono::nanoseconds wait, std::function<void()> action) {
     impl_->action = std::move(action);
     impl_->timer.expires_after(wait);
     impl_->timer.async_wait([impl = impl_, start = ++impl_->starts](const auto&) {
@@ -29,11 +29,11 @@ void PeerTimer::start(std::chrono::nanoseconds wait, std::function<void()> actio
     });
 }
 
-void PeerTimer::stop() {
+void Timer::stop() {
     impl_->action = {};
     impl_->timer.cancel();
 }
 
-bool PeerTimer::running() const { return static_cast<bool>(impl_->action); }
+bool Timer::running() const { return static_cast<bool>(impl_->action); }
 
 }  // namespace zabd::net

@@ -1,10 +1,10 @@
-// The connections of a ClientServer (net/connection.hpp), and one of them. Private to this folder.
+// The connections of a ClientServer (net/client_server.hpp), and one of them. Private to this folder.
 #pragma once
 
-#include "net/admission.hpp"
+#include "net/client_server.hpp"
 #include "net/client_socket.hpp"
-#include "net/connection.hpp"
-#include "net/frame_room.hpp"
+#include "net/connection_limiter.hpp"
+#include "net/frame_budget.hpp"
 #include "net/io_scheduler.hpp"
 #include "net/listener.hpp"
 #include "net/outbox.hpp"
@@ -58,7 +58,7 @@ public:
     void flush();
     void close_largest_above_total();
     void report_output();
-    void grant_frame_room();
+    void grant_reservations();
     /// From half of the limit up, and then down to a quarter.
     [[nodiscard]] bool wants_buffers_full() const {
         return queued_total > options.write_bytes_total_max / (buffers_full ? 4 : 2);
@@ -73,13 +73,13 @@ public:
     void abandon();
     [[nodiscard]] std::vector<std::shared_ptr<Connection>> all() const;
     [[nodiscard]] ConnectionClock::time_point after(std::chrono::milliseconds wait) const {
-        return now + sweep_every + wait;
+        return now + sweep_period + wait;
     }
 
     boost::asio::io_context& io;
     ServerOptions options;
     ConnectionEvents& events;
-    Admission admission;
+    ConnectionLimiter limiter;
     boost::asio::posix::stream_descriptor epoll;  // of all their sockets
     SocketEvents polled;
     IoScheduler scheduler;
@@ -94,11 +94,11 @@ public:
     std::vector<Refused> refused;                            // on_refused is still to be called
     std::vector<std::string> spare_buffers;                  // buffers for reuse, from outboxes that became empty
     std::size_t read_bytes_each = kBytesPerReadMax;          // frames up to half of it need no room
-    FrameRoom frame_room{options.read_bytes_total_max};
+    FrameBudget frame_budget{options.read_bytes_total_max};
     std::size_t queued_total = 0;
     bool buffers_full = false;  // as the owner was last told
     std::size_t open_count = 0;
-    ConnectionFigures counts;
+    ConnectionStats counts;
     bool accepting = true;  // connections and input
     bool writing = true;
     bool awaits_sockets = false;
@@ -108,7 +108,7 @@ public:
     std::function<void()> done;  // set while shutting down
 
     boost::asio::steady_timer sweep_timer;
-    const std::chrono::milliseconds sweep_every;
+    const std::chrono::milliseconds sweep_period;
     bool sweeping = false;
     /// Time of the last sweep or accept: deadlines are no more precise than that.
     ConnectionClock::time_point now = ConnectionClock::now();
@@ -143,20 +143,20 @@ public:
     void begin_tls();
     void append(std::string_view bytes);
     void await_sent();
-    void take_frame_room(std::size_t bytes);
+    void on_frame_reserved(std::size_t bytes);
     void set_reading(bool reading);
     void begin_close();
     /// Closes after the queued bytes are sent, without waiting for the peer's FIN.
     void close_soon();
     void close_now();
-    void close_unread();
+    void close_slow_consumer();
     void close_if_overdue();
     void abandon();
     /// Neither TLS nor a client inside this process.
     [[nodiscard]] bool is_plain_tcp() const;
-    [[nodiscard]] std::optional<ConnectionImage> take_image();
+    [[nodiscard]] std::optional<ConnectionImage> release_image();
     /// Right after the start: what an earlier owner of the socket left.
-    void go_on_with(const ConnectionImage& image);
+    void restore(const ConnectionImage& image);
 
     [[nodiscard]] ConnectionId id() const { return id_; }
     [[nodiscard]] int descriptor() const { return socket_.descriptor(); }
@@ -173,8 +173,8 @@ private:
     enum class Input : std::uint8_t { kStart, kFrames, kDone };
 
     [[nodiscard]] bool wants_input() const {
-        return state_ == State::kLingering || (state_ == State::kOpen && input_ != Input::kDone && !shaking_hands_ &&
-                                               !paused_ && !awaits_room_ && server_.accepting);
+        return state_ == State::kLingering || (state_ == State::kOpen && input_ != Input::kDone && !in_handshake_ &&
+                                               !paused_ && !awaits_reservation_ && server_.accepting);
     }
     [[nodiscard]] bool can_read() const { return readable_ && wants_input(); }
     [[nodiscard]] bool can_write() const { return writable_ && server_.writing && queued_bytes() != 0; }
@@ -183,7 +183,9 @@ private:
         return state_ == State::kClosing && (queued_bytes() == 0 || !server_.writing);
     }
     /// No read will find the reset.
-    [[nodiscard]] bool is_reset_unread() const { return reset_ && state_ == State::kOpen && (paused_ || awaits_room_); }
+    [[nodiscard]] bool is_reset_unread() const {
+        return reset_ && state_ == State::kOpen && (paused_ || awaits_reservation_);
+    }
     /// How much the next read may take.
     [[nodiscard]] std::size_t read_bytes_max() const;
     void on_read(const Transfer& transfer);
@@ -196,8 +198,8 @@ private:
     void refuse(std::size_t frame_bytes);
     void end_handshake();
     /// False: it has asked for some.
-    [[nodiscard]] bool has_frame_room();
-    void return_frame_room();
+    [[nodiscard]] bool try_reserve_frame();
+    void release_reservation();
     [[nodiscard]] bool has_stalled();
     void return_buffer();
     void linger();
@@ -210,11 +212,11 @@ private:
     const bool ipv6_;
     State state_ = State::kOpen;
     Input input_ = Input::kStart;
-    bool shaking_hands_ = false;  // for TLS, on another thread
+    bool in_handshake_ = false;  // for TLS, on another thread
     bool paused_ = false;
     bool peer_finished_ = false;
     bool awaits_sent_ = false;
-    bool awaits_room_ = false;
+    bool awaits_reservation_ = false;
     bool readable_ = false;  // epoll has said so, and no transfer has found otherwise since
     bool writable_ = true;   // likewise
     bool hung_up_ = false;   // the end of the input or an error is waiting, which epoll reports only once
@@ -233,7 +235,7 @@ private:
     ConnectionClock::time_point deadline_;
     ConnectionClock::time_point stalled_since_ = kNever;  // the socket has taken no byte since that sweep
     std::size_t sent_bytes_ = 0;                          // not reported yet
-    std::size_t room_bytes_ = 0;                          // taken for the current frame
+    std::size_t reserved_bytes_ = 0;                      // taken for the current frame
 };
 
 }  // namespace zabd::net

@@ -7,28 +7,28 @@
 
 namespace zabd::net {
 
-class Admission {
+class ConnectionLimiter {
 public:
     struct Limits {
         std::size_t per_address_max = 0;  // 0: none
         std::size_t total_max = 0;        // 0: none
         std::size_t descriptors_max = 0;  // 0: none
     };
-    explicit Admission(const Limits& limits) : limits_(limits) {}
+    explicit ConnectionLimiter(const Limits& limits) : limits_(limits) {}
 
     /// Counts a new connection and returns true. False, and not counted: a limit is reached.
-    [[nodiscard]] bool enter(const std::string& address);
+    [[nodiscard]] bool try_admit(const std::string& address);
     /// Counts a connection that was let in before, whatever the limits are now.
-    void enter_again(const std::string& address);
+    void force_admit(const std::string& address);
     /// The total limit is reached, or that of descriptors.
     [[nodiscard]] bool full() const {
         return (limits_.total_max != 0 && total_ >= limits_.total_max) || !has_descriptor();
     }
     /// A TLS handshake takes a second descriptor. False, and not counted: none is left.
-    [[nodiscard]] bool enter_handshake() { return has_descriptor() && ++handshakes_ != 0; }
-    void leave_handshake() { --handshakes_; }
-    /// Call once for every successful enter() and every enter_again(), when that connection is closed.
-    void leave(const std::string& address);
+    [[nodiscard]] bool try_admit_handshake() { return has_descriptor() && ++handshakes_ != 0; }
+    void release_handshake() { --handshakes_; }
+    /// Call once for every successful try_admit() and every force_admit(), when that connection is closed.
+    void release(const std::string& address);
     [[nodiscard]] std::size_t total() const { return total_; }
     [[nodiscard]] std::size_t handshakes() const { return handshakes_; }
 

@@ -1,4 +1,4 @@
-#include "net/connection.hpp"
+#include "net/client_server.hpp"
 
 #include "net/socket_batch.hpp"
 #include "tests/catch.hpp"
@@ -345,7 +345,7 @@ TEST_CASE("connections over the limit of an address are closed at once", "[net]"
     auto two = loop.open();
     auto three = loop.connect();
     CHECK(loop.read_to_end(three).empty());
-    CHECK(loop.server.figures().rejected == 1);
+    CHECK(loop.server.stats().rejected == 1);
     CHECK(loop.recorder.refusals == std::vector{Recorder::Refused{Refusal::Reason::kAddressFull, "127.0.0.1", 0}});
     CHECK(loop.server.connection_count() == 2);
     two.close();
@@ -370,7 +370,7 @@ TEST_CASE("a connection that says nothing, or too little, is closed", "[net]") {
     loop.write(client, bytes);
     CHECK(loop.read_to_end(client).empty());
     CHECK(loop.until([&] { return loop.latest().closed; }));
-    CHECK(loop.server.figures().expired == 1);
+    CHECK(loop.server.stats().expired == 1);
 }
 
 TEST_CASE("a frame that does not come to its end closes the connection", "[net]") {

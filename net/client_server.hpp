@@ -11,7 +11,7 @@
 //           FIN of the peer starts the same sequence.
 // Bounds    A frame has at most frame_bytes_max bytes. The owner bounds what it sends: await_sent() tells it how fast a
 //           peer reads, and on_buffers_full() when half of write_bytes_total_max is queued for all together.
-// Uploads   Large frames share read_bytes_total_max while they arrive (frame_room.hpp). While another one waits for
+// Uploads   Large frames share read_bytes_total_max while they arrive (frame_budget.hpp). While another one waits for
 //           room, they must be complete within a fifth of write_grace.
 // Unread    A connection is closed if more than write_bytes_high are queued and its peer accepts no byte for
 //           write_grace, or for a fifth of that while the buffers are full. Beyond write_bytes_total_max, those with
@@ -117,7 +117,7 @@ struct ConnectionImage {
     std::string unsent;
 };
 
-struct ConnectionFigures {
+struct ConnectionStats {
     // Since the start.
     std::uint64_t rejected = 0;         // because of a limit
     std::uint64_t expired = 0;          // closed because the first frame did not come in time
@@ -148,7 +148,7 @@ struct ServerOptions {
     bool io_uring = true;                             // where the kernel allows it
     std::size_t io_threads = 0;
     std::size_t io_batch_min = 32;   // fewer ready sockets are served inline; 1 to 128
-    bool waits_for_name = false;     // see Listener::open_patiently
+    bool waits_for_name = false;     // see Listener::open_when_resolved
     tls::Endpoint* tls = nullptr;    // must outlive the server; needed for what follows
     bool tls_on_plain_port = false;  // the client's first byte decides
 };
@@ -168,7 +168,7 @@ public:
     /// None of the ports waits for its name.
     [[nodiscard]] bool listens() const;
     /// Why one of the ports is not open yet, although listen() has succeeded; empty: there is no such port.
-    [[nodiscard]] std::string obstacle() const;
+    [[nodiscard]] std::string listen_error() const;
     /// The same for a port on which clients speak TLS.
     Result<void> listen_secure(const std::string& address, std::uint16_t port);
     /// Also disconnects the clients that have come through a port without TLS.
@@ -214,7 +214,7 @@ public:
     /// While paused, with no I/O in flight. nullopt: it speaks TLS, is being closed, or is answered a four-letter word.
     /// The image gets the socket itself, so no further descriptor is needed. After this, the object must only be
     /// destroyed.
-    [[nodiscard]] std::optional<ConnectionImage> take_image(ConnectionId connection);
+    [[nodiscard]] std::optional<ConnectionImage> release_image(ConnectionId connection);
     /// Goes on with a connection. There is no on_open for it.
     ConnectionId adopt(ConnectionImage image, const std::string& address);
     /// False while it is paused, held or stopping.
@@ -231,7 +231,7 @@ public:
     [[nodiscard]] std::size_t queued_bytes_max() const;
     [[nodiscard]] bool uses_io_uring() const;
     [[nodiscard]] std::size_t connection_count() const;
-    [[nodiscard]] ConnectionFigures figures() const;
+    [[nodiscard]] ConnectionStats stats() const;
 
 private:
     Result<void> replace_listener(const std::string& address, std::uint16_t port, bool secure);

@@ -12,10 +12,10 @@ class io_context;
 
 namespace zabd::net {
 
-class PeerTimer {
+class Timer {
 public:
-    explicit PeerTimer(boost::asio::io_context& io);
-    ~PeerTimer();
+    explicit Timer(boost::asio::io_context& io);
+    ~Timer();
 
     void start(std::chrono::nanoseconds wait, std::function<void()> action);
     void stop();

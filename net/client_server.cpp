@@ -1,8 +1,8 @@
-#include "net/connection.hpp"
+#include "net/client_server.hpp"
 
 #include "base/assert.hpp"
 #include "base/prefetch.hpp"
-#include "net/connections.hpp"
+#include "net/client_connection.hpp"
 
 #include <boost/asio/post.hpp>
 #include <sys/epoll.h>
@@ -27,7 +27,7 @@ constexpr std::size_t kSlotsMax = std::size_t{1} << kSlotBits;
 std::size_t slot_of(ConnectionId id) { return static_cast<std::uint64_t>(id) & (kSlotsMax - 1); }
 ConnectionId id_of(std::uint64_t serial, std::size_t slot) { return ConnectionId{serial << kSlotBits | slot}; }
 
-Admission::Limits limits_of(const ServerOptions& options) {
+ConnectionLimiter::Limits limits_of(const ServerOptions& options) {
     return {.per_address_max = options.connections_per_address_max,
             .total_max = options.connections_max == 0 ? kSlotsMax : std::min(options.connections_max, kSlotsMax),
             .descriptors_max = options.descriptors_max};
@@ -46,20 +46,20 @@ Connections::Connections(asio::io_context& io_context, const ServerOptions& serv
     : io(io_context),
       options(server_options),
       events(server_events),
-      admission(limits_of(server_options)),
+      limiter(limits_of(server_options)),
       epoll(io_context, ::epoll_create1(EPOLL_CLOEXEC)),
       scheduler(io_context, server_options, server_events, epoll.native_handle(),
                 [this](const SocketEvents& found) { on_events(found), end_turn(); }),
       sweep_timer(io_context),
-      sweep_every(sweep_interval(server_options)) {}
+      sweep_period(sweep_interval(server_options)) {}
 
 void Connections::accept(const Accepted& accepted, bool secure) {
-    if (!accepting || !admission.enter(accepted.address)) {
+    if (!accepting || !limiter.try_admit(accepted.address)) {
         ::close(accepted.descriptor);
         ++counts.rejected;
         using enum Refusal::Reason;
         if (accepting)
-            events.on_refused({.reason = admission.full() ? kFull : kAddressFull, .address = accepted.address});
+            events.on_refused({.reason = limiter.full() ? kFull : kAddressFull, .address = accepted.address});
         return;
     }
     const auto connection = add(accepted);
@@ -136,13 +136,13 @@ void Connections::end_turn() {
     report_output();
     for (const auto id : std::exchange(retired, {})) events.on_closed(id);
     events.on_turn_end();
-    grant_frame_room();
+    grant_reservations();
     flush();
     in_turn = false;
     if (scheduler.has_batches_in_flight()) return;  // each returns with new events
     if (scheduler.has_readers()) schedule_turn();
     wait_for_sockets();
-    if (done && admission.total() == 0 && retired.empty()) std::exchange(done, {})();
+    if (done && limiter.total() == 0 && retired.empty()) std::exchange(done, {})();
 }
 
 /// A server that pauses or stops gets all sockets back from the threads.
@@ -165,16 +165,16 @@ void Connections::close_largest_above_total() {
         if (blocked <= options.write_bytes_total_max) break;
         const auto largest = std::ranges::max(connections, {}, &Connection::blocked_bytes);
         if (blocked - largest->blocked_bytes() <= options.write_bytes_total_max / 2) break;
-        largest->close_unread();
+        largest->close_slow_consumer();
     }
 }
 
-void Connections::grant_frame_room() {
-    while (frame_room.is_wanted()) {
-        const auto share = frame_room.grant(events.frame_bytes_held());
-        if (!share) return;
-        auto* connection = find(share->connection);
-        connection ? connection->take_frame_room(share->bytes) : frame_room.give_back(share->bytes);
+void Connections::grant_reservations() {
+    while (frame_budget.has_waiters()) {
+        const auto reservation = frame_budget.grant(events.frame_bytes_held());
+        if (!reservation) return;
+        auto* connection = find(reservation->connection);
+        connection ? connection->on_frame_reserved(reservation->bytes) : frame_budget.release(reservation->bytes);
     }
 }
 
@@ -192,14 +192,14 @@ void Connections::retire(ConnectionId id) {
 }
 
 void Connections::forget(const Connection& connection) {
-    admission.leave(connection.address());
+    limiter.release(connection.address());
     slots[slots_free.emplace_back(slot_of(connection.id()))].reset();
     if (done) schedule_turn();
 }
 
 void Connections::start_sweeping() {
     if (std::exchange(sweeping, true)) return;
-    sweep_timer.expires_after(sweep_every);
+    sweep_timer.expires_after(sweep_period);
     sweep_timer.async_wait([self = shared_from_this()](const error_code& error) {
         if (error || self->abandoned) return;
         self->sweeping = false;
@@ -210,8 +210,8 @@ void Connections::start_sweeping() {
 void Connections::sweep() {
     now = ConnectionClock::now();
     for (const auto& connection : all()) connection->close_if_overdue();
-    grant_frame_room();
-    if (admission.total() != 0) start_sweeping();
+    grant_reservations();
+    if (limiter.total() != 0) start_sweeping();
 }
 
 std::vector<std::shared_ptr<Connection>> Connections::all() const {
@@ -277,7 +277,7 @@ void ClientServer::close_secure_port() { connections_->secure_listener.reset(); 
 Result<std::unique_ptr<Listener>> ClientServer::open_listener(const std::string& address, std::uint16_t port,
                                                               bool secure) {
     const auto& options = connections_->options;
-    const auto open = options.waits_for_name ? Listener::open_patiently : Listener::open;
+    const auto open = options.waits_for_name ? Listener::open_when_resolved : Listener::open;
     return open(connections_->io, address, port, options.backlog, on_accept(secure));
 }
 
@@ -295,9 +295,9 @@ bool ClientServer::listens() const {
     return !waits(connections_->listener) && !waits(connections_->secure_listener);
 }
 
-std::string ClientServer::obstacle() const {
+std::string ClientServer::listen_error() const {
     for (const auto* listener : {connections_->listener.get(), connections_->secure_listener.get()})
-        if (listener != nullptr && !listener->obstacle().empty()) return listener->obstacle();
+        if (listener != nullptr && !listener->listen_error().empty()) return listener->listen_error();
     return {};
 }
 
@@ -319,7 +319,7 @@ void ClientServer::set_reading(ConnectionId id, bool reading) {
 
 void ClientServer::limit_buffers(const BufferLimits& limits) {
     connections_->read_bytes_each = limits.read_each;
-    connections_->frame_room.resize(limits.read_total);
+    connections_->frame_budget.resize(limits.read_total);
     connections_->options.write_bytes_total_max = limits.write_total;
 }
 
@@ -345,7 +345,7 @@ void ClientServer::resume(ListeningSockets listening) {
     connections_->accepting = connections_->writing = true;
     if (!listening.empty() && local_end_of(listening.front()).port != 0)
         connections_->listener =
-            Listener::go_on(connections_->io, std::move(listening), connections_->options.backlog, on_accept(false));
+            Listener::adopt(connections_->io, std::move(listening), connections_->options.backlog, on_accept(false));
     for (const auto& connection : connections_->all()) connection->request_io();
 }
 
@@ -356,16 +356,16 @@ std::vector<ConnectionId> ClientServer::connections() const {
     return ids;
 }
 
-std::optional<ConnectionImage> ClientServer::take_image(ConnectionId id) {
+std::optional<ConnectionImage> ClientServer::release_image(ConnectionId id) {
     const auto connection = connections_->find(id);
-    return connection == nullptr ? std::nullopt : connection->take_image();
+    return connection == nullptr ? std::nullopt : connection->release_image();
 }
 
 ConnectionId ClientServer::adopt(ConnectionImage image, const std::string& address) {
-    connections_->admission.enter_again(address);
+    connections_->limiter.force_admit(address);
     const auto connection =
         connections_->add({.descriptor = image.socket.release(), .ipv6 = image.ipv6, .address = address, .port = 0});
-    connection->go_on_with(image);
+    connection->restore(image);
     return connection->id();
 }
 
@@ -386,17 +386,17 @@ std::size_t ClientServer::queued_bytes(ConnectionId id) const {
 std::size_t ClientServer::queued_bytes_total() const { return connections_->queued_total; }
 std::size_t ClientServer::queued_bytes_max() const { return connections_->options.write_bytes_total_max; }
 
-bool ClientServer::uses_io_uring() const { return connections_->scheduler.way() == SocketBatch::Way::kIoUring; }
+bool ClientServer::uses_io_uring() const { return connections_->scheduler.backend() == SocketBatch::Backend::kIoUring; }
 
 std::size_t ClientServer::connection_count() const { return connections_->open_count; }
 
-ConnectionFigures ClientServer::figures() const {
-    auto figures = connections_->counts;
-    figures.handshakes = connections_->admission.handshakes();
-    figures.transfers_offloaded = connections_->scheduler.transfers_offloaded();
-    figures.io_threads = connections_->options.io_threads;
-    figures.full = connections_->admission.full();
-    return figures;
+ConnectionStats ClientServer::stats() const {
+    auto stats = connections_->counts;
+    stats.handshakes = connections_->limiter.handshakes();
+    stats.transfers_offloaded = connections_->scheduler.transfers_offloaded();
+    stats.io_threads = connections_->options.io_threads;
+    stats.full = connections_->limiter.full();
+    return stats;
 }
 
 }  // namespace zabd::net

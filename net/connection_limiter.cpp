@@ -1,24 +1,24 @@
-#include "net/admission.hpp"
+#include "net/connection_limiter.hpp"
 
 #include "base/assert.hpp"
 
 namespace zabd::net {
 
-bool Admission::enter(const std::string& address) {
+bool ConnectionLimiter::try_admit(const std::string& address) {
     if (full()) return false;
     const auto found = by_address_.find(address);
     const auto count = found == by_address_.end() ? 0 : found->second;
     if (limits_.per_address_max != 0 && count >= limits_.per_address_max) return false;
-    enter_again(address);
+    force_admit(address);
     return true;
 }
 
-void Admission::enter_again(const std::string& address) {
+void ConnectionLimiter::force_admit(const std::string& address) {
     ++by_address_[address];
     ++total_;
 }
 
-void Admission::leave(const std::string& address) {
+void ConnectionLimiter::release(const std::string& address) {
     const auto found = by_address_.find(address);
     ZABD_ASSERT(found != by_address_.end());
     if (--found->second == 0) by_address_.erase(found);
