@@ -174,7 +174,11 @@ public:
         }
     }
 
-    void finish() { state_.acls.append_new(changes_.acls); }
+    void finish() {
+        state_.acls.append_new(changes_.acls);
+        ZABD_ASSERT(tree_.store().descendants(kRootSlot) + std::size_t{1} == tree_.node_count());
+        ZABD_ASSERT(changes_.triggers.empty() || !changes_.nodes.empty());
+    }
 
 private:
     void on(const CreateNode& create, OperationResult& result);
@@ -417,6 +421,7 @@ StateImages State::images() const {
 void State::check_invariants() const {
     tree.check_invariants();
     quotas.check_invariants(tree);
+    tree.for_each_node([&](const Node& node) { ZABD_ASSERT(acls.contains(node.acl)); });
 }
 
 void Changes::clear() {
@@ -443,11 +448,13 @@ bool apply(const wire::TxnHeader& header, std::string_view body, State& state, C
             *operations, [](const auto& entry) { return std::holds_alternative<wire::ErrorTxn>(entry.operation); });
         if (failed) {
             step.report_errors(*operations);
+            ZABD_ASSERT(changes.nodes.empty());
         } else {
             prefetch_nodes(*operations, state.tree);
             for (const auto& [type, operation] : *operations) step.perform(type, operation);
         }
         step.finish();
+        ZABD_ASSERT(changes.results.size() == operations->size());
         return true;
     }
     const auto operation = decode_alone(header.type, body, header.session);
@@ -455,6 +462,9 @@ bool apply(const wire::TxnHeader& header, std::string_view body, State& state, C
     Step step(header, body, state, changes, mode, author);
     step.perform(header.type, *operation);
     step.finish();
+    ZABD_ASSERT(changes.results.size() == 1);
+    ZABD_ASSERT(header.type != OpCode::kError || changes.nodes.empty());
+    ZABD_ASSERT(header.type != OpCode::kCloseSession || state.tree.ephemeral_count_of(header.session) == 0);
     return true;
 }
 
@@ -477,6 +487,7 @@ bool SessionEnd::apply_slice(State& state, Changes& changes, std::size_t nodes_m
     Step step(header_, {}, state, changes, ApplyMode::kExact, Author::kByDigest);
     step.remove_ephemerals(changes.paths);
     step.finish();
+    ZABD_ASSERT(state.tree.ephemeral_count_of(header_.session) + changes.paths.size() == left);
     if (left > changes.paths.size()) return false;
     changes.results.emplace_back().type = header_.type;
     return true;

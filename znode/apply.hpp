@@ -7,6 +7,8 @@
 //           bytes that do not decode or an unknown type: corruption, or a newer version's log.
 // Borrowing Changes contains views into the transaction's bytes and into itself. They are valid until the bytes are
 //           gone or the next apply().
+// Invariants asserted after each transaction, in both modes: every node is below the root, no watch fires without a
+//           changed node, a failed request changes no node, and a closed session owns no ephemeral.
 #pragma once
 
 #include "base/state_images.hpp"

@@ -22,6 +22,7 @@ namespace zabd::znode {
 
 /// A node's place in memory. Reused after the node is removed.
 using Slot = std::uint32_t;
+inline constexpr Slot kRootSlot = 0;  // the root is added first, and never moves
 inline constexpr Slot kNoSlot = 0xffffffff;
 
 /// The last component of a path, as a node holds it. Names of up to 14 bytes need no heap memory.

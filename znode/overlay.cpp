@@ -138,6 +138,7 @@ void Overlay::applied(Zxid zxid) {
         if (in_flight_.size() > kEntriesAhead) prefetch_entry(in_flight_[kEntriesAhead].second);
     }
     ephemerals_.applied(zxid);
+    ZABD_ASSERT(size() <= in_flight_.size() + undo_.size());  // no entry outlives its proposals
 }
 
 void Overlay::clear() {

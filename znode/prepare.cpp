@@ -486,6 +486,7 @@ ErrorCode put_multi(Checker& checker, Overlay& overlay, std::size_t bytes_max, s
 
 Prepared Preparer::prepare(OpCode op, std::string_view body, const WriteContext& context, std::string& txn) {
     const auto begin = txn.size();
+    const auto pending_paths = overlay_.size();
     put_header(op, context, txn);
     overlay_.begin(context.zxid);
     Checker checker(state_, overlay_, options_, context);
@@ -499,6 +500,7 @@ Prepared Preparer::prepare(OpCode op, std::string_view body, const WriteContext&
     }
     if (error == ErrorCode::kOk) return overlay_.commit(), std::move(prepared);
     overlay_.rollback();
+    ZABD_ASSERT(overlay_.size() == pending_paths);  // a failed request leaves no trace
     txn.resize(begin);
     prepare_error(error, context, txn);
     prepared.growth_bytes = 0;

@@ -333,6 +333,7 @@ void Tree::check_invariants() const {
     Inventory recomputed;
     const Node* root = find(kRootPath);
     ZABD_ASSERT(root);
+    ZABD_ASSERT(root == &at(kRootSlot));
     for_each_in_subtree(*root, [&](const Node& node) {
         const auto path = path_of(node);
         const Slot slot = slot_of(path);

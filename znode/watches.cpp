@@ -161,6 +161,7 @@ void Watches::sweep(Slot slot) {
     std::string().swap(path.text);
     path.watchers = std::vector<Watcher>();
     path.next_free = std::exchange(first_free_, slot);
+    ZABD_ASSERT(index_.size() != 0 || (empty() && count_ == 0 && memory_bytes_ == 0));
 }
 
 // --- counts ----------------------------------------------------------------------------------------------------------
