@@ -7,9 +7,9 @@
 namespace zabd::zabctl {
 const std::vector<CommandFamily>& command_families() {
     static const std::vector<CommandFamily> kFamilies{
-        read_commands(),  write_commands(),    acl_commands(),    watch_commands(),
-        quota_commands(), transfer_commands(), backup_commands(), ensemble_commands(),
-        lock_commands(),  client_commands(),   bench_commands(),  shell_commands(),
+        read_commands(),  write_commands(),         acl_commands(),    watch_commands(),
+        quota_commands(), export_import_commands(), backup_commands(), ensemble_commands(),
+        lock_commands(),  client_commands(),        bench_commands(),  shell_commands(),
     };
     return kFamilies;
 }

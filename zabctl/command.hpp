@@ -55,7 +55,7 @@ CommandFamily write_commands();
 CommandFamily acl_commands();
 CommandFamily watch_commands();
 CommandFamily quota_commands();
-CommandFamily transfer_commands();
+CommandFamily export_import_commands();
 CommandFamily backup_commands();
 CommandFamily ensemble_commands();
 CommandFamily lock_commands();

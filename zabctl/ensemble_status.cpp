@@ -32,7 +32,7 @@ bool is_another(const ops::Probe& member, const ops::Probe& named) {
     return one.role != other.role || (one.health && other.health && one.health->history != other.health->history);
 }
 
-asio::awaitable<std::vector<ServerStatus>> ask_hosts(Context& context, std::vector<client::Host> hosts) {
+asio::awaitable<std::vector<ServerStatus>> probe_hosts(Context& context, std::vector<client::Host> hosts) {
     const auto tls = context.client_options().tls;
     std::vector<asio::awaitable<ops::Probe>> questions;
     questions.reserve(hosts.size());
@@ -49,12 +49,12 @@ client::Millis status_timeout(const Context& context) {
     return std::min(context.settings.timeout, client::Millis(3'000));
 }
 
-asio::awaitable<std::vector<ServerStatus>> ask_named(Context& context) {
-    return ask_hosts(context, parse_server(context.settings.server).hosts);
+asio::awaitable<std::vector<ServerStatus>> probe_named(Context& context) {
+    return probe_hosts(context, parse_server(context.settings.server).hosts);
 }
 
-asio::awaitable<void> ask_others(Context& context, const wire::EnsembleLines& members,
-                                 std::vector<ServerStatus>& servers) {
+asio::awaitable<void> probe_others(Context& context, const wire::EnsembleLines& members,
+                                   std::vector<ServerStatus>& servers) {
     const bool tls = context.client_options().tls.has_value();
     std::vector<client::Host> hosts;
     for (const auto& member : members.servers) {
@@ -63,7 +63,7 @@ asio::awaitable<void> ask_others(Context& context, const wire::EnsembleLines& me
         const auto is_it = [&](const auto& one) { return is_at(member.second, one.host); };
         if (host && !wire::is_wildcard(host->name) && std::ranges::none_of(servers, is_it)) hosts.push_back(*host);
     }
-    auto others = co_await ask_hosts(context, std::move(hosts));
+    auto others = co_await probe_hosts(context, std::move(hosts));
     // A named server may be a member under another name, or a copy of it.
     std::erase_if(others, [&](const ServerStatus& other) {
         const auto id = member_id(other, members);

@@ -24,10 +24,10 @@ struct ServerStatus {
 [[nodiscard]] client::Millis status_timeout(const Context& context);
 
 /// Asks the servers in --server.
-boost::asio::awaitable<std::vector<ServerStatus>> ask_named(Context& context);
+boost::asio::awaitable<std::vector<ServerStatus>> probe_named(Context& context);
 /// Adds the members that are not among `servers`, if their lines say where to ask.
-boost::asio::awaitable<void> ask_others(Context& context, const wire::EnsembleLines& members,
-                                        std::vector<ServerStatus>& servers);
+boost::asio::awaitable<void> probe_others(Context& context, const wire::EnsembleLines& members,
+                                          std::vector<ServerStatus>& servers);
 
 /// Of the members whose lines have a client port. With `tls`, a secure one comes first.
 [[nodiscard]] std::vector<client::Host> client_hosts(const wire::EnsembleLines& members, bool tls = false);

@@ -32,7 +32,7 @@ public:
     /// The signal that arrived while no operation was running; 0: none.
     [[nodiscard]] int interrupted() const { return interrupted_; }
     /// The same, and resets it.
-    [[nodiscard]] int take_interrupt() { return std::exchange(interrupted_, 0); }
+    [[nodiscard]] int consume_interrupt() { return std::exchange(interrupted_, 0); }
 
 private:
     void await_signal();

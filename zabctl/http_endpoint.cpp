@@ -3,7 +3,7 @@
 #include "base/text.hpp"
 #include "client/four_letter_word.hpp"
 #include "zabctl/context.hpp"
-#include "zabctl/http_get.hpp"
+#include "zabctl/http_client.hpp"
 
 #include <boost/asio/error.hpp>
 #include <fmt/format.h>
@@ -57,7 +57,7 @@ asio::awaitable<std::optional<std::string>> ask_admn(const Context& context, cli
     co_return std::nullopt;
 }
 
-HttpEndpoint told_endpoint(const Context& context, const client::Host& server, const std::string& answer) {
+HttpEndpoint advertised_endpoint(const Context& context, const client::Host& server, const std::string& answer) {
     auto fields = client::fields_of(answer, ": ");
     const auto& protocols = fields["Protocols"];
     if (protocols == "none") {
@@ -91,7 +91,7 @@ asio::awaitable<HttpEndpoint> http_endpoint(Context& context, std::string given)
         if (server != servers.front())
             context.output.message(
                 fmt::format("zabctl: {} does not answer; asking {}", text_of(servers.front()), text_of(server)));
-        co_return told_endpoint(context, server, *answer);
+        co_return advertised_endpoint(context, server, *answer);
     }
     // A host that has failed to prove its name must not get the token in clear instead.
     if (context.client_options().tls) {
@@ -99,7 +99,7 @@ asio::awaitable<HttpEndpoint> http_endpoint(Context& context, std::string given)
                                                   "server's HTTP endpoint with --http",
                                                   text_of(servers.front())));
     }
-    co_return told_endpoint(context, servers.front(), {});
+    co_return advertised_endpoint(context, servers.front(), {});
 }
 
 }  // namespace zabd::zabctl

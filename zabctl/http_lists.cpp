@@ -24,7 +24,7 @@ std::string cell_text(const Json& value, Cell cell) {
 
 }  // namespace
 
-boost::asio::awaitable<Json> get_of_all_members(HttpEndpoint endpoint, std::string target, std::string more) {
+boost::asio::awaitable<Json> get_from_all_members(HttpEndpoint endpoint, std::string target, std::string more) {
     try {
         auto asking = http_get(endpoint, target + (target.contains('?') ? "&" : "?") + "servers=all" + more);
         co_return co_await std::move(asking);
@@ -41,7 +41,7 @@ void report_missing(const Output& output, const Json& answer) {
     }
 }
 
-void report_cut(const Output& output, const Json& answer, const char* list, std::string_view hint) {
+void report_truncated(const Output& output, const Json& answer, const char* list, std::string_view hint) {
     const auto total = answer.value("total", Json());
     if (!total.is_number() || total.get<std::size_t>() <= answer.at(list).size()) return;
     output.message(fmt::format("zabctl: {} of {} {} are shown; {}", answer.at(list).size(), total.dump(), list, hint));

@@ -1,7 +1,7 @@
 // Finds the operator token of a server that this user runs without a configuration file (ops/local_token.hpp).
 #pragma once
 
-#include "zabctl/http_get.hpp"
+#include "zabctl/http_client.hpp"
 
 #include <string>
 

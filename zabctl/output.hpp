@@ -4,8 +4,8 @@
 // Terminal  whatever goes to a terminal is escaped here (terminal_text.hpp). A file or a pipe gets the bytes as they are.
 #pragma once
 
-#include "zabctl/answer_text.hpp"
 #include "zabctl/command_failure.hpp"
+#include "zabctl/reply_text.hpp"
 #include "zabctl/terminal_text.hpp"
 
 #include <string>

@@ -2,7 +2,7 @@
 // usage. Their data is "count=N,bytes=N", optionally followed by "=;byteHardLimit=N;countHardLimit=N".
 #pragma once
 
-#include "zabctl/answer_text.hpp"
+#include "zabctl/reply_text.hpp"
 
 #include <array>
 #include <cstddef>

@@ -57,10 +57,10 @@ asio::awaitable<void> RemoteTree::fill(ops::subtree::FoundNode& node, client::Cl
     if (node.stat.ephemeral_owner != 0) node.kind = znode::Kind::kEphemeral;
     if (node.error || node.stat.ephemeral_owner != 0) co_return;
     const auto query = fmt::format("{}{}{}", wire::kOwnerPrefix, chroot_, node.path == "/" ? "" : node.path);
-    const auto [error, told] = co_await root_client->get(query, client::kAsValue);
+    const auto [error, reported] = co_await root_client->get(query, client::kAsValue);
     if (error && error != client::Errc::kNoNode) node.error = error;
-    if (error || told.stat.czxid != node.stat.czxid) co_return;
-    const auto owner = parse_number<std::int64_t>(told.data).value_or(znode::kPersistentOwner);
+    if (error || reported.stat.czxid != node.stat.czxid) co_return;
+    const auto owner = parse_number<std::int64_t>(reported.data).value_or(znode::kPersistentOwner);
     node.kind = znode::kind_of(owner);
     node.ttl_ms = znode::ttl_of(owner);
 }

@@ -23,7 +23,7 @@ std::string variable(const char* name) {
     return value == nullptr ? "" : value;
 }
 
-std::string usual_file() {
+std::string default_config_file() {
     const auto folder = variable("XDG_CONFIG_HOME");
     return (folder.empty() ? variable("HOME") + "/.config" : folder) + "/zabctl.conf";
 }
@@ -134,7 +134,7 @@ AuthArguments parse_identity(const std::string& word) {
 Settings stored_settings(const std::string& file, const std::map<std::string, std::string>& given) {
     StoredKeys keys;
     keys.add_flags(variable("CLIENT_JVMFLAGS"));
-    if (!keys.add_file(file.empty() ? usual_file() : file) && !file.empty())
+    if (!keys.add_file(file.empty() ? default_config_file() : file) && !file.empty())
         throw Failure(kUsage, file + ": cannot be read");
     for (const auto& [key, value] : given)
         if (!value.empty()) keys.add(key, value);

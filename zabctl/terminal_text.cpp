@@ -19,7 +19,7 @@ bool is_direction_mark(char32_t point) {
            (point >= 0x2066 && point <= 0x2069);
 }
 
-bool is_harmless(char32_t point) { return !is_control(point) && !is_direction_mark(point); }
+bool is_printable(char32_t point) { return !is_control(point) && !is_direction_mark(point); }
 
 struct Escaping {
     std::string_view kept;  // control characters
@@ -31,7 +31,7 @@ std::string with_escapes(std::string_view text, Escaping how) {
     std::string escaped;
     while (!text.empty()) {
         const auto [point, bytes] = utf8 ? first_character(text) : Character{static_cast<unsigned char>(text[0]), 1};
-        if (((utf8 || point < 0x80) && is_harmless(point)) || how.kept.contains(text[0])) {
+        if (((utf8 || point < 0x80) && is_printable(point)) || how.kept.contains(text[0])) {
             escaped += text.substr(0, bytes);
         } else if (bytes == 1 && !how.json) {
             escaped += fmt::format("\\x{:02x}", static_cast<std::uint32_t>(point));
@@ -61,11 +61,11 @@ std::string for_terminal(std::string_view text) { return with_escapes(text, {.ke
 std::string line_for_terminal(std::string_view text) { return with_escapes(text, {.kept = ""}); }
 std::string json_for_terminal(std::string_view json) { return with_escapes(json, {.kept = "\n", .json = true}); }
 
-std::string_view harmless_start(std::string_view text) {
+std::string_view printable_prefix(std::string_view text) {
     std::size_t size = 0;
     for (;;) {
         const auto [point, bytes] = first_character(text.substr(size));
-        if (bytes == 0 || !is_harmless(point)) return text.substr(0, size);
+        if (bytes == 0 || !is_printable(point)) return text.substr(0, size);
         size += bytes;
     }
 }

@@ -19,7 +19,7 @@ namespace zabd::zabctl {
 [[nodiscard]] std::string json_for_terminal(std::string_view json);
 
 /// The whole characters up to the first that line_for_terminal() escapes.
-[[nodiscard]] std::string_view harmless_start(std::string_view text);
+[[nodiscard]] std::string_view printable_prefix(std::string_view text);
 
 /// The words, escaped, down the columns of as few lines as fit into `width`. No newline at the end.
 [[nodiscard]] std::string in_columns(std::vector<std::string> words, std::size_t width);

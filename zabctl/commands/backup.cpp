@@ -5,7 +5,7 @@
 #include "zabctl/command.hpp"
 #include "zabctl/commands/progress.hpp"
 #include "zabctl/context.hpp"
-#include "zabctl/http_get.hpp"
+#include "zabctl/http_client.hpp"
 
 #include <fmt/format.h>
 #include <unistd.h>

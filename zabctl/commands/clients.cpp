@@ -56,7 +56,7 @@ class Sessions : public Command {
         std::string cursor;
         do {
             const auto count = std::min(kApiPageMax, limit_ - sessions.size());
-            auto asking = get_of_all_members(endpoint, fmt::format("/api/v1/sessions?limit={}{}", count, cursor));
+            auto asking = get_from_all_members(endpoint, fmt::format("/api/v1/sessions?limit={}{}", count, cursor));
             auto page = co_await std::move(asking);
             for (auto& session : page.at("sessions")) sessions.push_back(std::move(session));
             list["total"] = page.at("total");
@@ -65,7 +65,7 @@ class Sessions : public Command {
         } while (!cursor.empty() && sessions.size() < limit_);
         list["sessions"] = sessions;
         context.output.show(list, sessions.empty() ? "no sessions" : sessions_table(sessions));
-        if (!cursor.empty()) report_cut(context.output, list, "sessions", "--limit shows more");
+        if (!cursor.empty()) report_truncated(context.output, list, "sessions", "--limit shows more");
         report_unknown_clients(context.output, list, sessions);
     }
 
@@ -107,7 +107,7 @@ class OneSession : public Command {
             const auto closed = co_await http_get(endpoint, target);
             context.output.show(closed, "closed session " + id_);
         } else {
-            const auto session = co_await get_of_all_members(endpoint, target);
+            const auto session = co_await get_from_all_members(endpoint, target);
             show(session, context.output);
         }
     }
@@ -173,7 +173,7 @@ class Locks : public Command {
         const auto below = path_ == "/" && !chroot.empty() ? chroot : chroot + path_;
         const auto endpoint = co_await http_endpoint(context, http_);
         const auto target = fmt::format("/api/v1/locks?below={}&limit={}", url_escaped(below), limit_);
-        const auto answer = co_await get_of_all_members(endpoint, target);
+        const auto answer = co_await get_from_all_members(endpoint, target);
         show(answer, context.output);
     }
 
@@ -191,7 +191,7 @@ class Locks : public Command {
                                              {"data", "WHO"}});
         output.show(answer, rows.empty() ? "no locks" : table);
         constexpr std::string_view kHint = "give a path or a higher --limit";
-        report_cut(output, answer, "locks", kHint);
+        report_truncated(output, answer, "locks", kHint);
         const bool counted = answer.value("total", std::size_t{0}) > answer.at("locks").size();
         if (!answer.value("complete", true) && !counted)
             output.message(

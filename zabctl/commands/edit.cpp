@@ -24,7 +24,7 @@ namespace {
 namespace asio = boost::asio;
 
 /// A new file that only the user may read. Returns its name.
-std::string draft_with(const std::string& data) {
+std::string write_draft(const std::string& data) {
     auto name = (std::filesystem::temp_directory_path() / "zabctl-edit-XXXXXX").string();
     const int file = ::mkstemp(name.data());
     if (file < 0) throw Failure(kFailed, fmt::format("cannot create {}: {}", name, std::strerror(errno)));
@@ -67,7 +67,7 @@ class Edit : public Command {
         original_ = (co_await read(context)).data;
         if (!is_utf8(original_) || original_.contains('\0'))
             throw Failure(kFailed, fmt::format("the data of {} is not text; use `get --raw` and `set -f`", path_));
-        file_ = draft_with(original_);
+        file_ = write_draft(original_);
         try {
             co_await run_editor(context, file_);
             co_await write(context);

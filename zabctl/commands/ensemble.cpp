@@ -31,16 +31,16 @@ std::string problem_of(const ops::Probe& probe) {
 
 StatusTexts texts_of(const ServerStatus& server) {
     if (!server.serves()) return {};
-    const auto& told = *server.probe.answer;
+    const auto& reported = *server.probe.answer;
     const auto text = [](const std::optional<std::uint64_t>& count) { return count ? std::to_string(*count) : ""; };
-    return {.role = told.role,
-            .zxid = told.zxid ? hex(*told.zxid) : "",
-            .epoch = told.zxid ? std::to_string(told.zxid->epoch()) : "",
-            .latency = told.latency_ms.value_or(""),
-            .connections = text(told.connections),
-            .nodes = text(told.nodes),
-            .outstanding = text(told.outstanding),
-            .version = told.version.value_or("")};
+    return {.role = reported.role,
+            .zxid = reported.zxid ? hex(*reported.zxid) : "",
+            .epoch = reported.zxid ? std::to_string(reported.zxid->epoch()) : "",
+            .latency = reported.latency_ms.value_or(""),
+            .connections = text(reported.connections),
+            .nodes = text(reported.nodes),
+            .outstanding = text(reported.outstanding),
+            .version = reported.version.value_or("")};
 }
 
 class Status : public Command {
@@ -51,12 +51,12 @@ class Status : public Command {
     }
 
     asio::awaitable<void> run(Context& context) override {
-        auto servers = co_await ask_named(context);
+        auto servers = co_await probe_named(context);
         const bool serving = std::ranges::any_of(servers, &ServerStatus::serves);
         wire::EnsembleLines lines;
         if (!named_only_ && needs_configuration(servers)) {
             lines = co_await read_configuration(context);
-            co_await ask_others(context, lines, servers);
+            co_await probe_others(context, lines, servers);
         }
         const auto survey = survey_of(lines, servers);
         auto members = named_only_ ? std::nullopt : survey.membership();
@@ -110,9 +110,9 @@ class Status : public Command {
         const auto problem = problem_of(server.probe);
         if (!server.serves())
             return {text_of(server.host), (server.probe.error.empty() ? "NOT SERVING: " : "UNREACHABLE: ") + problem};
-        const auto told = texts_of(server);
-        std::vector row{text_of(server.host), told.role,        told.zxid,  told.epoch,
-                        told.latency,         told.connections, told.nodes, told.version};
+        const auto reported = texts_of(server);
+        std::vector row{text_of(server.host), reported.role,        reported.zxid,  reported.epoch,
+                        reported.latency,     reported.connections, reported.nodes, reported.version};
         if (!problem.empty()) row.push_back("NO WRITES: " + problem);
         return row;
     }
@@ -133,20 +133,20 @@ class Status : public Command {
         Json value{{"server", text_of(server.host)}, {"alive", probe.error.empty()}, {"serves", server.serves()}};
         const auto problem = problem_of(probe);
         if (!problem.empty()) value["problem"] = problem;
-        const auto told = texts_of(server);
-        for (const auto& [name, text] : {std::pair{"role", told.role},
-                                         {"zxid", told.zxid},
-                                         {"epoch", told.epoch},
-                                         {"latency_ms", told.latency},
-                                         {"connections", told.connections},
-                                         {"nodes", told.nodes},
-                                         {"outstanding", told.outstanding},
-                                         {"version", told.version}}) {
+        const auto reported = texts_of(server);
+        for (const auto& [name, text] : {std::pair{"role", reported.role},
+                                         {"zxid", reported.zxid},
+                                         {"epoch", reported.epoch},
+                                         {"latency_ms", reported.latency},
+                                         {"connections", reported.connections},
+                                         {"nodes", reported.nodes},
+                                         {"outstanding", reported.outstanding},
+                                         {"version", reported.version}}) {
             if (!text.empty()) value[name] = number_or_text(text);
         }
         value["takes_writes"] = problem.empty();
         if (probe.answer && probe.answer->health) add_record(value, *probe.answer->health);
-        if (value.contains("latency_ms")) value["latency_ms"] = latencies(told.latency);
+        if (value.contains("latency_ms")) value["latency_ms"] = latencies(reported.latency);
         return value;
     }
 

@@ -103,9 +103,9 @@ class LimitsCommand : public Command {
             throw Failure(kUsage, "write limits, limits set NAME RULE, or limits remove NAME");
         std::optional<std::string> rule;
         if (action_ == "set") rule = fmt::format("{}", fmt::join(rule_words_, " "));
-        auto wished = znode::LimitChange::parse(name_, rule);
-        if (!wished) throw Failure(kUsage, wished.error().where);
-        return change(context, std::move(*wished));
+        auto requested = znode::LimitChange::parse(name_, rule);
+        if (!requested) throw Failure(kUsage, requested.error().where);
+        return change(context, std::move(*requested));
     }
 
     static asio::awaitable<void> list(Context& context) {
@@ -126,10 +126,10 @@ class LimitsCommand : public Command {
         context.output.message("zabctl: rules of zoo.cfg are not listed; GET /api/v1/limits shows all of a server");
     }
 
-    static asio::awaitable<void> change(Context& context, znode::LimitChange wished) {
+    static asio::awaitable<void> change(Context& context, znode::LimitChange requested) {
         auto* client = co_await context.root_client();
-        const auto lines = co_await change_limits_node(*client, wished);
-        context.output.show(json_of_rule(wished.name, wished.rule));
+        const auto lines = co_await change_limits_node(*client, requested);
+        context.output.show(json_of_rule(requested.name, requested.rule));
         warn_of_ignored_lines(context.output, znode::parse_limit_rules(lines));
     }
 };

@@ -99,8 +99,8 @@ asio::awaitable<void> release_in_time(const client::Client& client, Grant& grant
 }
 
 /// Contest is recipes::Lock for `lock` and recipes::LeaderLatch for `elect`.
-template <class Contest>
-class UnderGrant : public Command {
+template <class Recipe>
+class RunUnderLock : public Command {
     std::string path_;
     std::string program_;
     std::vector<std::string> arguments_;  // the first one is "--" if it was given
@@ -143,15 +143,15 @@ class UnderGrant : public Command {
                                            .acl = acl_ ? parse_acl(*acl_) : client::AclList(),
                                            .container_parents = container_parents_};
         auto* client = co_await context.client();
-        Contest contest(*client, path_, of_lock);
+        Recipe recipe(*client, path_, of_lock);
         const auto words = command_words();
         if (words.empty()) {
-            co_await list(*client, contest, context.output);
+            co_await list(*client, recipe, context.output);
             co_return;
         }
         using namespace asio::experimental::awaitable_operators;
         const JobSignals signals;
-        co_await (contend(contest) || name_holder(contest, *client, context.output));
+        co_await (contend(recipe) || report_holder(recipe, *client, context.output));
         if (failure_) std::rethrow_exception(failure_);
         auto grant = *std::move(grant_);
         const JobOptions options{.words = words,
@@ -175,9 +175,9 @@ class UnderGrant : public Command {
     }
 
     /// Does not throw, because || would then wait for the other operation.
-    asio::awaitable<void> contend(Contest& contest) {
+    asio::awaitable<void> contend(Recipe& recipe) {
         try {
-            grant_.emplace(co_await acquire(contest));
+            grant_.emplace(co_await acquire(recipe));
         } catch (const boost::system::system_error& error) {
             // Only the recipe's text tells which node or step was refused.
             const bool refused = error.code() == client::Errc::kNoAuth || error.code() == client::Errc::kBadArguments;
@@ -190,12 +190,12 @@ class UnderGrant : public Command {
 
     /// Says once who holds the lock, and then waits to be cancelled. Following the holders would make every waiting
     /// client read the whole queue at every release.
-    asio::awaitable<void> name_holder(Contest& contest, client::Client& client, const Output& output) {
+    asio::awaitable<void> report_holder(Recipe& recipe, client::Client& client, const Output& output) {
         asio::steady_timer pause(client.get_executor());
         for (client::Millis time(50);; time *= 2) {
             pause.expires_after(time);
             co_await pause.async_wait(asio::use_awaitable);
-            const auto queue = co_await contenders(contest);
+            const auto queue = co_await contenders(recipe);
             if (queue.empty()) continue;
             const auto node = child_path(path_, queue.front().name);
             const auto stat = co_await client.exists(node);
@@ -209,10 +209,10 @@ class UnderGrant : public Command {
         co_await pause.async_wait(asio::use_awaitable);
     }
 
-    asio::awaitable<Grant> acquire(Contest& contest) {
-        if (!wait_seconds_) co_return co_await win(contest);
+    asio::awaitable<Grant> acquire(Recipe& recipe) {
+        if (!wait_seconds_) co_return co_await win(recipe);
         const auto limit = client::Millis(static_cast<std::int64_t>(*wait_seconds_ * 1000));
-        auto grant = co_await win_within(contest, limit);
+        auto grant = co_await win_within(recipe, limit);
         if (!grant) throw Failure(kTimeout, fmt::format("{} is held by another client; --wait expired", path_));
         co_return *std::move(grant);
     }
@@ -232,10 +232,10 @@ class UnderGrant : public Command {
         return latch.participants();
     }
 
-    asio::awaitable<void> list(client::Handle client, Contest& contest, const Output& output) {
+    asio::awaitable<void> list(client::Handle client, Recipe& recipe, const Output& output) {
         auto values = Json::array();
         std::vector<std::vector<std::string>> rows{{"", "WHO", "NODE"}};
-        for (const auto& [name, identifier] : co_await at(path_, contenders(contest))) {
+        for (const auto& [name, identifier] : co_await at(path_, contenders(recipe))) {
             const bool holds = values.empty();
             values.push_back({{"id", identifier}, {"node", name}, {"holds", holds}, {"fencing_token", nullptr}});
             if (holds) {
@@ -253,8 +253,8 @@ class UnderGrant : public Command {
 CommandFamily lock_commands() {
     return {"Coordination",
             {
-                entry<UnderGrant<recipes::Lock>>("lock", "Runs a command while holding a lock"),
-                entry<UnderGrant<recipes::LeaderLatch>>("elect", "Runs a command while being the elected leader"),
+                entry<RunUnderLock<recipes::Lock>>("lock", "Runs a command while holding a lock"),
+                entry<RunUnderLock<recipes::LeaderLatch>>("elect", "Runs a command while being the elected leader"),
             }};
 }
 

@@ -60,8 +60,8 @@ class MembersCommand : public Command {
         const std::string path(znode::kConfigPath);
         const auto node = co_await at(path, client->get(path));
         const auto lines = wire::readable_server_lines(node.data);
-        auto servers = co_await ask_named(context);
-        co_await ask_others(context, lines, servers);
+        auto servers = co_await probe_named(context);
+        co_await probe_others(context, lines, servers);
         const auto survey = survey_of(lines, servers);
         auto members = Json::array();
         for (const auto& [id, member] : lines.servers) {
@@ -82,8 +82,8 @@ class MembersCommand : public Command {
 
     boost::asio::awaitable<void> make_change(Context& context) const {
         const auto tls = context.client_options().tls;
-        const auto wished = change(tls.has_value());
-        if (!wished) throw Failure(kUsage, wished.error().where);
+        const auto requested = change(tls.has_value());
+        if (!requested) throw Failure(kUsage, requested.error().where);
         auto* client = co_await context.root_client();
         auto steps = Json::array();
         const auto report = [&](const std::string& line) {
@@ -91,7 +91,7 @@ class MembersCommand : public Command {
             if (!context.output.json()) context.output.show({}, line);
         };
         const std::string path = "/zookeeper/config";
-        auto work = carry_out(*client, *wished,
+        auto work = carry_out(*client, *requested,
                               {.dry_run = dry_run_,
                                .patience = client::Millis(wait_ms_),
                                .report = report,

@@ -4,7 +4,7 @@
 #include "ops/past/undo.hpp"
 #include "zabctl/command.hpp"
 #include "zabctl/context.hpp"
-#include "zabctl/http_get.hpp"
+#include "zabctl/http_client.hpp"
 
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -19,7 +19,7 @@ namespace {
 
 namespace asio = boost::asio;
 
-constexpr const char* kMomentHelp = "15:00, 2026-11-23T15:00:30, 10m for ten minutes ago, or a zxid";
+constexpr const char* kTimestampHelp = "15:00, 2026-11-23T15:00:30, 10m for ten minutes ago, or a zxid";
 constexpr client::Millis kReplayTimeMax = std::chrono::minutes(10);  // the server may have hours of logs to read
 
 template <class T>
@@ -129,7 +129,7 @@ class At : public Command {
     std::string view_;
 
     void declare(CLI::App& app) override {
-        app.add_option("time", arguments_.moment, kMomentHelp)->type_name("MOMENT")->required();
+        app.add_option("time", arguments_.moment, kTimestampHelp)->type_name("MOMENT")->required();
         app.add_option("view", view_, "ls, get or tree; or diff for what has changed since, and who changed it")
             ->check(CLI::IsMember({"ls", "get", "tree", "diff"}).description(""))
             ->type_name("VIEW")
@@ -196,7 +196,7 @@ class Undo : public Command {
 
     void declare(CLI::App& app) override {
         path_argument(app, arguments_.path);
-        app.add_option("--to", arguments_.moment, kMomentHelp)->type_name("MOMENT")->required();
+        app.add_option("--to", arguments_.moment, kTimestampHelp)->type_name("MOMENT")->required();
         app.add_flag("-y,--yes", confirmed_, "Do not ask");
         app.add_flag("--in-parts", in_parts_,
                      "Use several transactions, if one cannot hold it all; clients see the parts");

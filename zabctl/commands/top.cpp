@@ -1,7 +1,7 @@
-#include "zabctl/answer_text.hpp"
 #include "zabctl/command.hpp"
-#include "zabctl/http_get.hpp"
+#include "zabctl/http_client.hpp"
 #include "zabctl/http_lists.hpp"
+#include "zabctl/reply_text.hpp"
 
 #include <fmt/format.h>
 
@@ -32,10 +32,11 @@ class Top : public Command {
         auto history = co_await read(fmt::format("/api/v1/history?seconds={}{}", kRows, moment));
         if (history["rows"].empty())
             history = co_await read(fmt::format("/api/v1/history?minutes={}{}", kRows, moment));
-        auto asking_slow = get_of_all_members(endpoint, fmt::format("/api/v1/slow-requests?limit={}{}", kRows, moment),
-                                              "&since_ms=" + history["from_ms"].dump());
+        auto asking_slow =
+            get_from_all_members(endpoint, fmt::format("/api/v1/slow-requests?limit={}{}", kRows, moment),
+                                 "&since_ms=" + history["from_ms"].dump());
         const auto slow = co_await std::move(asking_slow);
-        auto value = Json{{"figures", figures(history)}, {"slow_requests", Json::array()}};
+        auto value = Json{{"figures", samples(history)}, {"slow_requests", Json::array()}};
         for (const auto& request : slow["requests"])
             if (request["at_ms"] >= history["from_ms"]) value["slow_requests"].push_back(request);
         if (!at_.empty()) {
@@ -46,7 +47,7 @@ class Top : public Command {
         // The busiest paths are known of the present only.
         auto busiest = Json::object();
         if (at_.empty()) {
-            auto asking = get_of_all_members(endpoint, fmt::format("/api/v1/top?by=bytes&limit={}", kRows));
+            auto asking = get_from_all_members(endpoint, fmt::format("/api/v1/top?by=bytes&limit={}", kRows));
             busiest = co_await std::move(asking);
             value["paths"] = busiest["paths"];
         }
@@ -55,23 +56,23 @@ class Top : public Command {
         if (slow.contains("missing")) value["missing"] = slow["missing"];
         if (busiest.contains("missing")) value["missing"] = busiest["missing"];
         context.output.show(value, text_of(value));
-        report_cut(context.output, slow, "requests", "these are the latest slow ones");
-        report_cut(context.output, busiest, "paths", "the busiest come first");
+        report_truncated(context.output, slow, "requests", "these are the latest slow ones");
+        report_truncated(context.output, busiest, "paths", "the busiest come first");
         report_missing(context.output, value);
     }
 
     /// An object for each row that has figures.
-    static Json figures(const Json& history) {
-        auto figures = Json::array();
+    static Json samples(const Json& history) {
+        auto samples = Json::array();
         auto at = history["from_ms"].get<std::int64_t>();
         for (const auto& row : history["rows"]) {
             Json one{{"at_ms", at}};
             for (std::size_t column = 0; column < row.size(); ++column)
                 one[history["columns"][column].get<std::string>()] = row[column];
-            if (!row.front().is_null()) figures.push_back(std::move(one));
+            if (!row.front().is_null()) samples.push_back(std::move(one));
             at += history["interval_ms"].get<std::int64_t>();
         }
-        return figures;
+        return samples;
     }
 
     static std::string text_of(const Json& value) {

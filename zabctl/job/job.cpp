@@ -68,6 +68,6 @@ std::optional<int> Job::result() {
     return report.lost ? std::nullopt : std::optional(report.exit_code);
 }
 
-void Job::send(const JobOrder& order) { order.send(socket_.native_handle()); }
+void Job::send(const JobMessage& message) { message.send(socket_.native_handle()); }
 
 }  // namespace zabd::zabctl

@@ -24,8 +24,8 @@ public:
     Job(const Job&) = delete;
     Job& operator=(const Job&) = delete;
 
-    void renew(JobLease lease) { send({.kind = JobOrder::Kind::kRenew, .lease = lease}); }
-    void revoke() { send({.kind = JobOrder::Kind::kRevoke}); }
+    void renew(JobLease lease) { send({.kind = JobMessage::Kind::kRenew, .lease = lease}); }
+    void revoke() { send({.kind = JobMessage::Kind::kRevoke}); }
 
     /// May be called again after it was cancelled.
     boost::asio::awaitable<void> ended();
@@ -34,7 +34,7 @@ public:
     [[nodiscard]] std::optional<int> result();
 
 private:
-    void send(const JobOrder& order);
+    void send(const JobMessage& message);
 
     std::string program_;
     Descendants processes_;

@@ -46,7 +46,7 @@ void handle_job_signal(int signal, siginfo_t* info, void*) {
     const bool typed = info->si_code == SI_KERNEL && signal != SIGHUP;
     if (typed && signal == SIGINT) ctrl_c_typed = true;
     if (const int socket = supervisor_socket; socket >= 0) {
-        JobOrder{.kind = typed ? JobOrder::Kind::kTerminalSignal : JobOrder::Kind::kStop, .signal = signal}.send(
+        JobMessage{.kind = typed ? JobMessage::Kind::kTerminalSignal : JobMessage::Kind::kStop, .signal = signal}.send(
             socket);
     } else {
         const auto handler = signals_before_job.handler(signal);

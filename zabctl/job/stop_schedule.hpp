@@ -41,7 +41,7 @@ public:
         lost_ = true;
         end(now, std::min(grace_, lease_.kill_at - lease_.terminate_at));
     }
-    void ask_to_stop(Instant now) {
+    void request_stop(Instant now) {
         if (std::exchange(asked_, true)) end(now, grace_);
         terminate(now);
     }
@@ -50,7 +50,7 @@ public:
     void command_ended(Instant now) { end(now + kLinger, grace_); }
 
     /// The signal to send now, or 0. SIGTERM is due once, and SIGKILL at every call from its time on.
-    [[nodiscard]] int take_signal(Instant now) {
+    [[nodiscard]] int poll_signal(Instant now) {
         if (now >= lease_.terminate_at) {
             lost_ = true;
             end(now, grace_);

@@ -48,7 +48,7 @@ pid_t new_process_group() {
 
 /// When this process ends, the kernel closes one end of a pipe first, and signals the owner of the other end.
 /// Unlike PR_SET_PDEATHSIG, that reaches a group. `target` is as for kill(2).
-void kill_when_we_end(pid_t target) {
+void kill_on_exit(pid_t target) {
     std::array<int, 2> ends{};
     or_throw(::pipe(ends.data()));
     for (const int end : ends) {
@@ -76,12 +76,12 @@ public:
     Supervisor(int socket, const JobOptions& options) : socket_(socket), schedule_(options.lease, options.grace) {}
 
     JobReport run(std::vector<std::string>& words) {
-        if (schedule_.take_signal(monotonic_now()) != 0) return {.lost = true};
+        if (schedule_.poll_signal(monotonic_now()) != 0) return {.lost = true};
         start(words);
         while (!report_ || !processes_.empty()) {
             send_due_signal();
             wait();
-            read_orders();
+            read_messages();
             read_signals();
         }
         ::recv(gate_, &report_->start_error, sizeof report_->start_error, MSG_DONTWAIT);
@@ -105,8 +105,8 @@ private:
         or_throw(::setsid());
         for (const int descriptor : numbered_entries("/proc/self/fd"))
             if (descriptor != socket_ && descriptor != gate_) ::close(descriptor);
-        kill_when_we_end(command_);
-        if (group != 0) kill_when_we_end(-group);
+        kill_on_exit(command_);
+        if (group != 0) kill_on_exit(-group);
         sigset_t signals;
         ::sigemptyset(&signals);
         for (const int signal : {SIGCHLD, SIGTERM}) ::sigaddset(&signals, signal);
@@ -115,7 +115,7 @@ private:
     }
 
     void send_due_signal() {
-        const int signal = schedule_.take_signal(monotonic_now());
+        const int signal = schedule_.poll_signal(monotonic_now());
         if (signal != 0) processes_.send(signal);
         if (signal == SIGTERM) processes_.send(SIGCONT);  // a stopped process runs no handler
         killed_ = signal == SIGKILL;
@@ -128,13 +128,13 @@ private:
         ::poll(inputs.data(), inputs.size(), static_cast<int>(time.count()));
     }
 
-    void read_orders() {
+    void read_messages() {
         while (socket_ >= 0) {
-            JobOrder order;
-            const auto size = ::recv(socket_, &order, sizeof order, MSG_DONTWAIT);
+            JobMessage message;
+            const auto size = ::recv(socket_, &message, sizeof message, MSG_DONTWAIT);
             if (size < 0 && errno == EAGAIN) return;
-            if (size == sizeof order) {
-                handle(order);
+            if (size == sizeof message) {
+                handle(message);
             } else {
                 socket_ = -1;
                 schedule_.wrapper_ended(monotonic_now());
@@ -142,14 +142,14 @@ private:
         }
     }
 
-    void handle(const JobOrder& order) {
-        switch (order.kind) {
-            case JobOrder::Kind::kRenew: return schedule_.renew(order.lease);
-            case JobOrder::Kind::kRevoke: return schedule_.revoke(monotonic_now());
-            case JobOrder::Kind::kStop: return schedule_.ask_to_stop(monotonic_now());
-            case JobOrder::Kind::kTerminalSignal:
+    void handle(const JobMessage& message) {
+        switch (message.kind) {
+            case JobMessage::Kind::kRenew: return schedule_.renew(message.lease);
+            case JobMessage::Kind::kRevoke: return schedule_.revoke(monotonic_now());
+            case JobMessage::Kind::kStop: return schedule_.request_stop(monotonic_now());
+            case JobMessage::Kind::kTerminalSignal:
                 // The command has got it too, unless it has made a group of its own, as timeout(1) does.
-                if (!report_) ::kill(-command_, order.signal);
+                if (!report_) ::kill(-command_, message.signal);
         }
     }
 
@@ -178,7 +178,7 @@ private:
 
 }  // namespace
 
-void JobOrder::send(int socket) const { ::send(socket, this, sizeof *this, MSG_DONTWAIT | MSG_NOSIGNAL); }
+void JobMessage::send(int socket) const { ::send(socket, this, sizeof *this, MSG_DONTWAIT | MSG_NOSIGNAL); }
 
 void supervise(int socket, JobOptions options) noexcept {
     ::prctl(PR_SET_NAME, kSupervisorName);  // so that `killall zabctl` leaves it to its work

@@ -23,7 +23,7 @@ struct JobOptions {
 };
 
 /// From zabctl to the supervisor.
-struct JobOrder {
+struct JobMessage {
     enum class Kind : std::uint8_t { kRenew, kRevoke, kStop, kTerminalSignal };
     Kind kind{};
     int signal = 0;    // of kTerminalSignal

@@ -116,7 +116,7 @@ std::optional<std::string> LineEditor::read(const std::string& prompt) {
     int size = 0;
     const char* line = ::el_gets(editor_.get(), &size);
     editing_ = false;
-    const int signal = loop_.take_interrupt();
+    const int signal = loop_.consume_interrupt();
     if (signal != 0) std::fputs("\n", stdout);
     if (signal == SIGINT) return std::string();
     if (signal != 0 || !line) return std::nullopt;
@@ -157,12 +157,12 @@ int LineEditor::read_character(EditLine* editor, wchar_t* character) {
         return -1;
     }
     const int decoded = own.decode_character(*character);
-    if (std::exchange(own.slash_added_, false) && decoded == 1) own.take_back_slash(*character);
+    if (std::exchange(own.slash_added_, false) && decoded == 1) own.erase_added_slash(*character);
     return decoded;
 }
 
 /// Puts a backspace before the key, so that libedit also redraws the line.
-void LineEditor::take_back_slash(wchar_t& character) {
+void LineEditor::erase_added_slash(wchar_t& character) {
     if (std::wstring_view(L" /\r\n").contains(character)) delayed_ = std::exchange(character, L'\b');
 }
 
@@ -208,7 +208,7 @@ unsigned char LineEditor::offer(const Candidates& candidates) {
     if (candidates.words.empty()) return CC_REFRESH_BEEP;
     const std::string_view first = candidates.words.front();
     // libedit would print a direction mark as it is, so a name with one is only listed.
-    const auto common = harmless_start(first.substr(0, common_size(candidates.words)));
+    const auto common = printable_prefix(first.substr(0, common_size(candidates.words)));
     const bool whole = candidates.words.size() == 1 && common == first;
     if (common.size() > candidates.typed || whole) {
         const auto rest = common.substr(candidates.typed);

@@ -43,7 +43,7 @@ private:
 
     bool wait_for_input();
     int decode_character(wchar_t& character);
-    void take_back_slash(wchar_t& character);
+    void erase_added_slash(wchar_t& character);
     unsigned char offer(const Candidates& candidates);
     void follow_resizes();
     void load_history();

@@ -183,7 +183,7 @@ std::optional<std::vector<std::string>> complete(EventLoop& loop, std::vector<st
     if (!candidates) return std::nullopt;
     keep_matching(*candidates, typed);
     // bash would print a direction mark as it is.
-    std::erase_if(*candidates, [](const std::string& word) { return harmless_start(word) != word; });
+    std::erase_if(*candidates, [](const std::string& word) { return printable_prefix(word) != word; });
     return candidates;
 }
 

@@ -27,9 +27,9 @@ TEST_CASE("a job gets SIGTERM once, and SIGKILL before its session can expire", 
         {"the lease runs out", {}, false, 6'000, 7'000, true},
         {"the node is deleted", {&S::revoke}, false, 1'000, 2'000, true},
         {"zabctl is killed", {&S::wrapper_ended}, false, 1'000, 7'000, true},
-        {"asked once", {&S::ask_to_stop}, true, 1'000, kNever, false},
-        {"asked once, in an outage", {&S::ask_to_stop}, false, 1'000, 7'000, true},
-        {"asked twice", {&S::ask_to_stop, &S::ask_to_stop}, true, 1'000, 21'000, false},
+        {"asked once", {&S::request_stop}, true, 1'000, kNever, false},
+        {"asked once, in an outage", {&S::request_stop}, false, 1'000, 7'000, true},
+        {"asked twice", {&S::request_stop, &S::request_stop}, true, 1'000, 21'000, false},
         {"children outlive the command", {&S::command_ended}, true, 1'500, 21'500, false},
     }));
     CAPTURE(c.name);
@@ -40,7 +40,7 @@ TEST_CASE("a job gets SIGTERM once, and SIGKILL before its session can expire", 
     for (int ms = 1'000; ms < 60'000 && killed_ms == kNever; ms += 100) {
         if (c.renewed) schedule.renew(lease_from(ms));
         if (at(ms) < schedule.next_signal_at()) continue;
-        const int signal = schedule.take_signal(at(ms));
+        const int signal = schedule.poll_signal(at(ms));
         if (signal == SIGTERM) terminated_ms = ms;
         if (signal == SIGKILL) killed_ms = ms;
     }

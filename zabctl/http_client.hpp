@@ -5,8 +5,8 @@
 // Errors    Failure: kCannotConnect, kNotAllowed, kFailed, or kUsage if the server refuses a parameter.
 #pragma once
 
-#include "zabctl/answer_text.hpp"
 #include "zabctl/command.hpp"
+#include "zabctl/reply_text.hpp"
 #include "zabctl/settings.hpp"
 
 #include <boost/asio/awaitable.hpp>

@@ -1,4 +1,4 @@
-#include "zabctl/answer_text.hpp"
+#include "zabctl/reply_text.hpp"
 
 #include "base/base64.hpp"
 #include "base/text.hpp"

@@ -1,4 +1,4 @@
-#include "zabctl/http_get.hpp"
+#include "zabctl/http_client.hpp"
 
 #include "base/base64.hpp"
 #include "base/host_port.hpp"

@@ -100,7 +100,7 @@ class Export : public Command {
         while (batch.size() < kConcurrent) {
             const auto visit = co_await walk.next();
             if (!visit) break;
-            if (of_the_server(visit->path)) continue;
+            if (is_system_path(visit->path)) continue;
             batch.push_back(visit->path);
         }
         if (batch.empty()) co_return std::nullopt;
@@ -123,7 +123,7 @@ class Export : public Command {
     }
 
     /// When "/" is exported, skip /zookeeper, which every server creates itself.
-    [[nodiscard]] bool of_the_server(const std::string& path) const {
+    [[nodiscard]] bool is_system_path(const std::string& path) const {
         return path_ == "/" && (path == "/zookeeper" || path.starts_with("/zookeeper/"));
     }
 
@@ -247,7 +247,7 @@ class Import : public Command {
 
 }  // namespace
 
-CommandFamily transfer_commands() {
+CommandFamily export_import_commands() {
     return {"Export and import",
             {
                 entry<Export>("export", "Exports a subtree as JSON lines"),
