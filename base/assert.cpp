@@ -20,7 +20,7 @@ void fatal(std::string_view what) {
 }
 
 void out_of_memory() {
-    fatal("out of memory: the system gives no more. Give the process more, or set zabd.memoryMaxMiB below what it has");
+    fatal("out of memory: an allocation failed. Raise the memory limit, or set zabd.memoryMaxMiB below it");
 }
 
 void assertion_failed(const char* condition, const char* file, int line) {

@@ -43,9 +43,9 @@ void ConsistencyCheck::on(const ReportReceived& received, Outputs& out) {
     const auto had = standing_of(start_->state, start_->last);
     if (!known_as(start_->state, report.receiver.ensemble) || includes(branch_of(had), branch_of(report.receiver)))
         return;
-    distrust({DistrustData::Cause::kStaleDirectory, "this member's directory is an old copy: it has " + text_of(had) +
-                                                        ", but " + server_name(from) + " knew it at " +
-                                                        text_of(report.receiver)},
+    distrust({DistrustData::Cause::kStaleDirectory, "this member's data directory is an old copy (stale): it has " +
+                                                        text_of(had) + ", but " + server_name(from) +
+                                                        " last saw it at " + text_of(report.receiver)},
              out);
 }
 

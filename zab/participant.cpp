@@ -311,7 +311,7 @@ bool Participant::Impl::compare_members(const ElectionMessage& message, Outputs&
     if (learner || (leader && leader->epoch().established())) return false;
     auto members = voter.newer_members(received);
     if (!members) return false;
-    if (leader) end_role(server_name(message.from) + " knows newer members", out);
+    if (leader) end_role(server_name(message.from) + " has a newer membership", out);
     voter.learn(now, std::move(*members), out);
     return true;
 }
@@ -342,7 +342,7 @@ void Participant::Impl::on(const Tick&, Outputs& out) {
     if (learner) learner->tick(now, serving, out);
     voter.tick(now, out);
     if (voter.designation_expires(now) && leader && leader->epoch().number() == 0)
-        end_role("no quorum follows this server, which was named to lead", out);
+        end_role("no quorum follows this server, which was designated as leader", out);
     if (leader || learner) {
         auto why = leader ? failure_detector.check(now, *leader, out) : failure_detector.check(now, *learner, out);
         if (why) end_role(std::move(*why), out);

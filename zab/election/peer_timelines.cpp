@@ -88,12 +88,12 @@ std::string PeerTimelines::why_foreign(ServerId server) const {
                         !zab::foreign(identity_, {.ensemble = received.ensemble, .history = received.history});
     if (!forked) {
         return server_name(server) +
-               " has the history of another ensemble, so it cannot work together with this server. To make one of "
-               "them join the other, stop it and move zabd/ out of its dataDir";
+               " has the history of another ensemble (cluster ID mismatch), so it cannot join this server. To make "
+               "one of them join the other, stop it and move zabd/ out of its dataDir";
     }
     return "the history has forked: " + server_name(server) + " has " + branch_text(received.branch) +
            ", and this server has " + branch_text(identity_.branch) +
-           ". One of them was copied, rolled back or started alone. To give up a branch, stop its servers and run "
+           ". One of them was copied, rolled back or started alone. To discard a branch, stop its servers and run "
            "`mv zabd zabd.forked` in their dataDir and dataLogDir. To keep a minority's branch, use zabd recover";
 }
 
@@ -106,8 +106,9 @@ std::string PeerTimelines::why_blocked() const {
     const auto why = why_behind_archive(identity_.branch, archived_);
     if (why.empty()) return {};
     return " This server " + why +
-           ", so it waits for a leader that has as much. If all members were rolled back, use zabd restore to get the "
-           "archive's state, or zabd recover to go on with this one as a new history.";
+           ", so it waits for a leader that is up to date. If all members were rolled back, use zabd restore to get "
+           "the "
+           "archive's state, or zabd recover to continue this one as a new history.";
 }
 
 }  // namespace zabd::zab

@@ -26,7 +26,7 @@ std::string loss_note(const std::set<ServerId>& voters, const std::set<ServerId>
     std::string empty;
     for (const auto voter : voters)
         if (!with_history.contains(voter)) empty += " " + server_name(voter);
-    return "most voters have no data:" + empty + ". The ensemble goes on from zxid=" + hex(last) +
+    return "most voters have no data:" + empty + ". The ensemble resumes at zxid=" + hex(last) +
            ", the newest that is left. If they had acknowledged later writes, those are lost: compare this zxid with "
            "your archive";
 }
@@ -91,8 +91,8 @@ std::optional<Rejection> Discovery::examine(const LearnerHandler& learner) const
     }
     const auto& members = replica_.members();
     if (!members.fixed() && std::cmp_greater(info.config_version, members.committed().version().value)) {
-        if (!epoch_.established()) return against_leader(learner.name() + " knows newer members than we");
-        return against_learner("knows newer members than we");
+        if (!epoch_.established()) return against_leader(learner.name() + " has a newer membership");
+        return against_learner("has a newer membership");
     }
     // Versions without ALIVE take a leader that sends no key for a ZooKeeper server.
     if (info.zabd && learner.exposed() && (info.no_history || !info.knows_alive))
@@ -190,7 +190,7 @@ std::optional<Rejection> Discovery::handle_ack_epoch(Instant now, LearnerHandler
         if (initial == Zxid{} && packet.zxid != Zxid{})
             return against_leader(learner.name() + " has a history, and we have none");
         return against_learner("has a newer history (epoch " + std::to_string(theirs) + ", " + hex(packet.zxid) +
-                               ") than we (epoch " + std::to_string(ours) + ", " + hex(initial) + ")");
+                               ") than ours (epoch " + std::to_string(ours) + ", " + hex(initial) + ")");
     }
     // A voter that lost its log does not count: the log may be restored, with transactions that no other server has.
     if (has_history || current == 0) promises_.add(learner.server(), has_history);

@@ -20,7 +20,7 @@ namespace {
 std::string why_invalid(const wire::LearnerInfo& info, Epoch accepted, ServerId self) {
     const auto server = server_id(info.server);
     if (!server) return "has the number " + std::to_string(info.server) + ", which no server can have";
-    if (*server == self) return "has our own number: check myid on " + server_name(*server) + " and there";
+    if (*server == self) return "has our own server id: check myid on " + server_name(*server) + " and there";
     if (info.too_old) return "(" + server_name(*server) + ") " + kTooOld;
     if (accepted >= kEpochMax)
         return "(" + server_name(*server) + ") has accepted epoch " + std::to_string(accepted) +
@@ -138,7 +138,7 @@ void Leader::handle(Instant now, LearnerHandler& learner, const wire::QuorumPack
         default:
             return drop(now, learner,
                         "sent a packet of type " + std::to_string(static_cast<std::int32_t>(packet.type)) +
-                            ", which is not for a leader",
+                            ", which a leader does not accept",
                         out);
     }
 }

@@ -73,7 +73,7 @@ void LeadershipTransfer::tick(Instant now, Outputs& out) {
     if (!step_down_by_ || now < *step_down_by_) return;
     step_down_by_.reset();
     priority_wanted_ = 0;
-    out.emplace_back(Note{"not stepping down: no follower got our whole history within a tick"});
+    out.emplace_back(Note{"not stepping down: no follower caught up within a tick"});
 }
 
 }  // namespace zabd::zab

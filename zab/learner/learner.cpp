@@ -87,7 +87,7 @@ void Learner::handle(Instant now, const wire::QuorumPacket& packet, Outputs& out
         default:
             return link_.fail_by_leader("sent a packet of type " +
                                         std::to_string(static_cast<std::int32_t>(packet.type)) +
-                                        ", which is not for a learner");
+                                        ", which a learner does not accept");
     }
 }
 
@@ -192,7 +192,7 @@ std::string Learner::why_not_serving() const {
             return "receiving transactions from " + whom + ": now at " + hex(replica_.history().last()) + ".";
         case kFlushing:
         case kSavingEpoch: return waits_for_disk();
-        case kAcked: return "synchronised with " + whom + ", for which no quorum is synchronised yet.";
+        case kAcked: return "synchronised with " + whom + ", which is still waiting for a quorum.";
         case kUpToDate: break;
     }
     return "following " + whom + ", and still applying what was committed before.";

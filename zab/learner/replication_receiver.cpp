@@ -49,8 +49,8 @@ void ReplicationReceiver::truncate(Zxid up_to, Outputs& out) {
     if (up_to < replica_.committed())
         return link_.fail_by_leader("sent TRUNC to " + hex(up_to) + ", but all up to " + hex(replica_.committed()) +
                                     " is committed: has this ensemble lost transactions?");
-    out.emplace_back(Note{"cutting our log back from " + hex(replica_.history().last()) + " to " + hex(up_to) +
-                          ": the leader " + server_name(link_.leader()) + " does not have the rest"});
+    out.emplace_back(Note{"truncating our transaction log from " + hex(replica_.history().last()) + " to " +
+                          hex(up_to) + ": the leader " + server_name(link_.leader()) + " does not have the rest"});
     replica_.truncate(up_to, out);
     // Our checkpoint may be a fuzzy snapshot. The truncated records were not committed, so it does not contain them,
     // and is consistent without them.
@@ -78,7 +78,7 @@ void ReplicationReceiver::on(const SnapshotProgress& progress, Outputs& out) {
     ZABD_ASSERT(phase_ == Phase::kReceiving);
     ZABD_ASSERT(snapshot_.has_value());
     snapshot_->bytes += progress.bytes;
-    if (progress.kind == SnapshotProgress::Kind::kBroken) return link_.fail_by_leader("sent a broken snapshot");
+    if (progress.kind == SnapshotProgress::Kind::kBroken) return link_.fail_by_leader("sent a corrupt snapshot");
     if (progress.kind != SnapshotProgress::Kind::kComplete) return;
     phase_ = Phase::kSyncing;
     // This must be on disk before the snapshot replaces our history: a ZooKeeper leader's snapshot contains its tail,
@@ -149,7 +149,7 @@ void ReplicationReceiver::follow_alive(Outputs& out) {
 void ReplicationReceiver::commit(Outputs& out) {
     ZABD_ASSERT(up_to_date());
     replica_.commit(commit_seen_, out);
-    if (designated_) return link_.fail_by_leader("hands over to " + server_name(*designated_));
+    if (designated_) return link_.fail_by_leader("transfers leadership to " + server_name(*designated_));
     if (!promise_.zabd_leader() && !replica_.members().proposed() && observes_ != is_observer())
         link_.fail("our role has changed");
 }
@@ -173,9 +173,9 @@ void ReplicationReceiver::handle_members(const wire::QuorumPacket& packet, Outpu
     auto members = Configuration::parse(packet.data.view());
     if (!members) return link_.fail_by_leader("has members that we cannot use: " + members.error().where);
     if (replica_.members().supersede(members->text))
-        return link_.fail_by_leader("goes by older members: it needs reconfigEnabled=true");
+        return link_.fail_by_leader("uses an older membership: it needs reconfigEnabled=true");
     if (replica_.members().is_stale_sole_voter(members->text))
-        return link_.fail_by_leader("takes itself for the only voter");
+        return link_.fail_by_leader("considers itself the only voter");
     if (packet.type == PacketType::kMembers) {
         replica_.members().learn(std::move(*members));
     } else if (members->version() <=

@@ -45,7 +45,7 @@ TEST_CASE("a migrated history gets the number of its key, once no ZooKeeper serv
     CHECK(ensemble_id(state, last) == for_older_versions);
 }
 
-TEST_CASE("who is kin to whom", "[zab][ensemble_id]") {
+TEST_CASE("cluster IDs tell the same history from a sibling and from a foreign one", "[zab][ensemble_id]") {
     using enum HistoryMatch;
     constexpr HistoryId kOurs{11}, kOther{12}, kNone{};
     struct Case {

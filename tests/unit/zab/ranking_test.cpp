@@ -6,7 +6,7 @@
 namespace zabd::zab {
 namespace {
 
-TEST_CASE("a merit decides only between equal histories, and only for a second", "[zab][election]") {
+TEST_CASE("a preference decides only between equal histories, and only for a second", "[zab][election]") {
     const Membership membership({kOne, kTwo, kThree});
     Ranking ranking(membership);
     ranking.begin(Instant{});
