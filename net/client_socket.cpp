@@ -8,10 +8,6 @@
 
 namespace zabd::net {
 
-void SocketEvents::fetch(int epoll) {
-    count_ = std::max(::epoll_wait(epoll, events_.data(), static_cast<int>(events_.size()), 0), 0);
-}
-
 ClientSocket::ClientSocket(Descriptor socket, bool keep_alive, int epoll, ConnectionId id)
     : socket_(std::move(socket)), stream_(descriptor()), id_(id), epoll_(epoll) {
     const int on = 1;

@@ -17,19 +17,6 @@
 
 namespace zabd::net {
 
-/// Events of the set. Any thread may fetch them, so a connection may be gone by the time that they are looked at.
-class SocketEvents {
-public:
-    /// Does not wait.
-    void fetch(int epoll);
-    /// `data.u64` is the id of the connection.
-    [[nodiscard]] std::span<const epoll_event> all() const { return {events_.data(), count_}; }
-
-private:
-    std::array<epoll_event, 256> events_{};
-    std::size_t count_ = 0;
-};
-
 class ClientSocket {
 public:
     /// `id` comes with its events from the set `epoll`, which must be open until close().

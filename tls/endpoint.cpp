@@ -2,13 +2,15 @@
 
 #include "base/assert.hpp"
 #include "tls/context.hpp"
-#include "tls/handshaking.hpp"
+#include "tls/first_byte.hpp"
+#include "tls/handshake_queue.hpp"
 #include "tls/identity.hpp"
 #include "tls/stream.hpp"
 #include "tls/ticket_keys.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <fcntl.h>
@@ -17,6 +19,7 @@
 
 #include <atomic>
 #include <list>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -58,6 +61,79 @@ private:
     asio::executor_work_guard<asio::io_context::executor_type> work_ = asio::make_work_guard(io_);
     std::thread thread_;
 };
+
+/// One handshake: waits for the socket, and ends by itself after a time.
+class AsyncHandshake : public std::enable_shared_from_this<AsyncHandshake> {
+public:
+    /// `socket` is a duplicate that this object closes. `original` is for the stream.
+    AsyncHandshake(boost::asio::io_context& io, HandshakeQueue& queue, int socket, int original, Endpoint::OnDone done);
+
+    /// As the client, `options` has the server's host.
+    void begin(std::shared_ptr<const Context> context, Stream::Side side, const HandshakeOptions& options);
+
+private:
+    void await_hello(bool plain_too);
+    void advance();
+    void finish(Handshake handshake);
+
+    boost::asio::posix::stream_descriptor socket_;
+    boost::asio::steady_timer timer_;
+    HandshakeQueue& queue_;
+    HandshakeQueue::Ticket ticket_ = 0;
+    const int original_;
+    std::shared_ptr<Stream> stream_;
+    Endpoint::OnDone done_;
+};
+
+AsyncHandshake::AsyncHandshake(asio::io_context& io, HandshakeQueue& queue, int socket, int original,
+                               Endpoint::OnDone done)
+    : socket_(io, socket), timer_(io), queue_(queue), original_(original), done_(std::move(done)) {}
+
+void AsyncHandshake::begin(std::shared_ptr<const Context> context, Stream::Side side, const HandshakeOptions& options) {
+    stream_ = std::make_shared<Stream>(std::move(context), socket_.native_handle(), side, options.hosts);
+    timer_.expires_after(options.timeout);
+    timer_.async_wait([self = shared_from_this()](const error_code& error) {
+        if (!error) self->finish({.error = "the TLS handshake takes too long"});
+    });
+    side == Stream::Side::kServer ? await_hello(options.plain_too) : advance();
+}
+
+/// A client that says nothing takes no place in the queue.
+void AsyncHandshake::await_hello(bool plain_too) {
+    socket_.async_wait(asio::posix::descriptor_base::wait_read,
+                       [self = shared_from_this(), plain_too](const error_code& error) {
+                           if (error || !self->done_) return;
+                           if (plain_too && first_byte(self->socket_.native_handle()) == FirstByte::kOther)
+                               return self->finish({.plain = true});
+                           self->ticket_ = self->queue_.enter([self] { self->advance(); });
+                       });
+}
+
+void AsyncHandshake::advance() {
+    using enum Stream::Progress;
+    if (!done_) return;
+    const auto progress = stream_->handshake();
+    if (progress == kFailed) return finish({.error = stream_->failure()});
+    if (progress == kDone) {
+        stream_->use_descriptor(original_);
+        return finish({.stream = std::move(stream_)});
+    }
+    socket_.async_wait(
+        progress == kWantsRead ? asio::posix::descriptor_base::wait_read : asio::posix::descriptor_base::wait_write,
+        [self = shared_from_this()](const error_code& error) {
+            if (!error) self->advance();
+        });
+}
+
+void AsyncHandshake::finish(Handshake handshake) {
+    auto done = std::exchange(done_, {});
+    if (!done) return;
+    error_code ignored;
+    timer_.cancel();
+    queue_.leave(ticket_);
+    socket_.close(ignored);
+    done(std::move(handshake));
+}
 
 }  // namespace
 
