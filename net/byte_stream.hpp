@@ -1,7 +1,7 @@
 // Reads and writes a connected, non-blocking TCP socket, with or without TLS. No call waits.
 //
 // Owner     The stream does not own the socket. The owner waits until it is ready, with Asio (stream_socket.hpp)
-//           or in the clients' epoll set (client_socket.hpp), and calls detach() when it gives the descriptor up.
+//           or in the clients' epoll set (client_connection.hpp), and calls detach() when it gives the descriptor up.
 // Errors    would_block, eof, or that the connection is broken. A call that succeeds clears `error`.
 #pragma once
 

@@ -39,7 +39,38 @@ void count_plaintext(ConnectionStats& counts, std::string_view address) {
 
 }  // namespace
 
-void Connection::start() { socket_.watch(EPOLLIN | EPOLLRDHUP) ? request_io() : close_now(); }
+Connection::Connection(Connections& server, ConnectionId id, const Accepted& accepted)
+    : server_(server),
+      id_(id),
+      socket_(accepted.descriptor),
+      stream_(accepted.descriptor),
+      address_(accepted.address),
+      ipv6_(accepted.ipv6),
+      splitter_(server.options.frame_bytes_max),
+      deadline_(server.after(server.options.first_frame_timeout)) {
+    const int on = 1;
+    if (server.options.keep_alive) ::setsockopt(descriptor(), SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+}
+
+bool Connection::watch(std::uint32_t events) {
+    const auto wanted = watched_events_ | events | EPOLLET;
+    if (wanted == watched_events_) return true;
+    epoll_event entry{.events = wanted, .data{.u64 = std::to_underlying(id_)}};
+    const int operation = watched_events_ == 0 ? EPOLL_CTL_ADD : EPOLL_CTL_MOD;
+    if (::epoll_ctl(server_.epoll.native_handle(), operation, descriptor(), &entry) != 0) return false;
+    watched_events_ = wanted;
+    return true;
+}
+
+Descriptor Connection::detach_socket() {
+    // Closing is not enough: the socket stays in the set while a handshake or the new process has a duplicate of it.
+    if (std::exchange(watched_events_, 0) != 0)
+        ::epoll_ctl(server_.epoll.native_handle(), EPOLL_CTL_DEL, descriptor(), nullptr);
+    stream_.detach();
+    return std::move(socket_);
+}
+
+void Connection::start() { watch(EPOLLIN | EPOLLRDHUP) ? request_io() : close_now(); }
 
 void Connection::on_ready(std::uint32_t events) {
     reset_ = reset_ || (events & (EPOLLERR | EPOLLHUP)) != 0;
@@ -66,7 +97,7 @@ std::optional<Transfer> Connection::begin_transfer(Direction direction, bool may
     if (can_finish()) linger();
     if (state_ == State::kClosed || !(reads || can_write())) return std::nullopt;
 
-    Transfer transfer{.stream = &socket_.stream(), .plain_descriptor = socket_.encrypted() ? -1 : descriptor()};
+    Transfer transfer{.stream = &stream_, .plain_descriptor = encrypted() ? -1 : descriptor()};
     // The flags are cleared now, so that an event which comes during the transfer is not lost.
     if (reads) {
         transfer.read_bytes_max = read_bytes_max();
@@ -102,8 +133,8 @@ void Connection::on_read(const Transfer& transfer) {
 
 /// No word and no frame that is short enough begins as a handshake does.
 void Connection::detect_tls() {
-    if (state_ != State::kOpen || input_ != Input::kStart || !start_.empty() || socket_.encrypted()) return;
-    const auto first = tls::first_byte(socket_.descriptor());
+    if (state_ != State::kOpen || input_ != Input::kStart || !start_.empty() || encrypted()) return;
+    const auto first = tls::first_byte(descriptor());
     if (first == tls::FirstByte::kNone) readable_ = hung_up_;
     if (first == tls::FirstByte::kHandshake) begin_tls();
 }
@@ -115,12 +146,12 @@ void Connection::begin_tls() {
         return close_now();
     }
     in_handshake_ = true;
-    server_.options.tls->accept(
-        socket_.descriptor(), {.timeout = server_.options.first_frame_timeout, .hosts = {address_}},
-        [self = shared_from_this(), &io = server_.io](tls::Handshake handshake) {
-            asio::post(
-                io, [self, handshake = std::move(handshake)]() mutable { self->on_handshake(std::move(handshake)); });
-        });
+    server_.options.tls->accept(descriptor(), {.timeout = server_.options.first_frame_timeout, .hosts = {address_}},
+                                [self = shared_from_this(), &io = server_.io](tls::Handshake handshake) {
+                                    asio::post(io, [self, handshake = std::move(handshake)]() mutable {
+                                        self->on_handshake(std::move(handshake));
+                                    });
+                                });
 }
 
 void Connection::on_handshake(tls::Handshake handshake) {
@@ -134,7 +165,7 @@ void Connection::on_handshake(tls::Handshake handshake) {
     }
     for (const auto& spelling : handshake.stream->peer_subject()) server_.events.on_certificate(id_, spelling);
     server_.schedule_turn();
-    socket_.stream().encrypt(std::move(handshake.stream));
+    stream_.encrypt(std::move(handshake.stream));
     readable_ = true;  // the handshake may have read beyond its own end
     start();
 }
@@ -171,7 +202,7 @@ void Connection::handle_input(std::string_view bytes) {
 }
 
 void Connection::handle_start(std::string_view bytes) {
-    if (start_.empty() && !socket_.encrypted() && !adopted_) count_plaintext(server_.counts, address_);
+    if (start_.empty() && !encrypted() && !adopted_) count_plaintext(server_.counts, address_);
     start_.append(bytes);
     if (start_.size() < kWordBytes) return;
     const auto word = std::string_view(start_).substr(0, kWordBytes);
@@ -230,14 +261,14 @@ void Connection::on_written(const Transfer& transfer) {
         if (awaits_sent_) await_sent();
         if (state_ == State::kClosing) deadline_ = server_.after(server_.options.close_timeout);
     }
-    if (blocked_ && socket_.encrypted()) readable_ = true;  // TLS reads nothing while a message of its own is half sent
+    if (blocked_ && encrypted()) readable_ = true;  // TLS reads nothing while a message of its own is half sent
     blocked_ = transfer.write == Transfer::Outcome::kBlocked;
     if (!blocked_) {
         writable_ = true;
         return_buffer();
     } else if (has_stalled()) {
         close_slow_consumer();
-    } else if (!socket_.watch(EPOLLOUT)) {
+    } else if (!watch(EPOLLOUT)) {
         close_now();
     }
 }
@@ -274,7 +305,7 @@ void Connection::close_soon() {
 }
 
 void Connection::linger() {
-    if (!socket_.stream().finish_sending() || peer_finished_ || !server_.writing) return close_now();
+    if (!stream_.finish_sending() || peer_finished_ || !server_.writing) return close_now();
     state_ = State::kLingering;
     deadline_ = server_.after(server_.done ? std::chrono::milliseconds{0} : server_.options.linger_timeout);
     server_.retire(id_);
@@ -294,7 +325,7 @@ void Connection::close_now() {
 }
 
 void Connection::release_socket() {
-    socket_.close();
+    detach_socket();
     sending_ = {};
     server_.forget(*this);
 }
@@ -331,11 +362,11 @@ void Connection::close_slow_consumer() {
 
 void Connection::abandon() {
     state_ = State::kClosed;
-    socket_.close();
+    detach_socket();
 }
 
 bool Connection::is_plain_tcp() const {
-    if (in_handshake_ || socket_.encrypted()) return false;
+    if (in_handshake_ || encrypted()) return false;
     int family = AF_UNIX;
     socklen_t size = sizeof family;
     ::getsockopt(descriptor(), SOL_SOCKET, SO_DOMAIN, &family, &size);
@@ -345,9 +376,9 @@ bool Connection::is_plain_tcp() const {
 std::optional<ConnectionImage> Connection::release_image() {
     ZABD_ASSERT(!in_transfer_);
     if (state_ != State::kOpen || input_ == Input::kDone) return std::nullopt;
-    if (in_handshake_ || socket_.encrypted()) return std::nullopt;  // the keys stay in this process
+    if (in_handshake_ || encrypted()) return std::nullopt;  // the keys stay in this process
     ConnectionImage image;
-    image.socket = socket_.release();
+    image.socket = detach_socket();
     image.ipv6 = ipv6_;
     image.had_frame = had_frame_;
     image.received = input_ == Input::kStart ? std::string_view(start_) : splitter_.unfinished();

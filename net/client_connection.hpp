@@ -1,9 +1,16 @@
-// The connections of a ClientServer (net/client_server.hpp), and one of them. Private to this folder.
+// The internals of ClientServer (client_server.hpp): a client's connection, and the state that all connections share.
+//
+// Request   epoll reports the socket (on_ready), and the connection joins the read queue of the IoScheduler. After the
+//           read (end_transfer), handle_frames() passes each complete frame to ConnectionEvents::on_frame.
+// Reply     append() buffers the bytes and joins the write queue, which is flushed at the end of the turn.
+// Polling   All client sockets are in one edge-triggered epoll set, and Asio waits only for that set. Letting Asio wait
+//           for each socket (stream_socket.hpp) would cost a system call after every read.
 #pragma once
 
+#include "net/byte_stream.hpp"
 #include "net/client_server.hpp"
-#include "net/client_socket.hpp"
 #include "net/connection_limiter.hpp"
+#include "net/descriptor.hpp"
 #include "net/frame_budget.hpp"
 #include "net/io_scheduler.hpp"
 #include "net/listener.hpp"
@@ -81,7 +88,6 @@ public:
     ConnectionEvents& events;
     ConnectionLimiter limiter;
     boost::asio::posix::stream_descriptor epoll;  // of all their sockets
-    SocketEvents polled;
     IoScheduler scheduler;
     std::unique_ptr<Listener> listener;
     std::unique_ptr<Listener> secure_listener;
@@ -121,14 +127,7 @@ public:
 /// Nothing else touches them meanwhile, and the descriptor stays open even if the connection is closed.
 class Connection : public std::enable_shared_from_this<Connection> {
 public:
-    Connection(Connections& server, ConnectionId id, const Accepted& accepted)
-        : server_(server),
-          id_(id),
-          socket_(Descriptor(accepted.descriptor), server.options.keep_alive, server.epoll.native_handle(), id),
-          address_(accepted.address),
-          ipv6_(accepted.ipv6),
-          splitter_(server.options.frame_bytes_max),
-          deadline_(server.after(server.options.first_frame_timeout)) {}
+    Connection(Connections& server, ConnectionId id, const Accepted& accepted);
 
     /// Begins to read and write.
     void start();
@@ -159,7 +158,7 @@ public:
     void restore(const ConnectionImage& image);
 
     [[nodiscard]] ConnectionId id() const { return id_; }
-    [[nodiscard]] int descriptor() const { return socket_.descriptor(); }
+    [[nodiscard]] int descriptor() const { return socket_.get(); }
     [[nodiscard]] const std::string& address() const { return address_; }
     [[nodiscard]] bool is_open() const { return state_ == State::kOpen; }
     [[nodiscard]] bool is_retired() const { return state_ == State::kLingering || state_ == State::kClosed; }
@@ -172,6 +171,11 @@ private:
     /// kStart: the first four bytes, or a word's argument, are incomplete.
     enum class Input : std::uint8_t { kStart, kFrames, kDone };
 
+    /// Adds `events` to those that epoll reports for the socket. Returns false if the kernel is out of resources.
+    [[nodiscard]] bool watch(std::uint32_t events);
+    /// Removes the socket from the epoll set. It is closed unless the caller keeps the result.
+    Descriptor detach_socket();
+    [[nodiscard]] bool encrypted() const { return stream_.tls() != nullptr; }
     [[nodiscard]] bool wants_input() const {
         return state_ == State::kLingering || (state_ == State::kOpen && input_ != Input::kDone && !in_handshake_ &&
                                                !paused_ && !awaits_reservation_ && server_.accepting);
@@ -207,7 +211,9 @@ private:
 
     Connections& server_;  // must not be used after the connection is closed
     const ConnectionId id_;
-    ClientSocket socket_;
+    Descriptor socket_;
+    std::uint32_t watched_events_ = 0;  // 0: not in the epoll set
+    ByteStream stream_;
     const std::string address_;
     const bool ipv6_;
     State state_ = State::kOpen;

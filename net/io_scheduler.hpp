@@ -11,7 +11,6 @@
 #pragma once
 
 #include "net/byte_stream.hpp"
-#include "net/client_socket.hpp"
 #include "net/socket_batch.hpp"
 
 #include <boost/asio/io_context.hpp>
