@@ -8,6 +8,7 @@
 //     };
 #pragma once
 
+#include "client/types.hpp"
 #include "zabctl/context.hpp"
 
 #include <CLI/CLI.hpp>
@@ -68,6 +69,7 @@ CommandEntry find_command();
 CommandEntry cp_command();
 CommandEntry mv_command();
 CommandEntry edit_command();
+CommandEntry multi_command();
 // Belongs to the family of bench.
 CommandEntry top_command();
 // Belongs to the family of quotas.
@@ -101,5 +103,9 @@ CLI::Validator from_to(std::int64_t least, std::int64_t most);
 CLI::AsNumberWithUnit time_in_ms();
 /// Converts the same forms to seconds, for a floating-point option. A plain number means seconds.
 CLI::AsNumberWithUnit time_in_seconds();
+
+/// An ACL on the command line: entries (wire/acl_text.hpp), separated by commas.
+/// Throws Failure (kUsage) that names the malformed entry.
+[[nodiscard]] client::AclList parse_acl(std::string_view text);
 
 }  // namespace zabd::zabctl

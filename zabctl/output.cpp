@@ -17,6 +17,11 @@ bool prints_to_terminal() {
 /// Names of lock holders, ids of ACLs and messages may have bytes that are not UTF-8.
 std::string dumped(const Json& value) { return value.dump(-1, ' ', false, Json::error_handler_t::replace); }
 
+using namespace std::chrono_literals;
+
+constexpr auto kRedrawn = 200ms;
+constexpr const char* kWipe = "\r\x1b[K";
+
 }  // namespace
 
 std::string one_line(std::string_view text) {
@@ -93,6 +98,19 @@ void ListOutput::add(const Json& value, std::string_view text) {
 
 void ListOutput::end() {
     if (output_.json()) output_.raw(empty_ ? "[]\n" : "]\n");
+}
+
+Progress::~Progress() {
+    if (shown_) fmt::print(stderr, "{}", kWipe);
+}
+
+void Progress::add(std::uint64_t count) {
+    count_ += count;
+    const auto now = Clock::now();
+    if (!shown_ || now - drawn_at_ < kRedrawn) return;
+    drawn_at_ = now;
+    fmt::print(stderr, "{}{} {}", kWipe, count_, what_);
+    std::fflush(stderr);
 }
 
 }  // namespace zabd::zabctl

@@ -1,4 +1,3 @@
-#include "zabctl/acl_text.hpp"
 #include "zabctl/command.hpp"
 #include "zabctl/concurrently.hpp"
 #include "zabctl/subtree.hpp"

@@ -3,9 +3,9 @@
 #include "backup/new_file.hpp"
 #include "base/text.hpp"
 #include "zabctl/command.hpp"
-#include "zabctl/commands/progress.hpp"
 #include "zabctl/context.hpp"
 #include "zabctl/http_client.hpp"
+#include "zabctl/output.hpp"
 
 #include <fmt/format.h>
 #include <unistd.h>

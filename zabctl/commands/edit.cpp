@@ -1,13 +1,21 @@
 // `edit`: changes a node's data in the user's editor. It writes only over the data that the editor was given, and
 // deletes the editor's file only if that holds nothing that the node lacks.
+#include "base/arguments.hpp"
 #include "base/utf8.hpp"
 #include "zabctl/command.hpp"
-#include "zabctl/commands/child_process.hpp"
+#include "zabctl/command_failure.hpp"
 #include "zabctl/commands/operations.hpp"
 #include "zabctl/runner.hpp"
 
+#include <boost/asio/any_io_executor.hpp>
+#include <boost/asio/awaitable.hpp>
+#include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/this_coro.hpp>
+#include <boost/asio/use_awaitable.hpp>
 #include <fmt/format.h>
+#include <spawn.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -17,11 +25,54 @@
 #include <exception>
 #include <filesystem>
 #include <fstream>
+#include <string>
+#include <vector>
 
 namespace zabd::zabctl {
 namespace {
 
 namespace asio = boost::asio;
+
+// glibc knows pidfds only from 2.36 on, so this file makes their system calls itself.
+constexpr int kWaitForPidfd = 3;  // P_PIDFD
+
+int spawn(std::vector<std::string>& words) {
+    const auto arguments = argument_pointers(words);
+    pid_t process = 0;
+    const int error = ::posix_spawnp(&process, arguments[0], nullptr, nullptr, arguments.data(), environ);
+    if (error) throw Failure(kCannotRun, fmt::format("cannot run {}: {}", words.front(), std::strerror(error)));
+    const int handle = static_cast<int>(::syscall(SYS_pidfd_open, process, 0));
+    if (handle < 0)
+        throw Failure(kCannotRun, fmt::format("cannot monitor {}: {}", words.front(), std::strerror(errno)));
+    return handle;
+}
+
+/// Runs a program as a child process, which inherits the terminal, the open files and the environment.
+class ChildProcess {
+public:
+    /// Starts the program words[0], which is searched in PATH. Throws Failure (kCannotRun).
+    ChildProcess(const boost::asio::any_io_executor& executor, std::vector<std::string> words);
+
+    /// Waits for the end of the process. Returns its exit code, or 128 + the signal that ended it, as shells do. May be
+    /// called again after it was cancelled, but not after it has returned.
+    boost::asio::awaitable<int> exited();
+    void send(int signal);
+
+private:
+    boost::asio::posix::stream_descriptor handle_;  // a pidfd, which becomes readable when the process ends
+};
+
+ChildProcess::ChildProcess(const asio::any_io_executor& executor, std::vector<std::string> words)
+    : handle_(executor, spawn(words)) {}
+
+asio::awaitable<int> ChildProcess::exited() {
+    co_await handle_.async_wait(handle_.wait_read, asio::use_awaitable);
+    siginfo_t info{};
+    ::syscall(SYS_waitid, kWaitForPidfd, handle_.native_handle(), &info, WEXITED, nullptr);
+    co_return info.si_code == CLD_EXITED ? info.si_status : 128 + info.si_status;
+}
+
+void ChildProcess::send(int signal) { ::syscall(SYS_pidfd_send_signal, handle_.native_handle(), signal, nullptr, 0); }
 
 /// A new file that only the user may read. Returns its name.
 std::string write_draft(const std::string& data) {

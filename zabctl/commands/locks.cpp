@@ -5,7 +5,6 @@
 #include "recipes/lock.hpp"
 #include "recipes/paths.hpp"
 #include "recipes/within.hpp"
-#include "zabctl/acl_text.hpp"
 #include "zabctl/command.hpp"
 #include "zabctl/job/job.hpp"
 #include "zabctl/job/job_signals.hpp"

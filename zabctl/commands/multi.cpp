@@ -1,6 +1,8 @@
-#include "zabctl/commands/multi.hpp"
-
+// `multi create /a x ; set /b y -v 3 ; delete /c ; check /d -v 1`: applies all operations atomically, or none.
+//
+// On the command line, all operations may be one quoted argument. In a file, each line is an operation, too.
 #include "client/as_value.hpp"
+#include "zabctl/command.hpp"
 #include "zabctl/commands/operations.hpp"
 #include "zabctl/shell/shell_words.hpp"
 
@@ -9,7 +11,9 @@
 #include <algorithm>
 #include <functional>
 #include <iterator>
+#include <string>
 #include <utility>
+#include <vector>
 
 namespace zabd::zabctl {
 namespace {
@@ -81,7 +85,17 @@ Failure failure_of_part(const boost::system::error_code& error, const std::vecto
     return failure_of(error, "multi");
 }
 
-}  // namespace
+class MultiCommand : public Command {
+public:
+    void declare(CLI::App& app) override;
+    boost::asio::awaitable<void> run(Context& context) override;
+
+private:
+    [[nodiscard]] std::vector<std::vector<std::string>> operation_words() const;
+
+    std::vector<std::string> words_;
+    std::string file_;
+};
 
 void MultiCommand::declare(CLI::App& app) {
     app.footer(
@@ -121,6 +135,12 @@ asio::awaitable<void> MultiCommand::run(Context& context) {
         text += (i == 0 ? "" : "\n") + parts[i].result_text(result.path);
     }
     context.output.show(values, text);
+}
+
+}  // namespace
+
+CommandEntry multi_command() {
+    return entry<MultiCommand>("multi", "Applies several operations atomically: all or none");
 }
 
 }  // namespace zabd::zabctl

@@ -1,6 +1,5 @@
 #include "zabctl/commands/operations.hpp"
 
-#include "zabctl/acl_text.hpp"
 #include "zabctl/command.hpp"
 #include "zabctl/command_failure.hpp"
 

@@ -1,16 +1,88 @@
+#include "base/number.hpp"
 #include "client/as_value.hpp"
 #include "zabctl/command.hpp"
-#include "zabctl/quota.hpp"
+#include "zabctl/reply_text.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
 
 namespace zabd::zabctl {
 namespace {
 
 namespace asio = boost::asio;
 using client::kAsValue;
+
+/// The limits of a quota, or its usage.
+struct Quota {
+    static constexpr std::int64_t kUnset = -1;
+    static constexpr std::size_t kLimits = 4;
+
+    std::int64_t count = kUnset;  // nodes
+    std::int64_t bytes = kUnset;
+    std::int64_t count_hard = kUnset;
+    std::int64_t bytes_hard = kUnset;
+
+    [[nodiscard]] std::array<std::int64_t*, kLimits> limits() { return {&count, &bytes, &count_hard, &bytes_hard}; }
+    friend bool operator==(const Quota&, const Quota&) = default;
+};
+
+/// Quotas as clients store them: two nodes below /zookeeper/quota for each path, one with the limits and one with the
+/// usage. Their data is "count=N,bytes=N", optionally followed by "=;byteHardLimit=N;countHardLimit=N".
+constexpr std::string_view kQuotaRoot = "/zookeeper/quota";
+
+std::int64_t number_after(std::string_view text, std::string_view key) {
+    const auto found = text.find(key);
+    if (found == std::string_view::npos) return Quota::kUnset;
+    return leading_number<std::int64_t>(text.substr(found + key.size())).value_or(Quota::kUnset);
+}
+
+std::string below_root(std::string_view path, std::string_view name) {
+    return fmt::format("{}{}{}", kQuotaRoot, path, name);
+}
+
+Json or_null(std::int64_t number) { return number == Quota::kUnset ? Json() : Json(number); }
+
+std::string quota_path(std::string_view path) { return below_root(path, ""); }
+std::string limits_path(std::string_view path) { return below_root(path, "/zookeeper_limits"); }
+std::string stats_path(std::string_view path) { return below_root(path, "/zookeeper_stats"); }
+
+/// Fields that are missing or malformed become kUnset, as on servers.
+Quota parse_quota(std::string_view text) {
+    return {.count = number_after(text, "count="),
+            .bytes = number_after(text, "bytes="),
+            .count_hard = number_after(text, "countHardLimit="),
+            .bytes_hard = number_after(text, "byteHardLimit=")};
+}
+
+std::string quota_text(const Quota& quota) {
+    auto text = fmt::format("count={},bytes={}", quota.count, quota.bytes);
+    if (quota.bytes_hard != Quota::kUnset || quota.count_hard != Quota::kUnset) {
+        text += '=';  // clients older than hard limits stop parsing here
+        if (quota.bytes_hard != Quota::kUnset) text += fmt::format(";byteHardLimit={}", quota.bytes_hard);
+        if (quota.count_hard != Quota::kUnset) text += fmt::format(";countHardLimit={}", quota.count_hard);
+    }
+    return text;
+}
+
+Json quota_json(const Quota& quota) {
+    return {{"count", or_null(quota.count)},
+            {"bytes", or_null(quota.bytes)},
+            {"count_hard", or_null(quota.count_hard)},
+            {"bytes_hard", or_null(quota.bytes_hard)}};
+}
+
+/// Copies the limits that are set in `changes` to `quota`.
+void merge_limits(Quota& quota, Quota changes) {
+    for (std::size_t i = 0; i < Quota::kLimits; ++i) {
+        if (*changes.limits()[i] != Quota::kUnset) *quota.limits()[i] = *changes.limits()[i];
+    }
+}
 
 /// The flags of setquota and delquota, in the order of Quota::limits().
 struct LimitFlag {
@@ -88,22 +160,22 @@ class SetQuota : public Command {
         co_await write(*client, path);
         const auto usage = co_await read_quota(*client, stats_path(path));
         if (usage) warn_if_exceeded(context.output, wanted_, *usage);
-        context.output.show({{"path", path_}, {"limits", json_of(wanted_)}});
+        context.output.show({{"path", path_}, {"limits", quota_json(wanted_)}});
     }
 
     asio::awaitable<void> write(client::Client& client, const std::string& path) {
         const auto limits = limits_path(path);
         if (auto present = co_await read_quota(client, limits)) {
-            merge(*present, wanted_);
+            merge_limits(*present, wanted_);
             wanted_ = *present;
-            co_await at(limits, client.set(limits, text_of(wanted_)));
+            co_await at(limits, client.set(limits, quota_text(wanted_)));
             co_return;
         }
         const auto parent = quota_path(path);
         co_await at(parent, client.ensure_path(parent));
-        co_await at(limits, client.create(limits, text_of(wanted_)));
+        co_await at(limits, client.create(limits, quota_text(wanted_)));
         const auto stats = stats_path(path);
-        const auto empty = text_of(Quota{.count = 0, .bytes = 0});  // the server replaces it with the real usage
+        const auto empty = quota_text(Quota{.count = 0, .bytes = 0});  // the server replaces it with the real usage
         co_await at(stats, client.create(stats, empty));
     }
 };
@@ -119,12 +191,12 @@ class ListQuota : public Command {
         const auto limits = co_await read_quota(*client, limits_path(path));
         const auto usage = co_await read_quota(*client, stats_path(path));
         auto text = fmt::format("absolute path is {}", limits_path(path));
-        if (limits) text += fmt::format("\nOutput quota for {} {}", path_, text_of(*limits));
-        if (limits && usage) text += fmt::format("\nOutput stat for {} {}", path_, text_of(*usage));
+        if (limits) text += fmt::format("\nOutput quota for {} {}", path_, quota_text(*limits));
+        if (limits && usage) text += fmt::format("\nOutput stat for {} {}", path_, quota_text(*usage));
         if (!limits) text += fmt::format("\nquota for {} does not exist.", path_);
         context.output.show({{"path", path_},
-                             {"limits", limits ? json_of(*limits) : Json()},
-                             {"usage", limits && usage ? json_of(*usage) : Json()}},
+                             {"limits", limits ? quota_json(*limits) : Json()},
+                             {"usage", limits && usage ? quota_json(*usage) : Json()}},
                             text);
     }
 };
@@ -148,7 +220,7 @@ class DeleteQuota : public Command {
             if (chosen_[i]) *present->limits()[i] = Quota::kUnset;
         }
         if (std::find(chosen_.begin(), chosen_.end(), true) != chosen_.end()) {
-            co_await at(limits, client->set(limits, text_of(*present)));
+            co_await at(limits, client->set(limits, quota_text(*present)));
         } else {
             co_await remove(*client, path);
         }

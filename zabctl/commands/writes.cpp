@@ -1,5 +1,4 @@
 #include "zabctl/command.hpp"
-#include "zabctl/commands/multi.hpp"
 #include "zabctl/commands/operations.hpp"
 #include "zabctl/remote_tree.hpp"
 
@@ -116,7 +115,7 @@ CommandFamily write_commands() {
                 mv_command(),
                 entry<Delete>("delete", "Deletes a node without children"),
                 entry<DeleteAll>("deleteall", "Deletes a node and all its descendants"),
-                entry<MultiCommand>("multi", "Applies several operations atomically: all or none"),
+                multi_command(),
                 entry<Sync>("sync", "Waits until the server has caught up with the leader"),
             }};
 }
