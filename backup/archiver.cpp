@@ -29,7 +29,7 @@ std::string unfinished_name(const Header& header) {
 /// Empty if it cannot be read.
 std::string content_of(storage::FileSystem& files, const std::filesystem::path& path) {
     const auto file = files.open_to_read(path);
-    return file ? storage::read_whole(**file).value_or("") : "";
+    return file ? storage::read_contents(**file).value_or("") : "";
 }
 
 }  // namespace

@@ -88,7 +88,7 @@ std::string notes_of(const NewHistory& history, const ArchivedState& archived) {
 /// All are complete before the first appears, so that an interrupted restore can be repeated.
 Result<void> write_all(const NewHistory& history, const NewDirectories& directories) {
     for (const auto& directory : directories) {
-        directory->hold_back();
+        directory->defer_rename();
         if (auto written = history.write(*directory); !written) return written;
     }
     for (const auto& directory : directories)
@@ -141,7 +141,7 @@ Result<std::string> restore(const RestoreOptions& options) {
     NewDirectories directories;
     auto report = restore_into(directories, options);
     if (!report && report.error().code != ErrorKind::kBadConfig)
-        for (const auto& directory : directories) directory->keep_mark();
+        for (const auto& directory : directories) directory->keep_marker();
     return report;
 }
 

@@ -195,8 +195,8 @@ private:
     std::optional<MaintenanceShell> maintenance_;
     HealthShell health_{config_};
     Shutdown shutdown_;
-    std::optional<storage::Reservation> reservation_;  // until save_only_copy() has succeeded
-    storage::Metadata metadata_;                       // when the data were closed
+    std::optional<storage::DataDirReservation> reservation_;  // until save_only_copy() has succeeded
+    storage::Metadata metadata_;                              // when the data were closed
     asio::signal_set signals_{io_, SIGINT, SIGTERM};
     ProcessContext process_;
     ServiceManager& service_manager_ = process_.service_manager;

@@ -32,12 +32,12 @@ std::int64_t written_at(const std::filesystem::path& file) {
 }
 
 /// Logs what is new in `now`, and notes it in `logged`.
-void log_rewrites(storage::RewriteFigures& logged, const storage::RewriteFigures& now) {
+void log_rewrites(storage::RewriteStats& logged, const storage::RewriteStats& now) {
     if (now.count != logged.count)
         spdlog::info("rewrote the checkpoint to free disk space bytes_before={} bytes_after={} took_ms={}",
                      now.bytes_before, now.bytes_after, now.took.count());
-    if (!now.obstacle.empty() && (logged.obstacle.empty() || now.count != logged.count))
-        spdlog::warn("cannot rewrite the checkpoint to free disk space: {}", now.obstacle);
+    if (!now.last_error.empty() && (logged.last_error.empty() || now.count != logged.count))
+        spdlog::warn("cannot rewrite the checkpoint to free disk space: {}", now.last_error);
     logged = now;
 }
 
@@ -146,7 +146,7 @@ void StorageShell::execute(core::PutCheckpoint& output) {
 
 /// On a full disk, slowing down would not help.
 void StorageShell::measure_pressure() {
-    pressure_percent_ = progress_.checkpoint().out_of_space ? 0 : storage_.checkpoint->figures().pressure_percent;
+    pressure_percent_ = progress_.checkpoint().out_of_space ? 0 : storage_.checkpoint->stats().pressure_percent;
 }
 
 void StorageShell::execute(core::TruncateLog& output) {
@@ -185,7 +185,7 @@ void StorageShell::flush(bool may_wait) {
     if (unflushed_ == 1 && commit_delay_.waiting()) return;
     const bool single = unflushed_ == 1 && progress_.log().zxid_durable == zxid_flushed_;
     if (!single || !config_.log_pacing || !commit_delay_.begin()) return flush_now(may_wait);
-    const auto log = storage_.log->figures();
+    const auto log = storage_.log->stats();
     const std::chrono::microseconds fsync(log.sync_us_sum / std::max<std::uint64_t>(log.syncs, 1));
     commit_timer_.expires_after(storage::CommitDelay::length(fsync));
     commit_timer_.async_wait([this](const boost::system::error_code& error) {
@@ -322,8 +322,8 @@ void StorageShell::report_disk_space() {
 // --- warnings and figures --------------------------------------------------------------------------------------------
 
 void StorageShell::warn_of_log_or_checkpoint_space() const {
-    const auto room = progress_.log().room_bytes;
-    if (room != storage::kUnlimitedRoom) {
+    const auto room = progress_.log().free_bytes;
+    if (room != storage::kUnlimitedSpace) {
         return spdlog::error(
             "disk full directory={} room_bytes={}: free some space. Writes are refused when the log has no room left",
             config_.log_dir.string(), room);
@@ -334,18 +334,18 @@ void StorageShell::warn_of_log_or_checkpoint_space() const {
 
 void StorageShell::on_tick() {
     if (watch().alarmed()) return;
-    const auto now = storage_.log->figures();
+    const auto now = storage_.log->stats();
     const auto before = std::exchange(log_stats_last_, now);
     if (!progress_.report()) feed_.submit(core::LogReportsDelayed{});
-    note_wait(FullDisk::Part::kHardState, "save its epochs and members", storage_.hard_state->lack_of_space());
-    note_wait(FullDisk::Part::kInstall, "install its leader's snapshot", storage_.installer->lack_of_space());
+    note_wait(FullDisk::Part::kHardState, "save its epochs and members", storage_.hard_state->disk_full_error());
+    note_wait(FullDisk::Part::kInstall, "install its leader's snapshot", storage_.installer->disk_full_error());
     report_disk_space();
     discard_log();
     measure_pressure();
     warn_of_pressure();
     warn_of_slow_syncs(before, now);
     warn_of_checkpoint_corruption();
-    log_rewrites(rewrites_logged_, storage_.checkpoint->figures().rewrites);
+    log_rewrites(rewrites_logged_, storage_.checkpoint->stats().rewrites);
     if (now.reads_failed != before.reads_failed) spdlog::error("cannot read the log: {}", now.read_error);
 }
 
@@ -360,7 +360,7 @@ void StorageShell::warn_of_fast_syncs() const {
         took->count(), directory.string());
 }
 
-void StorageShell::warn_of_slow_syncs(const storage::Log::Figures& before, const storage::Log::Figures& now) {
+void StorageShell::warn_of_slow_syncs(const storage::Log::Stats& before, const storage::Log::Stats& now) {
     const milliseconds running{now.sync_us_now / 1000};
     if (running >= config_.slow_sync && milliseconds{before.sync_us_now / 1000} < config_.slow_sync)
         spdlog::warn("slow disk: a sync of the log has not returned running_ms={}", running.count());
@@ -382,12 +382,12 @@ void StorageShell::warn_of_pressure() {
     spdlog::warn(
         "writes are throttled because the checkpoint is behind pending_mib={} pressure_percent={}: give the server "
         "more memory, or a faster disk for directory={}",
-        storage_.checkpoint->figures().pending_bytes >> 20, pressure_percent_, config_.data_dir.string());
+        storage_.checkpoint->stats().pending_bytes >> 20, pressure_percent_, config_.data_dir.string());
 }
 
 void StorageShell::warn_of_checkpoint() {
     constexpr std::uint64_t kReaderLagMax = 10;
-    const auto now = storage_.checkpoint->figures();
+    const auto now = storage_.checkpoint->stats();
     if (now.low_on_space && !checkpoint_stats_last_.low_on_space)
         spdlog::warn("the checkpoint's disk is nearly full: free some space. The checkpoint has size_bytes={}",
                      now.size_bytes);
@@ -406,11 +406,11 @@ void StorageShell::warn_of_checkpoint_corruption() {
 }
 
 void StorageShell::add_stats(ServerStats& stats) const {
-    const auto checkpoint = storage_.checkpoint->figures();
+    const auto checkpoint = storage_.checkpoint->stats();
     stats.checkpoint_bytes = checkpoint.size_bytes;
     stats.checks.corrupt = stats.checks.corrupt || !checkpoint.corruption.empty();
     stats.checkpoint_write_ms = checkpoint.write_ms;
-    const auto log = storage_.log->figures();
+    const auto log = storage_.log->stats();
     stats.log_bytes = log.size_bytes;
     stats.syncs = log.syncs;
     stats.sync_us_sum = log.sync_us_sum;

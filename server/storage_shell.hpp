@@ -82,12 +82,12 @@ public:
     void read_log(Zxid after, std::size_t bytes_max, std::function<void(storage::Log::Records)> done) {
         if (!log_stopped_ && !installing_) storage_.log->read(after, bytes_max, std::move(done));
     }
-    [[nodiscard]] storage::Log::Figures log_stats() const { return storage_.log->figures(); }
+    [[nodiscard]] storage::Log::Stats log_stats() const { return storage_.log->stats(); }
     [[nodiscard]] Zxid log_begin() const { return log_begin_reported_; }
     /// From any thread. Holds do not count while the disk is full or the log is larger than the configuration allows.
     [[nodiscard]] LogHolds& log_holds() { return log_holds_; }
     /// Also for images up to this zxid that the core still holds back for the log.
-    void hurry_checkpoint(Zxid up_to) { zxid_hurried_ = up_to, storage_.checkpoint->hurry(); }
+    void hurry_checkpoint(Zxid up_to) { zxid_hurried_ = up_to, storage_.checkpoint->request_flush(); }
     /// The installation of a snapshot replaces it.
     [[nodiscard]] storage::Checkpoint& checkpoint() const { return *storage_.checkpoint; }
     void set_spare_memory(std::uint64_t bytes) { storage_.checkpoint->set_spare_memory(bytes); }
@@ -109,7 +109,7 @@ public:
     /// Sets the figures of the log and of the checkpoint.
     void add_stats(ServerStats& stats) const;
     /// What a batch of the checkpoint has found. Empty: nothing.
-    [[nodiscard]] std::string checkpoint_corruption() const { return storage_.checkpoint->figures().corruption; }
+    [[nodiscard]] std::string checkpoint_corruption() const { return storage_.checkpoint->stats().corruption; }
     /// Bytes that the start cut from the end of the log: written, but never acknowledged.
     [[nodiscard]] std::uint64_t torn_bytes() const { return storage_.log_found.torn_bytes; }
 
@@ -133,7 +133,7 @@ private:
     void report_disk_space();
     void warn_of_log_or_checkpoint_space() const;
     void warn_of_fast_syncs() const;
-    void warn_of_slow_syncs(const storage::Log::Figures& before, const storage::Log::Figures& now);
+    void warn_of_slow_syncs(const storage::Log::Stats& before, const storage::Log::Stats& now);
     void discard_log();
     void measure_pressure();
     void warn_of_pressure();
@@ -170,9 +170,9 @@ private:
     std::uint64_t slow_syncs_ = 0;    // ticks in which a slow sync ended
     std::int64_t checkpoint_at_ = 0;  // wall ms: when its last batch was written; 0: there is no checkpoint
 
-    storage::Log::Figures log_stats_last_;              // at the last tick
-    storage::CheckpointFigures checkpoint_stats_last_;  // after the last batch
-    storage::RewriteFigures rewrites_logged_;
+    storage::Log::Stats log_stats_last_;              // at the last tick
+    storage::CheckpointStats checkpoint_stats_last_;  // after the last batch
+    storage::RewriteStats rewrites_logged_;
     LargeNodes large_nodes_{config_.frame_bytes_max};  // of the checkpoint or snapshot that is being loaded
     storage::Checkpoint* loading_ = nullptr;           // the checkpoint, while open() replays the log
     storage::Storage storage_;                         // below the members that its threads use

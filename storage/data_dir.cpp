@@ -94,12 +94,12 @@ Result<void> move_directory(const fs::path& from, const fs::path& into) {
 Result<std::string> read_file(const fs::path& path) {
     const auto file = real_file_system().open_to_read(path);
     if (!file) return std::unexpected(file.error());
-    return read_whole(**file);
+    return read_contents(**file);
 }
 
 Result<void> check_place(const fs::path& root, const fs::path& data_root) {
     std::error_code error;
-    if (holds_data(root / "version-2") && !fs::exists(data_root / kAdoptionFile, error)) {
+    if (holds_data(root / "version-2") && !fs::exists(data_root / kMigrationMarkerFile, error)) {
         return failure(ErrorKind::kUnsupported,
                        root.string() +
                            ": holds files of Apache ZooKeeper (version-2), which were not changed: choose another "

@@ -28,7 +28,7 @@
 namespace zabd::storage {
 
 /// In DIR. With it ZooKeeper's own files may be there too (server/convert/in_place_migration.hpp).
-inline constexpr const char* kAdoptionFile = "zabd-adopted";
+inline constexpr const char* kMigrationMarkerFile = "zabd-adopted";
 /// In DIR, while new data are being built there (new_directory.hpp).
 inline constexpr const char* kUnfinishedDirectory = "unfinished";
 

@@ -53,9 +53,9 @@ Result<HardStateFound> found_in(std::string_view content, const std::filesystem:
         return failure(ErrorKind::kCorrupt, path.string() +
                                                 ": corrupt: it is unknown which epochs this server accepted and "
                                                 "whether its history is complete");
-    const bool twice = valid.size() == kHardStateSlots && valid.front().copied && valid.back().copied &&
-                       valid.front().state == valid.back().state;
-    return HardStateFound{.newest = valid.front(), .twice = twice, .may_be_outdated = without_copy};
+    const bool redundant = valid.size() == kHardStateSlots && valid.front().copied && valid.back().copied &&
+                           valid.front().state == valid.back().state;
+    return HardStateFound{.newest = valid.front(), .redundant = redundant, .may_be_outdated = without_copy};
 }
 
 /// False: torn or corrupt. Releases before 0.4.0 write zeros in their place, which mean that there are none.
@@ -139,7 +139,7 @@ std::optional<HardStateSlot> decode_slot(std::string_view bytes) {
 Result<HardStateFound> read_hard_state(FileSystem& files, const std::filesystem::path& path) {
     const auto file = files.open_to_read(path);
     if (!file) return std::unexpected(file.error());
-    const auto content = read_whole(**file);
+    const auto content = read_contents(**file);
     if (!content) return std::unexpected(content.error());
     return found_in(*content, path);
 }
@@ -174,7 +174,7 @@ Result<std::string> read_stored_members(FileSystem& files, const std::filesystem
     const auto path = directory / kMembersFile;
     const auto file = files.open_to_read(path);
     if (!file) return std::unexpected(file.error());
-    const auto content = read_whole(**file);
+    const auto content = read_contents(**file);
     if (!content) return std::unexpected(content.error());
     auto members = content->substr(content->find('\n') + 1);
     if (!content->starts_with(members_heading(members)))
@@ -188,20 +188,20 @@ Result<void> HardStateFile::read_members() {
     current_.members = std::move(*members);
     const auto file = files_.open(path_.parent_path() / kMembersFile);
     if (!file) return std::unexpected(file.error());
-    (*file)->rely_on(0, members_heading(current_.members) + current_.members);
+    (*file)->track(0, members_heading(current_.members) + current_.members);
     return files_.sync_directory(path_.parent_path());  // its name may not be durable yet
 }
 
 Result<void> HardStateFile::read() {
     file_->drop_cache();
-    const auto content = read_whole(*file_);
+    const auto content = read_contents(*file_);
     if (!content) return std::unexpected(content.error());
     const auto found = found_in(*content, path_);
     if (!found) return std::unexpected(found.error());
-    file_->rely_on(0, *content);
+    file_->track(0, *content);
     write_last_ = found->newest.write;
     current_ = found->newest.state;
-    twice_ = found->twice;
+    redundant_ = found->redundant;
     may_be_outdated_ = found->may_be_outdated;
     return file_->sync_data();  // it may have been read from the page cache only
 }
@@ -222,13 +222,13 @@ Result<void> HardStateFile::save(const StoredHardState& state) {
     if (!saved) return saved;
     write_last_ = slot.write;
     current_ = state;
-    twice_ = true;
+    redundant_ = true;
     may_be_outdated_ = false;
     return {};
 }
 
 Result<void> HardStateFile::ensure_copy() {
-    if (twice_) return {};
+    if (redundant_) return {};
     if (auto saved = save(StoredHardState(current_)); !saved) return saved;
     return file_->sync_data();
 }
@@ -244,7 +244,7 @@ Result<void> HardStateFile::overwrite(const HardStateSlot& slot) {
     if (auto synced = file_->sync_data(); !synced) return synced;
     const auto copy = copy_of(slot);
     if (auto written = file_->write_at(offset_of(copy), encode_slot(copy)); !written) return written;
-    file_->rely_on(offset_of(slot), encode_slot(slot));
+    file_->track(offset_of(slot), encode_slot(slot));
     // An election does not wait for the copy. But the former generation is deleted next, and nothing may point to it.
     return slot.state.generation == current_.generation ? Result<void>() : file_->sync_data();
 }

@@ -63,7 +63,7 @@ private:
     std::filesystem::path path_;
     std::unique_ptr<File> file_;
     bool found_no_space_ = false;  // the last save() failed for want of space
-    bool twice_ = false;
+    bool redundant_ = false;
     bool may_be_outdated_ = false;
     StoredHardState current_;
     std::uint64_t write_last_ = 0;  // number of the last write; it also selects the slot
@@ -84,7 +84,7 @@ struct HardStateSlot {
 
 struct HardStateFound {
     HardStateSlot newest;          // without the members
-    bool twice = false;            // both slots have its state
+    bool redundant = false;        // both slots have its state
     bool may_be_outdated = false;  // 0.2.0 wrote it, and the other slot is blank: never used, or zeroed by corruption
 };
 /// Changes nothing.

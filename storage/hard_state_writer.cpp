@@ -25,9 +25,9 @@ void HardStateWriter::update(Change change, std::function<void()> saved) {
     wake_.notify_one();
 }
 
-std::optional<Error> HardStateWriter::lack_of_space() const {
+std::optional<Error> HardStateWriter::disk_full_error() const {
     const std::lock_guard lock(mutex_);
-    return lack_of_space_;
+    return disk_full_error_;
 }
 
 void HardStateWriter::run() {
@@ -52,7 +52,7 @@ bool HardStateWriter::save(const StoredHardState& state) {
         const auto saved = file_->save(state);
         if (!saved && saved.error().code != ErrorKind::kNoSpace) stop_after_disk_error("hard state", saved.error());
         std::unique_lock lock(mutex_);
-        lack_of_space_ = saved ? std::nullopt : std::optional(saved.error());
+        disk_full_error_ = saved ? std::nullopt : std::optional(saved.error());
         if (saved) return true;
         if (wake_.wait_for(lock, kRetrySpace, [this] { return stopping_; })) return false;
     }

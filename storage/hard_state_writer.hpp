@@ -35,7 +35,7 @@ public:
     /// Calls `saved` when the change is durable.
     void update(Change change, std::function<void()> saved);
     /// From any thread: the failure of the change that waits for space. nullopt: none does.
-    [[nodiscard]] std::optional<Error> lack_of_space() const;
+    [[nodiscard]] std::optional<Error> disk_full_error() const;
 
 private:
     struct Update {
@@ -51,7 +51,7 @@ private:
     mutable std::mutex mutex_;  // guards all members below
     std::condition_variable wake_;
     std::vector<Update> queue_;
-    std::optional<Error> lack_of_space_;
+    std::optional<Error> disk_full_error_;
     bool stopping_ = false;
     std::thread thread_;
 };

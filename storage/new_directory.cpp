@@ -20,7 +20,7 @@ namespace fs = std::filesystem;
 namespace {
 
 /// After a crash between the two last renames, only the log of the unfinished directory is in its place.
-Result<void> take_back_log(const fs::path& root, const fs::path& log_root) {
+Result<void> undo_log_rename(const fs::path& root, const fs::path& log_root) {
     const auto unfinished = identity_in_format(root / kUnfinishedDirectory).value_or(std::nullopt);
     if (!unfinished || identity_in_format(log_root).value_or(std::nullopt) != unfinished) return {};
     std::error_code ignored;  // the rename reports it
@@ -70,7 +70,7 @@ NewDirectory::~NewDirectory() {
     if (directory_) (void)owner_.apply();  // for the quarantine, and for what a failure has left
     std::error_code error;                 // the next attempt removes what remains
     for (const auto& root : roots_)
-        fs::remove_all(keeps_mark_ ? root / kUnfinishedDirectory / "zabd" : root / kUnfinishedDirectory, error);
+        fs::remove_all(keeps_marker_ ? root / kUnfinishedDirectory / "zabd" : root / kUnfinishedDirectory, error);
 }
 
 Result<std::unique_ptr<NewDirectory>> NewDirectory::begin(const fs::path& root, const fs::path& log_root) {
@@ -78,16 +78,16 @@ Result<std::unique_ptr<NewDirectory>> NewDirectory::begin(const fs::path& root, 
     const bool two_roots = !log_root.empty() &&
                            fs::weakly_canonical(root / "zabd", error) != fs::weakly_canonical(log_root / "zabd", error);
     if (two_roots)
-        if (auto taken = take_back_log(root, log_root); !taken) return std::unexpected(taken.error());
+        if (auto taken = undo_log_rename(root, log_root); !taken) return std::unexpected(taken.error());
     std::unique_ptr<NewDirectory> made(new NewDirectory({root, two_roots ? log_root : root}));
     const bool was_marked = fs::exists(root / kUnfinishedDirectory, error);
-    made->keeps_mark_ = was_marked;
+    made->keeps_marker_ = was_marked;
     for (const auto& place : two_roots ? std::vector{root, log_root} : std::vector{root}) {
         if (auto cleared = prepare_empty_directory(place); !cleared) return std::unexpected(cleared.error());
         made->roots_.insert(made->roots_.begin(), place);
     }
     const auto opened = made->open(root / kUnfinishedDirectory, made->roots_.front() / kUnfinishedDirectory);
-    made->keeps_mark_ = was_marked || !opened;
+    made->keeps_marker_ = was_marked || !opened;
     if (!opened) return std::unexpected(opened.error());
     return made;
 }
@@ -129,18 +129,18 @@ Result<void> NewDirectory::put(StateImages images) {
 }
 
 Result<void> NewDirectory::commit() {
-    keeps_mark_ = true;
+    keeps_marker_ = true;
     if (pending_.empty()) return {};
     auto written = pending_.split();
     return store_->commit(written.batch());
 }
 
-Result<void> NewDirectory::finish(Zxid zxid, const ImportedEpochs& brought) {
+Result<void> NewDirectory::finish(Zxid zxid, const ImportedEpochs& imported) {
     const auto& former = hard_state_->current();
-    if (former.current_epoch > brought.current_epoch)
+    if (former.current_epoch > imported.current_epoch)
         return failure(ErrorKind::kBadConfig,
                        directory_->hard_state_path().string() + ": has a later epoch than the new state");
-    return switch_to(zxid, brought.applied_to(former));
+    return switch_to(zxid, imported.applied_to(former));
 }
 
 Result<void> NewDirectory::switch_to(Zxid zxid, HardState state) {
@@ -160,7 +160,7 @@ Result<void> NewDirectory::switch_to(Zxid zxid, HardState state) {
     if (auto saved = hard_state_->save({std::move(state), generation_}); !saved) return saved;
     if (!keeps_members_)  // only now: the former history must never go by other members
         if (auto forgotten = hard_state_->forget_members(); !forgotten) return forgotten;
-    if (!had_data) return holds_back_ ? Result<void>() : move_into_place();
+    if (!had_data) return defers_rename_ ? Result<void>() : move_into_place();
     auto moved = directory_->quarantine(generation_ - 1);
     if (!moved) return std::unexpected(moved.error());
     quarantine_ = std::move(*moved);

@@ -62,12 +62,12 @@ public:
     void add_file(const std::filesystem::path& path) { owner_.add(path); }
     Result<void> put(StateImages images);
     /// All images were put: they are the complete state at `zxid`.
-    Result<void> finish(Zxid zxid, const ImportedEpochs& brought);
+    Result<void> finish(Zxid zxid, const ImportedEpochs& imported);
     /// After begin(): finish() leaves the last step, move_into_place(), to the caller.
-    void hold_back() { holds_back_ = true; }
+    void defer_rename() { defers_rename_ = true; }
     Result<void> move_into_place();
     /// ROOT/unfinished stays even if nothing has been written.
-    void keep_mark() { keeps_mark_ = true; }
+    void keep_marker() { keeps_marker_ = true; }
     /// The id of the ensemble that the directory belongs to now.
     [[nodiscard]] std::optional<std::uint64_t> ensemble() const;
     /// After finish(): where the replaced data are. Empty: there were none.
@@ -84,8 +84,8 @@ private:
     std::vector<std::filesystem::path> roots_;
     std::filesystem::path quarantine_;
     bool keeps_members_ = false;
-    bool holds_back_ = false;
-    bool keeps_mark_ = false;  // ROOT/unfinished, after an error
+    bool defers_rename_ = false;
+    bool keeps_marker_ = false;  // ROOT/unfinished, after an error
     DataDir::Generation generation_ = 0;
     std::unique_ptr<DataDir> directory_;
     std::unique_ptr<HardStateFile> hard_state_;

@@ -12,7 +12,7 @@
 #include "storage/checkpoint/checkpoint.hpp"
 #include "storage/checkpoint/format.hpp"
 #include "storage/log/tailer.hpp"
-#include "storage/remains.hpp"
+#include "storage/salvageable_files.hpp"
 
 #include <functional>
 

@@ -26,14 +26,14 @@ public:
         if (!opened) return std::unexpected(opened.error());
         storage_.hard_state_found = hard_state_->current();
         storage_.hard_state = std::make_unique<HardStateWriter>(std::move(hard_state_));
-        storage_.installer =
-            std::make_unique<Installer>(*storage_.directory, *storage_.hard_state,
-                                        InstallerOptions{.segment_bytes = options_.segment_bytes,
-                                                         .retain_bytes = options_.retain_bytes,
-                                                         .pacing = options_.pacing,
-                                                         .checkpoint = options_.checkpoint,
-                                                         .generation = storage_.hard_state_found.generation,
-                                                         .watch = *storage_.watch});
+        storage_.installer = std::make_unique<SnapshotInstaller>(
+            *storage_.directory, *storage_.hard_state,
+            SnapshotInstallerOptions{.segment_bytes = options_.segment_bytes,
+                                     .retain_bytes = options_.retain_bytes,
+                                     .pacing = options_.pacing,
+                                     .checkpoint = options_.checkpoint,
+                                     .generation = storage_.hard_state_found.generation,
+                                     .watch = *storage_.watch});
         return std::move(storage_);
     }
 
@@ -47,7 +47,7 @@ private:
         storage_.directory = std::move(*directory);
         storage_.watch = std::make_unique<FileWatch>();
         for (const auto& root : {options_.data_root, log_root})
-            for (const auto* name : {"format", "lock"}) storage_.watch->rely_on(root / "zabd" / name, 0);
+            for (const auto* name : {"format", "lock"}) storage_.watch->track(root / "zabd" / name, 0);
         auto hard_state = HardStateFile::open(*storage_.watch, storage_.directory->hard_state_path(), std::nullopt);
         if (!hard_state) return std::unexpected(hard_state.error());
         hard_state_ = std::move(*hard_state);

@@ -13,8 +13,8 @@
 #include "storage/data_dir.hpp"
 #include "storage/disk/file_watch.hpp"
 #include "storage/hard_state_writer.hpp"
-#include "storage/installer.hpp"
 #include "storage/log/log.hpp"
+#include "storage/snapshot_installer.hpp"
 
 #include <cstdint>
 #include <filesystem>
@@ -65,7 +65,7 @@ struct Storage {
     std::unique_ptr<HardStateWriter> hard_state;
     std::unique_ptr<Checkpoint> checkpoint;
     std::unique_ptr<Log> log;
-    std::unique_ptr<Installer> installer;
+    std::unique_ptr<SnapshotInstaller> installer;
     StoredHardState hard_state_found;
     CheckpointSummary checkpoint_found;
     LogScan log_found;

@@ -72,9 +72,9 @@ Result<std::optional<Metadata>> read_metadata(const DataPlace& place) {
     if (auto usable = check_data_dir(place.root, place.log_root); !usable) return std::unexpected(usable.error());
     const auto identity = identity_in_format(place.root).value_or(std::nullopt);
     if (!identity) return std::nullopt;
-    const auto remains = find_remains(place);
-    if (!remains) return std::unexpected(remains.error());
-    if (*remains && !(*remains)->hard_state) return std::unexpected((*remains)->hard_state.error());
+    const auto salvaged = find_salvageable_files(place);
+    if (!salvaged) return std::unexpected(salvaged.error());
+    if (*salvaged && !(*salvaged)->hard_state) return std::unexpected((*salvaged)->hard_state.error());
     const auto file = HardStateFile::open(real_file_system(), place.root / "zabd" / "hard-state", {});
     if (!file) return std::unexpected(file.error());
     return Metadata{*identity, (*file)->current()};

@@ -9,7 +9,7 @@
 #include "base/log_record.hpp"
 #include "base/state_images.hpp"
 #include "storage/hard_state.hpp"
-#include "storage/remains.hpp"
+#include "storage/salvageable_files.hpp"
 
 #include <functional>
 #include <span>

@@ -13,13 +13,13 @@ int open_for_locks(const std::filesystem::path& root) {
 }  // namespace
 
 // A record lock, because scripts may use flock(1) on the directory.
-Reservation::Reservation(const std::filesystem::path& root) : descriptor_(open_for_locks(root)) {
+DataDirReservation::DataDirReservation(const std::filesystem::path& root) : descriptor_(open_for_locks(root)) {
     struct flock lock = {};
     lock.l_type = F_RDLCK;
     if (descriptor_ >= 0) (void)::fcntl(descriptor_, F_OFD_SETLK, &lock);
 }
 
-Reservation::~Reservation() {
+DataDirReservation::~DataDirReservation() {
     if (descriptor_ >= 0) ::close(descriptor_);
 }
 

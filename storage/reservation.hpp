@@ -11,12 +11,12 @@
 
 namespace zabd::storage {
 
-class Reservation {
+class DataDirReservation {
 public:
-    explicit Reservation(const std::filesystem::path& root);
-    ~Reservation();
-    Reservation(const Reservation&) = delete;
-    Reservation& operator=(const Reservation&) = delete;
+    explicit DataDirReservation(const std::filesystem::path& root);
+    ~DataDirReservation();
+    DataDirReservation(const DataDirReservation&) = delete;
+    DataDirReservation& operator=(const DataDirReservation&) = delete;
 
 private:
     int descriptor_;

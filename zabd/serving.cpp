@@ -39,7 +39,7 @@ Result<void> migrate_zookeeper_data(const server::Config& config, const server::
         spdlog::warn(
             "this member starts empty: ZooKeeper's files were taken over before, and are old. To take them over again, "
             "remove zabd/ and {}",
-            storage::kAdoptionFile);
+            storage::kMigrationMarkerFile);
     }
     if (*migration != server::Migration::kDue) return {};
     if (client_port_is_used(config))

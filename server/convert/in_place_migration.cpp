@@ -116,7 +116,7 @@ Result<std::vector<std::string>> zookeeper_files(const MigrationOptions& options
 Result<std::string> read_migration_record(const fs::path& path) {
     const auto file = storage::real_file_system().open_to_read(path);
     if (!file) return std::unexpected(file.error());
-    return storage::read_whole(**file);
+    return storage::read_contents(**file);
 }
 
 std::unexpected<Error> two_states(const MigrationOptions& options, std::string_view why) {
@@ -140,15 +140,15 @@ Result<Migration> check_migration(const MigrationOptions& options) {
     if (!storage::holds_data(options.data_dir / storage::kZookeeperVersion) &&
         !storage::holds_data(options.log_dir / storage::kZookeeperVersion)) {
         // An unfinished record is completed. Otherwise a version-2 that returns would replace what is written from now on.
-        return read_migration_record(options.data_dir / storage::kAdoptionFile) == "" ? Migration::kDue
-                                                                                      : Migration::kNone;
+        return read_migration_record(options.data_dir / storage::kMigrationMarkerFile) == "" ? Migration::kDue
+                                                                                             : Migration::kNone;
     }
     const bool has_own = is_there(options.data_dir / "zabd/format") || is_there(options.data_dir / "zabd/hard-state");
-    if (!is_there(options.data_dir / storage::kAdoptionFile)) {
+    if (!is_there(options.data_dir / storage::kMigrationMarkerFile)) {
         if (has_own) return two_states(options, "it is not known which are newer");
         return Migration::kDue;
     }
-    const auto record = read_migration_record(options.data_dir / storage::kAdoptionFile);
+    const auto record = read_migration_record(options.data_dir / storage::kMigrationMarkerFile);
     if (!record) return std::unexpected(record.error());
     if (record->empty()) return Migration::kDue;
     const auto files = zookeeper_files(options);
@@ -163,14 +163,15 @@ Result<Migration> check_migration(const MigrationOptions& options) {
     return failure(ErrorKind::kUnsupported,
                    fmt::format("{}: zabd/ is missing, and ZooKeeper's files lack all that was written since zabd took "
                                "over. Put zabd/ back, or remove {} to take them over again",
-                               options.data_dir.string(), storage::kAdoptionFile));
+                               options.data_dir.string(), storage::kMigrationMarkerFile));
 }
 
 Result<std::optional<ImportReport>> migrate_in_place(const MigrationOptions& options) {
     const auto files = zookeeper_files(options);
     if (!files) return std::unexpected(files.error());
     const auto record = [&](std::string_view text) {
-        return storage::replace_file(storage::real_file_system(), options.data_dir / storage::kAdoptionFile, text);
+        return storage::replace_file(storage::real_file_system(), options.data_dir / storage::kMigrationMarkerFile,
+                                     text);
     };
     const auto open_target = [&]() -> Result<std::unique_ptr<storage::NewDirectory>> {
         if (auto begun = record(""); !begun) return std::unexpected(begun.error());

@@ -1,6 +1,6 @@
 // A start on ZooKeeper's own data directory: imports its state into zabd/, beside version-2, which is not changed.
 //
-// Record    The file storage::kAdoptionFile is empty during the import, so that a crash leads to another import. Then it
+// Record    The file storage::kMigrationMarkerFile is empty during the import, so that a crash leads to another import. Then it
 //           lists ZooKeeper's files, so that a later start notices if ZooKeeper has written since.
 // Errors    ErrorKind::kInUse while ZooKeeper runs; ErrorKind::kUnsupported if both kinds of data are there, and zabd's
 //           do not continue ZooKeeper's, or if zabd's are gone and no other voter has them; those of import.hpp.

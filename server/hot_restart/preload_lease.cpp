@@ -22,7 +22,7 @@ bool PreloadLease::advance(const std::string& objection) {
         release();
         return false;
     }
-    if (!granted_ && storage_.checkpoint().figures().hold == storage::CheckpointHold::kHeld) {
+    if (!granted_ && storage_.checkpoint().stats().hold == storage::CheckpointHold::kHeld) {
         successor_.grant_preload();
         granted_ = true;
     }
@@ -32,7 +32,7 @@ bool PreloadLease::advance(const std::string& objection) {
 std::string PreloadLease::why_it_ends() const {
     if (successor_.has_ended()) return "the new process has given up";
     if (memory_.account().pressure_percent() != 0) return "memory has run short";
-    if (storage_.checkpoint().figures().hold == storage::CheckpointHold::kNone)
+    if (storage_.checkpoint().stats().hold == storage::CheckpointHold::kNone)
         return "its checkpoint cannot wait any longer";
     return std::chrono::steady_clock::now() < deadline_ ? "" : "zabd.takeOverTimeoutMs has passed";
 }

@@ -42,7 +42,7 @@ Result<bool> note_restore(const Config& config, std::uint64_t ensemble) {
     auto& files = storage::real_file_system();
     const auto path = restore_note(config);
     const auto file = files.open_to_read(path);
-    if (file && storage::read_whole(**file).value_or("") == hex(ensemble)) return false;
+    if (file && storage::read_contents(**file).value_or("") == hex(ensemble)) return false;
     if (auto noted = storage::replace_file(files, path, hex(ensemble)); !noted) return std::unexpected(noted.error());
     return true;
 }

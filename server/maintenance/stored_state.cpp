@@ -38,7 +38,7 @@ public:
     [[nodiscard]] const std::optional<storage::CheckpointMeta>& meta() const { return remains_.meta; }
     [[nodiscard]] Zxid zxid() const { return meta() ? meta()->zxid : Zxid{}; }
     [[nodiscard]] bool intact() const {
-        return remains_.whole && (!meta() || meta()->digest == restorer_.tree().digest());
+        return remains_.intact && (!meta() || meta()->digest == restorer_.tree().digest());
     }
 
     [[nodiscard]] std::vector<std::string> losses() const {
@@ -69,12 +69,12 @@ public:
 
 private:
     Restorer restorer_;
-    storage::CheckpointRemains remains_;
+    storage::SalvagedCheckpoint remains_;
     std::uint64_t nodes_ = 0;
     std::vector<std::string> orphans_;
 };
 
-Result<void> replay(const storage::LogRemains& log, core::ImportedState& state) {
+Result<void> replay(const storage::SalvagedLog& log, core::ImportedState& state) {
     return log.replay(state.zxid(), [&](const storage::RecordView& record) -> Result<void> {
         const auto transaction = backup::Transaction::of(record.txn);
         if (transaction && state.replay(transaction->header, transaction->body)) return {};
@@ -84,11 +84,11 @@ Result<void> replay(const storage::LogRemains& log, core::ImportedState& state) 
 }
 
 /// Empty: the log has lost nothing after `reached`.
-std::string loss_of_log(const storage::LogRemains& log, Zxid reached) {
+std::string loss_of_log(const storage::SalvagedLog& log, Zxid reached) {
     if (log.last() > reached)
         return fmt::format("the writes after zxid={} are lost: the log is corrupt there, and goes on to zxid={}",
                            hex(reached), hex(log.last()));
-    if (log.last() == reached && log.end_is_there()) return {};
+    if (log.last() == reached && log.has_intact_end()) return {};
     return "the end of the log is missing: if there were writes after zxid=" + hex(reached) + ", they are lost";
 }
 
@@ -103,7 +103,7 @@ bool StoredState::has_history() const {
 }
 
 Result<StoredState> read_stored_state(const storage::DataPlace& place) {
-    const auto found = storage::find_remains(place);
+    const auto found = storage::find_salvageable_files(place);
     if (!found) return std::unexpected(found.error());
     if (!*found) return StoredState{};
     const auto& remains = **found;
@@ -111,7 +111,7 @@ Result<StoredState> read_stored_state(const storage::DataPlace& place) {
     const auto read = checkpoint->read(remains.checkpoint);
     if (!read && read.error().code != ErrorKind::kCorrupt) return std::unexpected(read.error());
     const auto stated = checkpoint->meta() ? std::optional(checkpoint->meta()->identity) : std::nullopt;
-    const auto log = storage::LogRemains::read(storage::real_file_system(), remains.log, stated);
+    const auto log = storage::SalvagedLog::read(storage::real_file_system(), remains.log, stated);
     if (!log) return std::unexpected(log.error());
 
     if (!read || !checkpoint->intact()) {

@@ -4,11 +4,11 @@
 //           the log has every transaction. Otherwise the state ends before the first record that is lost, and lacks the
 //           nodes that the checkpoint has lost, with all below them.
 // Effects   none, so the disk may be read-only.
-// Errors    ErrorKind::kCorrupt if no state is left; those of storage/remains.hpp and of the disk.
+// Errors    ErrorKind::kCorrupt if no state is left; those of storage/salvageable_files.hpp and of the disk.
 #pragma once
 
 #include "core/imported_state.hpp"
-#include "storage/remains.hpp"
+#include "storage/salvageable_files.hpp"
 
 #include <memory>
 #include <string>

@@ -28,8 +28,8 @@ namespace {
 using std::chrono::steady_clock;
 
 /// The thread merges queued images after this many bytes or this much time: seldom enough not to disturb the core.
-constexpr std::uint64_t kFoldBytes = 1 << 20;
-constexpr Millis kFoldInterval{250};
+constexpr std::uint64_t kMergeBytes = 1 << 20;
+constexpr Millis kMergeInterval{250};
 constexpr double kPausePerWork = 4;  // pause per working time of a batch, while no images wait for the next one
 
 class ThreadedCheckpoint final : public Checkpoint {
@@ -43,7 +43,7 @@ public:
           writer_(options.triggers, rewriter_, zxid) {
         store_->set_watch(options.watch);
         store_->set_pause([this](double share_written) { pause_between_slices(share_written); });
-        update_figures();
+        update_stats();
     }
     ~ThreadedCheckpoint() override { stop(); }
     ThreadedCheckpoint(const ThreadedCheckpoint&) = delete;
@@ -65,10 +65,10 @@ public:
         ZABD_ASSERT(!stopping_);
         queued_bytes_ += memory_bytes(images);
         queue_.push_back(std::move(images));
-        if (std::exchange(asleep_, false) || queued_bytes_ >= kFoldBytes) wake_.notify_one();
+        if (std::exchange(asleep_, false) || queued_bytes_ >= kMergeBytes) wake_.notify_one();
         // During a long call the thread merges nothing, so queued images count too.
-        too_much_waits_ = too_much_waits_ || queued_bytes_ + figures_.pending_bytes > levels_.behind;
-        return !too_much_waits_;
+        over_limit_ = over_limit_ || queued_bytes_ + stats_.pending_bytes > levels_.behind;
+        return !over_limit_;
     }
 
     void adopt(PendingImages images) override {
@@ -86,10 +86,10 @@ public:
         wake_.notify_one();
     }
 
-    void hurry() override {
+    void request_flush() override {
         {
             const std::lock_guard lock(mutex_);
-            hurry_requested_ = true;
+            flush_requested_ = true;
             asleep_ = false;
         }
         wake_.notify_one();
@@ -118,12 +118,12 @@ public:
         return writer_.exchange(PendingImages(writer_.progress().zxid_durable), {});
     }
 
-    [[nodiscard]] CheckpointFigures figures() const override {
+    [[nodiscard]] CheckpointStats stats() const override {
         const std::lock_guard lock(mutex_);
-        auto figures = figures_;
-        figures.pending_bytes += queued_bytes_;
-        figures.pressure_percent = pressure_percent(figures.pending_bytes, levels_.pressure);
-        return figures;
+        auto stats = stats_;
+        stats.pending_bytes += queued_bytes_;
+        stats.pressure_percent = pressure_percent(stats.pending_bytes, levels_.pressure);
+        return stats;
     }
 
 private:
@@ -131,13 +131,13 @@ private:
         ::pthread_setname_np(::pthread_self(), "zabd-checkpoint");
         while (wait_for_work()) {
             const auto due = writer_.due();
-            const bool hurried = std::exchange(hurried_, false);
-            if (hurried || !writer_.can_postpone()) advance_hold(CheckpointHold::kHeld, CheckpointHold::kNone);
+            const bool flush_due = std::exchange(flush_due_, false);
+            if (flush_due || !writer_.can_postpone()) advance_hold(CheckpointHold::kHeld, CheckpointHold::kNone);
             if (hold_ == CheckpointHold::kHeld) {
                 open_snapshots();
                 continue;
             }
-            if (due && (hurried || hold_ == CheckpointHold::kRequested || *due <= instant_of(steady_clock::now())))
+            if (due && (flush_due || hold_ == CheckpointHold::kRequested || *due <= instant_of(steady_clock::now())))
                 write();
             open_snapshots();
             if (!snapshots_waiting_.empty() && writer_.due()) {
@@ -145,7 +145,7 @@ private:
                 open_snapshots();
             }
             advance_hold(CheckpointHold::kRequested, CheckpointHold::kHeld);
-            if (rewrite_at_ && *rewrite_at_ <= steady_clock::now() && !is_awaited()) step_rewriter();
+            if (rewrite_at_ && *rewrite_at_ <= steady_clock::now() && !has_waiters()) step_rewriter();
         }
         for (bool more = hold_ != CheckpointHold::kHeld; more;) {
             write();
@@ -158,7 +158,7 @@ private:
     void set_hold(CheckpointHold hold) {
         {
             const std::lock_guard lock(mutex_);
-            figures_.hold = hold;
+            stats_.hold = hold;
             asleep_ = false;
         }
         wake_.notify_one();
@@ -167,7 +167,7 @@ private:
     /// Does nothing if the hold is another one, or if the caller has changed it since the thread last looked.
     void advance_hold(CheckpointHold from, CheckpointHold to) {
         const std::lock_guard lock(mutex_);
-        if (hold_ == from && figures_.hold == from) hold_ = figures_.hold = to;
+        if (hold_ == from && stats_.hold == from) hold_ = stats_.hold = to;
     }
 
     /// Opens the requested snapshots, between two batches. Requests before the first batch wait for it, but not for
@@ -187,7 +187,7 @@ private:
     bool wait_for_work() {
         std::unique_lock lock(mutex_);
         const auto due = writer_.due();
-        if (!due && queue_.empty() && snapshots_requested_.empty() && figures_.hold == CheckpointHold::kNone) {
+        if (!due && queue_.empty() && snapshots_requested_.empty() && stats_.hold == CheckpointHold::kNone) {
             asleep_ = true;
             const auto woken = [this] { return !asleep_ || stopping_; };
             if (rewrite_at_) {
@@ -197,30 +197,30 @@ private:
             }
         }
         const auto enough = [this] {
-            return queued_bytes_ >= kFoldBytes || stopping_ || !snapshots_requested_.empty() ||
-                   figures_.hold == CheckpointHold::kRequested;
+            return queued_bytes_ >= kMergeBytes || stopping_ || !snapshots_requested_.empty() ||
+                   stats_.hold == CheckpointHold::kRequested;
         };
         const auto now = steady_clock::now();
-        const auto until = now + (due ? std::min(kFoldInterval, *due - instant_of(now)) : kFoldInterval);
-        const bool held = figures_.hold == CheckpointHold::kHeld;
-        wake_.wait_until(lock, held ? now + kFoldInterval : std::min(until, rewrite_at_.value_or(until)), enough);
+        const auto until = now + (due ? std::min(kMergeInterval, *due - instant_of(now)) : kMergeInterval);
+        const bool held = stats_.hold == CheckpointHold::kHeld;
+        wake_.wait_until(lock, held ? now + kMergeInterval : std::min(until, rewrite_at_.value_or(until)), enough);
         return move_queue_to_writer(lock);
     }
 
     /// Releases the lock. False: the checkpoint stops.
     bool move_queue_to_writer(std::unique_lock<std::mutex>& lock) {
         auto queued = std::exchange(queue_, {});
-        figures_.pending_bytes += std::exchange(queued_bytes_, 0);
+        stats_.pending_bytes += std::exchange(queued_bytes_, 0);
         writer_.resize({.stored_bytes = store_->sizes().dense_bytes, .spare_bytes = spare_bytes_});
         std::ranges::move(std::exchange(snapshots_requested_, {}), std::back_inserter(snapshots_waiting_));
-        hurried_ |= std::exchange(hurry_requested_, false);
-        hold_ = figures_.hold;
+        flush_due_ |= std::exchange(flush_requested_, false);
+        hold_ = stats_.hold;
         const bool continuing = !stopping_;
-        const bool too_much_waited = std::exchange(too_much_waits_, false);
+        const bool was_over_limit = std::exchange(over_limit_, false);
         lock.unlock();
         for (auto& images : queued) writer_.add(std::move(images), instant_of(steady_clock::now()));
-        update_figures();
-        if (too_much_waited) on_progress_(progress_reported_ = writer_.progress());
+        update_stats();
+        if (was_over_limit) on_progress_(progress_reported_ = writer_.progress());
         report_progress();
         return continuing;
     }
@@ -232,17 +232,17 @@ private:
         const auto before = writer_.progress().zxid_durable;
         if (const auto written = writer_.write(instant_of(steady_clock::now())); !written)
             stop_after_disk_error("checkpoint", written.error());
-        update_figures();
+        update_stats();
         report_progress();
         if (writer_.progress().zxid_durable != before) count_batch();
         rewrite_at_ = steady_clock::now();
     }
 
     /// Somebody waits for the thread.
-    [[nodiscard]] bool is_awaited() const {
+    [[nodiscard]] bool has_waiters() const {
         const std::lock_guard lock(mutex_);
-        return stopping_ || hurry_requested_ || hurried_ || !snapshots_requested_.empty() ||
-               figures_.hold != CheckpointHold::kNone;
+        return stopping_ || flush_requested_ || flush_due_ || !snapshots_requested_.empty() ||
+               stats_.hold != CheckpointHold::kNone;
     }
 
     void step_rewriter() {
@@ -256,7 +256,7 @@ private:
             case Rewriter::Next::kInASecond: rewrite_at_ = now + std::chrono::seconds(1); break;
             case Rewriter::Next::kAfterBatch: rewrite_at_.reset(); break;
         }
-        update_figures();
+        update_stats();
     }
 
     void count_batch() {
@@ -266,9 +266,9 @@ private:
         std::error_code unknown;
         const auto space = std::filesystem::space(directory_, unknown);
         const std::lock_guard lock(mutex_);
-        figures_.write_ms.add(static_cast<std::uint64_t>(took.count()));
-        figures_.reader_lag = reader_lag->value_or(0);
-        figures_.low_on_space = !unknown && space.available < store_->growth_bytes();
+        stats_.write_ms.add(static_cast<std::uint64_t>(took.count()));
+        stats_.reader_lag = reader_lag->value_or(0);
+        stats_.low_on_space = !unknown && space.available < store_->growth_bytes();
     }
 
     /// The more images wait for the next batch, the shorter the pause.
@@ -286,7 +286,7 @@ private:
         std::unique_lock lock(mutex_);
         if (const auto pause = pause_after(slice); pause.count() > 0 && snapshots_waiting_.empty())
             wake_.wait_for(lock, pause, [this] {
-                return stopping_ || !snapshots_requested_.empty() || figures_.hold != CheckpointHold::kNone ||
+                return stopping_ || !snapshots_requested_.empty() || stats_.hold != CheckpointHold::kNone ||
                        queued_bytes_ + writer_.bytes() > levels_.pressure.usual;
             });
         move_queue_to_writer(lock);
@@ -298,13 +298,13 @@ private:
         if (progress != std::exchange(progress_reported_, progress)) on_progress_(progress);
     }
 
-    void update_figures() {
+    void update_stats() {
         const std::lock_guard lock(mutex_);
-        figures_.size_bytes = store_->size_bytes();
-        figures_.pending_bytes = writer_.bytes();
+        stats_.size_bytes = store_->size_bytes();
+        stats_.pending_bytes = writer_.bytes();
         levels_ = writer_.levels();
-        figures_.corruption = writer_.corruption();
-        figures_.rewrites = rewriter_.figures();
+        stats_.corruption = writer_.corruption();
+        stats_.rewrites = rewriter_.stats();
     }
 
     // Used by the checkpoint's thread; by the core's thread before start().
@@ -315,8 +315,8 @@ private:
     std::function<void(const CheckpointProgress&)> on_progress_;
     CheckpointProgress progress_reported_;
     std::deque<Ready> snapshots_waiting_;
-    bool hurried_ = false;
-    CheckpointHold hold_ = CheckpointHold::kNone;  // figures_.hold, when the thread last took the queue
+    bool flush_due_ = false;
+    CheckpointHold hold_ = CheckpointHold::kNone;  // stats_.hold, when the thread last took the queue
     steady_clock::time_point slice_began_;
     steady_clock::duration worked_{};  // working time of earlier slices of this batch
     std::optional<steady_clock::time_point> rewrite_at_ = steady_clock::now();  // of the rewriter's next step
@@ -326,13 +326,13 @@ private:
     std::vector<StateImages> queue_;
     std::uint64_t queued_bytes_ = 0;
     std::vector<Ready> snapshots_requested_;  // not yet seen by the thread
-    bool too_much_waits_ = false;             // put() returned false; on_progress must follow
-    bool hurry_requested_ = false;
+    bool over_limit_ = false;                 // put() returned false; on_progress must follow
+    bool flush_requested_ = false;
     bool asleep_ = false;
     bool stopping_ = false;
     std::uint64_t spare_bytes_ = 0;
     CheckpointLevels levels_;
-    CheckpointFigures figures_;
+    CheckpointStats stats_;
 
     std::thread thread_;
 };

@@ -32,7 +32,7 @@ namespace zabd::storage {
 struct RewriteOptions {
     std::uint64_t slack_bytes = 8 << 20;     // a smaller gain is not worth a rewrite
     std::uint64_t reserve_bytes = 64 << 20;  // free space that a rewrite leaves to the log
-    Millis patience{2'000};                  // unless the last rewrite was in vain
+    Millis delay{2'000};                     // unless the last rewrite was in vain
     Millis recent{120'000};                  // for how long a batch counts as recent: above CheckpointTriggers::age
 };
 
@@ -73,18 +73,18 @@ struct CheckpointSummary {
     bool present = false;  // false: a fresh directory
 };
 
-struct RewriteFigures {
+struct RewriteStats {
     std::uint64_t count = 0;         // of completed rewrites
     std::uint64_t bytes_before = 0;  // of the file, at the last one
     std::uint64_t bytes_after = 0;
     Millis took{};
-    std::string obstacle{};  // why an attempt since then has failed or could not begin; empty: none has
+    std::string last_error{};  // why an attempt since then has failed or could not begin; empty: none has
 };
 
 /// See Checkpoint::hold().
 enum class CheckpointHold : std::uint8_t { kNone, kRequested, kHeld };
 
-struct CheckpointFigures {
+struct CheckpointStats {
     std::uint64_t size_bytes = 0;     // of the file
     std::uint64_t pending_bytes = 0;  // of images that are not written yet
     /// Batches written since the oldest state that a reader (a backup) still holds. The file grows while it is held.
@@ -92,7 +92,7 @@ struct CheckpointFigures {
     Summary write_ms{};         // working time per batch, without pauses
     bool low_on_space = false;  // there is less free space than the next extension of the file takes
     std::string corruption{};   // CheckpointWriter::corruption()
-    RewriteFigures rewrites{};
+    RewriteStats rewrites{};
     int pressure_percent = 0;  // see base/pressure.hpp
     CheckpointHold hold = CheckpointHold::kNone;
 };
@@ -139,9 +139,9 @@ public:
     /// needs, or if the checkpoint stops first. Requires start().
     virtual void open_snapshot(std::function<void(std::unique_ptr<SnapshotSource>)> ready) = 0;
     /// Begins a batch now with all that was put, at the usual pace. Requires start().
-    virtual void hurry() = 0;
+    virtual void request_flush() = 0;
     /// Ends the current batch or writes one, without pauses. Then the file stays as it is, so that another process can
-    /// read it: until release(), hurry(), or until the images that wait take too much memory. Requires start().
+    /// read it: until release(), request_flush(), or until the images that wait take too much memory. Requires start().
     virtual void hold() = 0;
     virtual void release() = 0;
     /// So much memory may be borrowed from now on (CheckpointTriggers::bytes_borrowed).
@@ -151,8 +151,8 @@ public:
     /// After stop(), for a caller that has no time to free them now: the images that were not written.
     [[nodiscard]] virtual PendingImages take_unwritten() = 0;
 
-    [[nodiscard]] virtual CheckpointFigures figures() const = 0;  // from any thread
-    [[nodiscard]] std::uint64_t size_bytes() const { return figures().size_bytes; }
+    [[nodiscard]] virtual CheckpointStats stats() const = 0;  // from any thread
+    [[nodiscard]] std::uint64_t size_bytes() const { return stats().size_bytes; }
 };
 
 }  // namespace zabd::storage

@@ -116,10 +116,10 @@ std::uint64_t weight_of(Database database, std::uint64_t id, std::string_view va
 }
 
 std::uint64_t dense_bytes_of(std::size_t value_bytes) {
-    constexpr unsigned kPageBytes = 4096, kPageHeaderBytes = 16, kRoomBytes = kPageBytes - kPageHeaderBytes;
+    constexpr unsigned kPageBytes = 4096, kPageHeaderBytes = 16, kUsableBytes = kPageBytes - kPageHeaderBytes;
     constexpr unsigned kEntryBytes = 18;  // LMDB's header of a record, its key, and its place in the page's index
     const auto bytes = kEntryBytes + value_bytes + value_bytes % 2;
-    if (bytes <= kRoomBytes / 2) return kPageBytes / (kRoomBytes / static_cast<unsigned>(bytes));
+    if (bytes <= kUsableBytes / 2) return kPageBytes / (kUsableBytes / static_cast<unsigned>(bytes));
     const auto own_pages = (kPageHeaderBytes + value_bytes + kPageBytes - 1) / kPageBytes;
     return kEntryBytes + sizeof(std::uint64_t) + own_pages * kPageBytes;
 }

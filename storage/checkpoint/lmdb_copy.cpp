@@ -31,14 +31,14 @@ public:
 
     Result<void> fill() {
         for (const auto copy_records : {&Slice::append_new, &Slice::refresh_stale}) {
-            for (std::size_t n = 0; n < done_.size() && has_room(); ++n)
+            for (std::size_t n = 0; n < done_.size() && has_capacity(); ++n)
                 if (auto copied = (this->*copy_records)(copy_.tables_[n], done_[n]); !copied) return copied;
         }
         return {};
     }
 
     /// After fill(): nothing is left to copy.
-    [[nodiscard]] bool has_room() const { return code_ == MDB_SUCCESS && bytes_ < kCopySliceBytes; }
+    [[nodiscard]] bool has_capacity() const { return code_ == MDB_SUCCESS && bytes_ < kCopySliceBytes; }
 
     /// Returns LMDB's code, also that of an earlier write.
     int commit() {
@@ -65,14 +65,14 @@ private:
         LmdbScan scan(source_, reading_, table.database);
         for (auto there = scan.seek(table.last_id ? *table.last_id + 1 : 0, reading_);; there = scan.next()) {
             if (!there) return std::unexpected(there.error());
-            if (!*there || !has_room()) return {};
+            if (!*there || !has_capacity()) return {};
             scan.read([&](std::string_view content) { put(table.database, scan.id(), content, MDB_APPEND); });
             done.last_id = scan.id();
         }
     }
 
     Result<void> refresh_stale(const Table& table, Done& done) {
-        for (; done.refreshed < std::ssize(table.stale_ids) && has_room(); ++done.refreshed) {
+        for (; done.refreshed < std::ssize(table.stale_ids) && has_capacity(); ++done.refreshed) {
             const auto id = table.stale_ids[done.refreshed];
             const auto content = read_record(source_, reading_, table.database, id);
             if (!content) return std::unexpected(content.error());
@@ -172,7 +172,7 @@ Result<bool> LmdbCopy::copy_slice(LmdbEnvironment& source) {
     auto written = code == MDB_MAP_FULL ? grow() : target_->checked(code, "write a copy");
     if (written) written = target_->write_back();
     if (!written) return std::unexpected(written.error());
-    return slice.has_room();
+    return slice.has_capacity();
 }
 
 Result<std::unique_ptr<LmdbEnvironment>> LmdbCopy::finish(const CheckpointMeta& meta) && {

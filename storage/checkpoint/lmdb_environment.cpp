@@ -266,7 +266,7 @@ Result<void> LmdbEnvironment::open_handles() {
     return checked(commit(std::move(*transaction)), "open the databases");
 }
 
-Result<void> LmdbEnvironment::start_over() {
+Result<void> LmdbEnvironment::reopen() {
     close();
     return restore();
 }

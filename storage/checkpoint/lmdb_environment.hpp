@@ -88,7 +88,7 @@ public:
     void release_pages() const;
     /// Goes back to the published state, as a restart would. No transaction may be open. After an error no other
     /// function may be called.
-    Result<void> start_over();
+    Result<void> reopen();
     /// Call it when the directory has got another name.
     void note_rename(std::filesystem::path directory) { directory_ = std::move(directory); }
 

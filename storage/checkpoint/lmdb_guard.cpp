@@ -15,27 +15,27 @@ namespace {
 constexpr std::array kCrashSignals{SIGSEGV, SIGBUS, SIGFPE};
 std::array<struct sigaction, NSIG> former_handlers;
 
-void land_if_guarded() {
-    if (auto* const landing = std::exchange(guard_landing(), nullptr)) siglongjmp(*landing, 1);
+void jump_if_guarded() {
+    if (auto* const jump_buffer = std::exchange(guard_jump_buffer(), nullptr)) siglongjmp(*jump_buffer, 1);
 }
 
 void on_crash(int signal, siginfo_t* info, void*) {
     const bool sent = info->si_code <= 0;
-    if (!sent) land_if_guarded();
+    if (!sent) jump_if_guarded();
     ::sigaction(signal, &former_handlers[signal], nullptr);
     if (sent) (void)::raise(signal);  // else the instruction fails again
 }
 
 void on_assertion(MDB_env*, const char* what) {
-    land_if_guarded();
+    jump_if_guarded();
     fatal("checkpoint: LMDB assertion failed: " + std::string(what));
 }
 
 }  // namespace
 
-sigjmp_buf*& guard_landing() {
-    thread_local sigjmp_buf* landing = nullptr;
-    return landing;
+sigjmp_buf*& guard_jump_buffer() {
+    thread_local sigjmp_buf* jump_buffer = nullptr;
+    return jump_buffer;
 }
 
 void guard_environment(MDB_env* env) {

@@ -16,16 +16,16 @@ namespace zabd::storage {
 void guard_environment(MDB_env* env);
 
 /// Where this thread goes on after a crash; nullptr outside guarded().
-sigjmp_buf*& guard_landing();
+sigjmp_buf*& guard_jump_buffer();
 
 /// Returns the code of `call()`, or MDB_CORRUPTED if it crashed.
 template <class Call>
 [[gnu::noinline]] int guarded(const Call& call) {
-    sigjmp_buf landing;
-    if (sigsetjmp(landing, 0) != 0) return MDB_CORRUPTED;
-    guard_landing() = &landing;
+    sigjmp_buf jump_buffer;
+    if (sigsetjmp(jump_buffer, 0) != 0) return MDB_CORRUPTED;
+    guard_jump_buffer() = &jump_buffer;
     const int code = call();
-    guard_landing() = nullptr;
+    guard_jump_buffer() = nullptr;
     return code;
 }
 

@@ -33,7 +33,7 @@ Result<std::string> read_head(const fs::path& data) {
     if (!fs::exists(path)) return corrupt("is missing");
     const auto file = real_file_system().open_to_read(path);
     if (!file) return std::unexpected(file.error());
-    const auto content = read_whole(**file);
+    const auto content = read_contents(**file);
     if (!content) return content;
     if (!content->starts_with(kHeadMagic)) return corrupt("has no valid header");
     wire::Decoder in(std::string_view(*content).substr(kHeadMagic.size()));

@@ -67,7 +67,7 @@ Result<bool> LmdbScan::move(int operation, std::string_view to) {
         const int got = mdb_cursor_get(cursor_.get(), &key, &value, static_cast<MDB_cursor_op>(operation));
         if (got != MDB_SUCCESS) return got;
         prefetch_page(static_cast<const char*>(value.mv_data), at_);
-        flaw = take(view_of(key), view_of(value));
+        flaw = set_current(view_of(key), view_of(value));
         return got;
     });
     if (code == MDB_NOTFOUND) return false;
@@ -77,7 +77,7 @@ Result<bool> LmdbScan::move(int operation, std::string_view to) {
     return true;
 }
 
-const char* LmdbScan::take(std::string_view key, std::string_view value) {
+const char* LmdbScan::set_current(std::string_view key, std::string_view value) {
     at_ = value.data();
     if (!within(environment_.map(), key) || !within(environment_.map(), value))
         return "a record extends beyond the file";

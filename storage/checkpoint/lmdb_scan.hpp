@@ -37,11 +37,11 @@ public:
 
     // The functions below refer to the current record.
     [[nodiscard]] std::uint64_t id() const { return id_; }
-    template <class Take>
-    [[nodiscard]] auto read(Take&& take) const
-        requires OwnsItsBytes<std::invoke_result_t<Take, std::string_view>>
+    template <class Decode>
+    [[nodiscard]] auto read(Decode&& decode) const
+        requires OwnsItsBytes<std::invoke_result_t<Decode, std::string_view>>
     {
-        return take(content_);
+        return decode(content_);
     }
     [[nodiscard]] Error corruption(std::string_view what) const;
 
@@ -54,7 +54,7 @@ public:
 private:
     Result<bool> move(int operation, std::string_view to);
     /// Makes it the current record, or returns what is wrong with it.
-    const char* take(std::string_view key, std::string_view value);
+    const char* set_current(std::string_view key, std::string_view value);
 
     const LmdbEnvironment& environment_;
     MDB_txn* transaction_;

@@ -56,22 +56,22 @@ Result<std::unique_ptr<LmdbStore>> LmdbStore::open(const LmdbStoreOptions& optio
 
 void LmdbStore::set_watch(FileWatch* watch) {
     watch_ = watch;
-    rely_on_files();
+    track_files();
 }
 
-void LmdbStore::rely_on_files() {
+void LmdbStore::track_files() {
     constexpr std::size_t kRootBytes = 8192;  // the pages that name the newest state
     if (watch_)
-        for (const auto* name : {"data.mdb", "head"}) watch_->rely_on(options_.directory / name, kRootBytes);
+        for (const auto* name : {"data.mdb", "head"}) watch_->track(options_.directory / name, kRootBytes);
 }
 
 Result<void> LmdbStore::check_files() { return watch_ ? watch_->check(options_.directory) : Result<void>(); }
 
 Result<void> LmdbStore::commit(const CheckpointBatch& batch) {
     if (auto intact = check_files(); !intact) return intact;
-    if (watch_) watch_->rely_on(options_.directory / "data.mdb", 0);
+    if (watch_) watch_->track(options_.directory / "data.mdb", 0);
     auto committed = write_and_publish(batch);
-    rely_on_files();
+    track_files();
     if (auto intact = check_files(); !intact) return intact;
     return committed;
 }
@@ -88,7 +88,7 @@ Result<void> LmdbStore::write_and_publish(const CheckpointBatch& batch) {
         return written;
     }
     unpublished_ = true;
-    rely_on_files();
+    track_files();
     if (auto synced = environment_->sync(); !synced) {
         must_discard_ = true;
         return synced;
@@ -107,7 +107,7 @@ Result<void> LmdbStore::discard_unpublished() {
         return failure(ErrorKind::kNoSpace,
                        options_.directory.string() + ": cannot write the batch again while a snapshot is being read");
     partial_.reset();
-    if (auto restored = environment_->start_over(); !restored) return restored;
+    if (auto restored = environment_->reopen(); !restored) return restored;
     CheckpointMeta nothing;
     nothing.identity = options_.identity;
     meta_ = published_.value_or(nothing);
@@ -142,7 +142,7 @@ Result<void> LmdbStore::write(const CheckpointBatch& batch) {
 }
 
 Result<void> LmdbStore::begin_batch(const CheckpointBatch& batch) {
-    const auto page_bytes = make_room(batch);
+    const auto page_bytes = reserve_space(batch);
     if (!page_bytes) return std::unexpected(page_bytes.error());
     last_batch_bytes_ = *page_bytes;
     auto pin = environment_->begin(LmdbEnvironment::Access::kRead);  // never read, so the map may move
@@ -182,7 +182,7 @@ Result<bool> LmdbStore::try_commit(const CheckpointBatch& batch) {
 
 /// Extends the file by what the batch may need, and returns the bytes that the batch may write. So a full disk
 /// is usually noticed before the first slice, and snapshots can still be opened.
-Result<std::uint64_t> LmdbStore::make_room(const CheckpointBatch& batch) {
+Result<std::uint64_t> LmdbStore::reserve_space(const CheckpointBatch& batch) {
     std::uint64_t new_bytes = 0;
     std::uint64_t changed = 0;
     for (const auto& image : batch.nodes) {
@@ -257,7 +257,7 @@ Result<void> LmdbStore::exchange_with(std::unique_ptr<LmdbEnvironment> copy) {
     if (watch_) watch_->release(options_.directory);
     auto exchanged = check_files();
     if (exchanged) exchanged = exchange_with_spare(options_.directory);
-    rely_on_files();
+    track_files();
     if (!exchanged) return exchanged;
     exchange_unsynced_ = true;
     copy->note_rename(options_.directory);

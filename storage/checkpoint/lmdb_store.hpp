@@ -91,12 +91,12 @@ private:
     LmdbStore(LmdbStoreOptions options, std::unique_ptr<LmdbEnvironment> environment);
 
     Result<void> write_and_publish(const CheckpointBatch& batch);
-    void rely_on_files();
+    void track_files();
     Result<void> discard_unpublished();
     Result<void> write(const CheckpointBatch& batch);
     Result<void> begin_batch(const CheckpointBatch& batch);
     Result<bool> try_commit(const CheckpointBatch& batch);
-    Result<std::uint64_t> make_room(const CheckpointBatch& batch);
+    Result<std::uint64_t> reserve_space(const CheckpointBatch& batch);
     [[nodiscard]] bool viewed();
     Result<void> grow(std::uint64_t bytes_more);
 

@@ -16,7 +16,7 @@ public:
     /// `read` returns nullopt at the end. What it uses belongs to the other thread until this object is destroyed.
     explicit ReadAhead(std::function<std::optional<Part>()> read)
         : thread_([this, read = std::move(read)](const std::stop_token& stop) {
-              while (hand_over(read(), stop)) {
+              while (publish(read(), stop)) {
               }
           }) {}
 
@@ -30,7 +30,7 @@ public:
 
 private:
     /// False: nothing more is to be read.
-    bool hand_over(std::optional<Part> part, const std::stop_token& stop) {
+    bool publish(std::optional<Part> part, const std::stop_token& stop) {
         std::unique_lock lock(mutex_);
         if (!changed_.wait(lock, stop, [this] { return !ready_; })) return false;
         ended_ = !part;

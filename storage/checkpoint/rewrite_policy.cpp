@@ -8,7 +8,7 @@ namespace zabd::storage {
 namespace {
 
 constexpr Millis kRewriteMustLast = std::chrono::hours(1);  // else it was in vain
-constexpr Millis kPatienceAfterVainMin = std::chrono::minutes(2);
+constexpr Millis kRewriteBackoffMin = std::chrono::minutes(2);
 constexpr Millis kRetryDelayMin = std::chrono::seconds(10);
 constexpr Millis kRetryDelayMax = std::chrono::hours(1);
 
@@ -20,7 +20,7 @@ void RewritePolicy::note_batch(std::uint64_t bytes, Instant now) {
 }
 
 void RewritePolicy::note_rewrite(const CheckpointSizes& before, Instant now) {
-    patience_after_vain_ = repeats_last_rewrite(before) ? 4 * patience_after_vain_ : kPatienceAfterVainMin;
+    backoff_ = repeats_last_rewrite(before) ? 4 * backoff_ : kRewriteBackoffMin;
     last_ = {.before = before, .at = now};
     oversized_since_.reset();
     retry_delay_ = {};
@@ -35,13 +35,13 @@ void RewritePolicy::note_failure(Instant now) {
 bool RewritePolicy::due(const CheckpointSizes& sizes, Instant now) {
     while (!batches_.empty() && now - batches_.front().at >= options_.recent) batches_.pop_front();
     if (last_ && now - last_->at < kRewriteMustLast && sizes.file_bytes > file_bytes_max(last_->before.dense_bytes))
-        last_->in_vain = true;
+        last_->wasted = true;
     if (sizes.file_bytes <= file_bytes_max(sizes.dense_bytes + working_bytes(sizes))) {
         oversized_since_.reset();
         return false;
     }
     if (!oversized_since_) oversized_since_ = now;
-    return now - *oversized_since_ >= patience(sizes) && now >= retry_at_.value_or(now);
+    return now - *oversized_since_ >= delay(sizes) && now >= retry_at_.value_or(now);
 }
 
 bool RewritePolicy::may_become_due(const CheckpointSizes& sizes) const {
@@ -59,12 +59,12 @@ std::uint64_t RewritePolicy::working_bytes(const CheckpointSizes& sizes) const {
 }
 
 bool RewritePolicy::repeats_last_rewrite(const CheckpointSizes& sizes) const {
-    return last_ && last_->in_vain && 2 * sizes.dense_bytes + options_.slack_bytes > last_->before.dense_bytes &&
+    return last_ && last_->wasted && 2 * sizes.dense_bytes + options_.slack_bytes > last_->before.dense_bytes &&
            sizes.file_bytes < 2 * last_->before.file_bytes;
 }
 
-Millis RewritePolicy::patience(const CheckpointSizes& sizes) const {
-    return repeats_last_rewrite(sizes) ? patience_after_vain_ : options_.patience;
+Millis RewritePolicy::delay(const CheckpointSizes& sizes) const {
+    return repeats_last_rewrite(sizes) ? backoff_ : options_.delay;
 }
 
 }  // namespace zabd::storage

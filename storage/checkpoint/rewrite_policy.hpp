@@ -47,19 +47,19 @@ private:
     struct LastRewrite {
         CheckpointSizes before;
         Instant at;
-        bool in_vain = false;
+        bool wasted = false;
     };
 
     [[nodiscard]] std::uint64_t file_bytes_max(std::uint64_t bytes_needed) const;
     [[nodiscard]] std::uint64_t working_bytes(const CheckpointSizes& sizes) const;
     [[nodiscard]] bool repeats_last_rewrite(const CheckpointSizes& sizes) const;
-    [[nodiscard]] Millis patience(const CheckpointSizes& sizes) const;
+    [[nodiscard]] Millis delay(const CheckpointSizes& sizes) const;
 
     RewriteOptions options_;
     std::deque<RecentBatch> batches_;  // oldest first; each is larger than all later ones
     std::optional<Instant> oversized_since_;
     std::optional<LastRewrite> last_;
-    Millis patience_after_vain_{};  // applies if the last rewrite was in vain
+    Millis backoff_{};  // applies if the last rewrite was in vain
     Millis retry_delay_{};
     std::optional<Instant> retry_at_;
 };

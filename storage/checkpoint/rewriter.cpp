@@ -46,8 +46,8 @@ Rewriter::Next Rewriter::begin_if_due(Instant now) {
         return policy_.may_become_due(sizes) ? Next::kInASecond : Next::kAfterBatch;
     // Looking costs nothing, so a lack of room does not count as a failure: the rewrite begins as soon as there is
     // room.
-    if (const auto room = check_room(sizes.dense_bytes + sizes.dense_bytes / 4); !room) {
-        figures_.obstacle = room.error().where;
+    if (const auto space_checked = check_free_space(sizes.dense_bytes + sizes.dense_bytes / 4); !space_checked) {
+        stats_.last_error = space_checked.error().where;
         return Next::kInASecond;
     }
     if (auto begun = begin(now); !begun) abandon(begun.error(), now);
@@ -64,7 +64,7 @@ Result<void> Rewriter::begin(Instant now) {
 }
 
 Result<void> Rewriter::copy_slice(Instant now) {
-    if (auto room = check_room(0); !room) return room;
+    if (auto space_checked = check_free_space(0); !space_checked) return space_checked;
     const auto complete = copy_->copy_slice(store_.environment());
     if (!complete) return std::unexpected(complete.error());
     return *complete ? finish(now) : Result<void>{};
@@ -78,22 +78,22 @@ Result<void> Rewriter::finish(Instant now) {
     copy_.reset();
     must_remove_spare_ = true;
     policy_.note_rewrite(before, now);
-    figures_ = {.count = figures_.count + 1,
-                .bytes_before = before.file_bytes,
-                .bytes_after = store_.size_bytes(),
-                .took = now - began_};
+    stats_ = {.count = stats_.count + 1,
+              .bytes_before = before.file_bytes,
+              .bytes_after = store_.size_bytes(),
+              .took = now - began_};
     return {};
 }
 
 Rewriter::Next Rewriter::remove_slice() {
     const auto removal = remove_slice_of_spare(store_.directory());
-    if (!removal) figures_.obstacle = removal.error().where;
+    if (!removal) stats_.last_error = removal.error().where;
     if (!removal || *removal == SpareRemoval::kInUse) return Next::kInASecond;
     must_remove_spare_ = *removal != SpareRemoval::kDone;
     return Next::kAfterPause;
 }
 
-Result<void> Rewriter::check_room(std::uint64_t bytes) const {
+Result<void> Rewriter::check_free_space(std::uint64_t bytes) const {
     std::error_code error;
     const auto space = std::filesystem::space(store_.directory(), error);
     if (error) return std::unexpected(system_error(error.value(), store_.directory(), "find the free space"));
@@ -107,7 +107,7 @@ void Rewriter::abandon(const Error& reason, Instant now) {
     copy_.reset();
     must_remove_spare_ = true;
     corrupt_ = corrupt_ || reason.code == ErrorKind::kCorrupt;
-    figures_.obstacle = reason.where;
+    stats_.last_error = reason.where;
     policy_.note_failure(now);
 }
 

@@ -7,7 +7,7 @@
 // Space     A rewrite begins only if the copy leaves room for the log and for the checkpoint's next extension. It is
 //           abandoned when that room is gone, or a batch finds none.
 // Threads   one at a time.
-// Errors    A failed rewrite changes nothing in the checkpoint. Its copy is removed, figures() has the reason, and it
+// Errors    A failed rewrite changes nothing in the checkpoint. Its copy is removed, stats() has the reason, and it
 //           is tried again later, unless it met corruption. step() returns only a failed sync of the directory, after which
 //           the process must stop.
 #pragma once
@@ -41,7 +41,7 @@ public:
     [[nodiscard]] std::uint64_t size_bytes() const override { return store_.size_bytes(); }
 
     Result<Next> step(Instant now);
-    [[nodiscard]] const RewriteFigures& figures() const { return figures_; }
+    [[nodiscard]] const RewriteStats& stats() const { return stats_; }
 
 private:
     Next begin_if_due(Instant now);
@@ -50,7 +50,7 @@ private:
     Result<void> finish(Instant now);
     Next remove_slice();
     /// ErrorKind::kNoSpace if a copy of `bytes` more would leave too little.
-    [[nodiscard]] Result<void> check_room(std::uint64_t bytes) const;
+    [[nodiscard]] Result<void> check_free_space(std::uint64_t bytes) const;
     void abandon(const Error& reason, Instant now);
 
     RewriteOptions options_;
@@ -62,7 +62,7 @@ private:
     bool must_remove_spare_;
     bool corrupt_ = false;           // no rewrite begins any more
     std::uint64_t batch_bytes_ = 0;  // of the largest batch since the last step
-    RewriteFigures figures_;
+    RewriteStats stats_;
 };
 
 }  // namespace zabd::storage

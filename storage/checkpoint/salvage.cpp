@@ -78,22 +78,22 @@ public:
     CheckpointSalvage(LmdbEnvironment& environment, const CheckpointVisitor& visitor)
         : environment_(environment), visitor_(visitor) {}
 
-    Result<CheckpointRemains> run() {
+    Result<SalvagedCheckpoint> run() {
         const auto transaction = environment_.begin(LmdbEnvironment::Access::kRead);
         if (!transaction) return std::unexpected(transaction.error());
         const auto meta = read_meta(environment_, transaction->get());
         if (!meta) return std::unexpected(meta.error());
         if (!*meta) {
-            if (!scan_of(Database::kNodes).next()) return remains_;
+            if (!scan_of(Database::kNodes).next()) return salvaged_;
             return std::unexpected(checkpoint_corruption(environment_.directory(), "its state record is missing"));
         }
-        remains_.meta = *meta;
+        salvaged_.meta = *meta;
         for (const auto read :
              {&CheckpointSalvage::read_sessions, &CheckpointSalvage::read_acls, &CheckpointSalvage::read_nodes}) {
             if (auto visited = (this->*read)(**meta); !visited) return std::unexpected(visited.error());
         }
-        remains_.whole = remains_.whole && content_sum_ == (*meta)->content_sum;
-        return remains_;
+        salvaged_.intact = salvaged_.intact && content_sum_ == (*meta)->content_sum;
+        return salvaged_;
     }
 
 private:
@@ -103,7 +103,7 @@ private:
     bool count(const LenientScan& scan, std::uint64_t expected) {
         content_sum_ += scan.record().content_sum();
         const bool all = scan.record().count() == expected;
-        remains_.whole = remains_.whole && all;
+        salvaged_.intact = salvaged_.intact && all;
         return all;
     }
 
@@ -135,24 +135,24 @@ private:
             const auto id = nodes.record().id();
             while (data.there() && data.record().id() < id) data.next();
             const bool has_data = data.there() && data.record().id() == id;
-            if (!has_data && data.skipped()) remains_.without_data.push_back(NodeId{id});
+            if (!has_data && data.skipped()) salvaged_.without_data.push_back(NodeId{id});
             const auto node = nodes.record().read([&](auto content) { return decode_node(NodeId{id}, content); });
             if (!node) continue;
             auto bytes = has_data ? data.record().read([](auto content) { return Bytes::copy_of(content); }) : Bytes();
             if (auto visited = visitor_.on_node(*node, std::move(bytes)); !visited) return visited;
         }
         count(nodes, meta.node_count);
-        if (count(data, meta.data_count)) remains_.without_data.clear();
+        if (count(data, meta.data_count)) salvaged_.without_data.clear();
         return {};
     }
 
     LmdbEnvironment& environment_;
     const CheckpointVisitor& visitor_;
-    CheckpointRemains remains_;
+    SalvagedCheckpoint salvaged_;
     std::uint64_t content_sum_ = 0;
 };
 
-Result<CheckpointRemains> salvage_in_place(const fs::path& directory, const CheckpointVisitor& visitor) {
+Result<SalvagedCheckpoint> salvage_in_place(const fs::path& directory, const CheckpointVisitor& visitor) {
     std::error_code error;
     const auto bytes = fs::file_size(directory / "data.mdb", error);
     if (error || bytes == 0) return std::unexpected(checkpoint_corruption(directory, "the file is missing or empty"));
@@ -161,8 +161,8 @@ Result<CheckpointRemains> salvage_in_place(const fs::path& directory, const Chec
     return CheckpointSalvage(**environment, visitor).run();
 }
 
-Result<CheckpointRemains> salvage_copy(const fs::path& data, const fs::path& scratch,
-                                       const CheckpointVisitor& visitor) {
+Result<SalvagedCheckpoint> salvage_copy(const fs::path& data, const fs::path& scratch,
+                                        const CheckpointVisitor& visitor) {
     for (const auto& file : {data, head_of(data)}) {
         std::error_code error;
         if (fs::copy_file(file, scratch / file.filename(), error))
@@ -170,24 +170,24 @@ Result<CheckpointRemains> salvage_copy(const fs::path& data, const fs::path& scr
         if (error) return std::unexpected(system_error(error.value(), file, "copy it to " + scratch.string()));
     }
     const auto restored = restore_head(scratch / data.filename());
-    auto remains = restored ? salvage_in_place(scratch, visitor) : std::unexpected(restored.error());
-    if (!remains && remains.error().where.starts_with(scratch.string()))
-        remains.error().where.replace(0, scratch.string().size(), data.parent_path().string());
-    return remains;
+    auto salvaged = restored ? salvage_in_place(scratch, visitor) : std::unexpected(restored.error());
+    if (!salvaged && salvaged.error().where.starts_with(scratch.string()))
+        salvaged.error().where.replace(0, scratch.string().size(), data.parent_path().string());
+    return salvaged;
 }
 
 }  // namespace
 
-Result<CheckpointRemains> salvage_checkpoint(const fs::path& directory, const CheckpointVisitor& visitor) {
+Result<SalvagedCheckpoint> salvage_checkpoint(const fs::path& directory, const CheckpointVisitor& visitor) {
     const auto data = directory / "data.mdb";
     std::error_code error;
-    if (!fs::exists(data, error) && !fs::exists(head_of(data), error) && !error) return CheckpointRemains{};
+    if (!fs::exists(data, error) && !fs::exists(head_of(data), error) && !error) return SalvagedCheckpoint{};
     if (!differs_from_head(data)) return salvage_in_place(directory, visitor);
     auto scratch = (fs::temp_directory_path(error) / "zabd-checkpoint-XXXXXX").string();
     if (::mkdtemp(scratch.data()) == nullptr) return std::unexpected(system_error(errno, scratch, "create"));
-    auto remains = salvage_copy(data, scratch, visitor);
+    auto salvaged = salvage_copy(data, scratch, visitor);
     fs::remove_all(scratch, error);
-    return remains;
+    return salvaged;
 }
 
 }  // namespace zabd::storage

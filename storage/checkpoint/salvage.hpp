@@ -14,13 +14,13 @@
 
 namespace zabd::storage {
 
-struct CheckpointRemains {
+struct SalvagedCheckpoint {
     std::optional<CheckpointMeta> meta;  // nullopt: no batch was ever written
-    bool whole = true;                   // the visitor got every record, and none is outdated
+    bool intact = true;                  // the visitor got every record, and none is outdated
     std::vector<NodeId> without_data{};  // visited with null data, although they may have had some
 };
 
 /// Visits each record that passes its checks. So a node's parent or ACL list may be missing.
-Result<CheckpointRemains> salvage_checkpoint(const std::filesystem::path& directory, const CheckpointVisitor& visitor);
+Result<SalvagedCheckpoint> salvage_checkpoint(const std::filesystem::path& directory, const CheckpointVisitor& visitor);
 
 }  // namespace zabd::storage

@@ -162,7 +162,7 @@ FileSystem& real_file_system() {
     return files;
 }
 
-Result<std::string> read_whole(File& file, std::string buffer) {
+Result<std::string> read_contents(File& file, std::string buffer) {
     const auto size = file.size();
     if (!size) return std::unexpected(size.error());
     buffer.resize(*size);

@@ -43,7 +43,7 @@ public:
     /// it, they go straight to the disk. They are durable only after a sync, as ever.
     virtual void bypass_cache() {}
     /// The file has this content here, and an older copy of it would not. Only file_watch.hpp takes note.
-    virtual void rely_on(std::uint64_t /*offset*/, std::string_view /*content*/) {}
+    virtual void track(std::uint64_t /*offset*/, std::string_view /*content*/) {}
 };
 
 class FileSystem {
@@ -66,7 +66,7 @@ public:
 FileSystem& real_file_system();
 
 /// Uses the memory of `buffer`.
-Result<std::string> read_whole(File& file, std::string buffer = {});
+Result<std::string> read_contents(File& file, std::string buffer = {});
 
 /// As File::write_back(); 0 bytes means up to the end. Uses fdatasync where the kernel, the file system or a seccomp
 /// filter does not offer sync_file_range. False: errno has the cause.

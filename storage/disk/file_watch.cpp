@@ -86,7 +86,7 @@ public:
     }
     Result<void> sync_data() override { return after_sync(file_->sync_data()); }
     Result<void> sync_all() override { return after_sync(file_->sync_all()); }
-    void rely_on(std::uint64_t offset, std::string_view content) override {
+    void track(std::uint64_t offset, std::string_view content) override {
         const std::lock_guard lock(mutex_);
         entry_->newest.offset = offset;
         entry_->newest.bytes = content.substr(0, kSampleBytes);
@@ -105,7 +105,7 @@ public:
 
 private:
     Result<void> after_sync(Result<void> synced) {
-        if (synced && !unsynced_.bytes.empty()) rely_on(unsynced_.offset, unsynced_.bytes);
+        if (synced && !unsynced_.bytes.empty()) track(unsynced_.offset, unsynced_.bytes);
         unsynced_.bytes.clear();
         return synced;
     }
@@ -126,7 +126,7 @@ void FileWatch::start() {
 }
 
 Result<void> FileWatch::check(const fs::path& place) {
-    for (const auto& path : watched_in(place)) look_at(path);
+    for (const auto& path : watched_in(place)) check_file(path);
     return alarmed_ ? failure(ErrorKind::kCorrupt, finding()) : Result<void>();
 }
 
@@ -145,7 +145,7 @@ std::vector<fs::path> FileWatch::watched_in(const fs::path& place) const {
     return paths;
 }
 
-void FileWatch::look_at(const fs::path& path) {
+void FileWatch::check_file(const fs::path& path) {
     std::unique_lock lock(mutex_);
     const auto found = entries_.find(path);
     if (found == entries_.end()) return;
@@ -173,8 +173,8 @@ FileWatch::Entry FileWatch::add(const fs::path& path, const Entry& renamed) {
     return error != 0 ? entry : entries_.try_emplace(path, entry).first->second;
 }
 
-FileWatch::Entry FileWatch::take(const fs::path& path) {
-    look_at(path);
+FileWatch::Entry FileWatch::untrack(const fs::path& path) {
+    check_file(path);
     const std::lock_guard lock(mutex_);
     const auto taken = entries_.extract(path);
     if (!taken) return nullptr;
@@ -182,8 +182,8 @@ FileWatch::Entry FileWatch::take(const fs::path& path) {
     return taken.mapped();
 }
 
-void FileWatch::rely_on(const fs::path& path, std::size_t bytes) {
-    look_at(path);
+void FileWatch::track(const fs::path& path, std::size_t bytes) {
+    check_file(path);
     const auto entry = add(path);
     const FileSample sample{0, bytes_at(path, 0, bytes).value_or("")};
     const std::lock_guard lock(mutex_);
@@ -192,7 +192,7 @@ void FileWatch::rely_on(const fs::path& path, std::size_t bytes) {
 }
 
 void FileWatch::release(const fs::path& place) {
-    for (const auto& path : watched_in(place)) take(path);
+    for (const auto& path : watched_in(place)) untrack(path);
 }
 
 // --- the server's own calls ------------------------------------------------------------------------------------------
@@ -211,19 +211,19 @@ Result<std::unique_ptr<File>> FileWatch::open(const fs::path& path) {
 }
 
 Result<std::unique_ptr<File>> FileWatch::open_to_read(const fs::path& path) {
-    look_at(path);  // so that the alarm comes before the reader's error
+    check_file(path);  // so that the alarm comes before the reader's error
     return real_file_system().open_to_read(path);
 }
 
 Result<std::unique_ptr<File>> FileWatch::create(const fs::path& path, bool secret) {
-    take(path);
+    untrack(path);
     auto file = unless_alarmed([&] { return real_file_system().create(path, secret); });
     if (!file) return file;
     return std::make_unique<WatchedFile>(std::move(*file), add(path), mutex_);
 }
 
 Result<void> FileWatch::rename(const fs::path& from, const fs::path& to) {
-    const auto moved = take(from), replaced = take(to);
+    const auto moved = untrack(from), replaced = untrack(to);
     return unless_alarmed([&] {
         auto renamed = real_file_system().rename(from, to);
         if (moved) add(renamed ? to : from, moved);
@@ -233,7 +233,7 @@ Result<void> FileWatch::rename(const fs::path& from, const fs::path& to) {
 }
 
 Result<void> FileWatch::remove(const fs::path& path) {
-    const auto entry = take(path);
+    const auto entry = untrack(path);
     return unless_alarmed([&] {
         auto removed = real_file_system().remove(path);
         if (entry && !removed) add(path, entry);

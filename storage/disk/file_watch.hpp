@@ -4,7 +4,7 @@
 // Test      The name must lead to the same inode, the file must not be shorter, and bytes that we have synced lately
 //           must still be there. So a copy over the file is noticed, but not a new owner, mode, time or hard link.
 // Own work  Files that are opened for writing through this FileSystem are watched, and its calls raise no alarm. A
-//           write gains no system call. Other writers use rely_on() and release().
+//           write gains no system call. Other writers use track() and release().
 // After it  The directory may be somebody else's, so no name in it changes any more. Such calls, and those that have
 //           failed because of the finding, return ErrorKind::kNoSpace. Their callers then wait as on a full disk. Any
 //           other error would end the process, whose memory may have the only copy.
@@ -34,7 +34,7 @@ public:
     [[nodiscard]] std::string finding() const;
 
     /// From now on the file must stay, with the first `bytes` that it has now.
-    void rely_on(const std::filesystem::path& path, std::size_t bytes);
+    void track(const std::filesystem::path& path, std::size_t bytes);
     /// Looks a last time at this file, or at those in this directory.
     void release(const std::filesystem::path& place);
 
@@ -54,9 +54,9 @@ private:
     /// Watches the file that has this name now, unless the name is watched already.
     Entry add(const std::filesystem::path& path, const Entry& renamed = {});
     /// As release() for one file. nullptr: it was not watched.
-    Entry take(const std::filesystem::path& path);
+    Entry untrack(const std::filesystem::path& path);
     [[nodiscard]] std::vector<std::filesystem::path> watched_in(const std::filesystem::path& place) const;
-    void look_at(const std::filesystem::path& path);
+    void check_file(const std::filesystem::path& path);
     void alarm(const std::filesystem::path& path, std::string_view what);  // under the lock
     template <class Call>
     auto unless_alarmed(const Call& call) -> decltype(call());

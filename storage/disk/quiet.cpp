@@ -9,7 +9,7 @@ namespace zabd::storage {
 
 namespace fs = std::filesystem;
 
-void await_quiet(const std::vector<fs::path>& directories) {
+void wait_for_quiescence(const std::vector<fs::path>& directories) {
     constexpr std::chrono::milliseconds kQuiet{250};
     constexpr auto kLooksMax = std::chrono::seconds(10) / kQuiet;
     const auto look = [&] {

@@ -7,6 +7,6 @@
 namespace zabd::storage {
 
 /// Returns when nothing below the directories has changed for a quarter of a second, or after ten seconds.
-void await_quiet(const std::vector<std::filesystem::path>& directories);
+void wait_for_quiescence(const std::vector<std::filesystem::path>& directories);
 
 }  // namespace zabd::storage

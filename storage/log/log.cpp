@@ -59,7 +59,7 @@ public:
           pacing_(options.pacing),
           reader_(writer_.segments()),
           zxid_appended_(writer_.segments().zxid_last()) {
-        figures_.size_bytes = writer_.segments().size_bytes();
+        stats_.size_bytes = writer_.segments().size_bytes();
     }
     ~ThreadedLog() override { stop(); }
     ThreadedLog(const ThreadedLog&) = delete;
@@ -103,7 +103,7 @@ public:
         if (collected_.empty()) return std::nullopt;
         const bool few = alone && collected_.size() <= 2;
         std::optional<LogProgress> progress;
-        hand_over([&] {
+        signal_writer([&] {
             ZABD_ASSERT(!stopping_);
             queue_.insert(queue_.end(), std::make_move_iterator(collected_.begin()),
                           std::make_move_iterator(collected_.end()));
@@ -116,40 +116,40 @@ public:
     }
 
     void discard_through(Zxid zxid) override {
-        hand_over([&] {
+        signal_writer([&] {
             released_ = zxid;
             return true;
         });
     }
 
     void request_next_segment() override {
-        hand_over([&] { return next_requested_ = true; });
+        signal_writer([&] { return next_requested_ = true; });
     }
 
     void stop() override {
         if (!thread_.joinable()) return;
         reader_.stop();
         (void)flush(false);
-        hand_over([&] { return stopping_ = true; });
+        signal_writer([&] { return stopping_ = true; });
         thread_.join();
     }
 
-    [[nodiscard]] Figures figures() const override {
+    [[nodiscard]] Stats stats() const override {
         const auto failures = reader_.failures();
         const std::lock_guard lock(mutex_);
-        auto figures = figures_;
-        figures.reads_failed = failures.count;
-        figures.reads_corrupt = failures.corrupt;
-        figures.read_error = failures.last;
-        if (sync_began_) figures.sync_us_now = microseconds_since(*sync_began_);
-        figures.sync_us_max_recent = sync_us_max_recent_.at(steady_clock::now());
-        return figures;
+        auto stats = stats_;
+        stats.reads_failed = failures.count;
+        stats.reads_corrupt = failures.corrupt;
+        stats.read_error = failures.last;
+        if (sync_began_) stats.sync_us_now = microseconds_since(*sync_began_);
+        stats.sync_us_max_recent = sync_us_max_recent_.at(steady_clock::now());
+        return stats;
     }
 
 private:
     /// Calls `change` under the lock, and wakes the writer thread if it returns true.
     template <class Change>
-    void hand_over(const Change& change) {
+    void signal_writer(const Change& change) {
         std::unique_lock lock(mutex_);
         if (!change() || !std::exchange(thread_waits_, false)) return;
         lock.unlock();  // else the thread would wake only to wait for it
@@ -235,20 +235,20 @@ private:
 
     // Call count_start() and count_end() under the lock.
     void count_start(std::span<const LogRecord> batch, steady_clock::time_point start) {
-        figures_.records += batch.size();
-        figures_.sync_records.add(batch.size());
-        for (const auto& record : batch) figures_.bytes += record.txn.size();
+        stats_.records += batch.size();
+        stats_.sync_records.add(batch.size());
+        for (const auto& record : batch) stats_.bytes += record.txn.size();
         sync_began_ = start;
     }
 
     void count_end() {
         last_sync_us_ = microseconds_since(*sync_began_);
-        figures_.sync_us_min = figures_.syncs == 0 ? last_sync_us_ : std::min(figures_.sync_us_min, last_sync_us_);
-        ++figures_.syncs;
-        figures_.sync_us_max = std::max(figures_.sync_us_max, last_sync_us_);
+        stats_.sync_us_min = stats_.syncs == 0 ? last_sync_us_ : std::min(stats_.sync_us_min, last_sync_us_);
+        ++stats_.syncs;
+        stats_.sync_us_max = std::max(stats_.sync_us_max, last_sync_us_);
         sync_us_max_recent_.add(steady_clock::now(), last_sync_us_);
-        figures_.sync_us_sum += last_sync_us_;
-        figures_.size_bytes = writer_.segments().size_bytes();
+        stats_.sync_us_sum += last_sync_us_;
+        stats_.size_bytes = writer_.segments().size_bytes();
         sync_began_.reset();
     }
 
@@ -272,7 +272,7 @@ private:
         if (!job) return;
         segment_job_ = std::async(std::launch::async, [this, job = std::move(*job)] {
             auto result = or_fatal(run_segment_job(files_, job));
-            hand_over([&] { return segment_job_done_ = true; });
+            signal_writer([&] { return segment_job_done_ = true; });
             return result;
         });
     }
@@ -283,7 +283,7 @@ private:
         {
             const std::lock_guard lock(mutex_);
             segment_job_done_ = false;
-            figures_.size_bytes = writer_.segments().size_bytes();
+            stats_.size_bytes = writer_.segments().size_bytes();
         }
         report_progress();
     }
@@ -311,7 +311,7 @@ private:
     bool segment_job_done_ = false;
     bool thread_waits_ = false;
     bool stopping_ = false;
-    Figures figures_;
+    Stats stats_;
     std::optional<steady_clock::time_point> sync_began_;
     RecentMax<steady_clock::time_point> sync_us_max_recent_;
     std::uint64_t last_sync_us_ = kDirectSyncUsMax + 1;  // no direct write before the first sync was measured

@@ -57,18 +57,18 @@ struct LogScan {
     std::uint64_t torn_bytes = 0;    // cut from the tail: written but never acknowledged
 };
 
-inline constexpr std::uint64_t kUnlimitedRoom = std::numeric_limits<std::uint64_t>::max();
+inline constexpr std::uint64_t kUnlimitedSpace = std::numeric_limits<std::uint64_t>::max();
 
 struct LogProgress {
     Zxid zxid_durable;  // this record and all earlier ones survive a power cut
     /// Bytes of batches (storage/log/format.hpp) that still have room after zxid_durable. Later records wait until the
-    /// disk has space again. kUnlimitedRoom unless the disk is full.
-    std::uint64_t room_bytes = kUnlimitedRoom;
+    /// disk has space again. kUnlimitedSpace unless the disk is full.
+    std::uint64_t free_bytes = kUnlimitedSpace;
     Zxid zxid_begin{};              // records after this one can be read
     std::uint64_t truncations = 0;  // made durable since the start; zxid_durable is the value after the last of them
-    std::uint64_t segment_bytes = kUnlimitedRoom;  // of the segment that room_bytes or allocated_bytes is in
+    std::uint64_t segment_bytes = kUnlimitedSpace;  // of the segment that free_bytes or allocated_bytes is in
     /// Bytes of batches that have room after zxid_durable without a new file, whatever their sizes.
-    std::uint64_t allocated_bytes = kUnlimitedRoom;
+    std::uint64_t allocated_bytes = kUnlimitedSpace;
     bool has_next_segment = false;
     friend bool operator==(const LogProgress&, const LogProgress&) = default;
 };
@@ -104,7 +104,7 @@ public:
     /// answered in order. A read sees everything that is written when its turn comes (not what is queued), durable or
     /// not, and nothing that was truncated before the call. `done` gets no records if `after` is not, or no longer, a
     /// position from which the log can be read, if no record follows it, or if the disk could not be read
-    /// (Figures::read_error). Requires start(). Reads that have not begun when stop() is called are not answered.
+    /// (Stats::read_error). Requires start(). Reads that have not begun when stop() is called are not answered.
     virtual void read(Zxid after, std::size_t bytes_max, std::function<void(Records)> done) = 0;
     /// The checkpoint holds everything up to `zxid`: segments without later records may be removed.
     virtual void discard_through(Zxid zxid) = 0;
@@ -114,7 +114,7 @@ public:
     /// recycled, then ends the thread.
     virtual void stop() = 0;
 
-    struct Figures {
+    struct Stats {
         std::uint64_t syncs = 0;
         std::uint64_t records = 0;
         std::uint64_t bytes = 0;
@@ -129,7 +129,7 @@ public:
         std::uint64_t reads_corrupt = 0;  // those of them that found corruption
         std::string read_error{};         // of the last failed read, with file and offset
     };
-    [[nodiscard]] virtual Figures figures() const = 0;  // from any thread
+    [[nodiscard]] virtual Stats stats() const = 0;  // from any thread
 };
 
 }  // namespace zabd::storage

@@ -168,7 +168,7 @@ Result<void> LogSegments::Opening::read_segment(std::uint64_t number) {
     if (!file) return std::unexpected(file.error());
     (*file)->drop_cache();
     const auto* preloaded = preloaded_segment(number, **file);
-    auto read = preloaded ? read_segment_head(**file) : read_whole(**file, std::move(content_));
+    auto read = preloaded ? read_segment_head(**file) : read_contents(**file, std::move(content_));
     if (!read) return std::unexpected(read.error());
     content_ = std::move(*read);
 
@@ -183,7 +183,7 @@ Result<void> LogSegments::Opening::read_segment(std::uint64_t number) {
         if (!first || first->before != preloaded->scan.begin || first->before != reached_)
             return differs_from_preload(options_);
         skip_records(first->before.zxid, preloaded->scan.end.zxid);
-        (*file)->rely_on(kBlockBytes, std::string_view(content_).substr(kBlockBytes));
+        (*file)->track(kBlockBytes, std::string_view(content_).substr(kBlockBytes));
         return add_segment({.number = number, .bytes = preloaded->bytes, .file = std::move(*file)}, preloaded->scan);
     }
     if (first && first->before.zxid <= zxid_limit_) match_preload(first->before);
@@ -191,7 +191,7 @@ Result<void> LogSegments::Opening::read_segment(std::uint64_t number) {
         scan_segment(content_, id, end_, path.string(), [&](const RecordView& record) { handle_record(record); });
     if (!scan) return std::unexpected(scan.error());
     const auto newest = scan->batches.empty() ? 0 : scan->batches.back().offset;
-    (*file)->rely_on(newest, std::string_view(content_).substr(newest));
+    (*file)->track(newest, std::string_view(content_).substr(newest));
     return add_segment({.number = number, .bytes = content_.size(), .file = std::move(*file)}, *scan);
 }
 

@@ -6,9 +6,9 @@
 
 namespace zabd::storage {
 
-Result<LogRemains> LogRemains::read(FileSystem& files, const std::filesystem::path& directory,
-                                    std::optional<std::uint64_t> identity) {
-    LogRemains log(files, directory);
+Result<SalvagedLog> SalvagedLog::read(FileSystem& files, const std::filesystem::path& directory,
+                                      std::optional<std::uint64_t> identity) {
+    SalvagedLog log(files, directory);
     log.identity_ = identity;
     const auto names = files.list(directory);
     if (std::error_code error; !names && (std::filesystem::exists(directory, error) || error))
@@ -22,7 +22,7 @@ Result<LogRemains> LogRemains::read(FileSystem& files, const std::filesystem::pa
         log.add_segment(*number, *content, *number == former + 1);
         former = *number;
     }
-    if (!log.batches_.empty() && !log.batches_.back().intact && log.end_is_there_) {
+    if (!log.batches_.empty() && !log.batches_.back().intact && log.has_intact_end_) {
         auto& torn = log.batches_.back();
         torn.last = torn.header.before.zxid;  // which it proves to be durable
     }
@@ -30,10 +30,10 @@ Result<LogRemains> LogRemains::read(FileSystem& files, const std::filesystem::pa
     return log;
 }
 
-Result<std::string> LogRemains::content_of(std::uint64_t segment) const {
+Result<std::string> SalvagedLog::content_of(std::uint64_t segment) const {
     const auto file = files_->open_to_read(directory_ / segment_name(segment));
     if (!file) return std::unexpected(file.error());
-    if (auto whole = read_whole(**file)) return whole;
+    if (auto whole = read_contents(**file)) return whole;
     const auto size = (*file)->size();
     if (!size) return std::unexpected(size.error());
     std::string content(*size, '\xff');
@@ -42,7 +42,7 @@ Result<std::string> LogRemains::content_of(std::uint64_t segment) const {
     return content;
 }
 
-void LogRemains::add_segment(std::uint64_t number, std::string_view content, bool follows_former) {
+void SalvagedLog::add_segment(std::uint64_t number, std::string_view content, bool follows_former) {
     const auto header = decode_segment_header(content);
     if (header && !identity_) identity_ = header->id.log_identity;
     const SegmentId id{identity_.value_or(0), number};
@@ -60,11 +60,11 @@ void LogRemains::add_segment(std::uint64_t number, std::string_view content, boo
     const bool has_batch = batches_.size() != batches_before;
     const bool is_ours = header ? header->id == id : has_batch || number != 1;
     const bool uncut = (header && content.size() >= header->bytes) || end + kBlockBytes <= content.size();
-    end_is_there_ = is_ours && uncut && (has_batch || number == 1 || (follows_former && end_is_there_));
+    has_intact_end_ = is_ours && uncut && (has_batch || number == 1 || (follows_former && has_intact_end_));
 }
 
 /// No record counts beyond the position that a later batch continues.
-void LogRemains::apply_truncations() {
+void SalvagedLog::apply_truncations() {
     if (!batches_.empty()) last_ = batches_.back().last;
     auto limit = kZxidUnknown;
     for (auto batch = batches_.rbegin(); batch != batches_.rend(); ++batch) {
@@ -74,7 +74,7 @@ void LogRemains::apply_truncations() {
     std::erase_if(batches_, [](const Batch& batch) { return batch.last <= batch.header.before.zxid; });
 }
 
-Zxid LogRemains::reach(Zxid after) const {
+Zxid SalvagedLog::reach(Zxid after) const {
     for (const auto& batch : batches_) {
         if (batch.header.before.zxid > after) break;
         after = std::max(after, batch.last);
@@ -82,7 +82,7 @@ Zxid LogRemains::reach(Zxid after) const {
     return after;
 }
 
-Result<void> LogRemains::replay(Zxid after, const std::function<Result<void>(const RecordView&)>& visit) const {
+Result<void> SalvagedLog::replay(Zxid after, const std::function<Result<void>(const RecordView&)>& visit) const {
     const auto end = reach(after);
     Result<std::string> content;
     std::uint64_t segment = 0;

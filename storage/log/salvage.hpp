@@ -17,18 +17,18 @@
 
 namespace zabd::storage {
 
-class LogRemains {
+class SalvagedLog {
 public:
     /// `identity`: of the data directory. nullopt: that of the first segment with a valid header. A directory that is
     /// missing counts as one without segments. `files` must outlive the object.
-    static Result<LogRemains> read(FileSystem& files, const std::filesystem::path& directory,
-                                   std::optional<std::uint64_t> identity);
+    static Result<SalvagedLog> read(FileSystem& files, const std::filesystem::path& directory,
+                                    std::optional<std::uint64_t> identity);
 
     [[nodiscard]] std::optional<std::uint64_t> identity() const { return identity_; }
     /// The highest zxid that the log is known to have had.
     [[nodiscard]] Zxid last() const { return last_; }
     /// No file is missing or cut off where later records would be.
-    [[nodiscard]] bool end_is_there() const { return end_is_there_; }
+    [[nodiscard]] bool has_intact_end() const { return has_intact_end_; }
     /// How far whole records lead from `after` without a gap.
     [[nodiscard]] Zxid reach(Zxid after) const;
     /// Visits these records.
@@ -41,7 +41,8 @@ private:
         bool intact = true;
     };
 
-    LogRemains(FileSystem& files, std::filesystem::path directory) : files_(&files), directory_(std::move(directory)) {}
+    SalvagedLog(FileSystem& files, std::filesystem::path directory)
+        : files_(&files), directory_(std::move(directory)) {}
     [[nodiscard]] Result<std::string> content_of(std::uint64_t segment) const;
     void add_segment(std::uint64_t number, std::string_view content, bool follows_former);
     void apply_truncations();
@@ -51,7 +52,7 @@ private:
     std::optional<std::uint64_t> identity_;
     std::vector<Batch> batches_;  // in the order in which they were written
     Zxid last_;
-    bool end_is_there_ = false;
+    bool has_intact_end_ = false;
 };
 
 }  // namespace zabd::storage

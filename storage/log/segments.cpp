@@ -60,7 +60,7 @@ Result<Segment> build_segment(FileSystem& files, const SegmentPlan& plan) {
     return Segment{.number = plan.id.number, .bytes = plan.bytes, .file = std::move(*file)};
 }
 
-std::vector<fs::path> leftovers_of(const SegmentPlan& plan) {
+std::vector<fs::path> partial_files_of(const SegmentPlan& plan) {
     if (plan.recycled.empty()) return {unfinished(plan)};
     return {plan.recycled, unfinished(plan)};
 }

@@ -60,7 +60,7 @@ struct Segment {
 Result<Segment> build_segment(FileSystem& files, const SegmentPlan& plan);
 
 /// The files that a failed build_segment() may have left.
-[[nodiscard]] std::vector<std::filesystem::path> leftovers_of(const SegmentPlan& plan);
+[[nodiscard]] std::vector<std::filesystem::path> partial_files_of(const SegmentPlan& plan);
 
 /// Removes the files in this order, as far as they exist. Each removal is durable before the next one starts. After
 /// ErrorKind::kNoSpace it may be called again.
@@ -105,7 +105,7 @@ public:
     [[nodiscard]] std::uint64_t current_bytes() const { return current_.bytes; }
     [[nodiscard]] std::uint64_t next_bytes() const { return has_next() ? next_.front().bytes : 0; }
     /// Bytes that batches may still use in the current segment.
-    [[nodiscard]] std::uint64_t room_bytes() const {
+    [[nodiscard]] std::uint64_t free_bytes() const {
         return interrupted_ ? 0 : current_.bytes - std::min(current_.bytes, offset_);
     }
 

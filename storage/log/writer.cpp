@@ -32,7 +32,7 @@ Result<SegmentJobResult> run_segment_job(FileSystem& files, const SegmentJob& jo
     auto built = build_segment(files, *job.build);
     if (built) return SegmentJobResult{.built = std::move(*built)};
     if (built.error().code != ErrorKind::kNoSpace) return std::unexpected(built.error());
-    const auto leftovers = leftovers_of(*job.build);
+    const auto leftovers = partial_files_of(*job.build);
     if (auto dropped = drop_segments(files, leftovers); !dropped) return drop_later(dropped.error(), leftovers);
     return SegmentJobResult{.built = {}, .out_of_space = true};
 }
@@ -47,7 +47,7 @@ std::span<const LogRecord> LogWriter::waiting() const {
     return std::span(queue_).subspan(begin_, end - begin_);
 }
 
-bool LogWriter::has_room_for(std::span<const LogRecord> records) const {
+bool LogWriter::has_space_for(std::span<const LogRecord> records) const {
     return segments_->has_next() || !segments_->rolls_for(records);
 }
 
@@ -55,7 +55,7 @@ bool LogWriter::has_batch() const {
     if (segments_->interrupted()) return segments_->has_next();
     if (truncation_due())
         return segments_->has_next() || !segments_->rolls_for_truncate(truncations_waiting_.front().up_to);
-    return !waiting().empty() && has_room_for(waiting().first(1));
+    return !waiting().empty() && has_space_for(waiting().first(1));
 }
 
 std::span<const LogRecord> LogWriter::next_batch() const {
@@ -64,7 +64,7 @@ std::span<const LogRecord> LogWriter::next_batch() const {
     std::size_t count = 0;
     for (std::uint64_t bytes = 0; count < records.size() && bytes < kBatchBytesMax; ++count)
         bytes += kRecordHeaderBytes + records[count].txn.size();
-    while (count > 0 && !has_room_for(records.first(count))) count /= 2;
+    while (count > 0 && !has_space_for(records.first(count))) count /= 2;
     return records.first(count);
 }
 
@@ -111,7 +111,7 @@ void LogWriter::drop_written_records() {
 
 Result<void> LogWriter::write_end() {
     ZABD_ASSERT(!has_batch());
-    if (segments_->interrupted() || !has_room_for({})) return {};
+    if (segments_->interrupted() || !has_space_for({})) return {};
     return tolerate_full_disk(segments_->append({}));
 }
 
@@ -148,13 +148,13 @@ LogProgress LogWriter::progress() const {
                          .zxid_begin = segments_->zxid_begin(),
                          .truncations = truncations_done_,
                          .segment_bytes = segments_->current_bytes(),
-                         .allocated_bytes = segments_->room_bytes(),
+                         .allocated_bytes = segments_->free_bytes(),
                          .has_next_segment = segments_->has_next()};
     const bool waits = segments_->interrupted() || (space_unproven_ && !empty());
-    if (waits) progress.room_bytes = 0;
-    if (retry_at_ && !waits) progress.room_bytes = truncations_waiting_.empty() ? segments_->room_bytes() : 0;
+    if (waits) progress.free_bytes = 0;
+    if (retry_at_ && !waits) progress.free_bytes = truncations_waiting_.empty() ? segments_->free_bytes() : 0;
     // The two rooms do not add up: a batch that does not fit leaves the rest of the current segment unused.
-    if (progress.room_bytes == kUnlimitedRoom && progress.has_next_segment) {
+    if (progress.free_bytes == kUnlimitedSpace && progress.has_next_segment) {
         progress.segment_bytes = segments_->next_bytes();
         progress.allocated_bytes = progress.segment_bytes - kBlockBytes;
     }

@@ -93,7 +93,7 @@ private:
     /// Notes that the disk is full, which is no error. Returns all other errors.
     Result<void> tolerate_full_disk(Result<void> written);
     void drop_written_records();
-    [[nodiscard]] bool has_room_for(std::span<const LogRecord> records) const;
+    [[nodiscard]] bool has_space_for(std::span<const LogRecord> records) const;
 
     std::unique_ptr<LogSegments> segments_;
     std::vector<LogRecord> queue_;

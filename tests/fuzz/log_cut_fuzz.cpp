@@ -97,7 +97,7 @@ void put_checksums(Disk& disk) {
 
 /// Before the log is opened, which repairs it.
 void check_salvage(const Disk& disk, bool changed) {
-    const auto remains = LogRemains::read(*disk.options.files, disk.options.directory, disk.options.identity);
+    const auto remains = SalvagedLog::read(*disk.options.files, disk.options.directory, disk.options.identity);
     ZABD_ASSERT(remains.has_value());
     std::vector<Entry> seen;
     const auto replayed = remains->replay({}, [&](const RecordView& record) -> Result<void> {
@@ -105,7 +105,7 @@ void check_salvage(const Disk& disk, bool changed) {
         ZABD_ASSERT(std::ranges::find(disk.written, seen.back()) != disk.written.end());
         return {};
     });
-    ZABD_ASSERT(changed || (replayed && seen == disk.history && remains->end_is_there()));
+    ZABD_ASSERT(changed || (replayed && seen == disk.history && remains->has_intact_end()));
 }
 
 void check(const Disk& disk, bool changed) {

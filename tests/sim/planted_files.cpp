@@ -82,7 +82,7 @@ void accept_torn_tail(storage::FileSystem& disk, const std::filesystem::path& di
     for (const auto& name : names.value_or(std::vector<std::string>{})) {
         const auto file = storage::segment_number(name) ? disk.open(directory / name) : failure(ErrorKind::kIo, "");
         if (!file) continue;
-        const auto content = storage::read_whole(**file).value_or("");
+        const auto content = storage::read_contents(**file).value_or("");
         const auto header = storage::decode_segment_header(content);
         if (!header) continue;
         for (auto offset = storage::kBlockBytes; offset < content.size(); offset += storage::kBlockBytes) {

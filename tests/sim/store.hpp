@@ -1,5 +1,5 @@
 // The storage of a simulated server: its disk with the hard state and, for the current generation of the hard state,
-// the log and the checkpoint (CheckpointTwin). It does the work of storage/recovery.cpp and storage/installer.cpp.
+// the log and the checkpoint (CheckpointTwin). It does the work of storage/recovery.cpp and storage/snapshot_installer.cpp.
 //
 // Time      does not pass in here. The server decides how long each call takes, and whether a crash interrupts it.
 // Damage    in the log of a standalone server makes its start fail. A member of an ensemble sets its log and checkpoint

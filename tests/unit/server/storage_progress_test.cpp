@@ -11,7 +11,7 @@ constexpr auto kUnlimited = core::kUnlimitedSpace;
 const Zxid kLogged = Zxid::of(0, 9);
 
 storage::LogProgress logged(Zxid durable, std::uint64_t room, std::uint64_t truncations = 0) {
-    return {.zxid_durable = durable, .room_bytes = room, .zxid_begin = {}, .truncations = truncations};
+    return {.zxid_durable = durable, .free_bytes = room, .zxid_begin = {}, .truncations = truncations};
 }
 
 }  // namespace

@@ -101,8 +101,8 @@ TEST_CASE("random images, folded in batches and reopened, give what a map gives"
         CHECK(std::is_sorted(durable.begin(), durable.end()));
         CHECK(durable.size() >= 1);
         CHECK(durable.back() == images.zxid);
-        CHECK(loaded.checkpoint->figures().pending_bytes == 0);
-        CHECK(loaded.checkpoint->figures().write_ms.count >= 1);
+        CHECK(loaded.checkpoint->stats().pending_bytes == 0);
+        CHECK(loaded.checkpoint->stats().write_ms.count >= 1);
         CHECK(loaded.checkpoint->size_bytes() > 0);
         loaded.checkpoint.reset();
 

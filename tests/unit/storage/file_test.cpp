@@ -25,7 +25,7 @@ TEST_CASE("S-16: writes and reads are whole, at any offset", "[storage][file]") 
     const auto file = files.open(path);
     REQUIRE(file);
     CHECK(*(*file)->size() == 10);
-    CHECK(*read_whole(**file) == std::string(5, '\0') + "hello");
+    CHECK(*read_contents(**file) == std::string(5, '\0') + "hello");
     std::string into(8, '?');
     CHECK(*(*file)->read_at(7, into) == 3);
     CHECK(into == "llo?????");
@@ -38,7 +38,7 @@ TEST_CASE("S-26: a replaced file is the old one or the new one, and leaves no ot
     const auto path = directory.path() / "file";
     for (const auto* content : {"old", "new"}) {
         REQUIRE(replace_file(files, path, content));
-        CHECK(*read_whole(**files.open(path)) == content);
+        CHECK(*read_contents(**files.open(path)) == content);
     }
     CHECK(*files.list(directory.path()) == std::vector<std::string>{"file"});
 }
@@ -82,6 +82,6 @@ TEST_CASE("a reader sees what was written past the cache, also if the disk refus
         content.resize(size);
         REQUIRE((*writer)->write_at(0, content));
         expected.replace(0, size, content);
-        CHECK((*read_whole(**reader) == expected));
+        CHECK((*read_contents(**reader) == expected));
     }
 }

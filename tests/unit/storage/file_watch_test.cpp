@@ -54,7 +54,7 @@ TEST_CASE("the server's own work raises no alarm, whenever the watch looks", "[s
         server.await_durable(last);
         server.storage.log->discard_through(last);
         server.storage.checkpoint->put(image_of(last, round, "data"));
-        server.storage.checkpoint->hurry();
+        server.storage.checkpoint->request_flush();
         server.save([round](StoredHardState& state) {
             state.accepted_epoch = round;
             state.members = std::to_string(round / 4);

@@ -203,12 +203,12 @@ TEST_CASE("S-14: a hard state that finds no space waits for it, and is saved in 
         std::promise<void> saved;
         writer.update([](StoredHardState& state) { state.generation = 7; }, [&] { saved.set_value(); });
         auto done = saved.get_future();
-        while (!writer.lack_of_space()) std::this_thread::yield();
+        while (!writer.disk_full_error()) std::this_thread::yield();
         CHECK(done.wait_for(100ms) == std::future_status::timeout);
         CHECK(open_file(files)->current().generation == 0);
         files.takes_no_write = false;
         done.wait();
-        CHECK_FALSE(writer.lack_of_space());
+        CHECK_FALSE(writer.disk_full_error());
         std::mt19937 random(1);
         files.crash(random);
         CHECK(open_file(files)->current().generation == 7);

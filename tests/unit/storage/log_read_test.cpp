@@ -144,13 +144,13 @@ TEST_CASE("S-15: corruption that a read meets is told with file and offset", "[s
     (void)log->flush(false);
     REQUIRE(heard.durable(Zxid::of(0, 20)));
     CHECK(read(*log, {}) == entries(0, 1, 20));
-    CHECK(log->figures().reads_failed == 0);
+    CHECK(log->stats().reads_failed == 0);
     auto content = files.content("/log/0000000000000001.log");
     content[kBlockBytes + 100] ^= 1;
     files.put("/log/0000000000000001.log", content);
     CHECK(read(*log, {}).empty());
-    CHECK(log->figures().reads_failed == 1);
-    CHECK_THAT(log->figures().read_error, ContainsSubstring("/log/0000000000000001.log: corrupt at byte 4160"));
+    CHECK(log->stats().reads_failed == 1);
+    CHECK_THAT(log->stats().read_error, ContainsSubstring("/log/0000000000000001.log: corrupt at byte 4160"));
 }
 
 TEST_CASE("Z-22: one who lags reads all of a log that goes on, while what was read is let go", "[storage][log]") {
@@ -177,8 +177,8 @@ TEST_CASE("Z-22: one who lags reads all of a log that goes on, while what was re
     log->discard_through(at);
     CHECK(heard.await([&](const LogProgress& progress) { return progress.zxid_begin > Zxid::of(0, kRecords - 2000); }));
     log->stop();
-    CHECK(log->figures().reads_failed == 0);
-    CHECK(log->figures().size_bytes < 20 * options.segment_bytes);  // of about 80 that were written
+    CHECK(log->stats().reads_failed == 0);
+    CHECK(log->stats().size_bytes < 20 * options.segment_bytes);  // of about 80 that were written
 }
 
 TEST_CASE("a read that was asked for behind a truncation sees nothing of what was cut", "[storage][log]") {

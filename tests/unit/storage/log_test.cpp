@@ -83,11 +83,11 @@ TEST_CASE("records become durable in order, many by one sync", "[storage][log]")
         }
         CHECK(durable.await(Zxid::of(0, kRecords)));
         log->stop();
-        const auto figures = log->figures();
-        CHECK(figures.records == kRecords);
-        CHECK(figures.syncs == durable.told().size());
-        CHECK(figures.syncs < kRecords);
-        CHECK(figures.sync_us_sum >= figures.sync_us_max);
+        const auto stats = log->stats();
+        CHECK(stats.records == kRecords);
+        CHECK(stats.syncs == durable.told().size());
+        CHECK(stats.syncs < kRecords);
+        CHECK(stats.sync_us_sum >= stats.sync_us_max);
     }
     const auto told = durable.told();
     CHECK(std::is_sorted(told.begin(), told.end()));
@@ -131,7 +131,7 @@ TEST_CASE("what the checkpoint covers is discarded while writing goes on", "[sto
     }
     log->stop();
     CHECK(file_count(directory.path()) < 15);  // of about 40 that were written
-    CHECK(log->figures().size_bytes < 15 * options.segment_bytes);
+    CHECK(log->stats().size_bytes < 15 * options.segment_bytes);
     CHECK(read_back(options, Zxid::of(0, next - 50)).size() == 49);
 }
 

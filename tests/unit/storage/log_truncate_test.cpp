@@ -360,7 +360,7 @@ TEST_CASE("a writer truncates in order with what is added, and waits for a segme
     CHECK_FALSE(writer.empty());
     files.free_bytes = 0;
     work();
-    CHECK(writer.progress().room_bytes == 0);
+    CHECK(writer.progress().free_bytes == 0);
     CHECK(writer.progress().truncations == 0);
     files.free_bytes = std::numeric_limits<std::uint64_t>::max();
     auto job = writer.next_segment_job(now + LogWriter::kRetrySpace);

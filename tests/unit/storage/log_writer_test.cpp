@@ -61,11 +61,11 @@ TEST_CASE("what waits goes in one batch, and is durable when it is written", "[s
     for (int n = 0; n < 50; ++n) log.add();
     CHECK(log.writer->next_batch().size() == 50);
     CHECK(log.writer->progress().zxid_durable == Zxid{});
-    CHECK(log.writer->progress().room_bytes == kUnlimitedRoom);
+    CHECK(log.writer->progress().free_bytes == kUnlimitedSpace);
     log.work();
     CHECK(log.writer->empty());
     CHECK(log.writer->progress().zxid_durable == log.last_added());
-    CHECK(log.writer->progress().room_bytes == kUnlimitedRoom);
+    CHECK(log.writer->progress().free_bytes == kUnlimitedSpace);
 }
 
 TEST_CASE("S-02: what is added while a batch is written is not in it", "[storage][log]") {
@@ -82,7 +82,7 @@ TEST_CASE("S-14: the next segment is there before it is needed", "[storage][log]
         log.add();
         REQUIRE(log.writer->write_batch());
     }
-    CHECK(log.writer->segments().room_bytes() > 0);
+    CHECK(log.writer->segments().free_bytes() > 0);
     log.work();
     CHECK(log.writer->segments().has_next());
 }
@@ -106,11 +106,11 @@ TEST_CASE("S-14: on a full disk the log says what has room, writes that, and goe
           "[storage][log]") {
     Written log;
     log.files.free_bytes = 0;
-    while (log.writer->progress().room_bytes == kUnlimitedRoom) {
+    while (log.writer->progress().free_bytes == kUnlimitedSpace) {
         log.add();
         log.work();
     }
-    const auto room = log.writer->progress().room_bytes;
+    const auto room = log.writer->progress().free_bytes;
     CHECK(room > 0);
     CHECK(room % kBlockBytes == 0);
 
@@ -134,14 +134,14 @@ TEST_CASE("S-14: on a full disk the log says what has room, writes that, and goe
     log.work();
     CHECK(log.writer->empty());
     CHECK(log.writer->progress().zxid_durable == log.last_added());
-    CHECK(log.writer->progress().room_bytes == kUnlimitedRoom);
+    CHECK(log.writer->progress().free_bytes == kUnlimitedSpace);
 }
 
 TEST_CASE("S-14 S-17: a segment that found no space leaves nothing behind", "[storage][log]") {
     Written log;
     log.files.free_bytes = 0;
     const auto before = log.files.paths();
-    while (log.writer->progress().room_bytes == kUnlimitedRoom) {
+    while (log.writer->progress().free_bytes == kUnlimitedSpace) {
         log.add();
         log.work();
     }

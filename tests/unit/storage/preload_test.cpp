@@ -21,7 +21,7 @@ TEST_CASE("recovery continues a preload only if the data begin with it", "[stora
     auto old = std::make_unique<StoredServer>(options);
     auto& checkpoint = *old->storage.checkpoint;
     const auto await_hold = [&](CheckpointHold hold) {
-        while (checkpoint.figures().hold != hold) std::this_thread::sleep_for(Millis(1));
+        while (checkpoint.stats().hold != hold) std::this_thread::sleep_for(Millis(1));
     };
     old->start();
     checkpoint.put(image_of(Zxid::of(1, 3), 3, "before the hold"));
@@ -62,7 +62,7 @@ TEST_CASE("recovery continues a preload only if the data begin with it", "[stora
         check_refused("the checkpoint has changed");
     }
     SECTION("somebody waits for a batch") {
-        checkpoint.hurry();
+        checkpoint.request_flush();
         await_hold(CheckpointHold::kNone);
         check_refused("the checkpoint has changed");
     }

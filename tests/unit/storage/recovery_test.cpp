@@ -121,7 +121,7 @@ TEST_CASE("the log shrinks as the checkpoint advances, and both together stay wh
     Server server(options);
     CHECK(server.nodes.size() == next - 11);
     CHECK(server.records.size() == 10);
-    CHECK(server.storage.log->figures().size_bytes < 40 * options.segment_bytes);
+    CHECK(server.storage.log->stats().size_bytes < 40 * options.segment_bytes);
 }
 
 TEST_CASE("S-12: a log that has lost what the checkpoint holds is refused", "[storage][recovery]") {

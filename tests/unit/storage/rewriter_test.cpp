@@ -36,7 +36,7 @@ namespace fs = std::filesystem;
 
 namespace {
 
-constexpr RewriteOptions kEagerRewrite{.slack_bytes = 1 << 20, .reserve_bytes = 0, .patience = 0s, .recent = 0s};
+constexpr RewriteOptions kEagerRewrite{.slack_bytes = 1 << 20, .reserve_bytes = 0, .delay = 0s, .recent = 0s};
 constexpr std::uint64_t kNodesBeforeDeletion = 10'000;  // the survivors need several slices
 
 /// A store with its rewriter, and what it ought to hold.
@@ -82,8 +82,8 @@ public:
     void step_until_exchanged() {
         while (rewrites() == 0) REQUIRE(step() == Rewriter::Next::kAfterPause);
     }
-    [[nodiscard]] std::uint64_t rewrites() const { return rewriter->figures().count; }
-    [[nodiscard]] const std::string& obstacle() const { return rewriter->figures().obstacle; }
+    [[nodiscard]] std::uint64_t rewrites() const { return rewriter->stats().count; }
+    [[nodiscard]] const std::string& last_error() const { return rewriter->stats().last_error; }
 
     /// Closes the store, and checks that a start finds the model.
     void check_restart() {
@@ -176,8 +176,8 @@ TEST_CASE("a sparse checkpoint becomes a dense one with the same state", "[stora
     const auto before = run.store->sizes();
     CHECK(run.settle() == Rewriter::Next::kAfterBatch);
     CHECK(run.rewrites() == 1);
-    CHECK(run.rewriter->figures().bytes_before == before.file_bytes);
-    CHECK(run.rewriter->figures().bytes_after == fs::file_size(sparse.path / "data.mdb"));
+    CHECK(run.rewriter->stats().bytes_before == before.file_bytes);
+    CHECK(run.rewriter->stats().bytes_after == fs::file_size(sparse.path / "data.mdb"));
     CHECK(run.store->size_bytes() <= before.dense_bytes + (1 << 20));
     CHECK(run.store->size_bytes() < before.file_bytes / 5);
     CHECK_FALSE(fs::exists(sparse.spare));
@@ -204,7 +204,7 @@ TEST_CASE("batches between the slices of a rewrite reach the copy", "[storage][r
         images.acls = {{static_cast<AclId>(1 + random() % 5), std::to_string(batches)}};
         REQUIRE(run.commit(images));
     }
-    CHECK(run.obstacle() == "");
+    CHECK(run.last_error() == "");
     const auto counted = run.store->sizes().dense_bytes;
     run.check_restart();
     CHECK(Rewritten(sparse.path).store->sizes().dense_bytes == counted);
@@ -290,7 +290,7 @@ TEST_CASE("a call that fails at any step of a rewrite loses nothing, and the cop
         for (int n = 0; n < steps; ++n) run.step();
         while_failing(failures, [&] { return run.step(); });
         if (run.rewrites() != 0 || steps > 5) break;
-        if (run.obstacle().empty()) continue;  // this step makes no such call
+        if (run.last_error().empty()) continue;  // this step makes no such call
         ++failed;
         CHECK(run.settle() == Rewriter::Next::kInASecond);
         CHECK_FALSE(fs::exists(sparse.spare));
@@ -298,7 +298,7 @@ TEST_CASE("a call that fails at any step of a rewrite loses nothing, and the cop
         run.now += 10s;
         CHECK(run.settle() == Rewriter::Next::kAfterBatch);
         CHECK(run.rewrites() == 1);
-        CHECK(run.obstacle() == "");
+        CHECK(run.last_error() == "");
         run.check_restart();
     }
     CHECK(failed > 0);
@@ -324,7 +324,7 @@ TEST_CASE("a rewrite does not begin if it would fill the disk", "[storage][rewri
     options.reserve_bytes = fs::space(sparse.path).capacity;
     Rewritten run(sparse.path, options);
     CHECK(run.step() == Rewriter::Next::kInASecond);
-    CHECK_THAT(run.obstacle(), ContainsSubstring("free bytes"));
+    CHECK_THAT(run.last_error(), ContainsSubstring("free bytes"));
     CHECK_FALSE(fs::exists(sparse.spare));
 }
 
@@ -345,7 +345,7 @@ TEST_CASE("a checkpoint behind a symbolic link is not rewritten", "[storage][rew
     fs::create_directory_symlink(sparse.path, link);
     Rewritten run(link);
     run.settle();
-    CHECK_THAT(run.obstacle(), ContainsSubstring("symbolic link"));
+    CHECK_THAT(run.last_error(), ContainsSubstring("symbolic link"));
     CHECK(fs::is_symlink(link));
 }
 
@@ -369,7 +369,7 @@ TEST_CASE("corruption ends a rewrite for good, and the file stays as it is", "[s
     std::fstream(sparse.path / "data.mdb", std::ios::binary | std::ios::in | std::ios::out) << damaged;
 
     CHECK(run.settle() == Rewriter::Next::kAfterBatch);
-    CHECK_THAT(run.obstacle(), ContainsSubstring(checksum_is_right ? "the sum" : "fails its checksum"));
+    CHECK_THAT(run.last_error(), ContainsSubstring(checksum_is_right ? "the sum" : "fails its checksum"));
     run.now += 24h;
     CHECK(run.step() == Rewriter::Next::kAfterBatch);
     CHECK_FALSE(fs::exists(sparse.spare));
@@ -420,7 +420,7 @@ TEST_CASE("a hard link to the former file keeps its content", "[storage][rewrite
     Rewritten run(sparse.path);
     run.settle();
     CHECK_FALSE(fs::exists(sparse.spare));
-    CHECK(fs::file_size(link) == run.rewriter->figures().bytes_before);
+    CHECK(fs::file_size(link) == run.rewriter->stats().bytes_before);
 }
 
 TEST_CASE("the checkpoint's thread rewrites without a batch to wake it", "[storage][rewrite]") {
@@ -428,14 +428,14 @@ TEST_CASE("the checkpoint's thread rewrites without a batch to wake it", "[stora
     Model model;
     CheckpointSummary summary;
     auto options = kEagerRewrite;
-    options.patience = 1ms;
+    options.delay = 1ms;
     FileWatch watch;
     auto checkpoint =
         Checkpoint::open({.directory = sparse.path, .rewrite = options, .watch = &watch}, model.visitor(), summary)
             .value();
     checkpoint->start([](const auto&) {});
-    while (checkpoint->figures().rewrites.count == 0 || fs::exists(sparse.spare)) std::this_thread::sleep_for(1ms);
-    CHECK(checkpoint->size_bytes() == checkpoint->figures().rewrites.bytes_after);
+    while (checkpoint->stats().rewrites.count == 0 || fs::exists(sparse.spare)) std::this_thread::sleep_for(1ms);
+    CHECK(checkpoint->size_bytes() == checkpoint->stats().rewrites.bytes_after);
     checkpoint->stop();
     CHECK(watch.check());
     fs::remove(sparse.path / "data.mdb");
@@ -458,14 +458,14 @@ TEST_CASE("hurry() and stop() write their batches beside a rewrite", "[storage][
         CheckpointSummary summary;
         const CheckpointOptions options{
             .directory = sparse.path, .triggers = {.age = 1h, .quiet = 1h}, .rewrite = kEagerRewrite};
-        std::promise<void> hurried;
-        const auto written = hurried.get_future();
+        std::promise<void> flush_due;
+        const auto written = flush_due.get_future();
         const auto checkpoint = Checkpoint::open(options, model.visitor(), summary).value();
         checkpoint->start([&](const auto& progress) {
-            if (progress.zxid_durable == first.zxid) hurried.set_value();
+            if (progress.zxid_durable == first.zxid) flush_due.set_value();
         });
         checkpoint->put(first);
-        checkpoint->hurry();
+        checkpoint->request_flush();
         written.wait();
         checkpoint->put(last);
         checkpoint->stop();

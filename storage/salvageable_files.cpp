@@ -1,4 +1,4 @@
-#include "storage/remains.hpp"
+#include "storage/salvageable_files.hpp"
 
 #include "storage/data_dir_check.hpp"
 #include "storage/generations.hpp"
@@ -19,7 +19,7 @@ fs::path with_generations(const fs::path& root) {
 
 }  // namespace
 
-Result<std::optional<Remains>> find_remains(const DataPlace& place) {
+Result<std::optional<SalvageableFiles>> find_salvageable_files(const DataPlace& place) {
     const auto own = with_generations(place.root), log = with_generations(place.log_root);
     const auto directories = generations_in(own);
     if (directories.empty() && generations_in(log).empty()) return std::nullopt;
@@ -37,12 +37,12 @@ Result<std::optional<Remains>> find_remains(const DataPlace& place) {
         for (const auto& directory : directories)
             generation = std::max(generation, generation_of(directory.filename()));
 
-    Remains remains{.checkpoint = own / generation_name(kCheckpointDirectory, generation.value_or(0)),
-                    .log = log / generation_name(kLogDirectory, generation.value_or(0))};
-    if (identity && *identity) remains.identity = **identity + generation.value_or(0);
-    if (found) remains.hard_state = found->newest.state;
-    if (!found) remains.hard_state = failure(ErrorKind::kCorrupt, found.error().where);
-    return remains;
+    SalvageableFiles salvaged{.checkpoint = own / generation_name(kCheckpointDirectory, generation.value_or(0)),
+                              .log = log / generation_name(kLogDirectory, generation.value_or(0))};
+    if (identity && *identity) salvaged.identity = **identity + generation.value_or(0);
+    if (found) salvaged.hard_state = found->newest.state;
+    if (!found) salvaged.hard_state = failure(ErrorKind::kCorrupt, found.error().where);
+    return salvaged;
 }
 
 std::vector<DataPlace> quarantines_of(const DataPlace& place) {

@@ -1,4 +1,4 @@
-#include "storage/installer.hpp"
+#include "storage/snapshot_installer.hpp"
 
 #include "base/assert.hpp"
 #include "storage/checkpoint/lmdb_store.hpp"
@@ -26,9 +26,9 @@ constexpr std::chrono::seconds kRetrySpace{1};
 
 }  // namespace
 
-class Installer::Worker {
+class SnapshotInstaller::Worker {
 public:
-    Worker(const DataDir& directory, HardStateWriter& hard_state, const InstallerOptions& options)
+    Worker(const DataDir& directory, HardStateWriter& hard_state, const SnapshotInstallerOptions& options)
         : directory_(directory), hard_state_(hard_state), options_(options) {}
     ~Worker() {
         {
@@ -72,16 +72,16 @@ public:
             --drops_;
         });
     }
-    [[nodiscard]] std::optional<Error> lack_of_space() const {
+    [[nodiscard]] std::optional<Error> disk_full_error() const {
         const std::lock_guard lock(mutex_);
-        return lack_of_space_;
+        return disk_full_error_;
     }
 
     // The functions below run on the installer's thread.
     void begin() {
-        if (!drop() || !waiting_for_space([&] { return directory_.make_generation(next()); })) return;
+        if (!drop() || !retry_while_disk_full([&] { return directory_.make_generation(next()); })) return;
         CheckpointSummary nothing;
-        auto store = waiting_for_space([&] {
+        auto store = retry_while_disk_full([&] {
             return LmdbStore::open(
                 {.directory = directory_.checkpoint_directory(next()), .identity = directory_.identity(next())}, {},
                 nothing);
@@ -102,14 +102,14 @@ public:
         if (store_ && !pending_->empty()) commit();
         if (!store_) return;
         ZABD_ASSERT(zxid == zxid_);
-        auto log = waiting_for_space([&]() -> Result<std::unique_ptr<Log>> {
+        auto log = retry_while_disk_full([&]() -> Result<std::unique_ptr<Log>> {
             const auto options = log_options();
             if (auto cleared = drop_new_log(options_.watch, options.directory); !cleared)
                 return std::unexpected(cleared.error());
             return Log::create(options, zxid);
         });
         if (!log) return;
-        if (!switch_over()) return;
+        if (!switch_generation()) return;
         Installed installed{.zxid = zxid,
                             .checkpoint = Checkpoint::with_store(checkpoint_options(), std::move(store_), zxid),
                             .log = std::move(**log)};
@@ -126,7 +126,7 @@ public:
             options_.watch.release(directory_.checkpoint_directory(other));
         }
         if (options_.watch.alarmed()) return false;
-        return waiting_for_space([&] { return directory_.remove_other_generations(generation_); }).has_value();
+        return retry_while_disk_full([&] { return directory_.remove_other_generations(generation_); }).has_value();
     }
 
     void retire(std::unique_ptr<Log> log, std::unique_ptr<Checkpoint> checkpoint) {
@@ -157,28 +157,28 @@ private:
     void commit() {
         auto written = pending_->split();
         const auto batch = written.batch();
-        if (!waiting_for_space([&] { return store_->commit(batch); })) store_.reset();
+        if (!retry_while_disk_full([&] { return store_->commit(batch); })) store_.reset();
     }
 
     /// Repeats `work` while the disk is full. nullopt: drop() was called, or the installer stops.
     template <class Work>
-    auto waiting_for_space(const Work& work) -> std::optional<std::invoke_result_t<Work>> {
+    auto retry_while_disk_full(const Work& work) -> std::optional<std::invoke_result_t<Work>> {
         for (;;) {
             auto done = work();
             if (!done && done.error().code != ErrorKind::kNoSpace && options_.watch.check())
                 stop_after_disk_error("install", done.error());
             std::unique_lock lock(mutex_);
-            lack_of_space_.reset();
+            disk_full_error_.reset();
             if (done) return done;
-            lack_of_space_ = done.error();
+            disk_full_error_ = done.error();
             if (!wake_.wait_for(lock, kRetrySpace, [this] { return stopping_ || drops_ != 0; })) continue;
-            lack_of_space_.reset();
+            disk_full_error_.reset();
             return std::nullopt;
         }
     }
 
     /// Makes the new generation the valid one. False: the installer stopped before there was space for that.
-    bool switch_over() {
+    bool switch_generation() {
         const auto saved = std::make_shared<std::promise<void>>();
         const auto done = saved->get_future();
         hard_state_.update([generation = next()](StoredHardState& state) { state.generation = generation; },
@@ -210,7 +210,7 @@ private:
     const DataDir& directory_;
     HardStateWriter& hard_state_;
 
-    const InstallerOptions options_;
+    const SnapshotInstallerOptions options_;
     std::atomic<std::uint64_t> queued_bytes_ = 0;
 
     // Used by the installer's thread only.
@@ -223,28 +223,29 @@ private:
     std::condition_variable wake_;
     std::deque<Task> queue_;
     std::uint64_t drops_ = 0;  // requested, not yet done
-    std::optional<Error> lack_of_space_;
+    std::optional<Error> disk_full_error_;
     bool stopping_ = false;
     std::thread thread_;
 };
 
-Installer::Installer(const DataDir& directory, HardStateWriter& hard_state, const InstallerOptions& options)
+SnapshotInstaller::SnapshotInstaller(const DataDir& directory, HardStateWriter& hard_state,
+                                     const SnapshotInstallerOptions& options)
     : worker_(std::make_unique<Worker>(directory, hard_state, options)) {}
-Installer::~Installer() = default;
+SnapshotInstaller::~SnapshotInstaller() = default;
 
-void Installer::put(StateImages images, bool begins) { worker_->put(std::move(images), begins); }
+void SnapshotInstaller::put(StateImages images, bool begins) { worker_->put(std::move(images), begins); }
 
-std::uint64_t Installer::queued_bytes() const { return worker_->queued_bytes(); }
+std::uint64_t SnapshotInstaller::queued_bytes() const { return worker_->queued_bytes(); }
 
-void Installer::finish(Zxid zxid, std::function<void(Installed)> done) {
+void SnapshotInstaller::finish(Zxid zxid, std::function<void(Installed)> done) {
     worker_->submit([worker = worker_.get(), zxid, done = std::move(done)] { worker->finish(zxid, done); });
 }
 
-void Installer::drop() { worker_->request_drop(); }
+void SnapshotInstaller::drop() { worker_->request_drop(); }
 
-std::optional<Error> Installer::lack_of_space() const { return worker_->lack_of_space(); }
+std::optional<Error> SnapshotInstaller::disk_full_error() const { return worker_->disk_full_error(); }
 
-void Installer::retire(std::unique_ptr<Log> log, std::unique_ptr<Checkpoint> checkpoint) {
+void SnapshotInstaller::retire(std::unique_ptr<Log> log, std::unique_ptr<Checkpoint> checkpoint) {
     worker_->submit([worker = worker_.get(), log = std::move(log), checkpoint = std::move(checkpoint)]() mutable {
         worker->retire(std::move(log), std::move(checkpoint));
     });

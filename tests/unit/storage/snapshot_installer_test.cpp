@@ -1,4 +1,4 @@
-#include "storage/installer.hpp"
+#include "storage/snapshot_installer.hpp"
 
 #include "tests/catch.hpp"
 #include "tests/unit/storage/disk_calls.hpp"
@@ -25,12 +25,12 @@ StorageOptions installer_options(const fs::path& root) {
     return {.data_root = root, .log_root = {}, .segment_bytes = 64 << 10, .retain_bytes = 0};
 }
 
-void put_snapshot(Installer& installer, const std::string& data) {
+void put_snapshot(SnapshotInstaller& installer, const std::string& data) {
     for (std::uint64_t id = 1; id <= kSnapshotNodes; ++id) installer.put(image_of(kSnapshotZxid, id, data), id == 1);
 }
 
 /// As a server does it: what was in use goes, what is new is started and written to.
-void switch_over(StoredServer& server) {
+void switch_generation(StoredServer& server) {
     std::promise<Installed> done;
     server.storage.installer->finish(kSnapshotZxid, [&](Installed installed) { done.set_value(std::move(installed)); });
     auto installed = done.get_future().get();
@@ -44,9 +44,9 @@ void switch_over(StoredServer& server) {
     server.await_durable(Zxid{kSnapshotZxid.value + 3});
 }
 
-Error await_lack_of_space(const Installer& installer) {
+Error await_lack_of_space(const SnapshotInstaller& installer) {
     for (;; std::this_thread::yield())
-        if (const auto lack = installer.lack_of_space()) return *lack;
+        if (const auto lack = installer.disk_full_error()) return *lack;
 }
 
 std::set<std::string> names_in(const fs::path& directory) {
@@ -66,9 +66,9 @@ TEST_CASE("a snapshot takes the place of log and checkpoint", "[storage][install
         CHECK(server.nodes.size() == 5);
         server.start();
         put_snapshot(*server.storage.installer, "new");
-        switch_over(server);
+        switch_generation(server);
         server.stop();
-        CHECK(server.storage.log->figures().size_bytes > 0);
+        CHECK(server.storage.log->stats().size_bytes > 0);
     }
     const StoredServer server(options);
     CHECK(server.error.where.empty());
@@ -93,7 +93,7 @@ TEST_CASE("one snapshot after the other can be installed, also in one life", "[s
         server.start();
         for (std::uint64_t n = 1; n <= 2; ++n) {
             put_snapshot(*server.storage.installer, "install " + std::to_string(2 * life + n));
-            switch_over(server);
+            switch_generation(server);
         }
         server.stop();
     }
@@ -117,7 +117,7 @@ TEST_CASE("Z-12: a snapshot that broke off leaves nothing behind", "[storage][in
             installer.drop();
             installer.put(image_of(kSnapshotZxid, 77, "partial too"), true);
             put_snapshot(installer, "whole");
-            switch_over(server);
+            switch_generation(server);
         }
         server.stop();
     }
@@ -152,10 +152,10 @@ TEST_CASE("S-14: a snapshot waits whichever call finds no space, and says where"
         installer.drop();
         put_snapshot(installer, "whole");
         DiskCalls::instance().fail({});
-        switch_over(server);
-        CHECK_FALSE(installer.lack_of_space());
+        switch_generation(server);
+        CHECK_FALSE(installer.disk_full_error());
         server.stop();
-        CHECK(server.storage.log->figures().size_bytes > 0);
+        CHECK(server.storage.log->stats().size_bytes > 0);
     }
     const StoredServer server(options);
     CHECK(server.nodes.at(NodeId{3}) == "whole");
@@ -168,7 +168,7 @@ TEST_CASE("S-01: any other failure of an install stops the server", "[storage][i
         server.start();
         DiskCalls::instance().fail({.make_directory = EIO});
         put_snapshot(*server.storage.installer, "new");
-        switch_over(server);
+        switch_generation(server);
     });
     CHECK(ending.signal == SIGABRT);
 }
@@ -190,7 +190,7 @@ TEST_CASE("Z-12 Z-16: killed at any call of the disk, an install leaves the old 
             server.start();
             DiskCalls::instance().die_before(call);
             put_snapshot(*server.storage.installer, "new");
-            switch_over(server);
+            switch_generation(server);
             server.storage.installer.reset();  // waits for what is being retired
             DiskCalls::instance().die_before(0);
             ::_exit(0);

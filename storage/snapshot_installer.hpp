@@ -31,7 +31,7 @@
 
 namespace zabd::storage {
 
-struct InstallerOptions {
+struct SnapshotInstallerOptions {
     std::size_t segment_bytes = LogOptions{}.segment_bytes;
     std::uint64_t retain_bytes = LogOptions{}.retain_bytes;
     bool pacing = LogOptions{}.pacing;
@@ -47,13 +47,13 @@ struct Installed {
     std::unique_ptr<Log> log;  // empty, and begins after `zxid`
 };
 
-class Installer {
+class SnapshotInstaller {
 public:
     /// `directory` and `hard_state` must outlive the installer.
-    Installer(const DataDir& directory, HardStateWriter& hard_state, const InstallerOptions& options);
-    ~Installer();
-    Installer(const Installer&) = delete;
-    Installer& operator=(const Installer&) = delete;
+    SnapshotInstaller(const DataDir& directory, HardStateWriter& hard_state, const SnapshotInstallerOptions& options);
+    ~SnapshotInstaller();
+    SnapshotInstaller(const SnapshotInstaller&) = delete;
+    SnapshotInstaller& operator=(const SnapshotInstaller&) = delete;
 
     /// `begins`: these images are the first of a state. Anything put before is discarded.
     void put(StateImages images, bool begins);
@@ -66,7 +66,7 @@ public:
     /// Of images that were put, and that the installer has not taken up yet.
     [[nodiscard]] std::uint64_t queued_bytes() const;
     /// The failure of the step that waits for space. nullopt: none does.
-    [[nodiscard]] std::optional<Error> lack_of_space() const;
+    [[nodiscard]] std::optional<Error> disk_full_error() const;
 
 private:
     class Worker;

@@ -19,7 +19,7 @@ struct DataPlace {
     std::filesystem::path log_root;
 };
 
-struct Remains {
+struct SalvageableFiles {
     std::filesystem::path checkpoint;  // these two need not exist
     std::filesystem::path log;
     std::optional<std::uint64_t> identity{};  // that they must have. nullopt: `format` is corrupt or missing
@@ -27,7 +27,7 @@ struct Remains {
 };
 
 /// nullopt: there is no log and no checkpoint.
-Result<std::optional<Remains>> find_remains(const DataPlace& place);
+Result<std::optional<SalvageableFiles>> find_salvageable_files(const DataPlace& place);
 /// Those of a dataDir, the newest first.
 [[nodiscard]] std::vector<DataPlace> quarantines_of(const DataPlace& place);
 
