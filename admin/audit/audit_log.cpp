@@ -331,7 +331,7 @@ void AuditLog::Worker::run() {
 void AuditLog::Worker::reopen_file() {
     try {
         open();
-        spdlog::info("audit log: reopened {}", config_.file.string());
+        spdlog::info("audit log: opened {} anew", config_.file.string());
     } catch (const spdlog::spdlog_ex& error) {
         spdlog::error("audit log: {}; records still go to the file that was open before", error.what());
     }

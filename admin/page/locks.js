@@ -120,7 +120,8 @@ function drawWaitCycle(ring) {
         ', held by ',
         sessionAnchor(ring[(i + 1) % ring.length].session),
     ];
-    return h('p.ring', { role: 'alert' }, h('b', 'Possible deadlock: '), ring.map(step), '.');
+    const title = h('b', 'Possible deadlock. Sessions wait for each other: ');
+    return h('p.ring', { role: 'alert' }, title, ring.map(step), '.');
 }
 
 function summaryOf(lock) {
