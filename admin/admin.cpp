@@ -224,8 +224,8 @@ struct Admin::Impl final : public server::RuntimeObserver {
     }
 
     // RuntimeObserver
-    void add_stats(server::ServerStats& figures) const override {
-        for (const auto& [port, https] : services.https) figures.certificates_expire[port] = https->expires();
+    void add_stats(server::ServerStats& stats) const override {
+        for (const auto& [port, https] : services.https) stats.certificates_expire[port] = https->expires();
     }
     void on_event(const core::Event& event, WallTime time) override {
         role_changes.on_event(event, time);

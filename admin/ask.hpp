@@ -49,7 +49,7 @@ boost::asio::awaitable<Answer> ask(server::Queries& queries, Query query) {
 /// The core's status and the runtime's metrics, read in one query so that they are consistent.
 struct ServerReading {
     core::Status status;
-    server::ServerStats figures;
+    server::ServerStats stats;
 };
 
 inline boost::asio::awaitable<ServerReading> state_of(server::Queries& queries) {
@@ -57,7 +57,7 @@ inline boost::asio::awaitable<ServerReading> state_of(server::Queries& queries) 
         return ServerReading{context.core().inspect().status(), context.stats()};
     };
     auto state = co_await ask(queries, std::move(query));
-    server::count_descriptors(state.figures);
+    server::count_descriptors(state.stats);
     co_return state;
 }
 

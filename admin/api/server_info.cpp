@@ -50,7 +50,7 @@ json disk_of(const server::Config& config) {
 }
 
 struct Stored {
-    server::ServerStats figures;
+    server::ServerStats stats;
     core::Status status;
 };
 
@@ -59,22 +59,21 @@ asio::awaitable<http::Response> storage(Services& services, Call) {
         return Stored{context.stats(), context.core().inspect().status()};
     };
     const auto stored = co_await ask(services.queries, std::move(query));
-    const auto& figures = stored.figures;
-    const bool checkpointed = figures.zxid_checkpointed != Zxid{} && figures.checkpoint_at != 0;
-    const auto age_ms =
-        std::max<std::int64_t>(static_cast<std::int64_t>(server::wall_now()) - figures.checkpoint_at, 0);
+    const auto& stats = stored.stats;
+    const bool checkpointed = stats.zxid_checkpointed != Zxid{} && stats.checkpoint_at != 0;
+    const auto age_ms = std::max<std::int64_t>(static_cast<std::int64_t>(server::wall_now()) - stats.checkpoint_at, 0);
     json body;
     body["data_dir"] = services.config.data_dir.string();
     body["log_dir"] = services.config.log_dir.string();
-    body["log"] = {{"bytes", figures.log_bytes},
+    body["log"] = {{"bytes", stats.log_bytes},
                    {"segments", segment_count(services.config)},
-                   {"last_zxid", hex(figures.zxid_durable)}};
-    body["checkpoint"] = {{"bytes", figures.checkpoint_bytes},
-                          {"zxid", checkpointed ? json(hex(figures.zxid_checkpointed)) : json()},
+                   {"last_zxid", hex(stats.zxid_durable)}};
+    body["checkpoint"] = {{"bytes", stats.checkpoint_bytes},
+                          {"zxid", checkpointed ? json(hex(stats.zxid_checkpointed)) : json()},
                           {"age_ms", checkpointed ? json(age_ms) : json()}};
-    body["syncs"] = {{"count", figures.syncs},
-                     {"avg_us", figures.syncs == 0 ? 0 : figures.sync_us_sum / figures.syncs},
-                     {"max_us", figures.sync_us_max}};
+    body["syncs"] = {{"count", stats.syncs},
+                     {"avg_us", stats.syncs == 0 ? 0 : stats.sync_us_sum / stats.syncs},
+                     {"max_us", stats.sync_us_max}};
     body["disk"] = disk_of(services.config);
     body["memory"] = {{"resident_bytes", server::resident_bytes()},
                       {"approximate_data_bytes", stored.status.approximate_bytes}};

@@ -56,6 +56,6 @@ using CommandAnswer = boost::asio::awaitable<CommandResult>;
 /// "host:port", with brackets around an IPv6 address.
 [[nodiscard]] std::string host_and_port(const std::string& host, std::uint16_t port);
 /// The fields of server_stats.
-[[nodiscard]] CommandJson server_stats_json(const core::Status& status, const server::ServerStats& figures);
+[[nodiscard]] CommandJson server_stats_json(const core::Status& status, const server::ServerStats& stats);
 
 }  // namespace zabd::admin

@@ -46,7 +46,7 @@ CommandJson connection_json(const core::ConnectionStatus& connection, bool brief
 
 struct Connected {
     core::Status status;
-    server::ServerStats figures;
+    server::ServerStats stats;
     std::optional<std::vector<core::ConnectionStatus>> connections;  // nullopt: too many
 };
 
@@ -123,7 +123,7 @@ CommandAnswer connections_command(Services& services) {
 CommandAnswer stats_command(Services& services) {
     const auto clients = co_await clients_of(services);
     if (!clients.connections) co_return too_many("connections", "/api/v1/connections");
-    CommandResult result{.fields = server_stats_json(clients.status, clients.figures)};
+    CommandResult result{.fields = server_stats_json(clients.status, clients.stats)};
     add_connections(result.fields, *clients.connections, true);
     co_return result;
 }

@@ -29,10 +29,10 @@ std::string client_address(const server::Config& config, ServerId id) {
     return client ? host_and_port(client->host, client->port) : std::string();
 }
 
-CommandJson monitor_json(const core::Status& status, const server::ServerStats& figures) {
+CommandJson monitor_json(const core::Status& status, const server::ServerStats& stats) {
     CommandJson fields;
-    for (const auto& figure : server::metrics_of(status, figures).flat())
-        std::visit([&](const auto& value) { fields[figure.name] = value; }, figure.value);
+    for (const auto& metric : server::metrics_of(status, stats).flat())
+        std::visit([&](const auto& value) { fields[metric.name] = value; }, metric.value);
     return fields;
 }
 
@@ -78,27 +78,27 @@ std::string host_and_port(const std::string& host, std::uint16_t port) {
     return host.find(':') == std::string::npos ? fmt::format("{}:{}", host, port) : fmt::format("[{}]:{}", host, port);
 }
 
-CommandJson server_stats_json(const core::Status& status, const server::ServerStats& figures) {
-    const auto monitor = monitor_json(status, figures);
+CommandJson server_stats_json(const core::Status& status, const server::ServerStats& stats) {
+    const auto monitor = monitor_json(status, stats);
     const auto replies = sizes(monitor, "client_response");
-    CommandJson stats;
+    CommandJson server_stats;
     for (const auto* name : {"packets_sent", "packets_received", "server_state", "outstanding_requests", "avg_latency",
                              "max_latency", "min_latency", "uptime", "auth_failed_count"})
-        stats[name] = monitor.at(name);
-    stats["fsync_threshold_exceed_count"] = monitor.at("zabd_log_slow_syncs");
-    stats["data_dir_size"] = monitor.at("zabd_checkpoint_bytes");
-    stats["log_dir_size"] = monitor.at("zabd_log_bytes");
-    stats["num_alive_client_connections"] = monitor.at("num_alive_connections");
-    stats["non_mtlsremote_conn_count"] = monitor.at("non_mtls_remote_conn_count");
-    stats["non_mtlslocal_conn_count"] = monitor.at("non_mtls_local_conn_count");
-    stats["client_response_stats"] = replies;
-    stats["provider_null"] = !answering(status);
-    stats["last_processed_zxid"] = status.zxid_applied.value;
+        server_stats[name] = monitor.at(name);
+    server_stats["fsync_threshold_exceed_count"] = monitor.at("zabd_log_slow_syncs");
+    server_stats["data_dir_size"] = monitor.at("zabd_checkpoint_bytes");
+    server_stats["log_dir_size"] = monitor.at("zabd_log_bytes");
+    server_stats["num_alive_client_connections"] = monitor.at("num_alive_connections");
+    server_stats["non_mtlsremote_conn_count"] = monitor.at("non_mtls_remote_conn_count");
+    server_stats["non_mtlslocal_conn_count"] = monitor.at("non_mtls_local_conn_count");
+    server_stats["client_response_stats"] = replies;
+    server_stats["provider_null"] = !answering(status);
+    server_stats["last_processed_zxid"] = status.zxid_applied.value;
 
     CommandJson fields;
     fields["version"] = monitor.at("version");
     fields["read_only"] = status.state == core::ServerState::kReadOnly;
-    fields["server_stats"] = std::move(stats);
+    fields["server_stats"] = std::move(server_stats);
     fields["client_response"] = replies;
     if (status.state == core::ServerState::kLeading) fields["proposal_stats"] = sizes(monitor, "proposal");
     fields["node_count"] = monitor.at("znode_count");
@@ -108,21 +108,21 @@ CommandJson server_stats_json(const core::Status& status, const server::ServerSt
 CommandAnswer monitor_command(Services& services) {
     const auto state = co_await state_of(services.queries);
     CommandResult result;
-    result.fields = monitor_json(state.status, state.figures);
+    result.fields = monitor_json(state.status, state.stats);
     co_return result;
 }
 
 CommandAnswer server_stats_command(Services& services) {
     const auto state = co_await state_of(services.queries);
     if (!answering(state.status)) co_return not_serving();
-    co_return CommandResult{.fields = server_stats_json(state.status, state.figures)};
+    co_return CommandResult{.fields = server_stats_json(state.status, state.stats)};
 }
 
 CommandAnswer dirs_command(Services& services) {
     const auto state = co_await state_of(services.queries);
     CommandResult result;
-    result.fields["datadir_size"] = state.figures.checkpoint_bytes;
-    result.fields["logdir_size"] = state.figures.log_bytes;
+    result.fields["datadir_size"] = state.stats.checkpoint_bytes;
+    result.fields["logdir_size"] = state.stats.log_bytes;
     co_return result;
 }
 
@@ -154,11 +154,11 @@ CommandAnswer is_read_only_command(Services& services) {
 /// The zxid has ZooKeeper's format: hexadecimal without 0x, all ones if there is no snapshot.
 CommandAnswer last_snapshot_command(Services& services) {
     const auto state = co_await state_of(services.queries);
-    const bool exists = state.figures.checkpoint_at != 0;
-    const auto zxid = exists ? state.figures.zxid_checkpointed : kZxidUnknown;
+    const bool exists = state.stats.checkpoint_at != 0;
+    const auto zxid = exists ? state.stats.zxid_checkpointed : kZxidUnknown;
     CommandResult result;
     result.fields["zxid"] = fmt::format("{:x}", zxid.value);
-    result.fields["timestamp"] = exists ? state.figures.checkpoint_at / 1000 : -1;
+    result.fields["timestamp"] = exists ? state.stats.checkpoint_at / 1000 : -1;
     co_return result;
 }
 

@@ -33,17 +33,17 @@ server::Distribution histogram_of(const StageCounts& counts) {
 }
 
 server::ScrapeStats scrape_stats(const Services& services, core::NamespaceLoads namespaces) {
-    server::ScrapeStats figures;
+    server::ScrapeStats stats;
     for (std::size_t stage = 0; stage < kStages.size(); ++stage)
-        figures.stages.emplace_back(kStages[stage], histogram_of(services.stages.counts(stage)));
-    figures.namespaces = std::move(namespaces);
-    figures.audit_records = services.audit.written_count();
-    figures.audit_records_dropped = services.audit.dropped_count();
+        stats.stages.emplace_back(kStages[stage], histogram_of(services.stages.counts(stage)));
+    stats.namespaces = std::move(namespaces);
+    stats.audit_records = services.audit.written_count();
+    stats.audit_records_dropped = services.audit.dropped_count();
     std::error_code error;
-    if (const auto space = std::filesystem::space(services.config.log_dir, error); !error) figures.log_disk = space;
-    figures.cpu_seconds = static_cast<double>(std::clock()) / CLOCKS_PER_SEC;
-    figures.resident_bytes = server::resident_bytes();
-    return figures;
+    if (const auto space = std::filesystem::space(services.config.log_dir, error); !error) stats.log_disk = space;
+    stats.cpu_seconds = static_cast<double>(std::clock()) / CLOCKS_PER_SEC;
+    stats.resident_bytes = server::resident_bytes();
+    return stats;
 }
 
 prometheus::MetricType prometheus_type(server::Metric::Type type) {
@@ -97,7 +97,7 @@ asio::awaitable<http::Response> metrics_reply(Services& services) {
     scrape.health = co_await ask(services.queries, health);
     http::Response response;
     response.content_type = "text/plain; version=0.0.4; charset=utf-8";
-    response.body = prometheus_text(server::metrics_of(state.status, state.figures, &scrape));
+    response.body = prometheus_text(server::metrics_of(state.status, state.stats, &scrape));
     co_return response;
 }
 

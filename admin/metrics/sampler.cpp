@@ -37,7 +37,7 @@ Reading read(const server::QueryContext& context) {
     return {.taken = steady_clock::now(),
             .at = server::wall_now(),
             .status = context.core().inspect().status(),
-            .figures = context.stats(),
+            .stats = context.stats(),
             .loads = context.core().inspect().client_loads()};
 }
 
@@ -52,7 +52,7 @@ Sample sample_of(const Reading& before, const Reading& now) {
         return static_cast<double>(increase(from, to)) / seconds;
     };
     const auto delay = [](const core::Traffic& traffic) { return Delay{traffic.requests, traffic.latency_ms_sum}; };
-    const auto sync = [](const server::ServerStats& figures) { return Delay{figures.syncs, figures.sync_us_sum}; };
+    const auto sync = [](const server::ServerStats& stats) { return Delay{stats.syncs, stats.sync_us_sum}; };
     Sample sample;
     sample.at = now.at;
     sample.state = is.state;
@@ -61,12 +61,12 @@ Sample sample_of(const Reading& before, const Reading& now) {
     sample.epoch = is.epoch;
     sample.zxid = is.zxid_applied;
     sample.ops = rate(was.traffic.requests, is.traffic.requests);
-    sample.sync_rate = rate(before.figures.syncs, now.figures.syncs);
+    sample.sync_rate = rate(before.stats.syncs, now.stats.syncs);
     // In a new epoch the counter starts again at 0, so its value is the number of transactions applied in that epoch.
     sample.zxid_rate = rate(was.zxid_applied.counter(), is.zxid_applied.counter());
     set_delays(delay(was.traffic), delay(is.traffic), is.latency_ms_max_recent, sample.latency_avg_ms,
                sample.latency_max_ms);
-    set_delays(sync(before.figures), sync(now.figures), now.figures.sync_us_max_recent, sample.sync_avg_us,
+    set_delays(sync(before.stats), sync(now.stats), now.stats.sync_us_max_recent, sample.sync_avg_us,
                sample.sync_max_us);
     sample.outstanding = is.outstanding;
     sample.connections = is.connected_sessions;

@@ -50,7 +50,7 @@ struct Reading {
     std::chrono::steady_clock::time_point taken{};
     WallTime at{};
     core::Status status;
-    server::ServerStats figures;
+    server::ServerStats stats;
     std::array<core::PeriodLoads, 2> loads{};
 };
 [[nodiscard]] Sample sample_of(const Reading& before, const Reading& now);

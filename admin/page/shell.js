@@ -91,7 +91,7 @@ export class Shell {
             this.foot,
         );
         this.#serve({});
-        live.on('server', (figures) => this.#serve(figures));
+        live.on('server', (metrics) => this.#serve(metrics));
     }
 
     mark(view) {
@@ -134,9 +134,9 @@ export class Shell {
         );
     }
 
-    #serve(figures) {
-        if (figures.ops_per_s !== undefined) {
-            this.operations.push(figures.ops_per_s);
+    #serve(metrics) {
+        if (metrics.ops_per_s !== undefined) {
+            this.operations.push(metrics.ops_per_s);
             if (this.operations.length > SPARK_POINTS) this.operations.shift();
             const top = Math.max(1, ...this.operations);
             const at = (value, i) =>
@@ -147,17 +147,17 @@ export class Shell {
             h('span.fact', { title }, h('span.fact-name', name), h('span.fact-value', value));
         this.server.replaceChildren(
             h('strong.host', breakable(location.host)),
-            roleBadge(figures.role),
-            fact('zxid', figures.zxid ?? '–', 'The last transaction applied by this server'),
+            roleBadge(metrics.role),
+            fact('zxid', metrics.zxid ?? '–', 'The last transaction applied by this server'),
             h(
                 'span.fact',
                 { title: 'Operations per second during the last minute' },
                 h('span.fact-name', 'ops/s'),
                 svg('svg', { viewBox: '0 0 60 16', class: 'spark-box', 'aria-hidden': 'true' }, this.spark),
-                h('span.fact-value', figure(figures.ops_per_s)),
+                h('span.fact-value', figure(metrics.ops_per_s)),
             ),
-            fact('latency', latency(figures.latency_avg_ms), 'Average of the last second'),
-            fact('queued', count(figures.outstanding), 'Requests not yet answered'),
+            fact('latency', latency(metrics.latency_avg_ms), 'Average of the last second'),
+            fact('queued', count(metrics.outstanding), 'Requests not yet answered'),
         );
     }
 }
