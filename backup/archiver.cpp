@@ -65,24 +65,24 @@ void Archiver::find_undelivered() {
 }
 
 /// What a crash has left. If a clone is just writing one of them, it tries again.
-void Archiver::remove_unfinished(const Present& present) {
+void Archiver::remove_unfinished(const SourceState& present) {
     const auto base = unfinished_prefix(present.header(Kind::kBase, {}));
     const auto log = unfinished_prefix(present.header(Kind::kLog, {}));
     for (const auto& name : files_.list(options_.directory).value_or(std::vector<std::string>()))
         if (name.starts_with(base) || name.starts_with(log)) (void)files_.remove(options_.directory / name);
 }
 
-Result<void> Archiver::archive_log(Instant now) { return conclude(write_due_log(now), now); }
+Result<void> Archiver::archive_log(Instant now) { return finish_step(write_due_log(now), now); }
 
 Result<void> Archiver::continue_base(Instant now, Pace pace) {
     ZABD_ASSERT(base_due_);
     auto outcome = write_base_piece(now, pace);
     if (!outcome) base_.reset();
-    return conclude(std::move(outcome), now);
+    return finish_step(std::move(outcome), now);
 }
 
 /// After each call: removes old files if that is due, and tells the server how much of its log is needed.
-Result<void> Archiver::conclude(Result<void> outcome, Instant now) {
+Result<void> Archiver::finish_step(Result<void> outcome, Instant now) {
     const bool full = !outcome && outcome.error().code == ErrorKind::kNoSpace;
     if (own_ && options_.keeps_files && (full || (outcome && retention_due_))) {
         auto removed = retention_.apply(files_, options_.directory, *own_, position_.value_or(Position{}).file, now);
@@ -134,7 +134,7 @@ Result<void> Archiver::write_base_piece(Instant now, Pace pace) {
         if (position_ && position_->point() != header.to)
             if (auto written = write_log(header, now); !written) return written;
     }
-    if (pace == Pace::kHurried) base_->stream.hurry();
+    if (pace == Pace::kUnthrottled) base_->stream.disable_throttling();
     const auto more = write_piece(*base_);
     if (!more) return std::unexpected(more.error());
     if (*more) return {};
@@ -142,19 +142,19 @@ Result<void> Archiver::write_base_piece(Instant now, Pace pace) {
     return deliver(now);
 }
 
-bool Archiver::continues_position(const Present& present) const {
+bool Archiver::continues_position(const SourceState& present) const {
     const auto& [last, digest, base_time_ms, destination, history, timelines] = *position_;
     const auto& lineage = present.lineage;
     const bool may_be_same = history == lineage.id || history == HistoryId::kNone || lineage.id == HistoryId::kNone;
     return last.server == present.server && may_be_same && last.zxid >= lineage.first;
 }
 
-bool Archiver::includes_position(const Present& present) const {
+bool Archiver::includes_position(const SourceState& present) const {
     return zab::includes(committed_branch(present.timelines, present.point.zxid),
                          committed_branch(position_->timelines, position_->file.zxid));
 }
 
-Result<void> Archiver::check_position(const Present& present) {
+Result<void> Archiver::check_position(const SourceState& present) {
     if (!position_) return {};
     const auto last = position_->file;
     if (!continues_position(present)) {

@@ -39,7 +39,7 @@ public:
     /// As of the last archive_log(), and until the base is delivered.
     [[nodiscard]] bool base_is_due() const { return base_due_; }
     /// Begins that base, writes its next piece, or finishes it.
-    enum class Pace : std::uint8_t { kUsual, kHurried };
+    enum class Pace : std::uint8_t { kThrottled, kUnthrottled };
     Result<void> continue_base(Instant now, Pace pace);
 
     struct Position {
@@ -69,13 +69,13 @@ private:
     };
 
     void find_undelivered();
-    void remove_unfinished(const Present& present);
+    void remove_unfinished(const SourceState& present);
     Result<void> write_due_log(Instant now);
     Result<void> write_base_piece(Instant now, Pace pace);
-    Result<void> conclude(Result<void> outcome, Instant now);
-    [[nodiscard]] bool continues_position(const Present& present) const;
-    [[nodiscard]] bool includes_position(const Present& present) const;
-    Result<void> check_position(const Present& present);
+    Result<void> finish_step(Result<void> outcome, Instant now);
+    [[nodiscard]] bool continues_position(const SourceState& present) const;
+    [[nodiscard]] bool includes_position(const SourceState& present) const;
+    Result<void> check_position(const SourceState& present);
     Result<void> write_log(Header header, Instant now);
     /// False: the file is complete, and waits for its delivery.
     Result<bool> write_piece(Writing& writing);
@@ -90,7 +90,7 @@ private:
     std::optional<Position> position_;
     Zxid zxid_saved_;  // of the position on the disk, from which a restart goes on
     std::optional<Header> undelivered_;
-    std::optional<Present> own_;  // when the server last served
+    std::optional<SourceState> own_;  // when the server last served
     std::optional<Writing> base_;
     std::optional<Instant> base_at_;  // when the last one was delivered
     Instant log_at_;

@@ -1,6 +1,6 @@
 #include "backup/catalog.hpp"
 
-#include "backup/moment.hpp"
+#include "backup/recovery_target.hpp"
 #include "base/text.hpp"
 #include "zab/branches.hpp"
 
@@ -15,30 +15,30 @@ namespace {
 constexpr Epoch kUnnamedEpochs = 1000;
 
 /// Below 2^32, where hardly a drawn id is.
-HistoryId id_or_made_up(const Lineage& lineage, Zxid zxid) {
+HistoryId id_or_synthetic(const Lineage& lineage, Zxid zxid) {
     if (lineage.id != HistoryId::kNone) return lineage.id;
     return HistoryId{std::int64_t{zxid.epoch()} / kUnnamedEpochs * kUnnamedEpochs + 1};
 }
 
-bool is_made_up(HistoryId id) { return static_cast<std::uint64_t>(id) <= UINT32_MAX; }
+bool is_synthetic(HistoryId id) { return static_cast<std::uint64_t>(id) <= UINT32_MAX; }
 
 }  // namespace
 
-HistoryId HistoryFiles::real_id() const { return is_made_up(lineage.id) ? HistoryId::kNone : id(); }
+HistoryId HistoryFiles::real_id() const { return is_synthetic(lineage.id) ? HistoryId::kNone : id(); }
 
 std::string HistoryFiles::text() const {
     auto text = "history=" + history_text(id());
     if (forked()) text += " (a branch of history=" + history_text(lineage.id) + ")";
-    if (is_made_up(lineage.id)) text += " (its files have no id)";
+    if (is_synthetic(lineage.id)) text += " (its files have no id)";
     if (!lineage.restored()) return text;
     const auto parent = lineage.parent == HistoryId::kNone ? "" : " from history=" + history_text(lineage.parent);
     return fmt::format("{} (restored{} at zxid={})", text, parent, hex(lineage.branched_at));
 }
 
 /// Assigns each file to a history.
-class Catalog::Sorting {
+class Catalog::Classifier {
 public:
-    explicit Sorting(Catalog& catalog) : catalog_(catalog) {}
+    explicit Classifier(Catalog& catalog) : catalog_(catalog) {}
 
     void run() {
         std::map<std::pair<std::int32_t, Epoch>, std::vector<Name>> groups;
@@ -59,7 +59,7 @@ private:
         const auto reader = catalog_.reader(name);
         if (!reader) return HistoryId::kNone;
         const auto& header = reader->header();
-        const auto id = id_or_made_up(header.lineage, name.zxid);
+        const auto id = id_or_synthetic(header.lineage, name.zxid);
         if (auto& lineage = lineages_[id]; !lineage.restored()) lineage = header.lineage;
         if (name.kind == Kind::kLog) continuations_.emplace_back(name, header.from);
         return ids_[name] = id;
@@ -81,16 +81,16 @@ private:
 
     /// They go with the file before, so that their states are missed.
     void sort_unreadable() {
-        auto id = ids_.empty() ? id_or_made_up({}, {}) : ids_.begin()->second;
+        auto id = ids_.empty() ? id_or_synthetic({}, {}) : ids_.begin()->second;
         for (const auto& name : catalog_.paths_ | std::views::keys) id = ids_.try_emplace(name, id).first->second;
     }
 
     void join(const Name& log, const Point& from) {
         for (const auto kind : {Kind::kBase, Kind::kLog}) {
             const auto before = ids_.find(Name::of(from, log.server, kind));
-            if (before == ids_.end() || !(is_made_up(before->second) || is_made_up(ids_.at(log)))) continue;
+            if (before == ids_.end() || !(is_synthetic(before->second) || is_synthetic(ids_.at(log)))) continue;
             auto earlier = joined(before->second), later = joined(ids_.at(log));
-            if (is_made_up(later)) std::swap(earlier, later);
+            if (is_synthetic(later)) std::swap(earlier, later);
             if (earlier != later) joined_[earlier] = later;
         }
     }
@@ -101,10 +101,10 @@ private:
         for (const auto& [name, id] : ids_) last_names[joined(id)] = name;
         for (const auto& [id, last] : last_names) {
             const auto next = ids_.upper_bound(last);
-            if (!is_made_up(id) || last.kind != Kind::kBase || next == ids_.end()) continue;
+            if (!is_synthetic(id) || last.kind != Kind::kBase || next == ids_.end()) continue;
             const auto later = joined(next->second);
-            const bool goes_on = next->first.time_ms > last.time_ms && id_or_made_up({}, next->first.zxid) == id;
-            if (goes_on && !is_made_up(later) && !lineages_[later].restored()) joined_[id] = later;
+            const bool continues = next->first.time_ms > last.time_ms && id_or_synthetic({}, next->first.zxid) == id;
+            if (continues && !is_synthetic(later) && !lineages_[later].restored()) joined_[id] = later;
         }
     }
 
@@ -149,7 +149,7 @@ Result<Catalog> Catalog::open(storage::FileSystem& files, const std::filesystem:
         return failure(
             ErrorKind::kBadConfig,
             place.string() + ": has no file of a backup or an archive. If a backup was renamed, give the file itself");
-    Sorting(catalog).run();
+    Classifier(catalog).run();
     return catalog;
 }
 
@@ -231,7 +231,7 @@ const HistoryFiles* Catalog::find(HistoryId id) const {
 const HistoryFiles* Catalog::parent_of(const HistoryFiles& child) const {
     const auto& lineage = child.lineage;
     if (!lineage.restored()) return nullptr;
-    const auto id = id_or_made_up({.id = lineage.parent}, lineage.branched_at);
+    const auto id = id_or_synthetic({.id = lineage.parent}, lineage.branched_at);
     const auto* parent = find(id);
     if (const auto branches = branches_of(id); branches.size() > 1) {  // any will do, if they forked later
         const auto& names = branches.front()->names;
@@ -243,7 +243,7 @@ const HistoryFiles* Catalog::parent_of(const HistoryFiles& child) const {
 }
 
 std::optional<HistoryFiles> Catalog::files_of(const Lineage& lineage, const Branch& own) const {
-    const auto id = id_or_made_up(lineage, own.last);
+    const auto id = id_or_synthetic(lineage, own.last);
     // The server may be on a branch that has no file yet.
     const bool forked = std::ranges::any_of(headers_read(id), [&](const auto& file) {
         return zab::compare(own, committed_branch(file.second, file.first.zxid)) == zab::Relation::kForked;

@@ -74,7 +74,7 @@ public:
     [[nodiscard]] bool has_seen_fork() const;
 
 private:
-    class Sorting;
+    class Classifier;
     Catalog(storage::FileSystem& files, std::filesystem::path place, CatalogOptions options)
         : files_(&files), place_(std::move(place)), options_(options) {}
 

@@ -20,7 +20,7 @@ public:
 
     [[nodiscard]] const Header& header() const { return header_; }
     /// From now on a base is not paced either.
-    void hurry() { paced_ = false; }
+    void disable_throttling() { paced_ = false; }
     /// Empty after the end.
     Result<std::string> next();
 

@@ -1,6 +1,6 @@
 #include "backup/format.hpp"
 
-#include "backup/moment.hpp"
+#include "backup/recovery_target.hpp"
 #include "base/number.hpp"
 #include "storage/disk/crc32c.hpp"
 #include "wire/jute.hpp"

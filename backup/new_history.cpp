@@ -1,6 +1,6 @@
 #include "backup/new_history.hpp"
 
-#include "backup/moment.hpp"
+#include "backup/recovery_target.hpp"
 
 #include <fmt/format.h>
 
@@ -19,10 +19,10 @@ HistoryId id_for(std::uint64_t ensemble, std::uint64_t random) {
 
 /// The epoch of the state itself, which must not depend on the moment of the command. A whole step would take a history
 /// that was restored a short while ago above the floor, and the next restore of an older backup would be below it.
-Epoch epoch_of_state(const core::ImportedState& state, const HistoryWishes& wishes) {
+Epoch epoch_of_state(const core::ImportedState& state, const NewHistoryOptions& options) {
     constexpr Epoch kFloorsFrom = 100'000'000;  // no ensemble has had so many elections
-    const auto known = std::max(state.zxid().epoch(), wishes.epoch_replaced);
-    if (known < kFloorsFrom || known >= kNewEpochMax || wishes.replaced_differs) return raised_epoch(known);
+    const auto known = std::max(state.zxid().epoch(), options.epoch_replaced);
+    if (known < kFloorsFrom || known >= kNewEpochMax || options.replaced_differs) return raised_epoch(known);
     std::int64_t written_ms = 0;
     const auto& tree = state.state().tree;
     tree.for_each_in_subtree(*tree.find("/"),
@@ -31,10 +31,10 @@ Epoch epoch_of_state(const core::ImportedState& state, const HistoryWishes& wish
 }
 
 /// Also rises with the clock if the state is of a history that was restored a moment ago, and so is above the floor.
-Epoch epoch_above_all(Epoch state_epoch, const HistoryWishes& wishes) {
-    const auto floor = epoch_floor(wishes.now), then = epoch_floor(wishes.state_time);
+Epoch epoch_above_all(Epoch state_epoch, const NewHistoryOptions& options) {
+    const auto floor = epoch_floor(options.now), then = epoch_floor(options.state_time);
     const auto age = then != 0 && floor > then ? floor - then : 0;
-    return std::max({floor, state_epoch + age, std::min(wishes.epoch_known, kNewEpochMax) + 1});
+    return std::max({floor, state_epoch + age, std::min(options.epoch_known, kNewEpochMax) + 1});
 }
 
 }  // namespace
@@ -51,34 +51,35 @@ std::uint64_t ensemble_of(const core::ImportedState& state, Epoch epoch) {
     return ((state.zxid().value * kOdd + state.state().tree.digest()) * kOdd + epoch) * kOdd;
 }
 
-HistoryWishes wishes_now() {
+NewHistoryOptions default_history_options() {
     std::random_device device;
     return {.now = wall_clock(), .random = std::uniform_int_distribution<std::uint64_t>()(device)};
 }
 
-Result<NewHistory> NewHistory::begin(core::ImportedState& state, const HistoryWishes& wishes) {
+Result<NewHistory> NewHistory::begin(core::ImportedState& state, const NewHistoryOptions& options) {
     const auto former = state.zxid();
-    const auto raised = epoch_of_state(state, wishes);
-    const auto usual = epoch_above_all(raised, wishes);
-    const auto wanted = wishes.epoch.value_or(usual);
+    const auto raised = epoch_of_state(state, options);
+    const auto usual = epoch_above_all(raised, options);
+    const auto wanted = options.epoch.value_or(usual);
     if (wanted <= former.epoch() || wanted > kNewEpochMax) {
         return failure(ErrorKind::kBadConfig, fmt::format("the new epoch is {}, but must be above {} and at most {}",
                                                           wanted, former.epoch(), kNewEpochMax));
     }
     const auto first = Zxid::of(std::min(wanted, raised), 1);
     const auto ensemble = ensemble_of(state, first.epoch());
-    if (wishes.id && id_for(ensemble, static_cast<std::uint64_t>(*wishes.id) >> kCheckBits) != wishes.id) {
+    if (options.id && id_for(ensemble, static_cast<std::uint64_t>(*options.id) >> kCheckBits) != options.id) {
         return failure(ErrorKind::kBadConfig,
-                       "the id " + history_text(*wishes.id) +
+                       "the id " + history_text(*options.id) +
                            " is of another state: give all options that the first restore printed");
     }
     NewHistory history(state);
     // The floor counts even with the first member's epoch: the same command may be typed again for a second attempt.
-    history.marks_ = {.accepted_epoch = std::clamp(usual, wanted, kNewEpochMax),
-                      .current_epoch = first.epoch(),
-                      .ensemble = ensemble,
-                      .lineage = {wishes.id.value_or(id_for(ensemble, wishes.random)), wishes.parent, former, first}};
-    history.epoch_ = wishes.id && wishes.epoch >= raised ? wanted : history.marks_.accepted_epoch;
+    history.marks_ = {
+        .accepted_epoch = std::clamp(usual, wanted, kNewEpochMax),
+        .current_epoch = first.epoch(),
+        .ensemble = ensemble,
+        .lineage = {options.id.value_or(id_for(ensemble, options.random)), options.parent, former, first}};
+    history.epoch_ = options.id && options.epoch >= raised ? wanted : history.marks_.accepted_epoch;
     history.sessions_ended_ = state.sessions().size();
     history.ephemerals_deleted_ = state.begin_timeline(first);
     return history;

@@ -30,7 +30,7 @@ inline constexpr Epoch kNewEpochMax = 0x7f000000;  // leaves room for elections 
 /// The number of the ensemble that begins with this state in this epoch.
 [[nodiscard]] std::uint64_t ensemble_of(const core::ImportedState& state, Epoch epoch);
 
-struct HistoryWishes {
+struct NewHistoryOptions {
     HistoryId parent = HistoryId::kNone;
     Epoch epoch_replaced = 0;       // the highest one of the directories that get the state
     bool replaced_differs = false;  // a little, among members that must come to the same history each by itself
@@ -43,13 +43,13 @@ struct HistoryWishes {
     std::optional<HistoryId> id{};
 };
 /// With the time and a random number.
-[[nodiscard]] HistoryWishes wishes_now();
+[[nodiscard]] NewHistoryOptions default_history_options();
 
 class NewHistory {
 public:
     /// Changes `state`, which must outlive the object. ErrorKind::kBadConfig: the epoch is out of range, or the id is
     /// that of another state.
-    static Result<NewHistory> begin(core::ImportedState& state, const HistoryWishes& wishes);
+    static Result<NewHistory> begin(core::ImportedState& state, const NewHistoryOptions& options);
 
     /// Once for each member.
     Result<void> write(storage::NewDirectory& target) const;

@@ -21,7 +21,7 @@ Result<void> Replay::read(const Catalog& catalog, const Name& name, Zxid up_to) 
         return ended_ ? Result<void>() : apply(transaction);
     };
     auto read = name.kind == Kind::kBase ? read_base(*reader) : reader->read({.on_transaction = on_transaction});
-    if (!read || !whole_ || zxid_seen_ != name.zxid) return read;
+    if (!read || !unfiltered_ || zxid_seen_ != name.zxid) return read;
 
     const auto digest = state_->state().tree.digest();
     const auto expected = static_cast<std::uint64_t>(header_.to.digest);
@@ -30,42 +30,42 @@ Result<void> Replay::read(const Catalog& catalog, const Name& name, Zxid up_to) 
                                                     catalog.files().at(name).string(), digest, expected));
 }
 
-Result<void> Replay::read_to(const Line& line, Zxid target) {
-    const auto* const history = line.history_of(target);
-    if (history == nullptr) return std::unexpected(line.not_covered({.zxid = target}));
+Result<void> Replay::read_to(const HistoryChain& chain, Zxid target) {
+    const auto* const history = chain.history_of(target);
+    if (history == nullptr) return std::unexpected(chain.not_covered({.zxid = target}));
     for (const auto& base : history->names | std::views::reverse) {
         if (base.kind != Kind::kBase || base.zxid > target) continue;
-        auto loaded = read(line.catalog(), base);
+        auto loaded = read(chain.catalog(), base);
         if (!loaded && loaded.error().code != ErrorKind::kCorrupt && loaded.error().code != ErrorKind::kIo)
             return loaded;
         if (!loaded) {
-            passed_over_.push_back(std::move(loaded.error()));
+            skipped_bases_.push_back(std::move(loaded.error()));
             continue;
         }
-        auto followed = read_logs(line, target);
+        auto followed = read_logs(chain, target);
         if (!followed && followed.error().code == ErrorKind::kCorrupt && zxid_seen_ < target)
             followed.error().where += ". The last state that can be had is zxid=" + hex(zxid_seen_);
         if (!followed || zxid_seen_ == target || ended_) return followed;
-        if (passed_over_.empty()) return std::unexpected(line.why_not_reached(zxid_seen_, target));
+        if (skipped_bases_.empty()) return std::unexpected(chain.why_not_reached(zxid_seen_, target));
         return failure(ErrorKind::kCorrupt,
-                       passed_over_.front().where + ". Without it, the last state is zxid=" + hex(zxid_seen_));
+                       skipped_bases_.front().where + ". Without it, the last state is zxid=" + hex(zxid_seen_));
     }
-    return std::unexpected(passed_over_.empty() ? line.not_covered({.zxid = target}) : passed_over_.front());
+    return std::unexpected(skipped_bases_.empty() ? chain.not_covered({.zxid = target}) : skipped_bases_.front());
 }
 
-Result<void> Replay::read_on(const Line& line) { return read_logs(line, kZxidUnknown); }
+Result<void> Replay::read_to_end(const HistoryChain& chain) { return read_logs(chain, kZxidUnknown); }
 
-Result<void> Replay::read_logs(const Line& line, Zxid target) {
+Result<void> Replay::read_logs(const HistoryChain& chain, Zxid target) {
     ended_ = false;
-    return line.follow(
+    return chain.follow(
         {.zxid = [this] { return zxid_seen_; },
          .done = [&] { return zxid_seen_ >= target || ended_; },
-         .read = [&](const Name& log, Zxid branch) { return read(line.catalog(), log, std::min(branch, target)); }});
+         .read = [&](const Name& log, Zxid branch) { return read(chain.catalog(), log, std::min(branch, target)); }});
 }
 
 Result<void> Replay::read_base(FileReader& reader) {
     state_ = std::make_unique<core::ImportedState>();
-    whole_ = !filter_.node;
+    unfiltered_ = !filter_.node;
     zxid_seen_ = header_.to.zxid;
     time_ms_ = header_.to.time_ms;
     const auto expect = [this](bool fits) -> Result<void> {
@@ -95,7 +95,7 @@ Result<void> Replay::apply(const Transaction& transaction) {
     if (!wanted) return std::unexpected(wanted.error());
     zxid_seen_ = transaction.header.zxid;
     time_ms_ = transaction.header.time_ms;
-    whole_ = whole_ && *wanted;
+    unfiltered_ = unfiltered_ && *wanted;
     return *wanted ? replay(transaction) : Result<void>();
 }
 

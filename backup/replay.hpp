@@ -6,7 +6,7 @@
 //           a wrong file gives a wrong digest and does not stop the process.
 #pragma once
 
-#include "backup/line.hpp"
+#include "backup/history_chain.hpp"
 #include "core/imported_state.hpp"
 
 #include <functional>
@@ -29,9 +29,9 @@ public:
     Result<void> read(const Catalog& catalog, const Name& name, Zxid up_to = kZxidUnknown);
     /// Reads the newest whole base that is not after `target`, and the logs from there to it. If no transaction has
     /// that zxid, the state is the last one before it.
-    Result<void> read_to(const Line& line, Zxid target);
+    Result<void> read_to(const HistoryChain& chain, Zxid target);
     /// Goes on as far as logs lead.
-    Result<void> read_on(const Line& line);
+    Result<void> read_to_end(const HistoryChain& chain);
     /// Ignores a transaction that it has seen.
     Result<void> apply(const Transaction& transaction);
 
@@ -40,13 +40,13 @@ public:
     [[nodiscard]] const Header& header() const { return header_; }   // of the last file
     [[nodiscard]] std::int64_t time_ms() const { return time_ms_; }  // of the last transaction, or of the base
     /// Why read_to() has passed over bases.
-    [[nodiscard]] const std::vector<Error>& passed_over() const { return passed_over_; }
+    [[nodiscard]] const std::vector<Error>& skipped_bases() const { return skipped_bases_; }
     [[nodiscard]] const core::ImportedState& state() const { return *state_; }
     [[nodiscard]] std::unique_ptr<core::ImportedState> release() { return std::move(state_); }
 
 private:
     Result<void> read_base(FileReader& reader);
-    Result<void> read_logs(const Line& line, Zxid target);
+    Result<void> read_logs(const HistoryChain& chain, Zxid target);
     Result<void> replay(const Transaction& transaction);
 
     Filter filter_;
@@ -54,9 +54,9 @@ private:
     Header header_;
     Zxid zxid_seen_;
     std::int64_t time_ms_ = 0;
-    bool whole_ = true;   // nothing was left out
-    bool ended_ = false;  // the last log has a transaction beyond its `up_to`
-    std::vector<Error> passed_over_;
+    bool unfiltered_ = true;  // nothing was left out
+    bool ended_ = false;      // the last log has a transaction beyond its `up_to`
+    std::vector<Error> skipped_bases_;
 };
 
 }  // namespace zabd::backup

@@ -38,15 +38,15 @@ Result<void> begin_directories(const RestoreOptions& options, NewDirectories& di
     return {};
 }
 
-Result<Zxid> zxid_of(const Target& target, const Line& line) {
-    if (target.time_ms) return zxid_at(*target.time_ms, &line, nullptr);
-    return target.zxid.value_or(line.names().back().zxid);
+Result<Zxid> zxid_of(const RecoveryTarget& target, const HistoryChain& chain) {
+    if (target.time_ms) return zxid_at(*target.time_ms, &chain, nullptr);
+    return target.zxid.value_or(chain.names().back().zxid);
 }
 
-std::string notes_of(const Replay& replay, const Line& line, const Target& target) {
+std::string notes_of(const Replay& replay, const HistoryChain& chain, const RecoveryTarget& target) {
     std::string notes;
-    for (const auto& error : replay.passed_over()) notes += "note: took an earlier base for " + error.where + "\n";
-    const auto& last = line.names().back();
+    for (const auto& error : replay.skipped_bases()) notes += "note: took an earlier base for " + error.where + "\n";
+    const auto& last = chain.names().back();
     if (target.time_ms > last.time_ms && replay.zxid_seen() == last.zxid)
         notes +=
             "note: the archive ends at " + time_text(last.time_ms) + ". Later writes, if there were any, are missing\n";
@@ -62,17 +62,17 @@ struct ArchivedState {
     bool id_has_served = false;
 };
 
-Result<ArchivedState> read_archived_state(const Line& line, const RestoreOptions& options) {
-    const auto target = zxid_of(options.target, line);
+Result<ArchivedState> read_archived_state(const HistoryChain& chain, const RestoreOptions& options) {
+    const auto target = zxid_of(options.target, chain);
     if (!target) return std::unexpected(target.error());
     Replay replay({});
-    if (auto read = replay.read_to(line, *target); !read) return std::unexpected(read.error());
-    auto notes = notes_of(replay, line, options.target);
+    if (auto read = replay.read_to(chain, *target); !read) return std::unexpected(read.error());
+    auto notes = notes_of(replay, chain, options.target);
     return ArchivedState{.replay = std::move(replay),
-                         .history = *line.history_of(*target),
+                         .history = *chain.history_of(*target),
                          .notes = std::move(notes),
-                         .epoch_highest = line.catalog().files().rbegin()->first.zxid.epoch(),
-                         .id_has_served = options.id && !line.catalog().branches_of(*options.id).empty()};
+                         .epoch_highest = chain.catalog().files().rbegin()->first.zxid.epoch(),
+                         .id_has_served = options.id && !chain.catalog().branches_of(*options.id).empty()};
 }
 
 std::string notes_of(const NewHistory& history, const ArchivedState& archived) {
@@ -97,34 +97,34 @@ Result<void> write_all(const NewHistory& history, const NewDirectories& director
 }
 
 Result<std::string> restore_into(NewDirectories& directories, const RestoreOptions& options) {
-    auto wishes = wishes_now();
+    auto history_options = default_history_options();
     const LiveArchive archive{storage::real_file_system(), options.from, {.awaits_copies = true}, options.history};
     std::optional<Result<void>> begun;
     auto archived = archive.read([&](const Catalog& catalog) -> Result<ArchivedState> {
-        const auto line = Line::choose(catalog, options.history, options.target);
-        if (!line) return std::unexpected(line.error());
+        const auto chain = HistoryChain::choose(catalog, options.history, options.target);
+        if (!chain) return std::unexpected(chain.error());
         if (!begun) begun = begin_directories(options, directories);
         if (!*begun) return std::unexpected(begun->error());
-        return read_archived_state(*line, options);
+        return read_archived_state(*chain, options);
     });
     if (!archived) return std::unexpected(archived.error());
 
     auto& replay = archived->replay;
     const auto zxid = replay.zxid_seen();
     const auto& parent = archived->history;
-    wishes.parent = parent.real_id();
-    wishes.epoch_known = archived->epoch_highest;
-    wishes.state_time = WallTime{replay.time_ms()};
-    wishes.epoch = options.epoch;
-    wishes.id = options.id;
+    history_options.parent = parent.real_id();
+    history_options.epoch_known = archived->epoch_highest;
+    history_options.state_time = WallTime{replay.time_ms()};
+    history_options.epoch = options.epoch;
+    history_options.id = options.id;
     const auto state = replay.release();
-    const auto history = NewHistory::begin(*state, wishes);
+    const auto history = NewHistory::begin(*state, history_options);
     if (!history) return std::unexpected(history.error());
     if (auto written = write_all(*history, directories); !written) return std::unexpected(written.error());
     history->await_floor();
 
-    auto report =
-        fmt::format("restored {} of {}\n{}\n", moment_text(zxid, replay.time_ms()), parent.text(), history->text());
+    auto report = fmt::format("restored {} of {}\n{}\n", recovery_point_text(zxid, replay.time_ms()), parent.text(),
+                              history->text());
     report += archived->notes + notes_of(*history, *archived);
     if (replay.header().members.empty()) return report;
     report += "if you start over, do not reuse the options below: each attempt needs an id of its own\n";

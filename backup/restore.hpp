@@ -4,7 +4,7 @@
 // Errors    ErrorKind::kBadConfig for a wrong place, moment or epoch; ErrorKind::kCorrupt; errors of the disk.
 #pragma once
 
-#include "backup/moment.hpp"
+#include "backup/recovery_target.hpp"
 #include "base/lineage.hpp"
 #include "base/result.hpp"
 
@@ -17,7 +17,7 @@ struct RestoreOptions {
     std::filesystem::path from;
     std::vector<std::filesystem::path> to;        // one for each member
     std::vector<std::filesystem::path> log_to{};  // none, or as many
-    Target target{};
+    RecoveryTarget target{};
     std::optional<HistoryId> history{};  // whose line to follow, if there is a choice
     std::optional<Epoch> epoch{};        // these two: of the new history (new_history.hpp)
     std::optional<HistoryId> id{};

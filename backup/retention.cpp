@@ -28,7 +28,7 @@ std::vector<std::pair<Millis, Name>> Retention::by_age(const std::vector<Name>& 
     return bases;
 }
 
-std::vector<Name> Retention::expired(const Catalog& catalog, const Present& own, const Name& newest,
+std::vector<Name> Retention::expired(const Catalog& catalog, const SourceState& own, const Name& newest,
                                      Instant now) const {
     auto history = catalog.files_of(own.lineage, committed_branch(own.timelines, own.point.zxid));
     if (!history) return {};
@@ -56,8 +56,8 @@ std::vector<Name> Retention::expired(const Catalog& catalog, const Present& own,
     return {};
 }
 
-Result<void> Retention::apply(storage::FileSystem& files, const std::filesystem::path& directory, const Present& own,
-                              const Name& newest, Instant now) {
+Result<void> Retention::apply(storage::FileSystem& files, const std::filesystem::path& directory,
+                              const SourceState& own, const Name& newest, Instant now) {
     const auto old = LiveArchive{files, directory}.read(
         [&](const Catalog& catalog) -> Result<std::vector<Name>> { return expired(catalog, own, newest, now); });
     if (!old) return {};

@@ -30,11 +30,11 @@ public:
 
     void on_base(const Name& name, Instant now) { written_[name] = now; }
     /// `newest`: the file that the next log continues.
-    Result<void> apply(storage::FileSystem& files, const std::filesystem::path& directory, const Present& own,
+    Result<void> apply(storage::FileSystem& files, const std::filesystem::path& directory, const SourceState& own,
                        const Name& newest, Instant now);
 
 private:
-    [[nodiscard]] std::vector<Name> expired(const Catalog& catalog, const Present& own, const Name& newest,
+    [[nodiscard]] std::vector<Name> expired(const Catalog& catalog, const SourceState& own, const Name& newest,
                                             Instant now) const;
     [[nodiscard]] std::vector<std::pair<Millis, Name>> by_age(const std::vector<Name>& names, Instant now) const;
 

@@ -14,7 +14,7 @@
 
 namespace zabd::backup {
 
-struct Present {
+struct SourceState {
     Point point{};     // applied, so all up to it is committed
     Zxid log_begin{};  // later transactions can be read
     std::int32_t server = 0;
@@ -35,8 +35,8 @@ public:
     virtual ~Source() = default;
 
     /// Also while the server does not serve clients.
-    virtual Result<Present> applied() = 0;
-    Result<Present> present() {
+    virtual Result<SourceState> applied() = 0;
+    Result<SourceState> present() {
         auto present = applied();
         if (present && !present->serving) return no_leader();
         return present;

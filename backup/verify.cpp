@@ -74,9 +74,9 @@ public:
 
 private:
     Result<void> add_base(const Name& name) {
-        if (auto whole = read_only(name); !whole) {  // the logs may lead past it
-            if (catalog_.was_removed(name)) return whole;
-            report_.problems.push_back(std::move(whole.error().where));
+        if (auto intact = read_only(name); !intact) {  // the logs may lead past it
+            if (catalog_.was_removed(name)) return intact;
+            report_.problems.push_back(std::move(intact.error().where));
             return {};
         }
         if (auto read = replay_.read(catalog_, name); !read) return read;
@@ -92,9 +92,9 @@ private:
         const auto from = reader->header().from;
         if (at_ && from.zxid > *at_) {
             if (from.zxid == name.zxid) return read_only(name);  // its base follows, after a gap
-            return failure(ErrorKind::kCorrupt,
-                           fmt::format("{}: the file before it is missing, which ends with {}",
-                                       catalog_.files().at(name).string(), moment_text(from.zxid, from.time_ms)));
+            return failure(ErrorKind::kCorrupt, fmt::format("{}: the file before it is missing, which ends with {}",
+                                                            catalog_.files().at(name).string(),
+                                                            recovery_point_text(from.zxid, from.time_ms)));
         }
         if (!at_) return read_only(name);
         if (auto read = replay_.read(catalog_, name); !read) return read;
@@ -142,8 +142,8 @@ void report_gaps(const Catalog& catalog, std::vector<Span> spans, VerifyReport& 
             (archiving.contains(span.first.server) && catalog.branches_with(reached).size() == 1 ? report.problems
                                                                                                  : report.notes)
                 .push_back(fmt::format("a gap: no file has the states between {} and {}",
-                                       moment_text(reached.zxid, reached.time_ms),
-                                       moment_text(span.first.zxid, span.first.time_ms)));
+                                       recovery_point_text(reached.zxid, reached.time_ms),
+                                       recovery_point_text(span.first.zxid, span.first.time_ms)));
         reached = std::max(reached, span.last);
         if (span.of_archive) archiving.insert(span.first.server);
     }
@@ -163,18 +163,18 @@ void verify_history(const Catalog& catalog, const HistoryFiles& history, VerifyR
 }
 
 /// Goes by the files with the highest zxid. A time in the future is that of a wrong clock, and does not count.
-void check_freshness(const Line& line, const VerifyOptions& options, Millis age_max, VerifyReport& report) {
+void check_freshness(const HistoryChain& chain, const VerifyOptions& options, Millis age_max, VerifyReport& report) {
     constexpr std::int64_t kAheadMaxMs = 60'000;
     const auto now_ms = std::to_underlying(options.now);
-    const auto& last = line.names().back();
+    const auto& last = chain.names().back();
     const auto is_fresh = [&](const Name& name) {
         return name.zxid == last.zxid && name.time_ms >= now_ms - age_max.count() &&
                name.time_ms <= now_ms + kAheadMaxMs;
     };
-    if (std::ranges::any_of(line.names(), is_fresh)) return;
+    if (std::ranges::any_of(chain.names(), is_fresh)) return;
     report.problems.push_back(fmt::format("history={} is not fresh: it ends with {}, and it is {} now",
-                                          history_text(line.histories().front()->id()),
-                                          moment_text(last.zxid, last.time_ms), time_text(now_ms)));
+                                          history_text(chain.histories().front()->id()),
+                                          recovery_point_text(last.zxid, last.time_ms), time_text(now_ms)));
 }
 
 /// What concerns the files from before a fork is found once for each branch.
@@ -184,16 +184,17 @@ void drop_repetitions(std::vector<std::string>& lines) {
 }
 
 Result<VerifyReport> verify_catalog(const Catalog& catalog, const VerifyOptions& options) {
-    const auto line = Line::choose(catalog, options.history, {});
-    if (!line && options.history) return std::unexpected(line.error());
+    const auto chain = HistoryChain::choose(catalog, options.history, {});
+    if (!chain && options.history) return std::unexpected(chain.error());
     VerifyReport report;
-    if (!line) report.notes.emplace_back("there are several histories, so a restore needs --history");
+    if (!chain) report.notes.emplace_back("there are several histories, so a restore needs --history");
     const auto end_ms = [](const HistoryFiles& history) { return history.names.back().time_ms; };
     if (options.fresher_than)
-        check_freshness(line ? *line : Line(catalog, *std::ranges::max_element(catalog.histories(), {}, end_ms)),
-                        options, *options.fresher_than, report);
+        check_freshness(
+            chain ? *chain : HistoryChain(catalog, *std::ranges::max_element(catalog.histories(), {}, end_ms)), options,
+            *options.fresher_than, report);
     for (const auto& history : catalog.histories()) {
-        if (options.history && std::ranges::count(line->histories(), &history) == 0) continue;
+        if (options.history && std::ranges::count(chain->histories(), &history) == 0) continue;
         if (history.forked())
             (options.history ? report.notes : report.problems).push_back(fork_text(catalog, history.lineage.id));
         verify_history(catalog, history, report);
@@ -228,10 +229,11 @@ std::string text_of(const VerifyReport& report) {
     std::string_view history;
     for (const auto& span : report.spans) {
         if (std::exchange(history, span.history) != span.history) text += span.history + "\n";
-        if (span.logs != 0) text += "every state from " + moment_text(span.first.zxid, span.first.time_ms) + " to ";
+        if (span.logs != 0)
+            text += "every state from " + recovery_point_text(span.first.zxid, span.first.time_ms) + " to ";
         text += fmt::format("{}\n    server={} bases={} logs={} nodes={} sessions={} digest={:x}\n{}",
-                            moment_text(span.last.zxid, span.last.time_ms), span.last.server, span.bases, span.logs,
-                            span.nodes, span.sessions, span.digest, members_text(span.members));
+                            recovery_point_text(span.last.zxid, span.last.time_ms), span.last.server, span.bases,
+                            span.logs, span.nodes, span.sessions, span.digest, members_text(span.members));
     }
     for (const auto& note : report.notes) text += "note: " + note + "\n";
     for (const auto& problem : report.problems) text += "problem: " + problem + "\n";

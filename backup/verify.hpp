@@ -4,7 +4,7 @@
 //           differ at the same zxid; an archive that is not fresh; a fork, unless a branch was chosen. The rest is
 //           still read. A file that is removed meanwhile is no problem: the report then begins after it.
 // Effects   changes nothing.
-// Errors    those of Catalog::open() and Line::choose().
+// Errors    those of Catalog::open() and HistoryChain::choose().
 #pragma once
 
 #include "backup/format.hpp"

@@ -1,6 +1,6 @@
 #include "server/data_access.hpp"
 
-#include "backup/moment.hpp"
+#include "backup/recovery_target.hpp"
 #include "base/text.hpp"
 #include "server/convert/state_stream.hpp"
 #include "server/storage_shell.hpp"
@@ -18,7 +18,7 @@ public:
 
     /// A learner applies before its log has the transaction, and a backup must have what its clients have seen. The
     /// wait ends, because a member that lags leaves its role. On a full disk it ends before callers time out.
-    Result<backup::Present> applied() override {
+    Result<backup::SourceState> applied() override {
         constexpr milliseconds kPollInterval{2};
         const auto overdue_at = std::chrono::steady_clock::now() + std::chrono::seconds(3);
         for (std::optional<Zxid> seen;;) {
@@ -37,16 +37,16 @@ public:
             const backup::Point point{status.zxid_logged, static_cast<std::int64_t>(status.digest_logged),
                                       static_cast<std::int64_t>(backup::wall_clock())};
             const auto& state = storage.hard_state();
-            return backup::Present{.point = point,
-                                   .log_begin = storage.log_begin(),
-                                   .server = server,
-                                   .members = members_of(context.core()),
-                                   .lineage = zab::lineage_of(state, point.zxid),
-                                   .timelines = state.timelines,
-                                   .serving = status.serving && status.state != core::ServerState::kReadOnly,
-                                   .confirmed = state.has_history && !state.provisional &&
-                                                point.zxid >= state.fuzzy_until &&
-                                                context.core().inspect().residence() == core::Residence::kInMemory};
+            return backup::SourceState{.point = point,
+                                       .log_begin = storage.log_begin(),
+                                       .server = server,
+                                       .members = members_of(context.core()),
+                                       .lineage = zab::lineage_of(state, point.zxid),
+                                       .timelines = state.timelines,
+                                       .serving = status.serving && status.state != core::ServerState::kReadOnly,
+                                       .confirmed = state.has_history && !state.provisional &&
+                                                    point.zxid >= state.fuzzy_until &&
+                                                    context.core().inspect().residence() == core::Residence::kInMemory};
         });
     }
 

@@ -68,7 +68,8 @@ struct RestoreCommand {
     }
 
     [[nodiscard]] int run() {
-        const auto target = target_text ? backup::parse_target(*target_text, backup::wall_clock()) : backup::Target{};
+        const auto target =
+            target_text ? backup::parse_target(*target_text, backup::wall_clock()) : backup::RecoveryTarget{};
         if (!target) return fail(target.error(), kExitBadConfig);
         options.target = *target;
         if (target->time_ms) std::cerr << "the moment is " << target->text_with_zone() << '\n';

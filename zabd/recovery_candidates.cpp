@@ -174,7 +174,7 @@ Result<std::string> RecoveryCandidates::recover() {
         targets.push_back(std::move(*target));
     }
     const bool alone = was_standalone(best_) && targets_.size() == 1;
-    auto wishes = backup::wishes_now();
+    auto wishes = backup::default_history_options();
     wishes.parent = zab::lineage_of(hard_state_of(best_), best_.state->zxid()).id;
     wishes.epoch_replaced = epoch_highest_;
     const auto history = backup::NewHistory::begin(*best_.state, wishes);

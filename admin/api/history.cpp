@@ -5,7 +5,7 @@
 #include "admin/metrics/sampler.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
-#include "backup/moment.hpp"
+#include "backup/recovery_target.hpp"
 
 #include <boost/asio/awaitable.hpp>
 #include <nlohmann/json.hpp>

@@ -33,7 +33,7 @@ std::size_t past_bytes_max(const Call& call) {
     return std::min(kPastBytesMax, call.request.memory->bytes_max() / 3 * 2 / kPastCopies);
 }
 
-backup::Target target_in(const std::string& text) {
+backup::RecoveryTarget target_in(const std::string& text) {
     const auto target = backup::parse_target(text, backup::wall_clock());
     if (!target) throw BadRequest{target.error().where};
     return *target;
@@ -41,8 +41,8 @@ backup::Target target_in(const std::string& text) {
 
 /// Blocks. Without a target: an hour ago, or as far back as the archive reaches.
 /// With `begin_ms`, a time before the archive means its beginning, whose time is then stored there.
-Result<ops::past::Past> read_past_from(const backup::Line* archive, backup::Source& source, ops::past::PastQuery query,
-                                       json* begin_ms) {
+Result<ops::past::Past> read_past_from(const backup::HistoryChain* archive, backup::Source& source,
+                                       ops::past::PastQuery query, json* begin_ms) {
     const bool given = query.target.zxid || query.target.time_ms;
     if (!given) query.target = target_in("1h");
     const bool too_early =
@@ -64,7 +64,7 @@ Result<ops::past::Past> read_past(Services& services, const ops::past::PastQuery
         const auto own =
             catalog.files_of(present->lineage, backup::committed_branch(present->timelines, present->point.zxid));
         if (!own) return read_past_from(nullptr, *source, query, begin_ms);
-        const backup::Line line(catalog, *own);
+        const backup::HistoryChain line(catalog, *own);
         return read_past_from(&line, *source, query, begin_ms);
     });
 }

@@ -5,7 +5,7 @@
 #include "admin/path_visibility.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
-#include "backup/moment.hpp"
+#include "backup/recovery_target.hpp"
 
 #include <nlohmann/json.hpp>
 

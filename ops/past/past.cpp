@@ -59,13 +59,13 @@ public:
     LookBack(const PastQuery& query, Zxid target, backup::Source* server)
         : query_(query), target_(target), server_(server) {}
 
-    Result<void> read_archive(const backup::Line& archive) {
+    Result<void> read_archive(const backup::HistoryChain& archive) {
         const auto end = archive.names().back().zxid;
         const auto zxid = server_ != nullptr ? std::min(target_, end) : target_;
         if (auto read = replay_.read_to(archive, zxid); !read) return read;
         past_.history = archive.history_of(zxid)->id();
         if (target_ <= end) keep_moment();
-        return done() ? Result<void>() : replay_.read_on(archive);
+        return done() ? Result<void>() : replay_.read_to_end(archive);
     }
 
     Result<void> read_server() {
@@ -217,7 +217,7 @@ std::optional<Past> Past::parse(std::string bytes) {
     return past && wire::encoded(*past).size() == bytes.size() ? past : std::nullopt;
 }
 
-Result<Past> look_back(const PastQuery& query, const backup::Line* archive, backup::Source* server) {
+Result<Past> look_back(const PastQuery& query, const backup::HistoryChain* archive, backup::Source* server) {
     if (!znode::valid_path(query.path))
         return failure(ErrorKind::kBadConfig, printable(query.path) + ": not a valid path");
     const auto& [zxid, time_ms] = query.target;

@@ -7,7 +7,7 @@
 //           zxid_at(), Replay and Source.
 #pragma once
 
-#include "backup/line.hpp"
+#include "backup/history_chain.hpp"
 #include "backup/source.hpp"
 #include "wire/acl.hpp"
 #include "wire/stat.hpp"
@@ -77,7 +77,7 @@ struct Past {
 
 struct PastQuery {
     std::string path;
-    backup::Target target{};
+    backup::RecoveryTarget target{};
     bool shallow = false;              // only the node and its children
     bool with_changes = true;          // false: nothing after the moment is read
     bool grouped = false;              // a recursive delete is one change
@@ -85,7 +85,7 @@ struct PastQuery {
 };
 
 /// `archive` or `server` may be nullptr.
-Result<Past> look_back(const PastQuery& query, const backup::Line* archive, backup::Source* server);
+Result<Past> look_back(const PastQuery& query, const backup::HistoryChain* archive, backup::Source* server);
 
 /// A node that differs between two lists.
 struct Difference {

@@ -1,6 +1,6 @@
 #include "server/maintenance/archive_thread.hpp"
 
-#include "backup/moment.hpp"
+#include "backup/recovery_target.hpp"
 #include "base/result.hpp"
 #include "base/text.hpp"
 #include "net/descriptor.hpp"
@@ -212,7 +212,7 @@ void ArchiveThread::write_log(backup::Archiver& archiver) {
 void ArchiveThread::write_base(backup::Archiver& archiver) {
     using enum backup::Archiver::Pace;
     const bool is_first = !archiver.position();
-    const auto outcome = archiver.continue_base(archive_clock(), waiting_.empty() ? kUsual : kHurried);
+    const auto outcome = archiver.continue_base(archive_clock(), waiting_.empty() ? kThrottled : kUnthrottled);
     const auto retry = base_.retry;
     conclude(base_, outcome, Millis(0), archiver);
     if (outcome && archiver.base_is_due()) base_.retry = retry;  // it may fail at its end again

@@ -94,7 +94,7 @@ Result<void> restore_state(const Config& config, const HardState& own, core::Imp
     if (!joined) return std::unexpected(joined.error());
     if (*joined) return spdlog::info("this member has the snapshot already, from its leader"), Result<void>();
 
-    auto wishes = backup::wishes_now();
+    auto wishes = backup::default_history_options();
     wishes.epoch_replaced = own.current_epoch;
     wishes.replaced_differs = config.ensemble.has_value();
     const auto history = backup::NewHistory::begin(state, wishes);

@@ -30,7 +30,7 @@ std::string with_checksums(std::string file) {
     return file;
 }
 
-void restore_from(const Line& line) {
+void restore_from(const HistoryChain& line) {
     const auto& last = line.names().back();
     Replay replay({});
     if (replay.read_to(line, last.zxid)) ZABD_ASSERT(replay.zxid_seen() <= last.zxid);
@@ -50,6 +50,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const auto catalog = Catalog::open(files, "/no-archive");
     if (!catalog) return 0;
     ZABD_ASSERT(!text_of(verify(files, {"/no-archive"}).value()).empty());
-    for (const auto& history : catalog->histories()) restore_from(Line(*catalog, history));
+    for (const auto& history : catalog->histories()) restore_from(HistoryChain(*catalog, history));
     return 0;
 }

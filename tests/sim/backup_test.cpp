@@ -53,14 +53,14 @@ public:
     std::int64_t clock_error_ms = 0;
     Lineage lineage{.id = HistoryId{0x1111'1111'1111}};
 
-    Result<backup::Present> applied() override {
+    Result<backup::SourceState> applied() override {
         const auto stride = history_.transactions() / 40 + 2;
         time_ms_ += static_cast<std::int64_t>(1 + random_.below(1000));
         advance(applied_, random_.below(stride), kZxidUnknown);
         advance(checkpointed_, random_.below(stride), zxid());
         log_begin_ = std::max(log_begin_, std::min(kept_, checkpointed_.zxid_seen()));
         const auto digest = static_cast<std::int64_t>(applied_.state().state().tree.digest());
-        return backup::Present{.point = {zxid(), digest, time_ms_ + clock_error_ms}, .lineage = lineage};
+        return backup::SourceState{.point = {zxid(), digest, time_ms_ + clock_error_ms}, .lineage = lineage};
     }
     Result<std::unique_ptr<storage::SnapshotSource>> checkpoint() override {
         return std::make_unique<WrittenCheckpoint>(checkpointed_.state());
@@ -121,7 +121,7 @@ struct ArchiveRun {
     Result<void> step(backup::Archiver& archiver, std::uint64_t pieces = 1000) {
         auto outcome = archiver.archive_log(server.now());
         while (outcome && archiver.base_is_due() && pieces-- > 0)
-            outcome = archiver.continue_base(server.now(), backup::Archiver::Pace::kUsual);
+            outcome = archiver.continue_base(server.now(), backup::Archiver::Pace::kThrottled);
         return outcome;
     }
 
@@ -171,7 +171,7 @@ struct ArchiveRun {
     void check_restore(Zxid zxid, std::optional<HistoryId> history = {}) {
         CAPTURE(zxid.value);
         const auto files = catalog();
-        const auto line = backup::Line::choose(files, history, {});
+        const auto line = backup::HistoryChain::choose(files, history, {});
         backup::Replay replay({});
         if (const auto read = line ? replay.read_to(*line, zxid) : std::unexpected(line.error()); !read)
             FAIL(read.error().where);
@@ -289,7 +289,7 @@ TEST_CASE("files without an id belong to the history that continues them, and to
     for (int step = 0; step < 5; ++step) REQUIRE(run.step(*archiver));
     const auto catalog = run.catalog();
     CHECK(catalog.histories().size() == (continues ? 1 : 2));
-    CHECK(backup::Line::choose(catalog, {}, {}).has_value() == continues);
+    CHECK(backup::HistoryChain::choose(catalog, {}, {}).has_value() == continues);
     run.check_restore(unnamed, continues ? named.id : catalog.histories().front().lineage.id);
 }
 

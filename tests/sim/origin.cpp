@@ -71,7 +71,7 @@ std::unique_ptr<core::ImportedState> Origin::state() const {
 void Origin::plant(const std::vector<std::unique_ptr<Server>>& servers, History& history, Random& random) const {
     constexpr std::int64_t kFirstRestoreMs = 1'700'000'000'000;
     auto now_ms = kFirstRestoreMs + waited_.count() / 1000;
-    backup::HistoryWishes wishes{.epoch_replaced = epoch_accepted_};
+    backup::NewHistoryOptions wishes{.epoch_replaced = epoch_accepted_};
     Zxid first;
     for (const auto& server : servers) {
         if (way_ == Way::kRecovered && first != Zxid{} && random.coin()) continue;

@@ -89,7 +89,7 @@ private:
             storage::real_file_system(), archive, {.awaits_copies = true}, parse_history(history)};
         std::int64_t end_ms = INT64_MAX;
         auto past = live.read([&](const backup::Catalog& catalog) -> Result<ops::past::Past> {
-            const auto line = backup::Line::choose(catalog, live.wanted, query.target);
+            const auto line = backup::HistoryChain::choose(catalog, live.wanted, query.target);
             if (!line) return std::unexpected(line.error());
             end_ms = line->names().back().time_ms;
             return ops::past::look_back(query, &*line, nullptr);

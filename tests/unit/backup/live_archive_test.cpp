@@ -45,7 +45,7 @@ struct SharedDisk final : storage::FileSystem {
     std::string restored(std::optional<HistoryId> wanted = {}) {
         const auto letters =
             LiveArchive{*this, kPlace, {}, wanted}.read([&](const Catalog& catalog) -> Result<std::string> {
-                const auto line = Line::choose(catalog, wanted, {});
+                const auto line = HistoryChain::choose(catalog, wanted, {});
                 if (!line) return std::unexpected(line.error());
                 Replay replay({});
                 if (auto read = replay.read_to(*line, line->names().back().zxid); !read)
@@ -93,15 +93,15 @@ struct LetterServer final : Source {
         options.bases.base_interval = Millis(kind == Kind::kBase ? 0 : 1'000'000);
         Archiver archiver(disk, *this, options, {});
         REQUIRE(archiver.archive_log({}));
-        while (archiver.base_is_due()) REQUIRE(archiver.continue_base({}, Archiver::Pace::kUsual));
+        while (archiver.base_is_due()) REQUIRE(archiver.continue_base({}, Archiver::Pace::kThrottled));
         return archiver.position().value().file;
     }
 
-    Result<Present> applied() override {
+    Result<SourceState> applied() override {
         core::ImportedState state;
         REQUIRE((state.take(kRoot) && state.load(Zxid{})));
         const auto digest = static_cast<std::int64_t>(state.state().tree.digest());
-        return Present{
+        return SourceState{
             .point = {Zxid{letters.size()}, digest, ++disk.time_ms}, .lineage = {kHistory}, .timelines = timelines};
     }
     Result<std::unique_ptr<storage::SnapshotSource>> checkpoint() override {
@@ -130,11 +130,11 @@ TEST_CASE("branches are kept apart in whichever order their files were written",
     auto clone = original.clone();
     for (unsigned turn = 0; turn < 5; ++turn) (turns >> turn & 1) != 0 ? clone.write("c") : original.write("oo");
 
-    for (const auto& question : {disk.restored(), disk.restored(kHistory), disk.problems().at(0)}) {
-        CAPTURE(question);
-        CHECK(question.contains("has forked"));
-        CHECK(question.contains(history_text(original.branch())));
-        CHECK(question.contains(history_text(clone.branch())));
+    for (const auto& ambiguous_history : {disk.restored(), disk.restored(kHistory), disk.problems().at(0)}) {
+        CAPTURE(ambiguous_history);
+        CHECK(ambiguous_history.contains("has forked"));
+        CHECK(ambiguous_history.contains(history_text(original.branch())));
+        CHECK(ambiguous_history.contains(history_text(clone.branch())));
     }
     CHECK(disk.problems().size() == 1);
     CHECK(disk.restored(original.branch()) == original.letters);

@@ -7,7 +7,7 @@ namespace {
 
 constexpr std::int64_t kRestoreMs = 1'800'000'000'000;
 
-Result<storage::ImportedEpochs> marks_of(Zxid zxid, const HistoryWishes& wishes) {
+Result<storage::ImportedEpochs> marks_of(Zxid zxid, const NewHistoryOptions& wishes) {
     core::ImportedState state;
     state.load({}, {}, zxid);
     const auto history = NewHistory::begin(state, wishes);
@@ -18,9 +18,9 @@ Result<storage::ImportedEpochs> marks_of(Zxid zxid, const HistoryWishes& wishes)
 TEST_CASE("a later restore of one state has another id and a higher epoch, but is a sibling", "[backup]") {
     const auto zxid = Zxid::of(GENERATE(Epoch{3}, epoch_floor(WallTime{kRestoreMs}) + 1), 7);
     const auto at = [&](std::int64_t ms) {
-        const HistoryWishes wishes{.now = WallTime{kRestoreMs + ms},
-                                   .state_time = WallTime{kRestoreMs},
-                                   .random = static_cast<std::uint64_t>(ms)};
+        const NewHistoryOptions wishes{.now = WallTime{kRestoreMs + ms},
+                                       .state_time = WallTime{kRestoreMs},
+                                       .random = static_cast<std::uint64_t>(ms)};
         return marks_of(zxid, wishes).value();
     };
     const auto first = at(5000), second = at(6000);
@@ -34,7 +34,7 @@ TEST_CASE("a later restore of one state has another id and a higher epoch, but i
 
 TEST_CASE("further members get the first one's history by its id and epoch, and only for its state", "[backup]") {
     const auto first = marks_of(Zxid::of(3, 7), {.now = WallTime{kRestoreMs}, .random = 1}).value();
-    const HistoryWishes later{
+    const NewHistoryOptions later{
         .now = WallTime{kRestoreMs + 60'000}, .random = 2, .epoch = first.accepted_epoch, .id = first.lineage.id};
     const auto further = marks_of(Zxid::of(3, 7), later).value();
     CHECK(further.lineage == first.lineage);

@@ -2,7 +2,7 @@
 
 #include "backup/catalog.hpp"
 #include "backup/format.hpp"
-#include "backup/line.hpp"
+#include "backup/history_chain.hpp"
 #include "ops/past/change_list.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/storage/memory_file_system.hpp"
@@ -58,7 +58,7 @@ TEST_CASE("only the subtree that is asked for counts towards the limit, also in 
     put_history(files, paths);
     const auto catalog = backup::Catalog::open(files, "/no-archive");
     REQUIRE(catalog);
-    const backup::Line line(*catalog, catalog->histories().front());
+    const backup::HistoryChain line(*catalog, catalog->histories().front());
     const auto look_at = [&](const std::string& path) {
         return look_back({.path = path, .target = {.zxid = Zxid::of(1, 203)}, .bytes_max = 20'000}, &line, nullptr);
     };

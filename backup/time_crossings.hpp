@@ -19,24 +19,24 @@
 
 namespace zabd::backup {
 
-class Crossings {
+class TimeCrossings {
 public:
     /// A smaller step back is the usual difference between two leaders' clocks. The first crossing then counts.
     static constexpr std::int64_t kSkewMs = 1000;
 
     /// More than this between a leader and the members is a wrong clock.
-    static constexpr std::int64_t kApartMs = 60'000;
+    static constexpr std::int64_t kWrongClockMs = 60'000;
 
-    explicit Crossings(std::int64_t time_ms) : time_ms_(time_ms) {}
+    explicit TimeCrossings(std::int64_t time_ms) : time_ms_(time_ms) {}
 
     // In the order of the history:
     /// The state at this time. What came before it is unknown.
     void add_state(Zxid zxid, std::int64_t time_ms) { add({zxid, time_ms}, false); }
     void add_transaction(Zxid zxid, std::int64_t time_ms) { add({zxid, time_ms}, true); }
     /// Nothing more had happened by this time.
-    void add_silence(std::int64_t time_ms);
+    void add_idle_until(std::int64_t time_ms);
     /// By another clock, the last transaction had happened by this time.
-    void add_witness(std::int64_t time_ms);
+    void add_upper_bound(std::int64_t time_ms);
 
     /// The last time is after the wanted one.
     [[nodiscard]] bool passed() const { return last_ && last_->time_ms > time_ms_; }

@@ -1,4 +1,4 @@
-#include "backup/moment.hpp"
+#include "backup/recovery_target.hpp"
 
 #include "tests/catch.hpp"
 
@@ -80,7 +80,7 @@ TEST_CASE("a time of day is the last one, a date is exact", "[admin][moment]") {
         {"11:59 ", std::nullopt},
     }));
     CAPTURE(c.text);
-    const auto moment = parse_moment(c.text, WallTime{kNow});
+    const auto moment = parse_timestamp(c.text, WallTime{kNow});
     REQUIRE(moment.has_value() == c.ms.has_value());
     if (moment) CHECK(static_cast<std::int64_t>(*moment) == *c.ms);
 }

@@ -1,4 +1,4 @@
-#include "backup/moment.hpp"
+#include "backup/recovery_target.hpp"
 
 #include "base/number.hpp"
 #include "base/text.hpp"
@@ -63,7 +63,7 @@ std::optional<Millis> parse_age(const std::string& text) {
     return std::nullopt;
 }
 
-std::optional<WallTime> parse_moment(const std::string& text, WallTime now) {
+std::optional<WallTime> parse_timestamp(const std::string& text, WallTime now) {
     const bool utc = text.ends_with('Z');
     const auto written = text.substr(0, text.size() - (utc ? 1 : 0));
     for (const auto* format : {"%Y-%m-%d", "%Y-%m-%dT%H:%M", "%Y-%m-%dT%H:%M:%S"}) {
@@ -85,23 +85,23 @@ std::optional<WallTime> parse_moment(const std::string& text, WallTime now) {
     return utc ? std::nullopt : parse_ms_since_1970(written);
 }
 
-Result<Target> parse_target(const std::string& text, WallTime now) {
-    if (const auto zxid = parse_hex(text)) return Target{.zxid = Zxid{*zxid}};
+Result<RecoveryTarget> parse_target(const std::string& text, WallTime now) {
+    if (const auto zxid = parse_hex(text)) return RecoveryTarget{.zxid = Zxid{*zxid}};
     if (const auto age = parse_age(text))
-        return Target{.time_ms = std::max<std::int64_t>(static_cast<std::int64_t>(now) - age->count(), 0)};
+        return RecoveryTarget{.time_ms = std::max<std::int64_t>(static_cast<std::int64_t>(now) - age->count(), 0)};
     auto plain = text;
     std::ranges::replace(plain, ' ', 'T');
     const auto fraction = cut_fraction(plain);
-    if (const auto time = parse_moment(plain, now))
-        return Target{.time_ms = static_cast<std::int64_t>(*time) + fraction};
+    if (const auto time = parse_timestamp(plain, now))
+        return RecoveryTarget{.time_ms = static_cast<std::int64_t>(*time) + fraction};
     return failure(ErrorKind::kBadConfig, "'" + printable(text) +
                                               "' is not a moment. Write 15:00, 2026-11-23T15:00:30 (with Z for UTC), "
                                               "10m for ten minutes ago, or a zxid such as 0x200000007");
 }
 
-std::string Target::text() const { return zxid ? hex(*zxid) : time_text(time_ms.value_or(0)); }
+std::string RecoveryTarget::text() const { return zxid ? hex(*zxid) : time_text(time_ms.value_or(0)); }
 
-std::string Target::text_with_zone() const {
+std::string RecoveryTarget::text_with_zone() const {
     if (!time_ms) return zxid ? "zxid=" + hex(*zxid) : "the newest state";
     const std::time_t seconds = *time_ms / kMs;
     std::tm fields{};
@@ -122,6 +122,8 @@ std::string time_text(std::int64_t time_ms) {
     return fmt::format("{}.{:03}Z", text, time_ms % kMs);
 }
 
-std::string moment_text(Zxid zxid, std::int64_t time_ms) { return "zxid=" + hex(zxid) + " time=" + time_text(time_ms); }
+std::string recovery_point_text(Zxid zxid, std::int64_t time_ms) {
+    return "zxid=" + hex(zxid) + " time=" + time_text(time_ms);
+}
 
 }  // namespace zabd::backup

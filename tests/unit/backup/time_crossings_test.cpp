@@ -1,4 +1,4 @@
-#include "backup/crossings.hpp"
+#include "backup/time_crossings.hpp"
 
 #include "tests/catch.hpp"
 
@@ -30,7 +30,7 @@ TEST_CASE("a time is found although a clock has jumped, or else all places are n
         {"too few transactions to tell ahead from behind", {100, 7300, 400, 20'000}, 3000, {0, 2}},
     }));
     CAPTURE(c.name);
-    Crossings crossings(c.wanted * 1000);
+    TimeCrossings crossings(c.wanted * 1000);
     crossings.add_state({}, c.seconds.front() * 1000);
     for (std::size_t at = 1; at < c.seconds.size(); ++at) crossings.add_transaction(Zxid{at}, c.seconds[at] * 1000);
     std::vector<int> found;
@@ -40,17 +40,17 @@ TEST_CASE("a time is found although a clock has jumped, or else all places are n
 
 TEST_CASE("a member's clock shows a write from the future, and settles one from the past", "[backup][clock]") {
     const bool ahead = GENERATE(true, false);
-    Crossings crossings(9'115'000);
+    TimeCrossings crossings(9'115'000);
     crossings.add_state({}, 9'100'000);
     crossings.add_transaction(Zxid{1}, ahead ? 16'000'000 : 1'000'000);
-    crossings.add_witness(9'112'000);
+    crossings.add_upper_bound(9'112'000);
     if (!ahead) crossings.add_transaction(Zxid{2}, 9'120'000);
     using Zxids = std::vector<std::optional<Zxid>>;
     CHECK(crossings.candidates() == (ahead ? Zxids{Zxid{}, Zxid{1}} : Zxids{Zxid{1}}));
 }
 
 TEST_CASE("a new leader whose clock is a little behind raises no doubt", "[backup][clock]") {
-    Crossings crossings(1000);
+    TimeCrossings crossings(1000);
     crossings.add_state({}, 900);
     std::uint64_t zxid = 0;
     for (const std::int64_t time_ms : {990, 1010, 980, 1020}) crossings.add_transaction(Zxid{++zxid}, time_ms);

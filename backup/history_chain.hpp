@@ -7,7 +7,7 @@
 #pragma once
 
 #include "backup/catalog.hpp"
-#include "backup/moment.hpp"
+#include "backup/recovery_target.hpp"
 
 #include <functional>
 #include <optional>
@@ -17,12 +17,13 @@ namespace zabd::backup {
 /// Names the branches of a history that has forked.
 [[nodiscard]] std::string fork_text(const Catalog& catalog, HistoryId id);
 
-class Line {
+class HistoryChain {
 public:
-    Line(const Catalog& catalog, const HistoryFiles& history);
+    HistoryChain(const Catalog& catalog, const HistoryFiles& history);
     /// The line of `wanted`, or else the only one that can be meant. A history that was restored from counts for a
     /// day, and for ever if it has anything later: the restore may have been a drill. A branch must be named.
-    static Result<Line> choose(const Catalog& catalog, std::optional<HistoryId> wanted, const Target& target);
+    static Result<HistoryChain> choose(const Catalog& catalog, std::optional<HistoryId> wanted,
+                                       const RecoveryTarget& target);
 
     [[nodiscard]] const Catalog& catalog() const { return *catalog_; }
     /// The newest first.
@@ -46,7 +47,7 @@ public:
     /// Why no logs lead from `reached` to `target`.
     [[nodiscard]] Error why_not_reached(Zxid reached, Zxid target) const;
     /// Names the states nearest to the target.
-    [[nodiscard]] Error not_covered(const Target& target) const;
+    [[nodiscard]] Error not_covered(const RecoveryTarget& target) const;
 
 private:
     [[nodiscard]] Zxid branch_from(Zxid zxid) const;

@@ -1,4 +1,4 @@
-#include "backup/crossings.hpp"
+#include "backup/time_crossings.hpp"
 
 #include "base/assert.hpp"
 
@@ -6,30 +6,30 @@
 
 namespace zabd::backup {
 
-void Crossings::add_silence(std::int64_t time_ms) {
+void TimeCrossings::add_idle_until(std::int64_t time_ms) {
     ZABD_ASSERT(last_.has_value());
     if (time_ms >= last_->time_ms && time_ms < kFar) add({last_->zxid, time_ms + 1}, true);
 }
 
-void Crossings::add_witness(std::int64_t time_ms) {
+void TimeCrossings::add_upper_bound(std::int64_t time_ms) {
     ZABD_ASSERT(last_.has_value());
     time_ms = std::max<std::int64_t>(time_ms, 0);
     if (behind_ && behind_->from.time_ms <= time_ms && time_ms <= time_ms_) behind_.reset();
-    if (passed() && last_->time_ms - time_ms >= kApartMs) add_step_back(last_->time_ms - time_ms);
+    if (passed() && last_->time_ms - time_ms >= kWrongClockMs) add_step_back(last_->time_ms - time_ms);
 }
 
 /// A small step beside a long pause is more likely a correction.
-bool Crossings::StepBack::may_explain(const Crossing& crossing) const {
-    return crossing.zxid && crossing.width_ms >= ms && (ms >= kApartMs || crossing.width_ms <= 2 * ms);
+bool TimeCrossings::StepBack::may_explain(const Crossing& crossing) const {
+    return crossing.zxid && crossing.width_ms >= ms && (ms >= kWrongClockMs || crossing.width_ms <= 2 * ms);
 }
 
-void Crossings::add_step_back(std::int64_t ms) {
+void TimeCrossings::add_step_back(std::int64_t ms) {
     const StepBack step{*last_, ms};
     if (!passed() && !behind_) behind_ = step;
     if (passed() && widest_ms_ < ms && step.may_explain(crossings_.back())) crossings_.back().other = last_->zxid;
 }
 
-void Crossings::add(Mark mark, bool follows_last) {
+void TimeCrossings::add(Mark mark, bool follows_last) {
     mark.time_ms = std::max<std::int64_t>(mark.time_ms, 0);
     const auto ahead_ms = last_ ? mark.time_ms - last_->time_ms : 0;
     if (passed() && mark.time_ms <= time_ms_) {
@@ -49,7 +49,7 @@ void Crossings::add(Mark mark, bool follows_last) {
     last_ = mark;
 }
 
-std::vector<std::optional<Zxid>> Crossings::candidates() const {
+std::vector<std::optional<Zxid>> TimeCrossings::candidates() const {
     ZABD_ASSERT(last_.has_value());
     auto all = crossings_;
     if (!passed()) all.push_back({last_->zxid, time_ms_ - last_->time_ms});

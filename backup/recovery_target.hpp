@@ -16,13 +16,13 @@
 namespace zabd::backup {
 
 /// nullopt: the text has another form.
-[[nodiscard]] std::optional<WallTime> parse_moment(const std::string& text, WallTime now);
+[[nodiscard]] std::optional<WallTime> parse_timestamp(const std::string& text, WallTime now);
 
 /// "90s", "10m", "2h" or "1d".
 [[nodiscard]] std::optional<Millis> parse_age(const std::string& text);
 
 /// A moment of a history, by zxid or by time. With neither it is the end.
-struct Target {
+struct RecoveryTarget {
     std::optional<Zxid> zxid{};
     std::optional<std::int64_t> time_ms{};
 
@@ -34,12 +34,12 @@ struct Target {
 
 /// A time as above, also with a blank for the T and with milliseconds; "90s", "10m", "2h" or "1d" before `now`; or a
 /// zxid, "0x200000007". ErrorKind::kBadConfig names these forms.
-Result<Target> parse_target(const std::string& text, WallTime now);
+Result<RecoveryTarget> parse_target(const std::string& text, WallTime now);
 
 [[nodiscard]] WallTime wall_clock();
 /// "2026-11-23T15:00:00.123Z"
 [[nodiscard]] std::string time_text(std::int64_t time_ms);
 /// "zxid=0x200000007 time=2026-11-23T15:00:00.123Z"
-[[nodiscard]] std::string moment_text(Zxid zxid, std::int64_t time_ms);
+[[nodiscard]] std::string recovery_point_text(Zxid zxid, std::int64_t time_ms);
 
 }  // namespace zabd::backup

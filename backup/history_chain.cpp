@@ -1,4 +1,4 @@
-#include "backup/line.hpp"
+#include "backup/history_chain.hpp"
 
 #include "base/text.hpp"
 
@@ -30,9 +30,9 @@ std::vector<const HistoryFiles*> latest_histories(const Catalog& catalog) {
     return latest;
 }
 
-std::string name_text(const Name& name) { return moment_text(name.zxid, name.time_ms); }
+std::string name_text(const Name& name) { return recovery_point_text(name.zxid, name.time_ms); }
 
-std::unexpected<Error> question(const Catalog& catalog, std::string_view why) {
+std::unexpected<Error> ambiguous_history(const Catalog& catalog, std::string_view why) {
     auto text = fmt::format("{}: {}. Choose one with --history:", catalog.place().string(), why);
     for (const auto& history : catalog.histories())
         text += fmt::format("\n    {} from {} to {}", history.text(), name_text(history.names.front()),
@@ -49,7 +49,7 @@ std::string fork_text(const Catalog& catalog, HistoryId id) {
                        history_text(id), ids);
 }
 
-Line::Line(const Catalog& catalog, const HistoryFiles& history) : catalog_(&catalog) {
+HistoryChain::HistoryChain(const Catalog& catalog, const HistoryFiles& history) : catalog_(&catalog) {
     auto end = kZxidUnknown;
     for (const auto* one = &history; one != nullptr; one = catalog.parent_of(*one)) {
         histories_.push_back(one);
@@ -65,26 +65,27 @@ Line::Line(const Catalog& catalog, const HistoryFiles& history) : catalog_(&cata
     for (auto& logs : logs_ | std::views::values) std::ranges::sort(logs);
 }
 
-Result<Line> Line::choose(const Catalog& catalog, std::optional<HistoryId> wanted, const Target& target) {
+Result<HistoryChain> HistoryChain::choose(const Catalog& catalog, std::optional<HistoryId> wanted,
+                                          const RecoveryTarget& target) {
     if (wanted) {
-        if (const auto* history = catalog.find(*wanted)) return Line(catalog, *history);
-        if (!catalog.branches_of(*wanted).empty()) return question(catalog, fork_text(catalog, *wanted));
-        return question(catalog, "has no file of history=" + history_text(*wanted));
+        if (const auto* history = catalog.find(*wanted)) return HistoryChain(catalog, *history);
+        if (!catalog.branches_of(*wanted).empty()) return ambiguous_history(catalog, fork_text(catalog, *wanted));
+        return ambiguous_history(catalog, "has no file of history=" + history_text(*wanted));
     }
     const auto latest = latest_histories(catalog);
-    if (latest.size() == 1) return Line(catalog, *latest.front());
+    if (latest.size() == 1) return HistoryChain(catalog, *latest.front());
     std::set<const HistoryFiles*> having;
     for (const auto* history : latest)
-        if (target.zxid) having.insert(Line(catalog, *history).history_of(*target.zxid));
+        if (target.zxid) having.insert(HistoryChain(catalog, *history).history_of(*target.zxid));
     having.erase(nullptr);
     // The other branch may have given out the same zxid without archiving it.
-    if (having.size() == 1 && !(*having.begin())->forked()) return Line(catalog, **having.begin());
+    if (having.size() == 1 && !(*having.begin())->forked()) return HistoryChain(catalog, **having.begin());
     if (const auto branch = std::ranges::find_if(latest, &HistoryFiles::forked); branch != latest.end())
-        return question(catalog, fork_text(catalog, (*branch)->lineage.id));
-    return question(catalog, "has several histories");
+        return ambiguous_history(catalog, fork_text(catalog, (*branch)->lineage.id));
+    return ambiguous_history(catalog, "has several histories");
 }
 
-const HistoryFiles* Line::history_of(Zxid zxid) const {
+const HistoryFiles* HistoryChain::history_of(Zxid zxid) const {
     auto end = names_.back().zxid;
     for (const auto* history : histories_) {
         if (zxid > end) break;
@@ -94,13 +95,13 @@ const HistoryFiles* Line::history_of(Zxid zxid) const {
     return nullptr;
 }
 
-std::int64_t Line::last_time_at(Zxid zxid) const {
+std::int64_t HistoryChain::last_time_at(Zxid zxid) const {
     const auto found = std::ranges::equal_range(names_, zxid, {}, &Name::zxid);
     return found.empty() ? 0 : found.back().time_ms;
 }
 
 /// The first zxid from this one on after which the line leaves a history; the highest possible one if it does not.
-Zxid Line::branch_from(Zxid zxid) const {
+Zxid HistoryChain::branch_from(Zxid zxid) const {
     auto branch = kZxidUnknown;
     for (const auto* history : histories_)
         if (zxid < history->lineage.first) branch = std::min(branch, history->lineage.branched_at);
@@ -108,7 +109,7 @@ Zxid Line::branch_from(Zxid zxid) const {
 }
 
 /// Two of each member, because after a crash the second may begin before the first one's end.
-std::vector<Name> Line::logs_after(Zxid zxid, std::int32_t server_first) const {
+std::vector<Name> HistoryChain::logs_after(Zxid zxid, std::int32_t server_first) const {
     std::vector<Name> found;
     for (const auto& [server, logs] : logs_) {
         const auto first = std::ranges::upper_bound(logs, zxid, {}, &Name::zxid);
@@ -118,7 +119,7 @@ std::vector<Name> Line::logs_after(Zxid zxid, std::int32_t server_first) const {
     return found;
 }
 
-Result<void> Line::follow(const Reader& reader) const {
+Result<void> HistoryChain::follow(const Reader& reader) const {
     for (std::int32_t server = 0; !reader.done();) {
         const auto at = reader.zxid(), branch = branch_from(at);
         if (at >= branch) break;
@@ -143,7 +144,7 @@ Result<void> Line::follow(const Reader& reader) const {
     return {};
 }
 
-Error Line::why_not_reached(Zxid reached, Zxid target) const {
+Error HistoryChain::why_not_reached(Zxid reached, Zxid target) const {
     const auto next = std::ranges::upper_bound(names_, reached, {}, &Name::zxid);
     if (next == names_.end() || next->kind == Kind::kBase || history_of(target) == nullptr)
         return not_covered({.zxid = target});
@@ -152,7 +153,7 @@ Error Line::why_not_reached(Zxid reached, Zxid target) const {
                         catalog_->files().at(*next).string(), hex(reached))};
 }
 
-Error Line::not_covered(const Target& target) const {
+Error HistoryChain::not_covered(const RecoveryTarget& target) const {
     std::optional<Name> earlier, later;
     for (const auto& name : names_) {
         if (target.zxid ? name.zxid <= *target.zxid : name.time_ms <= target.time_ms) {
