@@ -31,9 +31,9 @@ std::string names_of(const Servers& servers) {
 }
 
 /// The members by their state.
-class Roll {
+class MembersByHealth {
 public:
-    Roll(const zab::Membership& membership, const std::map<ServerId, MemberHealth>& members) {
+    MembersByHealth(const zab::Membership& membership, const std::map<ServerId, MemberHealth>& members) {
         for (const auto* part : {&membership.voters(), &membership.observers()}) {
             for (const auto server : *part) {
                 const auto found = members.find(server);
@@ -85,10 +85,10 @@ std::string effect_of_a_loss(const zab::Membership& membership, const Servers& s
     return count == voters.size() ? " loss stops writes" : " loss can stop writes";
 }
 
-EnsembleHealth without_quorum(const zab::Membership& membership, const Roll& roll) {
-    const auto others = roll.problems({kUnreachable, kUnknown});
-    std::string text = membership.has_quorum(roll.in({kNotServing})) ? "no leader yet: writes wait for an election"
-                                                                     : "no quorum: writes are refused";
+EnsembleHealth without_quorum(const zab::Membership& membership, const MembersByHealth& by_health) {
+    const auto others = by_health.problems({kUnreachable, kUnknown});
+    std::string text = membership.has_quorum(by_health.in({kNotServing})) ? "no leader yet: writes wait for an election"
+                                                                          : "no quorum: writes are refused";
     if (!others.empty()) text += ", " + others;
     return {Level::kCritical, std::move(text)};
 }
@@ -96,13 +96,13 @@ EnsembleHealth without_quorum(const zab::Membership& membership, const Roll& rol
 }  // namespace
 
 EnsembleHealth ensemble_health(const zab::Membership& membership, const std::map<ServerId, MemberHealth>& members) {
-    const Roll roll(membership, members);
-    const auto serving = roll.in({kServes});
-    if (serving.empty()) return without_quorum(membership, roll);
+    const MembersByHealth by_health(membership, members);
+    const auto serving = by_health.in({kServes});
+    if (serving.empty()) return without_quorum(membership, by_health);
 
-    const auto possible = roll.in({kServes, kUnknown});
+    const auto possible = by_health.in({kServes, kUnknown});
     const auto size = membership.voters().size() + membership.observers().size();
-    auto problems = roll.problems({kUnreachable, kNotServing, kUnknown});
+    auto problems = by_health.problems({kUnreachable, kNotServing, kUnknown});
     // A server serves only with a quorum. So either the quorum has just been lost and this server does not know it yet,
     // or the others cannot be reached from here although they serve.
     if (!membership.has_quorum(possible)) return {Level::kWarning, problems + ": writes may wait"};

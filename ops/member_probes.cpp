@@ -21,7 +21,7 @@ struct MemberProbes::Impl {
 
     asio::io_context& io;
     std::map<ServerId, wire::Endpoint> members;
-    Sightings sightings;
+    ProbeResults probe_results;
     std::size_t asked = 0;  // servers that have not answered yet
     std::optional<Clock::time_point> asked_at;
     asio::steady_timer done;  // cancelled when all have answered
@@ -39,13 +39,13 @@ asio::awaitable<void> MemberProbes::ask_one(std::shared_ptr<Impl> impl, ServerId
     // A member of an ensemble is never standalone.
     const bool other = answer && (answer->role == "standalone" || answer->id.value_or(server) != server);
     if (other) answer.reset();
-    impl->sightings[server] = {.checked = Clock::now(), .answer = std::move(answer), .other_answers = other};
+    impl->probe_results[server] = {.checked = Clock::now(), .answer = std::move(answer), .other_answers = other};
     if (--impl->asked == 0) impl->done.cancel();
 }
 
 /// While a server keeps answering, its id stays the same.
 asio::awaitable<std::optional<ServerId>> MemberProbes::ask_id(std::shared_ptr<Impl> impl, ServerId server) {
-    const auto& before = impl->sightings[server];
+    const auto& before = impl->probe_results[server];
     if (before.answer && !before.answer->looking() && Clock::now() - before.checked < kIdAgeMax)
         co_return before.answer->id;
     const auto& at = impl->members.at(server);
@@ -68,12 +68,12 @@ void MemberProbes::set_members(std::map<ServerId, wire::Endpoint> members) {
     if (members != impl_->members) impl_ = std::make_shared<Impl>(impl_->io, std::move(members));
 }
 
-asio::awaitable<Sightings> MemberProbes::sightings() {
+asio::awaitable<ProbeResults> MemberProbes::probe_results() {
     const auto impl = impl_;
     const auto age = impl->asked_at ? Clock::now() - *impl->asked_at : Clock::duration::max();
     if (impl->asked == 0 && age >= kAgeMax && !impl->members.empty()) ask_all();
     if (impl->asked != 0) co_await impl->done.async_wait(client::kAsValue);
-    co_return impl->sightings;
+    co_return impl->probe_results;
 }
 
 }  // namespace zabd::ops

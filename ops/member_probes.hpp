@@ -3,7 +3,7 @@
 // Identity  zabd tells its id in srvr. ZooKeeper tells it in conf, if its whitelist allows that word; it is asked when
 //           the server begins to answer. An answer without an id counts as the member's, because it came from the only
 //           member that the configuration has at this address.
-// Queries   sightings() probes all members at the same time, but not more often than every kAgeMax.
+// Queries   probe_results() probes all members at the same time, but not more often than every kAgeMax.
 // Bounds    A server that does not answer srvr within kAnswerTimeout counts as unreachable. Only the given hosts are
 //           contacted.
 // Threads   Used on the thread of its io_context only.
@@ -27,12 +27,12 @@ class io_context;
 namespace zabd::ops {
 
 /// What was found at a member's client port.
-struct Sighting {
+struct ProbeResult {
     std::chrono::steady_clock::time_point checked{};
     std::optional<SrvrAnswer> answer;  // nullopt: none of this member
     bool other_answers = false;        // another server is there
 };
-using Sightings = std::map<ServerId, Sighting>;
+using ProbeResults = std::map<ServerId, ProbeResult>;
 
 class MemberProbes {
 public:
@@ -50,7 +50,7 @@ public:
     /// For later sightings.
     void set_members(std::map<ServerId, wire::Endpoint> members);
     /// One of each member, at most kAgeMax old when it was asked for.
-    [[nodiscard]] boost::asio::awaitable<Sightings> sightings();
+    [[nodiscard]] boost::asio::awaitable<ProbeResults> probe_results();
 
 private:
     struct Impl;

@@ -6,7 +6,7 @@
 namespace zabd::ops {
 namespace {
 
-bool takes_writes(const Survey::Server& server) { return server.answer && server.answer->refusal().empty(); }
+bool accepts_writes(const Survey::Server& server) { return server.answer && server.answer->refusal().empty(); }
 bool is_standalone(const SrvrAnswer& answer) { return answer.role == "standalone"; }
 /// It answers clients as if it were up to date.
 bool has_role(const Survey::Server& server) {
@@ -60,7 +60,7 @@ MemberHealth Survey::health_of(ServerId member) const {
     return std::ranges::any_of(asked_, follows) ? MemberHealth::kServes : MemberHealth::kUnknown;
 }
 
-bool Survey::is_away(ServerId member) const {
+bool Survey::is_down(ServerId member) const {
     const auto* answer = answer_of(member);
     if (answer && answer->in_quorum())
         return answer->health && answer->health->refusal &&
@@ -103,7 +103,7 @@ std::string Survey::disagreement() const {
 std::string Survey::common_refusal() const {
     if (const auto* leading = leader()) return leading->refusal();
     const auto found = std::ranges::find_if(asked_, has_role);
-    return found == asked_.end() || std::ranges::any_of(asked_, takes_writes) ? "" : found->answer->refusal();
+    return found == asked_.end() || std::ranges::any_of(asked_, accepts_writes) ? "" : found->answer->refusal();
 }
 
 EnsembleHealth Survey::verdict(const std::optional<zab::Membership>& members) const {
@@ -113,14 +113,14 @@ EnsembleHealth Survey::verdict(const std::optional<zab::Membership>& members) co
     if (!members) return {};
     auto health = ensemble_health(*members, health_of(*members));
     const auto outsider =
-        std::ranges::find_if(asked_, [](const Server& one) { return one.answer && !takes_writes(one); });
+        std::ranges::find_if(asked_, [](const Server& one) { return one.answer && !accepts_writes(one); });
     if (health.level != EnsembleHealth::Level::kOk || outsider == asked_.end()) return health;
     return {EnsembleHealth::Level::kWarning, health.text + ", but " + outsider->name + " does not"};
 }
 
-bool Survey::is_green(const std::optional<zab::Membership>& members) const {
+bool Survey::is_healthy(const std::optional<zab::Membership>& members) const {
     const auto is_out = [](const auto& member) { return member.second == MemberHealth::kNotServing; };
-    return std::ranges::all_of(asked_, takes_writes) && disagreement().empty() &&
+    return std::ranges::all_of(asked_, accepts_writes) && disagreement().empty() &&
            (!members || std::ranges::none_of(health_of(*members), is_out));
 }
 

@@ -28,14 +28,14 @@ public:
     /// By its own answer. If it was not asked: by the health records of the others.
     [[nodiscard]] MemberHealth health_of(ServerId member) const;
     /// It is known not to acknowledge proposals. One that only lacks room for clients' writes still does.
-    [[nodiscard]] bool is_away(ServerId member) const;
+    [[nodiscard]] bool is_down(ServerId member) const;
     /// As the health records have it, without groups and weights. nullopt: none has members.
     [[nodiscard]] std::optional<zab::Membership> membership() const;
 
     /// Without `members`, the text is empty unless the servers disagree or refuse writes.
     [[nodiscard]] EnsembleHealth verdict(const std::optional<zab::Membership>& members) const;
     /// All that were asked take writes and agree, and no other member is known to be out.
-    [[nodiscard]] bool is_green(const std::optional<zab::Membership>& members) const;
+    [[nodiscard]] bool is_healthy(const std::optional<zab::Membership>& members) const;
     /// Each text once, after the names of its servers unless all have it.
     [[nodiscard]] std::vector<std::string> warnings() const;
 

@@ -65,7 +65,7 @@ asio::awaitable<void> RemoteTree::fill(ops::subtree::FoundNode& node, client::Cl
     node.ttl_ms = znode::ttl_of(owner);
 }
 
-Failure failure_of(const ops::subtree::Stopped& stopped, std::string_view verb) {
+Failure failure_of(const ops::subtree::Failure& stopped, std::string_view verb) {
     const auto usual = failure_of(stopped.error, stopped.path);
     auto why = stopped.why.empty() ? usual.what() : stopped.why;
     if (stopped.error == client::Errc::kNotEmpty) why = stopped.path + " got a new child meanwhile";

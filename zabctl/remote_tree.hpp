@@ -40,14 +40,14 @@ private:
     std::size_t batch_;
 };
 
-[[nodiscard]] Failure failure_of(const ops::subtree::Stopped& stopped, std::string_view verb);
+[[nodiscard]] Failure failure_of(const ops::subtree::Failure& stopped, std::string_view verb);
 
 /// Awaits a function of ops/subtree, and throws its error as a Failure. `verb` completes "nothing was".
 template <class T>
 boost::asio::awaitable<T> reported_as(const char* verb, boost::asio::awaitable<T> operation) {
     try {
         co_return co_await std::move(operation);
-    } catch (const ops::subtree::Stopped& stopped) {
+    } catch (const ops::subtree::Failure& stopped) {
         throw failure_of(stopped, verb);
     }
 }

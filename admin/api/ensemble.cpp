@@ -9,7 +9,7 @@
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
 #include "ops/member_probes.hpp"
-#include "ops/scaling/carry_out.hpp"
+#include "ops/scaling/membership_change.hpp"
 #include "ops/survey.hpp"
 #include "server/config/listeners.hpp"
 #include "server/config/server_list.hpp"
@@ -50,7 +50,7 @@ public:
     explicit MemberStates(Services& services);
 
     /// Includes this server. Omits members that do not answer on the peer link and whose client port is unknown.
-    [[nodiscard]] boost::asio::awaitable<ops::Sightings> ask_all();
+    [[nodiscard]] boost::asio::awaitable<ops::ProbeResults> ask_all();
 
 private:
     Services& services_;
@@ -82,11 +82,11 @@ MemberStates::MemberStates(Services& services) : services_(services), probes_(se
     services.members.serve<StateRequest>([&services](StateRequest) { return answer_state(services.queries); });
 }
 
-boost::asio::awaitable<ops::Sightings> MemberStates::ask_all() {
+boost::asio::awaitable<ops::ProbeResults> MemberStates::ask_all() {
     auto& members = services_.members;
     auto asking = members.ask(members.select("all"), StateRequest(), ops::MemberProbes::kAnswerTimeout);
     const auto gathered = co_await std::move(asking);
-    ops::Sightings states;
+    ops::ProbeResults states;
     for (const auto& [id, answer] : gathered.answers)
         states[id] = {.checked = ops::MemberProbes::Clock::now(), .answer = ops::parse_srvr(answer.text)};
     if (gathered.missing.empty()) co_return states;
@@ -94,7 +94,7 @@ boost::asio::awaitable<ops::Sightings> MemberStates::ask_all() {
     auto silent = client_endpoints(*services_.config.ensemble, services_.config.client_port);
     std::erase_if(silent, [&](const auto& member) { return states.contains(member.first); });
     probes_.set_members(std::move(silent));
-    states.merge(co_await probes_.sightings());
+    states.merge(co_await probes_.probe_results());
     co_return states;
 }
 
@@ -126,7 +126,7 @@ json blank_row(ServerId id, const wire::EnsembleServer& server, const wire::Endp
     return row;
 }
 
-void set_report(json& row, const ops::Sighting& report) {
+void set_report(json& row, const ops::ProbeResult& report) {
     row["checked_ms_ago"] = std::chrono::duration_cast<milliseconds>(Clock::now() - report.checked).count();
     if (!report.answer) {
         row["problem"] = report.other_answers ? "another server answers there" : "no answer";
@@ -180,7 +180,7 @@ json configured_rows(const server::Config& config) {
     return rows;
 }
 
-json rows_of(const Services& services, const core::Status& status, const ops::Sightings& reports,
+json rows_of(const Services& services, const core::Status& status, const ops::ProbeResults& reports,
              const ops::Survey& survey) {
     auto rows = configured_rows(services.config);
     for (auto& row : rows) {
@@ -202,7 +202,7 @@ json rows_of(const Services& services, const core::Status& status, const ops::Si
 
 // --- health ----------------------------------------------------------------------------------------------------------
 
-ops::Survey survey_of(const ops::Sightings& reports) {
+ops::Survey survey_of(const ops::ProbeResults& reports) {
     std::vector<ops::Survey::Server> asked;
     for (const auto& [id, report] : reports) {
         if (!report.other_answers)
@@ -334,18 +334,18 @@ boost::asio::awaitable<http::Response> change_members(Services& services, Call c
                                                               remove ? std::to_string(*remove) : "", tls.has_value());
         auto steps = nlohmann::json::array();
         const ops::scaling::Options options{.dry_run = body.flag("dry_run").value_or(false),
-                                            .patience = kNewServerTimeout,
+                                            .sync_timeout = kNewServerTimeout,
                                             .report = [&](const std::string& line) { steps.push_back(line); },
                                             .tls = tls,
                                             .secure_port = services.config.secure_port.value_or(0)};
         body.finish();
         if (!change) throw BadRequest{change.error().where};
         const auto writer = co_await services.sessions.shared_only(call);
-        auto work = carry_out(*writer, *change, options);
+        auto work = apply_membership_change(*writer, *change, options);
         const auto members = co_await std::move(work);
         const nlohmann::json answer{{"steps", steps}, {"members", members}};
         co_return json_reply(answer);
-    } catch (const ops::scaling::Obstacle& obstacle) {
+    } catch (const ops::scaling::PreconditionFailed& obstacle) {
         co_return error_reply(409, "NotNow", obstacle.what());
     } catch (const boost::system::system_error& failed) {
         using enum client::Errc;

@@ -49,7 +49,7 @@ Result<ops::past::Past> read_past_from(const backup::HistoryChain* archive, back
         archive != nullptr && !query.target.zxid && archive->names().front().time_ms > query.target.time_ms;
     if (too_early && (!given || begin_ms != nullptr)) query.target = {.zxid = archive->names().front().zxid};
     if (too_early && begin_ms != nullptr) *begin_ms = archive->names().front().time_ms;
-    return ops::past::look_back(query, archive, &source);
+    return ops::past::read_past_subtree(query, archive, &source);
 }
 
 /// Reads from the server's own timeline in the archive, and from its transaction log.
@@ -151,7 +151,7 @@ boost::asio::awaitable<http::Response> post_undo(Services& services, DataJobs& j
     Body body(call.request.body);
     const auto to = body.text("to");
     const auto seen = body.text("unchanged_since");
-    const auto mode = body.flag("in_parts") == true ? ops::past::UndoMode::kInParts : ops::past::UndoMode::kWhole;
+    const auto mode = body.flag("in_parts") == true ? ops::past::UndoMode::kInParts : ops::past::UndoMode::kAtomic;
     body.finish();
     if (!to) throw BadRequest{"to is missing"};
     const ops::past::PastQuery query{

@@ -41,7 +41,7 @@ constexpr std::string_view kUnchanged = "nothing was changed";
                                 kTransferNodesMax, kTransferBytesMax >> 20));
 }
 
-http::Response stopped_reply(const ops::subtree::Stopped& stopped) {
+http::Response stopped_reply(const ops::subtree::Failure& stopped) {
     if (stopped.effect.empty() && client::may_have_been_applied(stopped.error))  // a read has failed
         return failure_reply(client::Errc::kNotSent, stopped.path);
     const std::string_view effect = stopped.effect.empty() ? kUnchanged : stopped.effect;
@@ -121,7 +121,7 @@ private:
     asio::awaitable<void> walk(core::WalkQuery query, const Visit& visit) {
         const auto check = [&](wire::ErrorCode error) {
             if (error != wire::ErrorCode::kOk)
-                throw ops::subtree::Stopped{static_cast<client::Errc>(error), query.below};
+                throw ops::subtree::Failure{static_cast<client::Errc>(error), query.below};
         };
         co_await call_.request.memory->reserve(kPageWorkBytes);
         auto top = co_await reader_.node(query.below, query.with_data ? SIZE_MAX : 0);
@@ -217,7 +217,7 @@ asio::awaitable<http::Response> transfer(Services& services, Call call, Transfer
         auto task = what == Transfer::kImport ? import_subtree(services, call)
                                               : relocate(services, call, what == Transfer::kMove);
         co_return co_await std::move(task);
-    } catch (const ops::subtree::Stopped& stopped) {
+    } catch (const ops::subtree::Failure& stopped) {
         co_return stopped_reply(stopped);
     }
 }
@@ -244,7 +244,7 @@ asio::awaitable<http::Response> delete_subtree(Services& services, const Call& c
         const auto deleted = co_await ops::subtree::remove_all(tree, path, condition);
         const json answer{{"path", path}, {"deleted", deleted}};
         co_return json_reply(answer);
-    } catch (const ops::subtree::Stopped& stopped) {
+    } catch (const ops::subtree::Failure& stopped) {
         co_return stopped_reply(stopped);
     }
 }

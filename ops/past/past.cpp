@@ -54,9 +54,9 @@ bool add_touches(wire::OpCode type, std::string_view body, std::vector<Touch>& t
     }
 }
 
-class LookBack {
+class PastSubtreeReader {
 public:
-    LookBack(const PastQuery& query, Zxid target, backup::Source* server)
+    PastSubtreeReader(const PastQuery& query, Zxid target, backup::Source* server)
         : query_(query), target_(target), server_(server) {}
 
     Result<void> read_archive(const backup::HistoryChain& archive) {
@@ -64,7 +64,7 @@ public:
         const auto zxid = server_ != nullptr ? std::min(target_, end) : target_;
         if (auto read = replay_.read_to(archive, zxid); !read) return read;
         past_.history = archive.history_of(zxid)->id();
-        if (target_ <= end) keep_moment();
+        if (target_ <= end) capture_target_state();
         return done() ? Result<void>() : replay_.read_to_end(archive);
     }
 
@@ -86,7 +86,7 @@ public:
     Result<Past> finish() {
         if (!passed_ && target_ > replay_.zxid_seen())
             return failure(ErrorKind::kBadConfig, "the history ends with " + hex(replay_.zxid_seen()));
-        if (!passed_) keep_moment();
+        if (!passed_) capture_target_state();
         past_.zxid_end = query_.with_changes ? replay_.zxid_seen() : past_.zxid;
         if (query_.with_changes) past_.nodes_end = subtree();
         past_.changes = changes_.last();
@@ -132,7 +132,7 @@ private:
         const auto& tree = replay_.state().state().tree;
         if (auto fits = check_size(tree.node_count() * kPastNodeBytes + tree.approximate_bytes()); !fits)
             return std::unexpected(fits.error());
-        if (!passed_ && header.zxid > target_) keep_moment();
+        if (!passed_ && header.zxid > target_) capture_target_state();
         std::vector<Touch> touches;
         if (done() || !add_touches(header.type, transaction.body, touches)) return false;
         const bool unlisted = header.type == wire::OpCode::kCloseSession && transaction.body.empty();
@@ -152,7 +152,7 @@ private:
         return !touches.empty() || header.type == wire::OpCode::kCloseSession;
     }
 
-    void keep_moment() {
+    void capture_target_state() {
         passed_ = true;
         past_.zxid = replay_.zxid_seen();
         past_.nodes = subtree();
@@ -217,13 +217,13 @@ std::optional<Past> Past::parse(std::string bytes) {
     return past && wire::encoded(*past).size() == bytes.size() ? past : std::nullopt;
 }
 
-Result<Past> look_back(const PastQuery& query, const backup::HistoryChain* archive, backup::Source* server) {
+Result<Past> read_past_subtree(const PastQuery& query, const backup::HistoryChain* archive, backup::Source* server) {
     if (!znode::valid_path(query.path))
         return failure(ErrorKind::kBadConfig, printable(query.path) + ": not a valid path");
     const auto& [zxid, time_ms] = query.target;
     const auto target = zxid ? *zxid : backup::zxid_at(time_ms.value_or(INT64_MAX / 2), archive, server);
     if (!target) return std::unexpected(target.error());
-    LookBack look(query, *target, server);
+    PastSubtreeReader look(query, *target, server);
     auto read = archive != nullptr ? look.read_archive(*archive) : Result<void>();
     if (read && server != nullptr) read = look.read_server();
     if (!read) return std::unexpected(read.error());

@@ -85,7 +85,7 @@ struct PastQuery {
 };
 
 /// `archive` or `server` may be nullptr.
-Result<Past> look_back(const PastQuery& query, const backup::HistoryChain* archive, backup::Source* server);
+Result<Past> read_past_subtree(const PastQuery& query, const backup::HistoryChain* archive, backup::Source* server);
 
 /// A node that differs between two lists.
 struct Difference {

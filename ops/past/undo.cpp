@@ -44,7 +44,7 @@ void add_undo_step(const UndoStep& step, subtree::Transaction& part) {
     part.remove(child);
 }
 
-asio::awaitable<void> set_acls_back(client::Client& client, Steps steps, UndoFailure& failed) {
+asio::awaitable<void> roll_back_acls(client::Client& client, Steps steps, UndoFailure& failed) {
     std::string left;
     for (const auto& step : steps) {
         const client::VersionOptions options{.version = step.now.stat.aversion + 1};
@@ -62,8 +62,8 @@ asio::awaitable<std::expected<UndoPlan, UndoFailure>> prepare_undo(client::Clien
         co_return std::unexpected(UndoFailure{make_error_code(client::Errc::kBadArguments), path,
                                               "undo leaves /zookeeper alone; nothing was changed"});
     }
-    const auto [behind] = co_await client.sync("/", kAsValue);
-    if (behind) co_return std::unexpected(UndoFailure{behind});
+    const auto [sync_error] = co_await client.sync("/", kAsValue);
+    if (sync_error) co_return std::unexpected(UndoFailure{sync_error});
     std::vector<PastNode> now;
     for (std::vector<std::string> paths(1, path); !paths.empty();) {
         const auto next = std::move(paths.back());
@@ -99,7 +99,7 @@ asio::awaitable<std::optional<UndoFailure>> write_undo(client::Client& client, c
     };
     while (done < total && !outcome.error) {
         const auto part = subtree::Transaction::cut(done, total, bounds, add);
-        if (mode == UndoMode::kWhole && part.end() != total) {
+        if (mode == UndoMode::kAtomic && part.end() != total) {
             outcome = {make_error_code(client::Errc::kRequestTooLarge)};
             break;
         }
@@ -111,7 +111,7 @@ asio::awaitable<std::optional<UndoFailure>> write_undo(client::Client& client, c
     if (done != 0 || client::may_have_been_applied(outcome.error)) {
         outcome.effect = "some of it may have been written: undo again to complete it";
     } else {
-        co_await set_acls_back(client, Steps(plan.steps).first(acls_set), outcome);
+        co_await roll_back_acls(client, Steps(plan.steps).first(acls_set), outcome);
     }
     co_return outcome;
 }

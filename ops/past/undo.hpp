@@ -25,7 +25,7 @@ struct UndoFailure {
 boost::asio::awaitable<std::expected<UndoPlan, UndoFailure>> prepare_undo(client::Client& client, std::string path,
                                                                           const Past& past);
 
-enum class UndoMode : std::uint8_t { kWhole, kInParts };  // the second for more than fits into one request
+enum class UndoMode : std::uint8_t { kAtomic, kInParts };  // the second for more than fits into one request
 
 /// nullopt: done.
 boost::asio::awaitable<std::optional<UndoFailure>> write_undo(client::Client& client, const UndoPlan& plan,

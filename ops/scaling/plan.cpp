@@ -60,15 +60,15 @@ Result<std::vector<Step>> plan(const wire::EnsembleLines& members, const MemberC
     std::vector<Step> steps;
     auto lines = members;
     const auto append = [&](std::string text, std::string joining, std::string leaving,
-                            bool needs_newcomer) -> Result<void> {
+                            bool needs_joiner) -> Result<void> {
         const bool lists_all = !joining.empty() && !client_host(change.add->server, true);
         auto after = lists_all ? changed_by_list(lines, joining, leaving)
                                : zab::changed(lines, {.joining = joining, .leaving = leaving, .new_members = {}},
                                               members.version);
         if (!after) return std::unexpected(after.error());
         if (std::exchange(lines, after->lines) != after->lines)
-            steps.push_back({std::move(text), std::move(joining), std::move(leaving), needs_newcomer, std::move(*after),
-                             lists_all});
+            steps.push_back(
+                {std::move(text), std::move(joining), std::move(leaving), needs_joiner, std::move(*after), lists_all});
         return {};
     };
     if (add && !is_there) {
@@ -88,14 +88,14 @@ Result<std::vector<Step>> plan(const wire::EnsembleLines& members, const MemberC
     return steps;
 }
 
-QuorumCheck check_quorum(std::string_view when, const zab::Configuration& members, const std::set<ServerId>& away,
+QuorumCheck check_quorum(std::string_view when, const zab::Configuration& members, const std::set<ServerId>& down,
                          bool tls) {
     const auto& voters = members.membership.voters();
     std::set<ServerId> serving;
     std::string absent;
     std::string unasked;
     for (const auto server : voters) {
-        if (away.contains(server)) {
+        if (down.contains(server)) {
             absent += (absent.empty() ? "; not " : ", ") + wire::server_key(server);
             continue;
         }

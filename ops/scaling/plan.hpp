@@ -16,13 +16,13 @@
 
 namespace zabd::ops::scaling {
 
-struct Newcomer {
+struct JoiningServer {
     ServerId id{};
     wire::EnsembleServer server;
 };
 
 struct MemberChange {
-    std::optional<Newcomer> add;
+    std::optional<JoiningServer> add;
     std::optional<ServerId> remove;
 
     /// `add`: "server.4=zk4:2888:3888;2181", `remove`: "3". "server." is optional in both, and one may be empty.
@@ -34,7 +34,7 @@ struct Step {
     std::string text;  // "make server.4 a participant"
     std::string joining;
     std::string leaving;
-    bool needs_newcomer = false;  // it must have synchronised before this step
+    bool needs_joiner = false;  // it must have synchronised before this step
     zab::Configuration after;
     bool lists_all = false;  // the request must list all members, because a joining line would need a client port
 };
@@ -46,9 +46,9 @@ struct QuorumCheck {
     bool holds = true;
     std::string line;  // "a quorum now: 2 of 3 participants serve; not server.1"
 };
-/// Whether the participants that are not `away` are a quorum. One without a client port cannot be asked. It counts, the
+/// Whether the participants that are not `down` are a quorum. One without a client port cannot be asked. It counts, the
 /// line says so, and the leader's own check decides. `tls`: a secure port can be asked, too.
 [[nodiscard]] QuorumCheck check_quorum(std::string_view when, const zab::Configuration& members,
-                                       const std::set<ServerId>& away, bool tls = false);
+                                       const std::set<ServerId>& down, bool tls = false);
 
 }  // namespace zabd::ops::scaling

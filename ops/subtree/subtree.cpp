@@ -19,7 +19,7 @@ using client::Errc;
 using client::kAsValue;
 
 /// `effect` describes the `done` steps that are certain. The failed transaction had `tried` more.
-Stopped stopped_by(const Transaction::Outcome& failed, std::size_t done, std::size_t tried, std::string effect) {
+Failure failure_of(const Transaction::Outcome& failed, std::size_t done, std::size_t tried, std::string effect) {
     if (client::may_have_been_applied(failed.error)) {
         effect += fmt::format("; the next {} writes were applied all together or not at all", tried);
     } else if (done == 0) {
@@ -28,14 +28,14 @@ Stopped stopped_by(const Transaction::Outcome& failed, std::size_t done, std::si
     return {failed.error, failed.path, "", std::move(effect)};
 }
 
-Stopped changed_meanwhile(const std::string& path, std::string effect = {}) {
+Failure concurrent_change(const std::string& path, std::string effect = {}) {
     return {Errc::kBadVersion, path, fmt::format("somebody else has changed {} meanwhile", path), std::move(effect)};
 }
 
 /// Afterwards reads show all writes that were acknowledged before.
 asio::awaitable<void> catch_up(Tree& tree, std::string path) {
     const auto [error] = co_await tree.writer().sync(path, kAsValue);
-    if (error) throw Stopped{error, path};
+    if (error) throw Failure{error, path};
 }
 
 asio::awaitable<FoundNode> look_up_one(Tree& tree, std::string path) {
@@ -46,13 +46,13 @@ asio::awaitable<FoundNode> look_up_one(Tree& tree, std::string path) {
 
 bool exists(const FoundNode& node, const std::string& effect = {}) {
     if (node.error == Errc::kNoNode) return false;
-    if (node.error && node.error != Errc::kNoAuth) throw Stopped{node.error, node.path, "", effect};
+    if (node.error && node.error != Errc::kNoAuth) throw Failure{node.error, node.path, "", effect};
     return true;
 }
 
 void require(const FoundNode& node, const Condition& condition = {}) {
-    if (node.error) throw Stopped{node.error, node.path};
-    if (condition.czxid && condition.czxid != node.stat.czxid) throw changed_meanwhile(node.path);
+    if (node.error) throw Failure{node.error, node.path};
+    if (condition.czxid && condition.czxid != node.stat.czxid) throw concurrent_change(node.path);
 }
 
 /// A server closes the connection if a request exceeds its jute.maxbuffer, which no client can ask for. True: go on from
@@ -61,7 +61,7 @@ asio::awaitable<bool> shrink_after_loss(Tree& tree, const Transaction& lost, std
     const auto steps = lost.end() - begin;
     if (steps == 1) co_return false;
     bounds.steps = (steps + 3) / 4;
-    co_return co_await lost.may_be_repeated(tree.writer());
+    co_return co_await lost.is_safe_to_retry(tree.writer());
 }
 
 /// A move creates every copy first, and then deletes a node only if it is still the one that was copied:
@@ -76,7 +76,7 @@ public:
     asio::awaitable<Written> run() {
         co_await read();
         if (wanted_.moves && !wanted_.in_parts && cut(0, steps()).end() != steps())
-            throw Stopped{Errc::kRequestTooLarge, wanted_.from, "this is too much for one transaction"};
+            throw Failure{Errc::kRequestTooLarge, wanted_.from, "this is too much for one transaction"};
         std::exception_ptr failure;
         try {
             if (!pin_.empty()) co_await pin();
@@ -98,9 +98,9 @@ private:
         auto nodes = co_await tree_.read(wanted_.from);
         require(nodes.at(0), {.czxid = wanted_.czxid});
         const auto target = co_await look_up_one(tree_, wanted_.to);
-        if (exists(target)) throw Stopped{Errc::kNodeExists, target.path};
+        if (exists(target)) throw Failure{Errc::kNodeExists, target.path};
         const auto place = co_await look_up_one(tree_, parent_of(wanted_.to));
-        if (!exists(place)) throw Stopped{place.error, place.path};
+        if (!exists(place)) throw Failure{place.error, place.path};
         for (auto& node : nodes)
             if (node.error != Errc::kNoNode) add_copy(std::move(node));
         if (!wanted_.moves) co_return;
@@ -119,12 +119,12 @@ private:
         const auto path = node.path;
         if (node.kind == znode::Kind::kEphemeral) {
             if (wanted_.moves || copies_.empty())
-                throw Stopped{Errc::kNoChildrenForEphemerals, path, path + " is ephemeral: it belongs to its session"};
+                throw Failure{Errc::kNoChildrenForEphemerals, path, path + " is ephemeral: it belongs to its session"};
             ++written_.ephemerals;
             return;
         }
         if (wire::hides_digests(node.acl))
-            throw Stopped{Errc::kNoAuth, path, path + ": copying the digests in its ACL needs the admin permission"};
+            throw Failure{Errc::kNoAuth, path, path + ": copying the digests in its ACL needs the admin permission"};
         if (wanted_.moves) counts_[path] = creations_of(node.stat);
         written_.numbered |= !copies_.empty() && path.size() - path.find_last_not_of("0123456789") > kDigits;
         node.path.replace(0, wanted_.from.size(), wanted_.to);
@@ -141,10 +141,10 @@ private:
         const client::CreateOptions options{.mode = client::CreateMode::kEphemeral};
         const auto [error, created] = co_await tree_.writer().create(pin_, "", options, kAsValue);
         if (error == Errc::kNoAuth) co_return pin_.clear();
-        if (error && error != Errc::kNoNode) throw Stopped{error, pin_};
+        if (error && error != Errc::kNoNode) throw Failure{error, pin_};
         ++counts_[wanted_.from];
         const auto now = co_await look_up_one(tree_, wanted_.from);
-        if (!exists(now) || now.stat.mzxid != root.stat.mzxid) throw changed_meanwhile(wanted_.from);
+        if (!exists(now) || now.stat.mzxid != root.stat.mzxid) throw concurrent_change(wanted_.from);
     }
 
     asio::awaitable<void> write() {
@@ -161,15 +161,15 @@ private:
         }
     }
 
-    [[nodiscard]] Stopped stopped(const Transaction::Outcome& failed, std::size_t done, std::size_t tried) const {
+    [[nodiscard]] Failure stopped(const Transaction::Outcome& failed, std::size_t done, std::size_t tried) const {
         const auto count = copies_.size();
         auto effect = fmt::format("{} of {} nodes were copied to {}", written_.nodes, count, wanted_.to);
         if (wanted_.moves)
             effect += done > count ? fmt::format(", and {} were deleted", done - count) : ", and nothing was deleted";
-        const auto stop = stopped_by(failed, done, tried, effect);
+        const auto stop = failure_of(failed, done, tried, effect);
         const bool raced =
             stop.error == Errc::kBadVersion || stop.error == Errc::kNotEmpty || stop.error == Errc::kNoNode;
-        return raced ? changed_meanwhile(stop.path == pin_ ? wanted_.from : stop.path, stop.effect) : stop;
+        return raced ? concurrent_change(stop.path == pin_ ? wanted_.from : stop.path, stop.effect) : stop;
     }
 
     [[nodiscard]] Transaction cut(std::size_t begin, std::size_t end) const {
@@ -219,10 +219,10 @@ public:
                 continue;
             }
             if (outcome.error == Errc::kConnectionLoss) {
-                const bool goes_on = co_await shrink_after_loss(tree_, part, done, bounds);
-                if (goes_on) continue;
+                const bool retry = co_await shrink_after_loss(tree_, part, done, bounds);
+                if (retry) continue;
             }
-            if (outcome.error) throw stopped_by(outcome, written_.nodes, part.size(), effect());
+            if (outcome.error) throw failure_of(outcome, written_.nodes, part.size(), effect());
             for (; done < part.end(); ++done)
                 ++(plans_[done].exists && !overwrites() ? written_.skipped : written_.nodes);
         }
@@ -230,7 +230,7 @@ public:
             if (!plans_[i].acl_differs) continue;
             const auto& node = nodes_[i];
             const auto [error, stat] = co_await tree_.writer().set_acl(node.path, node.acl, kAsValue);
-            if (error) throw Stopped{error, node.path, "", effect() + ", but not the ACLs from this node on"};
+            if (error) throw Failure{error, node.path, "", effect() + ", but not the ACLs from this node on"};
         }
     }
 
@@ -268,7 +268,7 @@ private:
     void plan_existing(std::size_t index, const wire::AclList& acl) {
         const auto& node = nodes_[index];
         if (existing_ == Existing::kFail && node.path != znode::kRootPath)
-            throw Stopped{Errc::kNodeExists, node.path, "", written_.nodes == 0 ? "" : effect()};
+            throw Failure{Errc::kNodeExists, node.path, "", written_.nodes == 0 ? "" : effect()};
         plans_[index] = {.exists = true, .acl_differs = acl != node.acl};
     }
 
@@ -303,8 +303,8 @@ public:
                 done_ = part.end();
                 continue;
             }
-            const bool goes_on = co_await recover(part, outcome);
-            if (!goes_on) throw stopped_by(outcome, done_, part.end() - done_, effect());
+            const bool retry = co_await recover(part, outcome);
+            if (!retry) throw failure_of(outcome, done_, part.end() - done_, effect());
         }
         co_return done_;
     }

@@ -12,7 +12,7 @@
 
 namespace zabd::ops::subtree {
 
-struct Stopped {
+struct Failure {
     /// The client's. With `why`, kRequestTooLarge means that a move needs in_parts, and kNoChildrenForEphemerals that
     /// the source has an ephemeral.
     std::error_code error;

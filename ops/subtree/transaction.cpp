@@ -43,7 +43,7 @@ void Transaction::create(const ExportedNode& node) {
         options.ttl = client::Millis(node.ttl_ms);
     }
     multi_.create(node.path, node.bytes(), options);
-    if (!witness_) witness_ = {node.path, false};
+    if (!probe_node_) probe_node_ = {node.path, false};
     note(node.path, node.bytes().size());
     for (const auto& entry : node.acl) bytes_ += kAclEntryBytes + entry.id.scheme.size() + entry.id.id.size();
 }
@@ -54,7 +54,7 @@ void Transaction::set(const ExportedNode& node, std::int32_t version) {
 }
 
 void Transaction::remove(const std::string& path, const Condition& condition) {
-    if (!witness_) witness_ = {path, true};
+    if (!probe_node_) probe_node_ = {path, true};
     multi_.remove(path, condition.version).if_czxid(condition.czxid);
     note(path);
 }
@@ -89,11 +89,11 @@ boost::asio::awaitable<Transaction::Outcome> Transaction::commit(client::Client&
     co_return outcome;
 }
 
-boost::asio::awaitable<bool> Transaction::may_be_repeated(client::Client& client) const {
-    if (!witness_) co_return true;
+boost::asio::awaitable<bool> Transaction::is_safe_to_retry(client::Client& client) const {
+    if (!probe_node_) co_return true;
     const client::ReadOptions options{.linearizable = true};
-    const auto [error, stat] = co_await client.exists(witness_->first, options, client::kAsValue);
-    co_return !error && stat.has_value() == witness_->second;
+    const auto [error, stat] = co_await client.exists(probe_node_->first, options, client::kAsValue);
+    co_return !error && stat.has_value() == probe_node_->second;
 }
 
 std::int64_t creations_of(const wire::Stat& stat) {

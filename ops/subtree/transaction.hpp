@@ -54,14 +54,14 @@ public:
     [[nodiscard]] boost::asio::awaitable<Outcome> commit(client::Client& client) const;
     /// After a commit with an unknown result: a node that it creates is missing, one that it deletes is there, or it
     /// does neither. False also if the server does not say.
-    [[nodiscard]] boost::asio::awaitable<bool> may_be_repeated(client::Client& client) const;
+    [[nodiscard]] boost::asio::awaitable<bool> is_safe_to_retry(client::Client& client) const;
 
 private:
     void note(const std::string& path, std::size_t bytes_more = 0);
 
     client::Multi multi_;
     std::vector<std::pair<std::string, std::size_t>> origins_;  // the path and the step of each operation
-    std::optional<std::pair<std::string, bool>> witness_;       // a path, and whether it exists before the transaction
+    std::optional<std::pair<std::string, bool>> probe_node_;    // a path, and whether it exists before the transaction
     std::set<std::string> parents_checked_;
     std::size_t bytes_ = 0;
     std::size_t chroot_bytes_ = 0;

@@ -66,7 +66,7 @@ class Status : public Command {
         for (const auto& warning : survey.warnings()) summary += "\nwarning: " + warning;
         const auto verdict = serving ? survey.verdict(members).text : "none of these servers serves";
         show(servers, verdict.empty() ? summary : summary + "\n" + verdict, context.output);
-        if (!survey.is_green(members)) context.exit_code = serving ? kFailed : kCannotConnect;
+        if (!survey.is_healthy(members)) context.exit_code = serving ? kFailed : kCannotConnect;
     }
 
     /// Reading it takes a session, which would wait for a stalled disk, or use up the reserve of a full one.

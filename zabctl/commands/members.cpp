@@ -1,5 +1,5 @@
 #include "ops/probe.hpp"
-#include "ops/scaling/carry_out.hpp"
+#include "ops/scaling/membership_change.hpp"
 #include "wire/server_lines.hpp"
 #include "zabctl/command.hpp"
 #include "zabctl/ensemble_status.hpp"
@@ -91,18 +91,18 @@ class MembersCommand : public Command {
             if (!context.output.json()) context.output.show({}, line);
         };
         const std::string path = "/zookeeper/config";
-        auto work = carry_out(*client, *requested,
-                              {.dry_run = dry_run_,
-                               .patience = client::Millis(wait_ms_),
-                               .report = report,
-                               .tls = tls,
-                               .secure_port = parse_server(context.settings.server).hosts.front().port});
+        auto work = apply_membership_change(*client, *requested,
+                                            {.dry_run = dry_run_,
+                                             .sync_timeout = client::Millis(wait_ms_),
+                                             .report = report,
+                                             .tls = tls,
+                                             .secure_port = parse_server(context.settings.server).hosts.front().port});
         try {
             auto members = co_await at(path, std::move(work));
             members.pop_back();
             context.output.show({{"steps", steps}, {"members", members}},
                                 (dry_run_ ? "the members would be:\n" : "the members are:\n") + members);
-        } catch (const ops::scaling::Obstacle& obstacle) {
+        } catch (const ops::scaling::PreconditionFailed& obstacle) {
             throw Failure(kFailed, obstacle.what());
         }
     }

@@ -92,7 +92,7 @@ private:
             const auto line = backup::HistoryChain::choose(catalog, live.wanted, query.target);
             if (!line) return std::unexpected(line.error());
             end_ms = line->names().back().time_ms;
-            return ops::past::look_back(query, &*line, nullptr);
+            return ops::past::read_past_subtree(query, &*line, nullptr);
         });
         if (query.target.time_ms > end_ms)
             context.output.message("zabctl: the archive ends at " + backup::time_text(end_ms));
@@ -226,7 +226,7 @@ class Undo : public Command {
         }
         const ops::subtree::Bounds bounds{context.client_options().request_bytes_max};
         const auto failed = co_await ops::past::write_undo(
-            *client, *plan, in_parts_ ? ops::past::UndoMode::kInParts : ops::past::UndoMode::kWhole, bounds);
+            *client, *plan, in_parts_ ? ops::past::UndoMode::kInParts : ops::past::UndoMode::kAtomic, bounds);
         if (failed) throw failure(*failed);
         context.output.show(
             {{"zxid", hex(past.zxid)}, {"steps", steps}, {"notes", plan->notes}},

@@ -60,7 +60,8 @@ TEST_CASE("only the subtree that is asked for counts towards the limit, also in 
     REQUIRE(catalog);
     const backup::HistoryChain line(*catalog, catalog->histories().front());
     const auto look_at = [&](const std::string& path) {
-        return look_back({.path = path, .target = {.zxid = Zxid::of(1, 203)}, .bytes_max = 20'000}, &line, nullptr);
+        return read_past_subtree({.path = path, .target = {.zxid = Zxid::of(1, 203)}, .bytes_max = 20'000}, &line,
+                                 nullptr);
     };
 
     const auto leaf = look_at("/app/leaf");

@@ -63,7 +63,7 @@ TEST_CASE("a survey is green only if all take writes and agree", "[ops][health]"
         const auto text = survey.verdict(survey.membership()).text;
         CAPTURE(c.text, text);
         CHECK(text.contains(c.text));
-        CHECK(survey.is_green(survey.membership()) == c.green);
+        CHECK(survey.is_healthy(survey.membership()) == c.green);
     }
 }
 
@@ -71,7 +71,7 @@ TEST_CASE("servers without a record disagree only if their roles prove it", "[op
     const auto green_beside = [](const char* role, Epoch epoch) {
         const Survey survey({{"a", {}, SrvrAnswer{.role = "leader", .zxid = Zxid::of(1, 1)}},
                              {"b", {}, SrvrAnswer{.role = role, .zxid = Zxid::of(epoch, 2)}}});
-        return survey.is_green(std::nullopt);
+        return survey.is_healthy(std::nullopt);
     };
     CHECK(green_beside("leader", 1));  // one server under two names
     CHECK_FALSE(green_beside("leader", 2));
@@ -82,11 +82,11 @@ TEST_CASE("a member without memory still counts for a change of the members", "[
     std::vector records{sound_record(1), sound_record(2)};
     records[0].refusal = {{wire::RefusalKind::kMemory, "full"}};
     records[1].refusal = {{wire::RefusalKind::kStalled, "hangs"}};
-    CHECK_FALSE(surveyed(records).is_away(ServerId{1}));
-    CHECK(surveyed(records).is_away(ServerId{2}));
-    CHECK_FALSE(surveyed(records).is_away(ServerId{3}));
+    CHECK_FALSE(surveyed(records).is_down(ServerId{1}));
+    CHECK(surveyed(records).is_down(ServerId{2}));
+    CHECK_FALSE(surveyed(records).is_down(ServerId{3}));
     records[0].learners.pop_back();
-    CHECK(surveyed(records).is_away(ServerId{3}));
+    CHECK(surveyed(records).is_down(ServerId{3}));
 }
 
 TEST_CASE("a warning names its servers unless all have it", "[ops][health]") {
@@ -95,7 +95,7 @@ TEST_CASE("a warning names its servers unless all have it", "[ops][health]") {
         record.warnings = {{wire::WarningKind::kMemory, "x"}, {wire::WarningKind::kRestart, "y"}};
     records[1].warnings.pop_back();
     CHECK(surveyed(records).warnings() == std::vector<std::string>{"x", "a, c: y"});
-    CHECK(surveyed(records).is_green(std::nullopt));
+    CHECK(surveyed(records).is_healthy(std::nullopt));
 }
 
 }  // namespace

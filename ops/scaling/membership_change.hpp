@@ -22,20 +22,21 @@
 namespace zabd::ops::scaling {
 
 /// A check has failed. Errors of requests are client::Failure instead.
-class Obstacle : public std::runtime_error {
+class PreconditionFailed : public std::runtime_error {
 public:
     using std::runtime_error::runtime_error;
 };
 
 struct Options {
-    bool dry_run = false;             // check, and report the steps
-    client::Millis patience{60'000};  // for the new server to synchronise
+    bool dry_run = false;                 // check, and report the steps
+    client::Millis sync_timeout{60'000};  // for the new server to synchronise
     std::function<void(const std::string& line)> report;
     std::optional<client::Tls> tls{};  // to ask servers at their secure ports
     std::uint16_t secure_port = 0;     // of a new server whose line has no client port
 };
 
 /// `session` has no chroot. Returns the lines of the members afterwards.
-boost::asio::awaitable<std::string> carry_out(client::Client& session, MemberChange change, Options options);
+boost::asio::awaitable<std::string> apply_membership_change(client::Client& session, MemberChange change,
+                                                            Options options);
 
 }  // namespace zabd::ops::scaling

@@ -1,4 +1,4 @@
-#include "ops/scaling/carry_out.hpp"
+#include "ops/scaling/membership_change.hpp"
 
 #include "base/text.hpp"
 #include "client/as_value.hpp"
@@ -62,7 +62,7 @@ ServerId id_of(const Probe& found, ServerId expected) {
     return found.answer ? found.answer->id.value_or(expected) : expected;
 }
 
-asio::awaitable<void> pause_a_little() {
+asio::awaitable<void> wait_poll_interval() {
     const auto executor = co_await asio::this_coro::executor;
     asio::steady_timer timer(executor, kPoll);
     co_await timer.async_wait(asio::use_awaitable);
@@ -74,10 +74,10 @@ asio::awaitable<zab::Configuration> read_members(client::Client& session) {
     co_await session.sync(kConfigPath, call, asio::use_awaitable);
     const auto node = co_await session.get(kConfigPath, read, asio::use_awaitable);
     if (wire::version_in(node.data) == Zxid{})
-        throw Obstacle(
+        throw PreconditionFailed(
             "the members are fixed: all servers need reconfigEnabled=true, a single one also standaloneEnabled=false");
     auto members = zab::Configuration::parse(node.data);
-    if (!members) throw Obstacle(std::string(kConfigPath) + ": " + members.error().where);
+    if (!members) throw PreconditionFailed(std::string(kConfigPath) + ": " + members.error().where);
     co_return std::move(*members);
 }
 
@@ -90,11 +90,11 @@ asio::awaitable<void> check_permission(client::Client& session) {
 }
 
 /// A server that lets no client read without credentials passes.
-asio::awaitable<bool> has_other_members(const Newcomer& newcomer, const wire::EnsembleLines& ours,
+asio::awaitable<bool> has_other_members(const JoiningServer& joiner, const wire::EnsembleLines& ours,
                                         const Options& options) {
     const auto executor = co_await asio::this_coro::executor;
-    client::Client session(executor, text_of(host_of(newcomer.server, options)),
-                           {.operation_timeout = kAnswerMax, .tls = tls_for(newcomer.server, options)});
+    client::Client session(executor, text_of(host_of(joiner.server, options)),
+                           {.operation_timeout = kAnswerMax, .tls = tls_for(joiner.server, options)});
     const client::CallOptions call;
     const client::ReadOptions read;
     co_await session.sync(kConfigPath, call, kAsValue);
@@ -103,28 +103,29 @@ asio::awaitable<bool> has_other_members(const Newcomer& newcomer, const wire::En
     co_return !error && wire::parse_server_lines(node.data) != ours;
 }
 
-asio::awaitable<void> check_newcomer(const Newcomer& newcomer, const wire::EnsembleLines& members,
-                                     const Options& options) {
-    const auto name = server_key(newcomer.id) + " at " + text_of(host_of(newcomer.server, options));
-    const auto found = co_await probe_of(newcomer.server, options);
-    if (!found.error.empty()) throw Obstacle(name + " does not answer: " + found.error + ". Start it first");
-    if (const auto id = id_of(found, newcomer.id); id != newcomer.id)
-        throw Obstacle(name + " is " + server_key(id) + ": check myid in its data directory");
+asio::awaitable<void> check_joiner(const JoiningServer& joiner, const wire::EnsembleLines& members,
+                                   const Options& options) {
+    const auto name = server_key(joiner.id) + " at " + text_of(host_of(joiner.server, options));
+    const auto found = co_await probe_of(joiner.server, options);
+    if (!found.error.empty()) throw PreconditionFailed(name + " does not answer: " + found.error + ". Start it first");
+    if (const auto id = id_of(found, joiner.id); id != joiner.id)
+        throw PreconditionFailed(name + " is " + server_key(id) + ": check myid in its data directory");
     if (!found.answer || found.answer->looking() || found.answer->role == "read-only") {
         options.report(name +
                        " answers, but has not synchronised yet. It never will if it has another ensemble's data");
         co_return;
     }
-    const bool other = co_await has_other_members(newcomer, members, options);
+    const bool other = co_await has_other_members(joiner, members, options);
     if (other || !serves(found))
-        throw Obstacle(name +
-                       " serves another ensemble. Start it with an empty data directory, with the server lines "
-                       "of this ensemble and with reconfigEnabled=true");
+        throw PreconditionFailed(
+            name +
+            " serves another ensemble. Start it with an empty data directory, with the server lines "
+            "of this ensemble and with reconfigEnabled=true");
     options.report(name + " answers, and has this ensemble's data");
 }
 
 /// The voters that would not acknowledge a change. For one that cannot be asked, the leader's health record speaks.
-asio::awaitable<std::set<ServerId>> voters_away(const wire::EnsembleLines& members, const Options& options) {
+asio::awaitable<std::set<ServerId>> voters_down(const wire::EnsembleLines& members, const Options& options) {
     std::vector<Survey::Server> asked;
     for (const auto& entry : members.servers) {
         if (entry.second.observer || !client_host(entry.second, options.tls.has_value())) continue;
@@ -133,51 +134,51 @@ asio::awaitable<std::set<ServerId>> voters_away(const wire::EnsembleLines& membe
         asked.push_back({server_key(entry.first), entry.first, is_it ? found.answer : std::nullopt});
     }
     const Survey survey(std::move(asked));
-    std::set<ServerId> away;
+    std::set<ServerId> down;
     for (const auto& [id, line] : members.servers)
-        if (!line.observer && survey.is_away(id)) away.insert(id);
-    co_return away;
+        if (!line.observer && survey.is_down(id)) down.insert(id);
+    co_return down;
 }
 
 asio::awaitable<void> check_quorums(const zab::Configuration& members, const std::vector<Step>& steps,
                                     const MemberChange& change, const Options& options) {
     const auto end = Clock::now() + kSettleMax;
     for (;;) {
-        auto away = co_await voters_away(members.lines, options);
-        std::vector checks{check_quorum("now", members, away, options.tls.has_value())};
-        if (change.add) away.erase(change.add->id);
+        auto down = co_await voters_down(members.lines, options);
+        std::vector checks{check_quorum("now", members, down, options.tls.has_value())};
+        if (change.add) down.erase(change.add->id);
         for (std::size_t n = 0; n < steps.size(); ++n)
             checks.push_back(
-                check_quorum("after step " + std::to_string(n + 1), steps[n].after, away, options.tls.has_value()));
+                check_quorum("after step " + std::to_string(n + 1), steps[n].after, down, options.tls.has_value()));
         const auto failed = std::ranges::find(checks, false, &QuorumCheck::holds);
         if (failed == checks.end()) {
             for (const auto& check : checks) options.report(check.line);
             co_return;
         }
-        if (Clock::now() >= end) throw Obstacle(failed->line);
-        co_await pause_a_little();
+        if (Clock::now() >= end) throw PreconditionFailed(failed->line);
+        co_await wait_poll_interval();
     }
 }
 
-asio::awaitable<void> wait_until_synchronised(const Newcomer& newcomer, Zxid version, const Options& options) {
-    const auto name = server_key(newcomer.id);
+asio::awaitable<void> wait_until_synchronised(const JoiningServer& joiner, Zxid version, const Options& options) {
+    const auto name = server_key(joiner.id);
     const auto began = Clock::now();
     for (auto report_at = began + kReportEvery;;) {
-        const auto found = co_await probe_of(newcomer.server, options);
+        const auto found = co_await probe_of(joiner.server, options);
         const auto zxid = serves(found) ? found.answer->zxid.value_or(Zxid{}) : Zxid{};
         const auto why = why_unfit(found);
         if (serves(found) && why.empty() && zxid >= version) co_return options.report(name + " has synchronised");
-        if (Clock::now() - began >= options.patience)
-            throw Obstacle(name +
-                           " has not synchronised, and stays an observer. Its log says why. Ask for the same "
-                           "change again to go on, or remove it");
+        if (Clock::now() - began >= options.sync_timeout)
+            throw PreconditionFailed(name +
+                                     " has not synchronised, and stays an observer. Its log says why. Ask for the same "
+                                     "change again to go on, or remove it");
         if (Clock::now() >= report_at) {
             report_at += kReportEvery;
             options.report("waiting for " + name +
                            (serves(found) ? ", which is at " + hex(zxid) : ", which does not serve yet") +
                            (why.empty() ? "" : ": " + why));
         }
-        co_await pause_a_little();
+        co_await wait_poll_interval();
     }
 }
 
@@ -190,18 +191,19 @@ client::Reconfig request_for(const Step& step, Zxid version) {
 /// Returns the new version. nullopt: the leader has found no quorum of the new members.
 /// Servers drop their clients when a step changes their role, so it may be the step before that costs the connection. To
 /// ask again is safe: the request holds for one version only.
-asio::awaitable<std::optional<Zxid>> take(const Step& step, Zxid version, client::Client& session) {
+asio::awaitable<std::optional<Zxid>> apply_step(const Step& step, Zxid version, client::Client& session) {
     const auto request = request_for(step, version);
     const client::CallOptions call;
     for (int attempt = 1;; ++attempt) {
         const auto [error, node] = co_await session.reconfig(request, call, kAsValue);
         if (!error) co_return wire::version_in(node.data);
         if (error == client::Errc::kNewConfigNoQuorum) co_return std::nullopt;
-        if (error == client::Errc::kBadVersion) throw Obstacle("somebody else has changed the members meanwhile");
+        if (error == client::Errc::kBadVersion)
+            throw PreconditionFailed("somebody else has changed the members meanwhile");
         if (error == client::Errc::kBadArguments && step.after.membership.voters().size() == 1)
-            throw Obstacle("a single participant needs standaloneEnabled=false");
+            throw PreconditionFailed("a single participant needs standaloneEnabled=false");
         if (error == client::Errc::kBadArguments && !step.joining.empty())
-            throw Obstacle(
+            throw PreconditionFailed(
                 "the leader refuses the line, and its log says why. The server must be able to open its ports, "
                 "and have a certificate for its host. The first line with a secure port needs all members "
                 "connected and upgraded");
@@ -216,17 +218,17 @@ asio::awaitable<std::optional<Zxid>> take(const Step& step, Zxid version, client
 
 /// Where a ZooKeeper server takes part, an observer does not count for the new quorum, but a server that follows
 /// without being a member does.
-asio::awaitable<std::optional<Zxid>> take_by_detour(const Step& step, const Newcomer& newcomer, Zxid version,
-                                                    client::Client& session, const Options& options) {
+asio::awaitable<std::optional<Zxid>> promote_by_rejoining(const Step& step, const JoiningServer& joiner, Zxid version,
+                                                          client::Client& session, const Options& options) {
     const auto members = co_await read_members(session);
-    if (!members.membership.observers().contains(newcomer.id)) co_return std::nullopt;
-    options.report("the leader does not count an observer: " + server_key(newcomer.id) +
+    if (!members.membership.observers().contains(joiner.id)) co_return std::nullopt;
+    options.report("the leader does not count an observer: " + server_key(joiner.id) +
                    " leaves, and joins again with a vote");
-    const auto removal = plan(members.lines, {.add = std::nullopt, .remove = newcomer.id}).value().front();
-    const auto left = co_await take(removal, version, session);
+    const auto removal = plan(members.lines, {.add = std::nullopt, .remove = joiner.id}).value().front();
+    const auto left = co_await apply_step(removal, version, session);
     for (const auto end = Clock::now() + kRejoinMax; left && Clock::now() < end;) {
-        co_await pause_a_little();
-        const auto joined = co_await take(step, *left, session);
+        co_await wait_poll_interval();
+        const auto joined = co_await apply_step(step, *left, session);
         if (joined) co_return joined;
     }
     co_return std::nullopt;
@@ -234,27 +236,28 @@ asio::awaitable<std::optional<Zxid>> take_by_detour(const Step& step, const Newc
 
 }  // namespace
 
-asio::awaitable<std::string> carry_out(client::Client& session, MemberChange change, Options options) {
+asio::awaitable<std::string> apply_membership_change(client::Client& session, MemberChange change, Options options) {
     const auto members = co_await read_members(session);
     const auto steps = plan(members.lines, change);
-    if (!steps) throw Obstacle(steps.error().where);
+    if (!steps) throw PreconditionFailed(steps.error().where);
     if (steps->empty()) {
         options.report("nothing to do: these are the members already");
         co_return lines_text_of(members.lines);
     }
     co_await check_permission(session);
-    if (change.add) co_await check_newcomer(*change.add, members.lines, options);
+    if (change.add) co_await check_joiner(*change.add, members.lines, options);
     co_await check_quorums(members, *steps, change, options);
     auto version = members.version();
     std::size_t number = 0;
     for (const auto& step : *steps) {
-        if (step.needs_newcomer && !options.dry_run) co_await wait_until_synchronised(*change.add, version, options);
+        if (step.needs_joiner && !options.dry_run) co_await wait_until_synchronised(*change.add, version, options);
         options.report("step " + std::to_string(++number) + (options.dry_run ? " would " : ": ") + step.text);
         if (options.dry_run) continue;
-        auto next = co_await take(step, version, session);
-        if (!next && step.needs_newcomer && !step.joining.empty())
-            next = co_await take_by_detour(step, *change.add, version, session, options);
-        if (!next) throw Obstacle("the leader finds no quorum of the new members. Its log names those that lag");
+        auto next = co_await apply_step(step, version, session);
+        if (!next && step.needs_joiner && !step.joining.empty())
+            next = co_await promote_by_rejoining(step, *change.add, version, session, options);
+        if (!next)
+            throw PreconditionFailed("the leader finds no quorum of the new members. Its log names those that lag");
         version = *next;
     }
     co_return lines_text_of(steps->back().after.lines);
