@@ -91,7 +91,7 @@ void ConsistencyCheck::on(Instant now, const LocalDigests& own, bool serving, Ou
     if (reports_.needs_repair() && options.repairs &&
         (!options.repaired_at || now - *options.repaired_at > kRepairPause)) {
         using enum DistrustData::Cause;
-        distrust(own.damaged ? DistrustData{kCorruption, "this member's files are corrupt"}
+        distrust(own.corrupt ? DistrustData{kCorruption, "this member's files are corrupt"}
                              : DistrustData{kDigestMismatch, "this member's tree differs from the majority's"},
                  out);
     }
@@ -103,7 +103,7 @@ PeerReports::Own ConsistencyCheck::local_state(const LocalDigests& own) const {
     const auto& members = replica_.members();
     const auto& membership = members.committed().membership;
     const bool plain = !members.proposed() && membership.has_quorums_of(Membership(membership.voters()));
-    return {standing_of(replica_.hard_state(), own.digests.back().zxid), own.digests, own.damaged,
+    return {standing_of(replica_.hard_state(), own.digests.back().zxid), own.digests, own.corrupt,
             plain ? membership.voters() : std::set<ServerId>(), own.memory};
 }
 

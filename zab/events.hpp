@@ -174,7 +174,7 @@ struct DigestSample {
 /// Every kReportInterval: what this member compares with the reports of the others.
 struct LocalDigests {
     std::vector<DigestSample> digests;  // ascending, up to the last state that is durable here
-    bool damaged = false;               // this member's files are corrupt
+    bool corrupt = false;               // this member's files are corrupt
     wire::MemoryShares memory{};
 };
 inline constexpr Millis kReportInterval{500};

@@ -30,7 +30,7 @@ void PeerReports::next_round(Own own) {
                          return peer.agrees == false && peer.report.confirmed && !peer.report.damaged;
                      });
     const bool spare =
-        own_.damaged && is_majority([](const Peer& peer) { return peer.agrees != false && !peer.report.damaged; });
+        own_.corrupt && is_majority([](const Peer& peer) { return peer.agrees != false && !peer.report.damaged; });
     rounds_to_repair_ = odd || spare ? std::max(rounds_to_repair_ - 1, 0) : kRepairDelayRounds;
 }
 
@@ -55,7 +55,7 @@ bool PeerReports::is_majority(bool (*counts)(const Peer&), std::size_t own_votes
 }
 
 wire::MemberReport PeerReports::report_for(ServerId receiver) const {
-    wire::MemberReport report{.sender = own_.standing, .damaged = own_.damaged, .memory = own_.memory};
+    wire::MemberReport report{.sender = own_.standing, .damaged = own_.corrupt, .memory = own_.memory};
     if (const auto peer = peers_.find(receiver); peer != peers_.end()) report.receiver = peer->second.remembered;
     if (own_.digests.empty()) return report;
     const auto& sample = own_.digests[own_.digests.size() - std::min<std::size_t>(own_.digests.size(), 2)];

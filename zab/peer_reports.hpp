@@ -24,7 +24,7 @@ public:
     struct Own {
         wire::Standing standing{};            // empty while this member does not serve
         std::vector<DigestSample> digests{};  // ascending; the last one is of the present
-        bool damaged = false;
+        bool corrupt = false;
         std::set<ServerId> voters{};  // empty: a majority may be no quorum, so nothing is repaired
         wire::MemoryShares memory{};
     };

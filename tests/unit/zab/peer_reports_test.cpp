@@ -6,7 +6,7 @@
 namespace zabd::zab {
 namespace {
 
-/// Each letter is a voter's tree; a capital has damaged files, and '-' does not serve. Returns an x for each member that
+/// Each letter is a voter's tree; a capital has corrupt files, and '-' does not serve. Returns an x for each member that
 /// repairs itself. `lag`: by how much each is ahead of the one before.
 std::string repairs(const std::string& members, Counter lag) {
     std::set<ServerId> voters;
