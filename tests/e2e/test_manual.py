@@ -70,6 +70,21 @@ def test_pages_that_the_sources_name_exist() -> None:
     assert [name for name in sorted(named) if not (ROOT / name).exists()] == []
 
 
+def test_sections_that_the_sources_name_exist() -> None:
+    links = {tuple(link.split("#")) for _, link in grep(r"docs/[a-z-]+\.md#[a-z0-9_-]+")}
+    assert [(name, anchor) for name, anchor in sorted(links) if anchor not in anchors(ROOT / name)] == []
+
+
+def test_each_alert_links_to_its_remedy() -> None:
+    """The rules and the manual's table have the same links. The tests above check that their targets exist."""
+    rules = (ROOT / "docs/monitoring/alerts.yml").read_text().split("- alert: ")[1:]
+    in_rules = {rule.split()[0]: re.findall(r"runbook_url: docs/(\S+)", rule) for rule in rules}
+    page = (ROOT / "docs/monitoring.md").read_text()
+    rows = re.findall(r"^\| `(Zabd\w+)` \|.*\]\((\S*)#(\S+)\) \|$", page, re.MULTILINE)
+    assert rules
+    assert in_rules == {alert: [f"{name or 'monitoring.md'}#{anchor}"] for alert, name, anchor in rows}
+
+
 @each_page
 def test_files_that_a_page_names_exist(page: pathlib.Path) -> None:
     """Paths from the root, such as `zab/events.hpp`, outside code blocks; a * stands for several."""
