@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Makes a man page of what a program says of itself: of its --help, and that of each of its subcommands.
+"""Generates a man page from the --help of a program and of each of its subcommands.
 
     man_page.py SUMMARY VERSION [EMULATOR...] PROGRAM >PROGRAM.1
 """

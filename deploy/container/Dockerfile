@@ -1,9 +1,9 @@
-# zabd's image, for machines with Docker or Podman. scripts/image makes the same without them, and reads the settings
-# at the end from here.
+# zabd's image, for machines with Docker or Podman. scripts/image builds the same image without them, and reads the
+# settings at the end of this file.
 #
 #   docker build --tag zabd --file deploy/container/Dockerfile .
 #
-# This builds zabd too. To take packages that scripts/package has built, add --build-arg PACKAGES=build/packages.
+# This builds zabd too. To use packages that scripts/package has built, add --build-arg PACKAGES=build/packages.
 FROM debian:12 AS tree
 RUN apt-get update && apt-get install --yes --no-install-recommends mmdebstrap
 COPY . /zabd

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The image's entrypoint: writes zoo.cfg and myid from the environment unless they exist, and becomes the command.
+# The image's entrypoint: writes zoo.cfg and myid from the environment unless they exist, and execs the command.
 # Variables, defaults and files are those of ZooKeeper's official image; docs/containers.md lists them.
 set -euo pipefail
 
@@ -20,14 +20,14 @@ fi
 # Whether the user sets a key of zoo.cfg: in ZOO_CFG_EXTRA, or by one of the flags in `server_command`.
 given() { [[ " ${ZOO_CFG_EXTRA:-}" =~ [[:space:]]$1= || $server_command =~ -Dzookeeper\.$1= ]]; }
 
-# Members that have a secure port get a plain one only by their lines, or by clientPort.
+# Members that have a secure port get a plaintext one only from their server lines, or from clientPort.
 needs_client_port() {
     if [[ ${ZOO_SERVERS:-} == *\;* ]] || given clientPort; then return 1; fi
     given secureClientPort || return 0
     [[ ${ZOO_SERVERS:-} != *=* ]] && ! given '(dynamicConfigFile|server\.[0-9]+)'
 }
 
-# Prints the words of $1, each in a line.
+# Prints the words of $1, one per line.
 lines() {
     local -
     set -f
@@ -35,7 +35,7 @@ lines() {
     if [[ $1 == *[![:space:]]* ]]; then printf '%s\n' $1; fi
 }
 
-# From outside the container only another address than loopback can be reached, and that needs credentials.
+# Loopback is unreachable from outside the container, and any other address requires credentials.
 admin_lines() {
     if [[ ${ZOO_ADMINSERVER_ENABLED:-true} != true ]] || given 'admin\.serverAddress'; then return; fi
     echo "admin.serverAddress=0.0.0.0"
@@ -65,7 +65,7 @@ END
 
 if [[ ! -f $conf/zoo.cfg ]]; then
     server_command=$(zkServer.sh print-cmd)
-    # If /conf cannot be written the file goes to the data, anew for each start. zkServer.sh looks there too.
+    # If /conf is read-only, each start writes the file to the data directory. zkServer.sh looks there too.
     [[ -w $conf ]] && directory=$conf || directory=$data
     (umask 077 && configuration >"$directory/zoo.cfg.new")
     mv -f "$directory/zoo.cfg.new" "$directory/zoo.cfg"

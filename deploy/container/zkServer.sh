@@ -1,11 +1,11 @@
 #!/bin/bash
 # Stands in for ZooKeeper's script of this name in the image:
 #
-#   zkServer.sh start-foreground [FILE]     becomes the server
+#   zkServer.sh start-foreground [FILE]     execs the server
 #   zkServer.sh status [FILE]               prints its role; fails if it does not serve
 #   zkServer.sh print-cmd [FILE] | version
 #
-# FILE is a path, or a name in the configuration directory. `--config DIRECTORY` may stand first.
+# FILE is a path, or a name in the configuration directory. `--config DIRECTORY` may come first.
 set -euo pipefail
 
 export ZOOCFGDIR=${ZOOCFGDIR:-${ZOO_CONF_DIR:-/conf}}
@@ -27,7 +27,7 @@ source_script() {
     trap - EXIT
 }
 
-# As ZooKeeper's script does. They count wherever zoo.cfg is.
+# As ZooKeeper's script does. These scripts apply wherever zoo.cfg is.
 unset JAVA_OPTS
 source_script "$ZOOCFGDIR/zookeeper-env.sh"
 [[ ${ZOOCFG:=zoo.cfg} == */* ]] || ZOOCFG=$ZOOCFGDIR/$ZOOCFG
@@ -43,14 +43,14 @@ file=${given_file:-${ZOOCFG:-zoo.cfg}}
 # The entrypoint writes it there if it cannot write to the configuration directory.
 [[ -f $file || -n $given_file ]] || file=${ZOO_DATA_DIR:-/data}/zoo.cfg
 
-# Prints the level of the root logger in ZooKeeper's files for its log, or nothing.
+# Prints the level of the root logger in ZooKeeper's logging configuration, or nothing.
 configured_level() {
     { sed -znE 's/<!--([^-]|-[^-])*-->//g; s/.*<root[[:space:]]+level="([A-Za-z]+)".*/\1/p' "$directory/logback.xml" ||
         sed -nE 's/^(zookeeper\.root\.logger|log4j\.rootLogger)[[:space:]]*=[[:space:]]*([A-Za-z]+).*/\2/p' \
             "$directory/log4j.properties"; } 2>/dev/null | tail -n 1 || true
 }
 
-# ZooKeeper's names of the log's levels: ZOO_LOG_LEVEL=WARN or ZOO_LOG4J_PROP=WARN,CONSOLE.
+# ZooKeeper's log level names: ZOO_LOG_LEVEL=WARN or ZOO_LOG4J_PROP=WARN,CONSOLE.
 level=${ZOO_LOG_LEVEL:-${ZOO_LOG4J_PROP:-$(configured_level)}}
 level=${level^^}
 case ${level%%,*} in

@@ -1,6 +1,6 @@
 ---
 # Source: zabd/templates/networkpolicy.yaml
-# The ports between members ask for no credentials, so only members may reach them.
+# The ports between members have no authentication by default, so only members may reach them.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -35,7 +35,7 @@ spec:
 
 ---
 # Source: zabd/templates/poddisruptionbudget.yaml
-# Drained nodes take their members away one after the other.
+# Node drains evict one member at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -71,7 +71,7 @@ spec:
       targetPort: client
 ---
 # Source: zabd/templates/services.yaml
-# Gives each member a name. They need the names to form the ensemble, so before they are ready.
+# Gives each member a DNS name, even before it is ready: members need these names to form the ensemble.
 apiVersion: v1
 kind: Service
 metadata:
@@ -126,7 +126,7 @@ metadata:
 spec:
   replicas: 3
   serviceName: zabd-members
-  # All at once: a member is ready only when a quorum runs.
+  # Start all pods at once: a member is ready only when a quorum runs.
   podManagementPolicy: Parallel
   minReadySeconds: 30
   selector:
@@ -145,7 +145,7 @@ spec:
         prometheus.io/port: "7000"
     spec:
       automountServiceAccountToken: false
-      # The variables of a service's links would be taken for settings.
+      # The environment variables of service links would be mistaken for settings.
       enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
@@ -155,7 +155,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
-      # 30 days. A deleted member serves on for as long as the quorum needs it.
+      # 30 days. A deleted member keeps serving for as long as the quorum needs it.
       terminationGracePeriodSeconds: 2592000
       topologySpreadConstraints:
         - maxSkew: 1
@@ -336,7 +336,7 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 900
             terminationGracePeriodSeconds: 60
-          # A member without a quorum is alive: to restart it would not help.
+          # A member without a quorum is alive: restarting it would not help.
           livenessProbe:
             httpGet:
               path: /livez

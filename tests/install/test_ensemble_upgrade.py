@@ -80,7 +80,7 @@ def test_three_members_are_upgraded_one_right_after_the_other(tmp_path):
             machine, before = machines[1], main_process(machines[1])
             machine.tree.write("etc/zabd/zoo.cfg", CONFIGURATION.replace("sslQuorum=true", "sslQuorum=false"))
             printed = machine.install(renumbered(package("zabd"), "99"), options=KEEP_CONFIGURATION)
-            assert "the old one goes on" in printed
+            assert "so the old version keeps running" in printed
             assert "Mode: " in srvr(1) and main_process(machine) == before
             load.await_answers()
         load.judge(*(call for number in NUMBERS for call in read_all(f"in the end, {number}", servers[number])))

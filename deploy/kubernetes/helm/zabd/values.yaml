@@ -1,11 +1,11 @@
-# Voters of the ensemble: 1, 3 or 5. To change it later, see docs/kubernetes.md.
+# Number of voting members: 1, 3 or 5. To change it later, see docs/kubernetes.md#scale-up-or-down.
 replicas: 3
 
-# Further members without a vote, which serve clients too.
+# Number of observers: additional members that serve clients but do not vote.
 observers: 0
 
-# In an update, the pause after each member. Name servers may tell its old address for half a minute, and the next member
-# needs the new one when it starts.
+# The pause after each member in a rolling update. DNS may return the member's old address for half a minute, and the
+# next member needs the new one when it starts.
 minReadySeconds: 30
 
 image:
@@ -14,21 +14,21 @@ image:
   tag: ""
   pullPolicy: IfNotPresent
 
-# Keys of zoo.cfg, such as `maxClientCnxns: 200`. Values must not have blanks.
+# Keys of zoo.cfg, such as `maxClientCnxns: 200`. Values must not contain spaces.
 config: {}
 
 # The server's log: text, or json for one JSON object per line.
 logFormat: text
 
-# Each member keeps its data on a volume of its own.
+# Each member keeps its data on its own persistent volume.
 storage:
   size: 10Gi
-  # Default: the cluster's own class. Network file systems are refused.
+  # Default: the cluster's default storage class. Network file systems are refused.
   className: ""
-  # With a size, the log gets a second volume. That makes writes faster if it is another device.
+  # If set, the transaction log gets its own volume of this size. On a separate device, that makes writes faster.
   logSize: ""
 
-# The whole tree is in memory. A member that needs more than the limit is killed.
+# The whole tree is in memory. A member that exceeds the limit is OOM-killed. For sizing, see docs/limits.md#memory.
 resources:
   requests:
     cpu: 250m
@@ -38,29 +38,29 @@ resources:
 
 # TLS for clients, on port 2281, and between members.
 tls:
-  # A secret with tls.crt, tls.key and ca.crt, as cert-manager makes them.
+  # A secret with tls.crt, tls.key and ca.crt, as cert-manager creates it.
   secretName: ""
-  # Whether clients must have a certificate that ca.crt has signed: need, want or none.
+  # Mutual TLS (mTLS). Whether clients must present a certificate signed by ca.crt: need, want or none.
   clientAuth: need
   # Between members: none, accept, prefer or require. Change a running ensemble by one step at a time.
   members: none
 
-# Logins by SASL, with passwords or Kerberos.
+# SASL authentication, with passwords or Kerberos.
 sasl:
-  # A secret with ZooKeeper's JAAS file as jaas.conf. All its files are in /sasl.
+  # A secret with ZooKeeper's JAAS file as jaas.conf. All its files are mounted in /sasl.
   secretName: ""
-  # Whether clients must log in.
+  # Whether clients must authenticate.
   required: false
   # Between members: none, accept, prefer or require. Change a running ensemble by one step at a time.
   members: none
 
-# Each voter archives all transactions: to a volume, by a command, or both.
+# Backups for point-in-time recovery. Each voter archives all transactions to a volume, through a command, or both.
 archive:
   # A volume that all voters can mount, as in a pod's `volumes`: {persistentVolumeClaim: {claimName: zabd-archive}}.
   volume: {}
   # A shell command for each finished file, %p. Its programs must be in the image.
   command: ""
-  # A secret whose keys become variables of the command.
+  # A secret whose keys become environment variables of the command.
   secretName: ""
 
 # Fills the empty volumes of a new installation from an archive or a backup.
@@ -70,19 +70,20 @@ restore:
   # or a shell command that fetches them into its current directory, with the keys of a secret as variables.
   command: ""
   secretName: ""
-  # The moment: a time in UTC (2026-11-23T14:55Z) or a zxid ("0x200000007"). Default: the newest state.
+  # The recovery target: a time in UTC (2026-11-23T14:55Z) or a zxid ("0x200000007"). Default: the newest state.
   at: ""
   zxid: ""
-  # The id of the history, if the archive has several.
+  # The cluster ID to restore, if the archive has several.
   history: ""
-  # Set it when the members serve, so that none restores again.
+  # Set to true once the members serve, so that none restores again.
   done: false
 
-# The service for clients. The names of the members work as well, in the cluster.
+# The Service for clients. Inside the cluster, the members' DNS names work too.
 service:
   type: ClusterIP
   annotations: {}
 
+# For alert rules and their remedies, see docs/monitoring.md#alerts.
 metrics:
   # For the Prometheus operator. Without it, Prometheus finds the pods by their annotations.
   serviceMonitor:
@@ -90,7 +91,7 @@ metrics:
     interval: 15s
     labels: {}
 
-# Keeps everybody but the members from the ports between them, which ask for no credentials.
+# Lets only members reach the quorum and election ports, which have no authentication by default.
 networkPolicy:
   enabled: true
   # Who may connect to port 2181: a list as in a NetworkPolicy's `from`. Empty: everybody.

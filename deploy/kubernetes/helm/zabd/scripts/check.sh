@@ -26,6 +26,6 @@ for ((ordinal = OLD_VOTERS - 1; ordinal >= 0; ordinal--)); do
 done
 if ((serving > OLD_VOTERS / 2 && OLD_VOTERS - 1 - ${#missing[@]} < $(needed_of "$OLD_VOTERS"))) &&
     [[ ${addresses[first]:--} != - ]]; then
-    log error "to restart $RELEASE-$first would lose the quorum: upgrade again when ${missing[*]} serves"
+    log error "restarting $RELEASE-$first would lose the quorum: upgrade again when ${missing[*]} serves"
     exit 1
 fi

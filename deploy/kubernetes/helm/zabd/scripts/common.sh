@@ -1,10 +1,10 @@
 #!/bin/bash
-# Stands before each of the other scripts. They are part of the pods' manifests, so a pod keeps those of its revision,
+# Prepended to each of the other scripts. They are part of the pods' manifests, so a pod keeps those of its revision,
 # and they need nothing that the image of 0.2.0 lacks. Kubernetes would replace two dollar signs by one.
 #
 # Variables: RELEASE, POD_NAME, POD_NAMESPACE, VOTERS (how many this pod knows), LOG_FORMAT.
 
-# log LEVEL MESSAGE: a line like the server's.
+# log LEVEL MESSAGE: prints a line in the server's log format.
 log() {
     local text=${2//\\/\\\\}
     text=${text//\"/\\\"}
@@ -18,7 +18,7 @@ log() {
 # The name of the voter with this ordinal.
 voter() { echo "$RELEASE-$1.$RELEASE-members.$POD_NAMESPACE.svc"; }
 
-# get HOST PORT PATH: prints the answer with its head.
+# get HOST PORT PATH: prints the HTTP response with its headers.
 get() {
     # shellcheck disable=SC2016  # the inner shell expands it
     timeout 2 bash -c 'exec 3<>"/dev/tcp/$0/$1" && printf "GET $2 HTTP/1.0\r\nHost: localhost\r\n\r\n" >&3 &&

@@ -1,6 +1,6 @@
 #!/bin/bash
-# The readiness probe after an upgrade that found the ensemble in one of two states, in place of /readyz alone. The
-# controller replaces the next pod only while all pods with higher ordinals are ready, so this probe steers it.
+# The readiness probe that replaces plain /readyz after an upgrade that found no quorum, or pods of chart 0.2.0. The
+# controller replaces the next pod only while all pods with higher ordinals are ready, so this probe paces the rollout.
 #
 # Variables: UNGUARDED, the addresses of the pods that stop at once when they are deleted, by ordinal, or "-".
 #            REVIVED, the release's revision if it found no quorum.

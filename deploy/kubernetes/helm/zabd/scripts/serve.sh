@@ -1,8 +1,8 @@
 #!/bin/bash
-# Process 1 of a member. It runs the server, and passes SIGTERM on only when the ensemble can spare this member.
+# PID 1 of a member. It runs the server, and forwards SIGTERM only when the ensemble can spare this member.
 #
-# The StatefulSet's controller deletes pods without a look at the disruption budget, and without a look at the pods with
-# lower ordinals. A deleted pod runs on for its grace period, with its name. So the pod itself decides when it ends.
+# The StatefulSet's controller deletes pods regardless of the disruption budget and of the pods with lower ordinals.
+# A deleted pod keeps running, and keeps its DNS name, for its grace period. So the pod itself decides when to exit.
 #
 # Variables: FIRST_ID, the id of the member with ordinal 0. It is above VOTERS for observers.
 #
@@ -11,10 +11,10 @@
 
 readonly ordinal=${POD_NAME##*-} leaving_port=2889 stop_file=/data/stop-now
 
-# Whether a name of the cluster exists. Nothing is sent to it.
+# Whether a DNS name in the cluster exists. Nothing is sent to it.
 resolves() { { : >"/dev/udp/$1.svc/9"; } 2>/dev/null; }
 
-# Prints how many voters the release has now, which the name of a service tells. 0: it is uninstalled.
+# Prints how many voters the release has now, which is encoded in a Service's name. 0: it is uninstalled.
 wanted_voters() {
     local count members=$RELEASE-members.$POD_NAMESPACE
     if ! resolves "$members" && resolves kubernetes.default && ! resolves "$members"; then
@@ -49,7 +49,7 @@ others() {
     ((found >= $3))
 }
 
-# Several members may wait for the same moment. Each announces that it leaves before it looks at the others, and the
+# Several members may want to stop at once. Each announces that it leaves before it looks at the others, and the
 # announcement lasts as long as the container. So of two members at least one sees the other, and tries again later.
 take_turn() {
     others serves "$@" || return 1
@@ -81,7 +81,7 @@ may_leave() {
     fi
 }
 
-# A member that has not served for longer than an election takes is no part of a quorum.
+# A member that has not served for longer than an election takes is not part of a quorum.
 await_turn() {
     local served=$SECONDS told=
     while kill -0 "$server" 2>/dev/null && [[ ! -e $stop_file ]] && ! may_leave; do
@@ -94,7 +94,7 @@ await_turn() {
     done
 }
 
-# Ends with the server's exit code. A signal interrupts `wait`.
+# Exits with the server's exit code. A signal interrupts `wait`.
 await_end() {
     while kill -0 "$server"; do wait "$server"; done 2>/dev/null
     wait "$server" 2>/dev/null

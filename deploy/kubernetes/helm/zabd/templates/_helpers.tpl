@@ -1,5 +1,5 @@
 {{- /* With --reuse-values, values that chart 0.2.0 did not have are missing. So they are read as (.Values.a).b, and
-their defaults stand in the templates too. */}}
+their defaults are repeated in the templates. */}}
 
 {{- define "zabd.labels" -}}
 app.kubernetes.io/name: zabd
@@ -22,7 +22,7 @@ matchExpressions:
     values: [zabd, zabd-observer]
 {{- end }}
 
-{{- /* Empty if not. */}}
+{{- /* "true" if the pods restore from an archive, otherwise empty. */}}
 {{- define "zabd.restores" }}
 {{- with .Values.restore }}{{ if and (or .volume .command) (not .done) }}true{{ end }}{{ end }}
 {{- end }}
@@ -79,7 +79,7 @@ zabd.logFormat=json
 {{- end }}
 {{- end }}
 
-{{- /* The entrypoint splits at blanks, so they are escaped as zoo.cfg allows. */}}
+{{- /* The entrypoint splits at spaces, so they are escaped as zoo.cfg allows. */}}
 {{- define "zabd.archiveConfig" }}
 {{- if (.Values.archive).volume }}
 zabd.archive.directory=/archive

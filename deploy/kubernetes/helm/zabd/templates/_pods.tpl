@@ -13,7 +13,7 @@ command:
 
 {{- define "zabd.podSecurity" -}}
 automountServiceAccountToken: false
-# The variables of a service's links would be taken for settings.
+# The environment variables of service links would be mistaken for settings.
 enableServiceLinks: false
 securityContext:
   runAsNonRoot: true

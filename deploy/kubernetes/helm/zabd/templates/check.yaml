@@ -1,6 +1,6 @@
 {{- if .Release.IsUpgrade }}
 {{- $found := include "zabd.found" . | fromJson }}
-# Ends an upgrade before it changes anything, if the new image or configuration does not start.
+# Aborts an upgrade before it changes anything, if the new image or configuration does not start.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -16,7 +16,7 @@ spec:
   restartPolicy: Never
   terminationGracePeriodSeconds: 1
   {{- include "zabd.podSecurity" . | nindent 2 }}
-  {{- /* Rules about other pods would keep it from nodes that have a member. */}}
+  {{- /* Pod anti-affinity rules would keep it off nodes that have a member. */}}
   {{- $pod := omit .Values.pod "affinity" }}
   {{- with (.Values.pod.affinity).nodeAffinity }}
   {{- $_ := set $pod "affinity" (dict "nodeAffinity" .) }}

@@ -1,5 +1,5 @@
 {{- if .Values.networkPolicy.enabled }}
-# The ports between members ask for no credentials, so only members may reach them.
+# The ports between members have no authentication by default, so only members may reach them.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

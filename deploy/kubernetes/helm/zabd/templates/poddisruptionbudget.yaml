@@ -1,4 +1,4 @@
-# Drained nodes take their members away one after the other.
+# Node drains evict one member at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

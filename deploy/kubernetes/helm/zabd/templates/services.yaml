@@ -25,7 +25,7 @@ spec:
 {{- range $kind := .Values.observers | empty | ternary (list "members") (list "members" "observers") }}
 {{- with $ }}
 ---
-# Gives each member a name. They need the names to form the ensemble, so before they are ready.
+# Gives each member a DNS name, even before it is ready: members need these names to form the ensemble.
 apiVersion: v1
 kind: Service
 metadata:

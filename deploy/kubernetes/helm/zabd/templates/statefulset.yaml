@@ -29,7 +29,7 @@ metadata:
 spec:
   replicas: {{ $voter | ternary .Values.replicas .Values.observers }}
   serviceName: {{ .Release.Name }}-{{ $voter | ternary "members" "observers" }}
-  # All at once: a member is ready only when a quorum runs.
+  # Start all pods at once: a member is ready only when a quorum runs.
   podManagementPolicy: Parallel
   minReadySeconds: {{ .Values.minReadySeconds }}
   selector:
@@ -47,7 +47,7 @@ spec:
     spec:
       {{- include "zabd.podSecurity" . | nindent 6 }}
       {{- if $voter }}
-      # 30 days. A deleted member serves on for as long as the quorum needs it.
+      # 30 days. A deleted member keeps serving for as long as the quorum needs it.
       {{- end }}
       terminationGracePeriodSeconds: {{ $voter | ternary 2592000 60 }}
       topologySpreadConstraints:
@@ -128,7 +128,7 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 900
             terminationGracePeriodSeconds: 60
-          # A member without a quorum is alive: to restart it would not help.
+          # A member without a quorum is alive: restarting it would not help.
           livenessProbe:
             httpGet:
               path: /livez
