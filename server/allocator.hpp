@@ -1,4 +1,5 @@
-// What the server asks of its allocator, jemalloc. The sanitizers have their own, and then nothing here has an effect.
+// Statistics and controls of the allocator, jemalloc. Sanitizer builds use their own allocator, and there these calls
+// have no effect.
 //
 // Why       jemalloc reports its fragmentation, lets any thread return free pages, and reuses the oldest slabs first.
 //           So copying live objects packs them (znode/compaction.hpp).

@@ -1,4 +1,5 @@
-// Keeps the two client ports as the table of listeners has them: at the start, and when a reconfig changes our line.
+// Opens the plain and the secure client port as the table of listeners specifies: at the start, and when a reconfig
+// changes this server's `server.N` line.
 //
 // Moves     The former port stays open until the new one is. Connected clients stay, unless the plain port goes away.
 // Threads   the core thread only.
@@ -21,7 +22,7 @@ public:
     /// `inherits_plain`: a hot restart has taken care of the plain port.
     Result<void> open(net::ClientServer& server, bool inherits_plain);
     void follow_config();
-    /// The server does not listen where its line says.
+    /// True while the open ports differ from those in this server's `server.N` line.
     [[nodiscard]] bool must_move() const;
     /// A port that is configured could not be opened.
     [[nodiscard]] bool lacks_port() const;

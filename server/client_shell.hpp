@@ -1,9 +1,9 @@
-// Connects the core with its clients: passes what happens on their connections to it, carries out its outputs for them,
-// and answers four-letter words.
+// Connects the core with its clients: turns connection events into inputs, executes the outputs for clients, and
+// answers four-letter words.
 //
-// Batches   All that a turn of the connections has read is one batch of the core. A word ends the batch before it, so
-//           that its answer covers all earlier requests.
-// Life      The connections exist from open() to close(). Only then may outputs be carried out or figures be read.
+// Batches   Everything that one turn of the event loop reads is one batch for the core. A four-letter word first ends
+//           the open batch, so that its answer covers all earlier requests.
+// Life      The connections exist from open() to close(). Call execute() and add_stats() only in between.
 // Threads   the core thread only.
 #pragma once
 
@@ -50,7 +50,7 @@ public:
     void execute(core::CheckSaslToken& output);
     void execute(core::LookupAnswered& output);
 
-    /// Sets the figures of connections and words.
+    /// Fills in the metrics of connections and four-letter words.
     void add_stats(ServerStats& stats) const;
     void reset_statistics() { words_received_ = words_sent_ = 0; }
 

@@ -1,6 +1,7 @@
 // Lets other threads read a running server's checkpoint and log: for backups, the archive and the scrubber.
 //
-// Threads   The calls wait for the core thread, so they come from any other. Exceptions are marked.
+// Threads   The calls block until the core thread has answered, so that thread must not make them. Exceptions are
+//           marked.
 // End       After stop() every wait ends at once with ErrorKind::kInUse. Sources must not be used after this object is
 //           destroyed, but may be destroyed later.
 #pragma once
@@ -22,17 +23,18 @@ class StorageShell;
 
 class DataAccess {
 public:
-    /// What is done with the data directory while the server has it closed.
+    /// A job that changes the data directory while the server has it closed.
     using Work = std::function<void()>;
 
-    /// The references must outlive the object. `reopen` runs on the core thread; false: the server stops already.
+    /// The references must outlive the object. `reopen` runs on the core thread; false: the server is already shutting
+    /// down.
     DataAccess(const Config& config, Queries& queries, StorageShell& storage, std::function<bool(Work)> reopen)
         : queries_(queries),
           storage_(storage),
           reopen_(std::move(reopen)),
           self_(config.stays_alone() ? ServerId{} : config.ensemble->self) {}
 
-    /// From any thread. Paced at `mebibytes_per_second`; 0: not at all.
+    /// Thread-safe. `mebibytes_per_second` is the rate limit; 0: none.
     [[nodiscard]] std::unique_ptr<backup::Source> source(std::uint64_t mebibytes_per_second);
     /// Returns when the checkpoint has all that was applied at the call.
     Result<void> await_checkpoint();
@@ -55,7 +57,7 @@ public:
     using Archived = std::function<void(Result<Zxid>)>;
     void set_archive(std::function<void(Archived)> archive) { archive_ = std::move(archive); }
 
-    /// From any thread.
+    /// Thread-safe.
     void stop();
     [[nodiscard]] const std::atomic<bool>& stopping() const { return stopping_; }
 

@@ -1,4 +1,4 @@
-// Repeats a step of the start while the disk is full.
+// Retries a step of the start while the disk is full.
 //
 // Who waits every member, and a standalone server that has data. The first start of a standalone server fails: nobody
 //           depends on it yet, and the person who starts it sees the error at once.

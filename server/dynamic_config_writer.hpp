@@ -1,4 +1,4 @@
-// Writes each version of the members into ZooKeeper's configuration files (config/dynamic_files.hpp).
+// Writes each version of the membership into ZooKeeper's configuration files (config/dynamic_files.hpp).
 //
 // Threads   the files are written on a thread of their own, in order: their disk may hang.
 // Read-only if zoo.cfg cannot be written, the dynamic file goes into the data directory.
@@ -19,7 +19,7 @@ class DynamicConfigWriter {
 public:
     ~DynamicConfigWriter();
 
-    /// A server that is not one of the members needs a line to start, and gets the files of one that shall join.
+    /// A server needs its own `server.N` line to start. If it is not a member, it gets the files of a joining observer.
     void write(const Config& config, EnsembleLines lines);
 
 private:
@@ -28,7 +28,7 @@ private:
         EnsembleLines lines;
     };
     void write_pending();
-    /// Fails only for want of space.
+    /// Fails only if the disk is full.
     Result<void> write_now(const Config& config, const EnsembleLines& lines);
 
     boost::asio::thread_pool thread_{1};  // uses the members below

@@ -1,5 +1,5 @@
-// What a learner has received and not written yet. Its leader sends as fast as the link allows, and needs only a quorum
-// to keep up. So the learner stops reading while that is too much.
+// Counts the bytes that a learner has received but not yet written. Its leader sends as fast as the link allows, and
+// waits only for a quorum. So the learner applies backpressure: it stops reading while the backlog is too large.
 //
 // Effects   none.
 #pragma once

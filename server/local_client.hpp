@@ -1,4 +1,5 @@
-// A client inside this process: an HTTP caller, whom the admin endpoint has authenticated. The core believes all of it.
+// A client inside this process: an HTTP caller, whom the admin endpoint has authenticated. The core trusts these
+// fields.
 #pragma once
 
 #include "wire/acl.hpp"

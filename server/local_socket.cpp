@@ -59,7 +59,7 @@ auto cannot_listen() {
     return failure(ErrorKind::kIo, std::string("cannot listen on a Unix socket: ") + std::strerror(errno));
 }
 
-/// Room for the descriptors that go with one byte.
+/// An SCM_RIGHTS message: one byte of data, and space for the descriptors.
 struct DescriptorMessage {
     explicit DescriptorMessage(std::size_t descriptors) {
         message.msg_iov = &part;

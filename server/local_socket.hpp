@@ -1,7 +1,7 @@
 // Unix sockets on which processes of one machine reach the server that runs in a data directory.
 //
 // Names     are abstract, so there is no file: a purpose, and the directory's device and inode. Any process of the
-//           network namespace may connect to such a name, or take it first. So both sides look at peer().
+//           network namespace may connect to such a name, or take it first. So both sides must check peer().
 // Blocking  Every wait of a LocalLink ends at its deadline, or soon after its caller wants to stop.
 #pragma once
 
@@ -41,15 +41,15 @@ public:
     static std::optional<LocalLink> connect(std::string_view purpose, const std::filesystem::path& data_dir);
     explicit LocalLink(net::Descriptor socket) : socket_(std::move(socket)) {}
 
-    /// As it was when it connected, or began to listen.
+    /// The peer's credentials at the time it connected, or began to listen.
     [[nodiscard]] Peer peer() const;
     [[nodiscard]] bool closed_by_peer() const;
 
-    /// For all following calls together. Until the first limit, no call waits.
+    /// Sets one deadline for all following calls. Until a timeout is set, no call waits.
     void set_timeout(std::chrono::milliseconds time, std::function<bool()> stops = {});
     Outcome send(std::string_view bytes);
     Outcome receive(std::span<char> into);
-    /// With its length before it.
+    /// Sends the text with a length prefix.
     Outcome send_text(std::string_view text);
     std::expected<std::string, Failure> receive_text();
     Outcome send_descriptors(std::span<const int> descriptors);

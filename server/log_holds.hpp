@@ -1,4 +1,4 @@
-// Which part of the log readers on other threads still need. All calls may come from any thread.
+// Tracks which part of the transaction log is still needed by readers on other threads. Thread-safe.
 #pragma once
 
 #include "base/ids.hpp"

@@ -14,7 +14,7 @@ constexpr std::size_t kIncompleteMax = 16;
 constexpr std::string_view kNoLink = "it is not connected";
 constexpr std::string_view kLinkFull = "too much waits to be sent to it";
 
-/// In the name of the member that cannot be reached.
+/// Builds the refusal on behalf of the unreachable member.
 wire::MemberMessage refusal_of_question(const wire::MemberMessage& question, std::string_view reason) {
     return {MessageKind::kRefusal, question.to, question.from, question.number, std::string(reason)};
 }
@@ -76,7 +76,7 @@ void MemberMessages::send(wire::MemberMessage message, std::optional<ServerId> l
     if (!obstacle.empty() && message.kind == MessageKind::kQuestion) deliver_(refusal_of_question(message, obstacle));
 }
 
-/// Only for the sender itself, so that no piece can go round in a circle.
+/// Forwards only pieces that come directly from their sender, which rules out routing loops.
 void MemberMessages::forward(ServerId peer, const wire::MessagePiece& piece, std::string_view frame) {
     const auto& message = piece.message;
     if (message.from != peer) return;
@@ -108,7 +108,7 @@ void MemberMessages::ask_for_keys(ServerId peer) {
         post_(peer, wire::encoded_piece({{MessageKind::kTicketKeyNames, self_, peer, 0, keys->names()}}));
 }
 
-/// Goes by the link alone, whatever the message says of its sender and receiver.
+/// Trusts only the link's peer, and ignores the sender and receiver that the message names.
 void MemberMessages::exchange_keys(ServerId peer, const wire::MemberMessage& message) {
     auto* keys = keys_for_(peer);
     if (keys == nullptr || message.content.size() > kPieceBytesMax) return;

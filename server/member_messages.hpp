@@ -1,4 +1,4 @@
-// Carries questions and answers between members, over their election links. The core knows nothing of them.
+// Carries requests and responses between members, over their election links. The core knows nothing of them.
 //
 // Who       A member gets messages only over a connection on which it has announced that it takes them. ZooKeeper and
 //           zabd before 0.3.0 never do.

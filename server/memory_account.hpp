@@ -1,11 +1,11 @@
-// The one account of the process's memory. It is told what the process holds, and says what may be done with the rest.
+// Memory accounting for the whole process: derives all adaptive limits and backpressure from the measured usage.
 //
 // Free      is the limit, less what is held, less a margin for what happens between two measurements.
 // Queues    Each kind may hold a fraction of what is free, like the queues of a shared-buffer switch with dynamic
-//           thresholds. Whatever takes memory shrinks all of them, so nobody has to estimate it.
+//           thresholds. Any allocation shrinks all queue limits, so no component has to estimate its own memory.
 // Writes    slow down as the last two margins are used up. With nothing free, the state may not grow.
 // Waste     is memory that a compaction may free. One is due when waste has grown by 2/3 of the state, or by half of
-//           what is free. What a compaction leaves does not count, so they do not follow each other in vain.
+//           what is free. Waste that survived the last compaction does not count, which prevents futile repeats.
 // Pure      memory_shell.hpp measures.
 #pragma once
 
@@ -40,7 +40,7 @@ public:
     /// See core::Backpressure.
     [[nodiscard]] int pressure_percent() const;
     [[nodiscard]] bool compaction_due() const;
-    /// Until the next update: the process cannot take much of what is free in that time.
+    /// The time until the next update. It is short enough that the process cannot use up much of the free memory.
     [[nodiscard]] Millis interval() const;
 
 private:

@@ -1,5 +1,5 @@
-// Measures the process's memory for the account (memory_account.hpp), and carries out what that says: it tells the core
-// and the client port what is left, and has the core compact its tree.
+// Measures the process's memory for the account (memory_account.hpp), and applies the result: it passes the new limits
+// to the core and the client port, and starts compactions of the tree.
 //
 // Threads   MemoryShell is for the core thread only.
 #pragma once
@@ -14,7 +14,7 @@
 
 namespace zabd::server {
 
-/// By a measurement of its own, for any thread.
+/// Thread-safe: takes a fresh measurement.
 [[nodiscard]] MemoryAccount measured_account(const MemoryLimit& limit);
 
 class MemoryShell {
@@ -27,7 +27,7 @@ public:
     /// What the checkpoint may borrow for a larger batch.
     [[nodiscard]] std::uint64_t spare_bytes() const;
     void log_limit() const;
-    /// The limit and the machine have room for a second process of this size and `bytes_more`, without backpressure.
+    /// Whether a second process of this size plus `bytes_more` fits the limit and the machine without backpressure.
     [[nodiscard]] bool fits_twice(std::uint64_t bytes_more) const;
     /// From now on the memory of `process` counts as held too. 0: of none.
     void share_limit_with(pid_t process) { other_process_ = process; }

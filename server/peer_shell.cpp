@@ -176,8 +176,8 @@ bool PeerShell::backlog_is_full() {
     return backlog_.bytes() + storage_.install_queue_bytes() >= backlog_bytes_max_;
 }
 
-/// It is not the leader that is silent, so the core hears of the link meanwhile. But a disk that stays full or hangs
-/// must not keep the leader's snapshot and log for ever.
+/// While this server does not read the link, it feeds the core empty input so that the leader does not time out. That
+/// ends after 30 s: a disk that stays full or hangs must not pin the leader's snapshot and log for ever.
 void PeerShell::await_disk() {
     constexpr milliseconds kPollInterval{5};
     static constexpr std::chrono::seconds kBackpressureMax{30};

@@ -1,5 +1,5 @@
-// Connects the core with the other servers: carries out its outputs for links, and passes what happens on the links to
-// it. Also streams snapshots to learners, and reads from a leader no faster than the disk takes it.
+// Connects the core with the other servers: executes its outputs for links, and turns link events into inputs. Also
+// streams snapshots to learners, and applies backpressure to a leader that sends faster than this server's disk writes.
 //
 // Threads   All calls come on the core thread. Each snapshot is read on a thread of its own.
 #pragma once
@@ -49,7 +49,7 @@ public:
     void flush();
     /// Why the other members cannot connect to this one yet; empty: they can.
     [[nodiscard]] std::string obstacle() const { return links_ ? links_->listen_error() : std::string(); }
-    /// What lately kept this server from reaching others, in parentheses after a space; empty: nothing.
+    /// Recent errors in reaching other members, formatted as " (error; error)". Empty: there were none.
     [[nodiscard]] std::string obstacles() const;
     void execute(const core::DialLeader& output);
     void execute(const core::CloseLink& output);

@@ -122,7 +122,8 @@ MemoryLimit memory_limit() {
     if (struct sysinfo machine{}; ::sysinfo(&machine) == 0)
         consider(std::uint64_t{machine.totalram} * machine.mem_unit, "machine");
     consider(cgroup_memory_limit("/"), "cgroup");
-    // These count addresses. Each thread's stack and heap take some that it never uses, and the checkpoint is mapped.
+    // These two limit address space. Each thread's stack and heap take some that it never uses, and the checkpoint is
+    // mapped.
     const auto usable = [](std::uint64_t limit) {
         return std::max(limit - std::min(limit, 512 * kMegabyte), limit / 4);
     };

@@ -20,9 +20,9 @@ void raise_descriptor_limit();
 [[nodiscard]] std::uint64_t cgroup_memory_limit(const std::filesystem::path& root);
 /// The lowest of the machine's memory, the limits of the process's cgroups, and what ulimit -d and -v leave for use.
 [[nodiscard]] MemoryLimit memory_limit();
-/// The lowest CPU quota of these cgroups, in processors and rounded up.
+/// The lowest CPU quota of these cgroups, in CPUs and rounded up.
 [[nodiscard]] std::uint64_t cgroup_cpu_limit(const std::filesystem::path& root);
-/// How many processors the affinity mask and the cgroups allow; at least 1.
+/// How many CPUs the affinity mask and the cgroups allow; at least 1.
 [[nodiscard]] unsigned cpu_limit();
 /// Memory of this process that is in RAM. 0: unknown.
 [[nodiscard]] std::uint64_t resident_bytes();

@@ -1,4 +1,4 @@
-// Passes progress reports of another thread to the core thread. Of those that wait only the latest is delivered.
+// Passes progress reports of another thread to the core thread. Reports are coalesced: only the latest is delivered.
 #pragma once
 
 #include <boost/asio/io_context.hpp>

@@ -1,4 +1,4 @@
-// Checks a change of the members, and carries it out: in the configuration, the links and ZooKeeper's files.
+// Validates a reconfiguration for this server, and applies it to the configuration, the links and ZooKeeper's files.
 //
 // Threads   the core thread only. Other threads must not read the members or the client port of the configuration.
 //           A check runs on a thread of its own, for which the destructor waits.
@@ -26,7 +26,7 @@ public:
     bool follow(const zab::Members& members, PeerShell& peers);
 
 private:
-    /// From any thread.
+    /// Thread-safe.
     void answer(const core::CheckLine& check, std::string objection);
 
     boost::asio::io_context& io_;

@@ -61,13 +61,13 @@ void ReloadSignals::kill_child() const {
 }
 
 void ReloadSignals::wait_for_child() {
-    on_child_end();  // of one that had the clients for a while, and then failed
+    on_child_end();  // reaps the process of a hot restart that failed after the handover
     children_.async_wait([this](const error_code& error, int) {
         if (!error) wait_for_child();
     });
 }
 
-/// A process that has come to serve does not end while this one lives.
+/// After a successful hot restart the child outlives this process. So if it exits now, it has failed.
 void ReloadSignals::on_child_end() {
     int status = 0;
     for (pid_t ended = 0; (ended = ::waitpid(-1, &status, WNOHANG)) > 0;) {

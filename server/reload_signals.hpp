@@ -1,6 +1,6 @@
-// The signals that do not stop the server: SIGHUP, SIGUSR2, and the end of the process that SIGUSR2 has begun.
+// Handles the signals that do not stop the server: SIGHUP, SIGUSR2 for a hot restart, and SIGCHLD from the new process.
 //
-// Deadline  that process is killed if this server still runs after `timeout`. A preload has as much time again.
+// Deadline  The new process is killed if this server still runs after `timeout`. A preload gets the same time again.
 // Threads   the core thread only. Signals that come before start() wait for it.
 #pragma once
 
@@ -28,11 +28,11 @@ public:
           children_(io, SIGCHLD),
           deadline_(io) {}
 
-    /// `on_restart` begins the process that shall take over, and returns its id.
+    /// `on_restart` spawns the new process, and returns its id.
     void start(std::function<void()> on_hangup, std::function<Result<pid_t>()> on_restart);
-    /// This process has begun a preload.
+    /// Call it when `process` has begun a preload.
     void extend_deadline(pid_t process);
-    /// For a server that stops: that process would start when this one has ended.
+    /// Call it at shutdown. Otherwise the new process would start serving once this one has exited.
     void kill_child() const;
 
 private:
@@ -51,7 +51,7 @@ private:
     boost::asio::steady_timer deadline_;
     std::function<void()> on_hangup_;
     std::function<Result<pid_t>()> on_restart_;
-    pid_t child_ = 0;  // which shall take this process's place
+    pid_t child_ = 0;  // the new process of a hot restart; 0: none
 };
 
 }  // namespace zabd::server

@@ -1,7 +1,8 @@
-// `zabd --status`: asks the server of a data directory for its role, whichever ports it has and whatever they demand.
+// `zabd --status`: asks the server of a data directory for its role, independently of its ports and their
+// authentication.
 //
-// Protocol  The server sends one text to whoever connects (local_socket.hpp): the role as srvr names it, or nothing.
-//           A second text has the ids of the flaws with which it has started, a line each. 0.3.0 sends none.
+// Protocol  The server sends one text to whoever connects (local_socket.hpp): the role as srvr names it, or nothing. A
+//           second text has the ids of the port problems with which it has started, a line each. 0.3.0 sends none.
 #pragma once
 
 #include "base/result.hpp"
@@ -25,7 +26,8 @@ namespace zabd::server {
 
 /// An error says why there is no role.
 Result<std::string> ask_role(const std::filesystem::path& data_dir);
-/// For a hot restart: the first of `flaws` that the running server has not started with. nullopt also if it does not say.
+/// For a hot restart: the first of `problems` that the running server has not started with. nullopt also if it does not
+/// say.
 [[nodiscard]] std::optional<PortProblem> first_new_problem(const std::filesystem::path& data_dir,
                                                            const std::vector<PortProblem>& problems);
 

@@ -123,7 +123,7 @@ private:
         Impl& impl_;
     };
 
-    // CoreFeed. The outputs are carried out when the batch ends.
+    // CoreFeed. The outputs are executed when the batch ends.
     void submit(const core::Input& input) override { core_.submit(input); }
     void finish_batch() override;
     void execute_batch() override;
@@ -321,7 +321,7 @@ void Runtime::Impl::join_ensemble() {
                    });
 }
 
-/// A member's name may begin to lead to its machine after the member has started, as that of a container does.
+/// A member's host name may resolve to its machine only some time after the start, as is usual in containers.
 void Runtime::Impl::warn_of_own_name() {
     for (const auto& warning : loopback_name_warnings(config_))
         if (name_warnings_.insert(warning).second) spdlog::warn("{}", warning);
@@ -404,7 +404,7 @@ void Runtime::Impl::schedule_deferred_work() {
 }
 
 /// For times with at most one request in flight: waiting for more output to send together would gain nothing. Clients
-/// come first, because sending to a peer may wake a process that takes this thread's processor.
+/// come first, because sending to a peer may wake a process that takes this thread's CPU.
 void Runtime::Impl::send_now() {
     clients_.server().flush();
     if (peers_) peers_->flush();
@@ -469,7 +469,7 @@ void Runtime::Impl::run_query(Queries::Query& query) {
     query(context_);
 }
 
-// --- figures ---------------------------------------------------------------------------------------------------------
+// --- metrics ---------------------------------------------------------------------------------------------------------
 
 void Runtime::Impl::reset_statistics(bool connections_only) {
     submit(core::ResetStatistics{connections_only});
@@ -631,7 +631,7 @@ Result<void> Runtime::Impl::save_only_copy() {
     if (done) reservation_.reset();
     // The next runtime or process loads its tree without waiting for the end of this one, which may hang.
     if (done && (shutdown_.reopens() || (outgoing_ && !outgoing_->free_memory))) core_.abandon();
-    // Memory that is distrusted is worth no wait: the next start tries again, and reports why not.
+    // A distrusted state is not worth retrying for: the next start repeats the repair, and reports any error.
     return repairs_->pending() == zab::Fault::kDistrusted ? Result<void>() : done;
 }
 

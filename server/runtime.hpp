@@ -4,10 +4,12 @@
 //           have a thread each (storage). They exchange values: the core thread sends transactions and images, and the
 //           others answer "durable up to".
 // Start     open() reads the checkpoint and replays the log. After listen(), clients can connect.
-// Signals   SIGHUP opens log files anew (RuntimeObserver::on_hangup). SIGUSR2 begins a process that takes over.
-// End       SIGTERM, SIGINT or stop(). The server reads no more requests, makes those in flight durable and answers
-//           them, and closes the connections. Then it writes the rest of the log and a last checkpoint.
-// Restart   another process may take over the clients (hot_restart/protocol.hpp): the same, but the connections stay.
+// Signals   SIGHUP reopens log files (RuntimeObserver::on_hangup). SIGUSR2 starts a hot restart.
+// End       SIGTERM, SIGINT or stop() begin a graceful shutdown. The server reads no more requests, makes those in
+//           flight durable and answers them, and closes the connections. Then it writes the rest of the log and a last
+//           checkpoint.
+// Restart   A hot restart (hot_restart/protocol.hpp) takes the same steps, but passes the open connections to the new
+//           process.
 // Errors    open() and listen() return them. Later errors stop the process if they endanger durability; any other
 //           error closes one connection.
 #pragma once
@@ -36,12 +38,14 @@ class Runtime {
 public:
     /// Locks the data directory, and repairs it if need be. Also logs what was recovered. `repairs` is shared by the
     /// runtimes that follow each other in a process. After ErrorKind::kNoSpace it may be called again. With `hot`,
-    /// clients wait, so the archive is not asked. A preload that does not fit the data is dropped.
+    /// clients are waiting, so the rollback check against the archive is skipped. A preload that does not fit the data
+    /// is dropped.
     static Result<std::unique_ptr<Runtime>> open(const Config& config, std::shared_ptr<Repairs> repairs = {},
                                                  std::optional<HotStart> hot = {});
     ~Runtime();
 
-    /// Call it once, before run(). `taken`: from the process whose place this one takes, or from an earlier runtime.
+    /// Call it once, before run(). `taken`: the sockets and clients from the old process of a hot restart, or from an
+    /// earlier runtime.
     Result<void> listen(hot_restart::IncomingHandover taken = {});
     /// The plain client port, or else the secure one.
     [[nodiscard]] std::uint16_t port() const;
@@ -57,27 +61,28 @@ public:
         ServiceManager service_manager{};
         std::uint16_t admin_port = 0;         // of the HTTP endpoint; 0: there is none
         std::vector<PortProblem> problems{};  // with which this process has started
-        /// The ports are this runtime's. After a take-over, it also serves.
+        /// Called when this runtime owns the ports. After a hot restart, it also serves by then.
         std::function<void()> on_ready = [] {};
         /// Whether another runtime could be opened with the same configuration, as far as its files show.
         std::function<Result<void>()> check_reopening = [] { return Result<void>(); };
         /// The same for a new process, which reads the configuration anew. See HealthShell::RestartCheck.
         std::function<Result<void>()> check_restart{};
-        /// SIGUSR2: begins a process that takes over, and returns its id.
+        /// Called on SIGUSR2. Spawns the new process of a hot restart, and returns its id.
         std::function<Result<pid_t>()> on_restart = [] { return failure(ErrorKind::kUnsupported, "it is no program"); };
     };
     /// Before run().
     void set_process_context(ProcessContext process);
 
-    /// Serves clients until the server is stopped, or another process takes its place. Call it once. Afterwards the
-    /// ports are closed and the data directory is free; only the destructor waits for threads that hang. An error: this
-    /// process has failed to take over.
+    /// Serves clients until the server is stopped, or replaced by a hot restart. Call it once. Afterwards the ports are
+    /// closed and the data directory is free; only the destructor waits for threads that hang. Fails if this is the new
+    /// process of a hot restart that did not succeed.
     Result<void> run();
-    /// After run(): carries out a repair for which memory may have the only copy. Errors: see maintenance/repairs.hpp.
+    /// After run(): performs a pending repair, because memory may hold the only intact copy of the state. Errors: see
+    /// maintenance/repairs.hpp.
     Result<void> save_only_copy();
     /// After run(). False: it ended for DataAccess::reopen(), so the server shall start again, or for a successor.
     [[nodiscard]] bool is_stopped() const;
-    /// After run(), once: the process that asked, and what it shall get. nullopt: nobody did.
+    /// Call it once, after run(). Returns the new process and the clients for it. nullopt: this is no hot restart.
     [[nodiscard]] std::optional<hot_restart::OutgoingHandover> release_handover();
     /// Call it from any thread, or from a signal handler of Asio.
     void stop();

@@ -29,16 +29,16 @@ class RuntimeObserver {
 public:
     virtual void on_event(const core::Event& event, WallTime time) = 0;
     virtual void on_audited(std::span<const core::Audited> records) = 0;
-    /// Of the queue of those records: see core::Backpressure.
+    /// How full the queue of audit records is: see core::Backpressure.
     [[nodiscard]] virtual int audit_pressure_percent() const = 0;
-    /// Those of the HTTPS ports.
+    /// Adds the metrics of the HTTPS ports.
     virtual void add_stats(ServerStats& stats) const = 0;
     virtual void on_stages(const StageTimes& stages) = 0;
-    /// Other members are committed.
+    /// A reconfiguration was committed.
     virtual void on_members(const zab::Configuration& members) = 0;
-    /// A question of another member, or what has become of one of ours.
+    /// A request from another member, or the response to one of this server's requests, or its refusal.
     virtual void on_message(wire::MemberMessage message) = 0;
-    /// SIGHUP: another program has renamed the log files. Open them anew under their names.
+    /// SIGHUP: another program has renamed the log files. Reopen them under their original names.
     virtual void on_hangup() = 0;
 
 protected:

@@ -49,7 +49,8 @@ private:
     RateLimitedLog& log_;
     std::unique_ptr<tls::Endpoint> client_tls_;
     std::unique_ptr<tls::Endpoint> quorum_tls_;
-    // Apart, so that neither a crowd of clients nor a silent KDC keeps members out.
+    // Separate threads, so that neither a burst of clients nor an unresponsive KDC blocks the authentication of
+    // members.
     net::SaslWorker client_checks_;
     net::SaslWorker member_checks_;
     net::SaslWorker own_logins_;

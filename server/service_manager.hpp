@@ -1,5 +1,5 @@
-// Tells the service manager, systemd, how this server is: the protocol of sd_notify(3), in which each message is one
-// datagram to the socket that NOTIFY_SOCKET names. Without that variable nothing is sent.
+// Reports the server's state to the service manager, systemd, by the protocol of sd_notify(3), in which each message is
+// one datagram to the socket that NOTIFY_SOCKET names. Without that variable nothing is sent.
 //
 // Threads   any.
 // Blocking  a message that the manager does not take within a moment is lost, rather than that the server waits for it.
@@ -20,29 +20,31 @@ namespace zabd::server {
 
 class ServiceManager {
 public:
-    /// There is none.
+    /// Without a service manager: all calls do nothing.
     ServiceManager() = default;
-    /// `environment` has NOTIFY_SOCKET, and WATCHDOG_USEC with WATCHDOG_PID if the manager wants to hear ping_watchdog().
+    /// `environment` has NOTIFY_SOCKET, and WATCHDOG_USEC with WATCHDOG_PID if the manager expects ping_watchdog().
     explicit ServiceManager(const GetEnvironment& environment);
 
     /// This process serves clients. From now on it is the service's main process, whichever was it before.
     void ready() const;
     /// What an operator sees in `systemctl status`.
     void status(std::string_view text) const;
-    /// Something changes in this process, or another one takes its place: until ready(), of either.
+    /// A reload or a hot restart has begun. It lasts until either process calls ready().
     void reloading() const;
     void stopping() const;
-    /// The core thread does its work. Call it as often as you like; few calls send something.
+    /// Reports that the core thread is alive. The messages are rate-limited, so it may be called often.
     void ping_watchdog();
 
-    /// True: the manager has begun this process, but does not hear it, so the service ends with it.
+    /// True: the manager started this process without NOTIFY_SOCKET, so the service ends when this process exits.
     [[nodiscard]] bool lacks_notify_socket() const { return lacks_notify_socket_; }
-    /// Another process is the main one from now on. A manager may hear only the one that is so far.
+    /// Makes `process` the main process. The manager may accept this message only from the current main process.
     void set_main_process(pid_t process) const;
-    /// False: the process is not one of the service's, so the manager would lose sight of a server that it runs.
+    /// False: the process is not one of the service's, so the manager would lose track of the server after a hot
+    /// restart.
     [[nodiscard]] bool tracks(pid_t process) const;
 
-    /// While it exists, the manager waits: for a start that reads much data, or an end that writes much.
+    /// Extends the manager's timeouts while it exists: for a start that reads much data, or a shutdown that writes
+    /// much.
     class TimeoutExtension {
     public:
         explicit TimeoutExtension(const ServiceManager& manager);

@@ -1,6 +1,6 @@
-// How far a runtime's end has come, and what follows it.
+// The state of a runtime's graceful shutdown, and whether the server reopens afterwards.
 //
-// Steps     running, draining, closing. None is entered twice. A take-over goes from running to closing at once.
+// Steps     running, draining, closing. None is entered twice. A hot restart goes from running to closing at once.
 // Draining  The server reads no more requests, and answers those in flight until a deadline.
 // Reopening Only a running server accepts it. A stop that comes later still lets the work be done, so that a restore or
 //           a repair is not lost, but the server does not start again.
@@ -26,7 +26,7 @@ public:
         reopens_ = true;
     }
     void cancel_reopening() { reopens_ = false; }
-    /// False: the end has begun before, and nothing changes.
+    /// False: the shutdown has already begun, and nothing changes.
     [[nodiscard]] bool begin_drain(Time deadline) {
         if (!running()) return false;
         drain_begun_ = true;

@@ -49,7 +49,7 @@ private:
     std::function<void()> on_available_;
 
     std::mutex mutex_;              // guards chunks_, when_empty_ and stopping_
-    std::condition_variable wake_;  // there is room for a chunk, or the thread should stop
+    std::condition_variable wake_;  // the queue has space for a chunk, or the thread should stop
     std::deque<std::string> chunks_;
     net::StreamPull when_empty_ = net::StreamPull::kLater;  // what pull() returns if there is no chunk
     bool stopping_ = false;

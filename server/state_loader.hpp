@@ -45,10 +45,10 @@ private:
 
 struct PreloadedState {
     storage::Preload files;
-    std::unique_ptr<StateLoader> loader;  // has got all of that
+    std::unique_ptr<StateLoader> loader;  // has loaded everything that `files` describes
 };
 
-/// What a start knows if a runtime served with the same data a moment ago.
+/// What a start inherits from a runtime that has just served with the same data, as in a hot restart.
 struct HotStart {
     Zxid committed;                               // that runtime had applied this much
     std::unique_ptr<PreloadedState> preloaded{};  // may be nullptr

@@ -319,7 +319,7 @@ void StorageShell::report_disk_space() {
     feed_.submit(core::DiskFull{*full});
 }
 
-// --- warnings and figures --------------------------------------------------------------------------------------------
+// --- warnings and metrics --------------------------------------------------------------------------------------------
 
 void StorageShell::warn_of_log_or_checkpoint_space() const {
     const auto room = progress_.log().free_bytes;

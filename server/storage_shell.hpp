@@ -1,11 +1,12 @@
-// Connects the core with its disk: carries out its outputs for the log, the checkpoint and the hard state, and passes
+// Connects the core with its disk: executes its outputs for the log, the checkpoint and the hard state, and passes
 // their results to it.
 //
-// Order     Outputs for the log are carried out in order, and so are those for the hard state. While a snapshot is
-//           being installed, later outputs wait: they belong to the new log and checkpoint.
+// Order     Outputs for the log are executed in order, and so are those for the hard state. While a snapshot is being
+//           installed, later outputs wait: they belong to the new log and checkpoint.
 // Threads   All calls come on the core thread. Results of the storage's threads are passed to the core there.
-// Errors    open() returns them. If the disk fails later, the process stops. If it is full, the work waits; the log
-//           and the core are told. After an alarm of watch(), the core hears nothing more of the log.
+// Errors    open() returns them. If the disk fails later, the process stops. If it is full, the work waits; that is
+//           logged and reported to the core. After watch() has raised an alarm, the core gets no more progress reports
+//           of the transaction log.
 #pragma once
 
 #include "server/config/config.hpp"
@@ -50,8 +51,8 @@ public:
     /// All arguments must outlive the object.
     StorageShell(boost::asio::io_context& io, const Config& config, CoreFeed& feed);
 
-    /// Opens and locks the data directory, and reads the checkpoint and the log. With a preload, an error may mean only
-    /// that this is outdated.
+    /// Opens and locks the data directory, and reads the checkpoint and the log. With a preload, an error may only mean
+    /// that the preload is stale.
     Result<void> open(const RecoveryCallbacks& callbacks, const storage::CheckpointTriggers& triggers,
                       HotStart hot = {});
     /// Starts the threads of the storage. From now on the core gets inputs from here.
@@ -69,8 +70,8 @@ public:
     [[nodiscard]] Zxid zxid_durable() const { return installing_ ? Zxid{} : progress_.log().zxid_durable; }
     /// How many appended records need a flush().
     [[nodiscard]] std::size_t unflushed() const { return unflushed_; }
-    /// Hands them to the log, at once or after a storage::CommitDelay. `may_wait`: if the last sync was fast, this
-    /// thread may write and sync them itself (see Log::flush).
+    /// Hands them to the log as one group commit, at once or after a storage::CommitDelay. `may_wait`: if the last
+    /// fsync was fast, this thread may write and fsync them itself (see Log::flush).
     void flush(bool may_wait);
     /// See core::Inspector::wants_log_segment().
     void request_log_segment();
@@ -84,11 +85,12 @@ public:
     }
     [[nodiscard]] storage::Log::Stats log_stats() const { return storage_.log->stats(); }
     [[nodiscard]] Zxid log_begin() const { return log_begin_reported_; }
-    /// From any thread. Holds do not count while the disk is full or the log is larger than the configuration allows.
+    /// Thread-safe. Holds do not count while the disk is full or the log is larger than the configuration allows.
     [[nodiscard]] LogHolds& log_holds() { return log_holds_; }
-    /// Also for images up to this zxid that the core still holds back for the log.
+    /// Requests a checkpoint now. The request also covers images up to this zxid that the core still holds back for the
+    /// log.
     void hurry_checkpoint(Zxid up_to) { zxid_hurried_ = up_to, storage_.checkpoint->request_flush(); }
-    /// The installation of a snapshot replaces it.
+    /// Do not keep the reference: installing a snapshot replaces the checkpoint.
     [[nodiscard]] storage::Checkpoint& checkpoint() const { return *storage_.checkpoint; }
     void set_spare_memory(std::uint64_t bytes) { storage_.checkpoint->set_spare_memory(bytes); }
     /// See core::Backpressure.
@@ -106,9 +108,9 @@ public:
 
     /// Call it about every tick. Logs warnings about the disk, and removes log segments that are no longer needed.
     void on_tick();
-    /// Sets the figures of the log and of the checkpoint.
+    /// Fills in the metrics of the transaction log and of the checkpoint.
     void add_stats(ServerStats& stats) const;
-    /// What a batch of the checkpoint has found. Empty: nothing.
+    /// The corruption that was found while writing the checkpoint. Empty: none.
     [[nodiscard]] std::string checkpoint_corruption() const { return storage_.checkpoint->stats().corruption; }
     /// Bytes that the start cut from the end of the log: written, but never acknowledged.
     [[nodiscard]] std::uint64_t torn_bytes() const { return storage_.log_found.torn_bytes; }
@@ -167,7 +169,7 @@ private:
     LogHolds log_holds_;
     storage::StoredHardState hard_state_;
     FullDisk full_disk_;
-    std::uint64_t slow_syncs_ = 0;    // ticks in which a slow sync ended
+    std::uint64_t slow_syncs_ = 0;    // ticks in which a slow fsync ended
     std::int64_t checkpoint_at_ = 0;  // wall ms: when its last batch was written; 0: there is no checkpoint
 
     storage::Log::Stats log_stats_last_;              // at the last tick

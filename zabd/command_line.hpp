@@ -27,7 +27,7 @@ struct Command {
     std::string answer;      // --help, --version: print this text and exit
     bool check = false;      // --check: report whether a start would succeed, and exit
     bool status = false;     // --status: print the running server's role, and exit
-    bool take_over = false;  // --take-over: take the place of the running server, whose clients stay connected
+    bool take_over = false;  // --take-over: hot restart of the running server, whose clients stay connected
     /// import, export: convert a directory and exit.
     std::variant<std::monostate, server::ImportOptions, server::ExportOptions> conversion{};
     std::function<int()> subcommand{};  // of backup_commands.hpp: call it and exit

@@ -64,7 +64,7 @@ int print_report(const auto& report) {
     return fail(report.error(), kExitNoData);
 }
 
-/// Also takes a quarantine, a read-only disk, and damage that has lost nothing.
+/// Also accepts a quarantine, a read-only disk, and damage that has lost nothing.
 Result<server::ExportReport> export_with_salvage(const server::ExportOptions& options) {
     auto report = server::export_zookeeper(options);
     if (report || report.error().code == ErrorKind::kInUse || report.error().code == ErrorKind::kNoSpace) return report;
@@ -141,7 +141,7 @@ int serve_or_fail(int argument_count, const char* const* arguments, BackgroundCl
 }  // namespace
 
 int main(int argument_count, char** arguments) {
-    std::signal(SIGPIPE, SIG_IGN);  // the server goes on if the reader of its output exits
+    std::signal(SIGPIPE, SIG_IGN);  // the server keeps running if the reader of its output exits
     server::set_up_log();
     BackgroundCleanup cleanup;
     const int code = serve_or_fail(argument_count, arguments, cleanup);

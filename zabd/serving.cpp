@@ -74,7 +74,7 @@ Result<void> check_restart(const server::Config& running, const server::Reread& 
     return failure(ErrorKind::kIo, exception.what());
 }
 
-/// The runtimes that follow each other in this process.
+/// Runs one Runtime after another: a repair, a restore or a failed hot restart reopens the server in the same process.
 class ServerProcess {
 public:
     ServerProcess(const server::Config& config, const ServingOptions& options, BackgroundCleanup& cleanup)
@@ -136,7 +136,8 @@ Result<void> ServerProcess::check_reopening() const {
 }
 
 ServerProcess::End ServerProcess::take_over() {
-    // Before the running server closes anything: if a certificate is broken by now, it could not go on either.
+    // Before the running server closes anything: if a certificate is broken by now, that server could not resume
+    // either.
     const auto check = check_start(config_, true);
     if (!check.data) return fail(check.data.error(), kExitNoData);
     if (!check.listening) return fail(check.listening.error(), kExitUnexpected);
@@ -160,7 +161,7 @@ ServerProcess::End ServerProcess::serve_once() {
         return runtime ? Result<void>() : std::unexpected(runtime.error());
     };
     server::DiskFullRetry retry(config_, options_.service_manager);
-    // A predecessor goes on with its clients if this process ends, so they must not wait here.
+    // In a hot restart, fail instead of waiting for disk space: the old process then resumes serving the clients.
     const auto opened = incoming_.predecessor ? open() : retry.run("open its data", open);
     if (retry.stopped()) return kExitNormal;
     if (!opened) return fail(opened.error(), kExitNoData);

@@ -1,4 +1,4 @@
-// A server's life in this process: from opening its data to its end, or until another process has taken its place.
+// Runs the server in this process: from opening its data until it shuts down, or until a hot restart replaces it.
 #pragma once
 
 #include "base/result.hpp"
@@ -14,7 +14,7 @@
 
 namespace zabd::program {
 
-/// Work that may hang, and that can be left undone: above all, destroying a server that has closed its ports and data.
+/// Runs work that may hang and need not finish: above all, destroying a server that has closed its ports and data.
 ///
 /// Destructors join threads, and a thread may hang: in the directory of the archive or the audit log, in a name server,
 /// in a KDC. Neither the next runtime, nor another process, nor the end of this one must wait for that.
@@ -22,7 +22,7 @@ class BackgroundCleanup {
 public:
     /// Calls `work` on a thread of its own.
     void add(std::move_only_function<void()> work);
-    /// False: something is still there after `max`. The process can then only end by std::_Exit.
+    /// False: some work is still running after `max`. The process can then only end by std::_Exit.
     bool await(std::chrono::milliseconds max);
 
 private:
@@ -30,8 +30,8 @@ private:
 };
 
 struct ServingOptions {
-    bool take_over = false;              // from the process that serves this data directory, if there is one
-    std::vector<std::string> arguments;  // of this process, with which SIGUSR2 begins another one
+    bool take_over = false;              // hot restart, if a process already serves this data directory
+    std::vector<std::string> arguments;  // of this process, with which SIGUSR2 spawns the new one
     server::ServiceManager service_manager{};
     server::Reread reread{};
 };

@@ -18,15 +18,15 @@ struct StartCheck {
     Result<void> data;                   // the data directories. An error means exit code 3, or 2 for kBadConfig
     Result<void> listening;              // addresses and certificates. An error means exit code 1, or 2 for kBadConfig
 };
-/// `is_hot_restart`: clients wait, so the server cannot wait for its own name. Flaws that the running server has not
-/// started with are errors then.
+/// `is_hot_restart`: clients are waiting, so the server cannot wait for its host name to resolve. Port problems that
+/// the running server has not started with are errors then.
 [[nodiscard]] StartCheck check_start(const server::Config& config, bool is_hot_restart = false);
-/// Part of that: the table of listeners with its certificates, and what logins need. Returns the flaws.
+/// The part of check_start() that covers the listeners, their certificates and the SASL credentials.
 Result<std::vector<server::PortProblem>> check_ports(const server::Config& config);
-/// With the members of the data directory, if these are newer.
+/// `config` with the membership stored in the data directory, if that is newer.
 [[nodiscard]] server::Config current_config(const server::Config& config);
-/// Comes first. An error means exit code 1, so that a service manager retries. A wait in this process might never end:
-/// a container need not see later mounts.
+/// Call it before the other checks. An error means exit code 1, so that a service manager retries. A wait in this
+/// process might never end: a container need not see later mounts.
 Result<void> check_mounts(const server::Config& config);
 [[nodiscard]] bool client_port_is_used(const server::Config& config);
 

@@ -8,7 +8,7 @@
 namespace zabd::server {
 namespace {
 
-/// Unless the operator has chosen its memory.
+/// Scales the checkpoint's memory to `bytes_max`, unless the operator has configured it.
 storage::CheckpointTriggers fitted(storage::CheckpointTriggers triggers, std::uint64_t bytes_max) {
     if (triggers.bytes_max != storage::CheckpointTriggers{}.bytes_max) return triggers;
     if (bytes_max < triggers.bytes_max) triggers.bytes = bytes_max / 5 * 2;
@@ -35,7 +35,8 @@ MemoryBudget memory_budget(const Config& config, const MemoryLimit& found) {
 
 namespace {
 
-/// A TLS thread has three for its event loop, and a file or a download. A SASL thread has a keytab, two caches and a KDC.
+/// A TLS thread has three for its event loop, and a file or a download. A SASL thread has a keytab, two caches and a
+/// KDC.
 constexpr std::size_t kDescriptorsPerThread = 4;
 constexpr std::size_t kDescriptorsPerLookup = 3;     // the resolver keeps a socket for each name server
 constexpr std::size_t kDescriptorsPerNamedPort = 3;  // for further addresses
@@ -69,7 +70,7 @@ DescriptorBudget descriptor_budget(const Config& config, std::size_t limit, std:
                             .unidentified_peers = std::clamp<std::size_t>(limit / 96, 8, 64)};
     auto others = own + (config.admin.enabled ? http / 4 * 3 : 0) + (config.metrics.enabled ? http / 4 : 0);
     if (config.ensemble) {
-        // Each of the two ports is a stage. A handshake and a login are others, and take two descriptors.
+        // Each of the two ports is a stage. TLS and SASL are further stages, with two descriptors per connection.
         const std::size_t stages = 2 + (config.has_quorum_tls() ? 2 : 0) + (config.sasl.members ? 2 : 0);
         others += stages * budget.unidentified_peers + 3 * config.ensemble->servers.size();
         if (config.observer_master_port != 0)

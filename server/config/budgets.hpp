@@ -18,24 +18,24 @@ struct MemoryLimit {
     std::string source;  // for the log, such as "cgroup"
 };
 
-/// In bytes: the bounds that must not vary, as other members or clients rely on them, and those of two caches. All
-/// other bounds follow what is free (server/memory_account.hpp).
+/// The fixed part of the memory budget, in bytes: the limits that other members or clients rely on, and those of two
+/// caches. All other limits adapt to the free memory (server/memory_account.hpp).
 struct MemoryBudget {
     MemoryLimit limit;
     std::uint64_t state = 0;    // tree, ACLs and sessions
-    std::uint64_t watches = 0;  // they may also take what the state leaves
+    std::uint64_t watches = 0;  // watches may also use the unused share of the state
     std::uint64_t window = 0;   // records for learners that lag a little
     storage::CheckpointTriggers checkpoint;
 };
-/// `found` counts unless the configuration has a limit.
+/// `found` is the system's limit. zabd.memoryMaxMiB overrides it.
 [[nodiscard]] MemoryBudget memory_budget(const Config& config, const MemoryLimit& found);
 
-/// What is not listed is left to the log, the checkpoint and the rest of the server.
+/// Descriptors that are not listed here are left for the transaction log, the checkpoint and the rest of the server.
 struct DescriptorBudget {
     std::size_t clients = 0;             // with their TLS handshakes
     std::size_t admin_port = 0;          // likewise
     std::size_t metrics_port = 0;        // each of the two
-    std::size_t unidentified_peers = 0;  // connections at the members' ports in each stage before they are known
+    std::size_t unidentified_peers = 0;  // connections at the members' ports, per stage of the handshake
     unsigned handshake_threads = 0;      // for clients' TLS, at most
     std::size_t lookups = 0;             // names that are queried at a time
     bool overcommitted = false;          // the limit is too low for the smallest shares

@@ -35,7 +35,7 @@ constexpr milliseconds kTickDefault{3000};  // ZooKeeper's default. Without a fi
 constexpr int kTicksPerSessionMin = 2;
 constexpr int kTicksPerSessionMax = 20;
 
-/// They restrict if they are true. Keys for which a bad value stops the start need no entry.
+/// These keys restrict access when they are true. Keys for which a bad value stops the start need no entry.
 constexpr std::string_view kRestrictingFlags[] = {"sessionRequireClientSASLAuth",
                                                   "enforce.auth.enabled",
                                                   "enforceQuota",
@@ -217,7 +217,7 @@ Result<void> read_into(ConfigDraft& draft, std::string_view text, const std::str
     return outcome ? finish(name, draft, overrides) : outcome;
 }
 
-/// Our wildcard goes to the new ports if a reconfig has changed them, and not only their host.
+/// If this server listens on a wildcard address, it moves only when a reconfig changes its ports, not its host.
 void follow_own_ports(const EnsembleLines& next, Ensemble& ensemble) {
     const auto before = wire::parse_server_lines(ensemble.config_text).value().servers;
     if (!before.contains(ensemble.self) || !next.servers.contains(ensemble.self)) return;

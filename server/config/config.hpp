@@ -46,7 +46,7 @@ struct AdminConfig {
     std::filesystem::path tls_key;          // PEM
     std::optional<tls::Options> tls;        // from these two, or from the stores of other ports
     bool plain_too = false;                 // beside TLS
-    bool needs_certificate = false;         // clients must show one, and are readers by it
+    bool needs_certificate = false;         // mTLS: a trusted certificate grants the reader role
     std::vector<std::string> operator_certificates;  // subjects
     std::vector<std::string> trusted_proxies;        // addresses and networks, as in ACLs of the scheme ip
     bool local_token = false;                        // the server creates operator_token itself
@@ -70,11 +70,11 @@ struct MetricsConfig {
 };
 
 struct SaslConfig {
-    std::optional<sasl::ServerOptions> clients;  // nullopt: clients cannot log in
-    bool may_fail = false;                       // a client whose login fails goes on without it
+    std::optional<sasl::ServerOptions> clients;  // nullopt: no SASL for clients
+    bool may_fail = false;                       // a client that fails SASL continues unauthenticated
     sasl::IdOptions ids;
     std::vector<std::string> super_users;
-    std::optional<sasl::ServerOptions> members;  // nullopt: other members cannot log in
+    std::optional<sasl::ServerOptions> members;  // nullopt: no SASL for other members
     bool members_must_authenticate = false;
     std::optional<sasl::ClientOptions> own_login;  // at other members
     std::string kerberos_file;                     // in place of /etc/krb5.conf
@@ -113,9 +113,9 @@ struct Setting {
     std::string source;  // "zoo.cfg:12", "default", "command line", "derived"
 };
 
-/// What lets a server start, but keeps one of its ports from working.
+/// A configuration problem that does not prevent the start, but keeps one port from working.
 struct PortProblem {
-    std::string id;  // the port and the kind of flaw. A hot restart compares these, also between releases
+    std::string id;  // the port and the kind of problem. A hot restart compares these, also between releases
     std::string text;
 };
 
@@ -134,7 +134,7 @@ struct Config {
     std::size_t txn_bytes_extra = 1048575;         // bytes by which a transaction may exceed a request
     milliseconds first_frame_timeout{10'000};      // for the first request of a new connection
     bool io_uring = true;
-    std::optional<std::size_t> io_threads;  // none: by the processors
+    std::optional<std::size_t> io_threads;  // none: derived from the number of CPUs
     std::size_t io_batch_min = 32;
     bool keep_alive = false;              // TCP keep-alive probes on client connections
     std::set<std::string> words{"srvr"};  // allowed four-letter words
@@ -157,7 +157,7 @@ struct Config {
     storage::CheckpointTriggers checkpoint;
     BackupConfig backup;
     bool log_pacing = true;
-    milliseconds slow_sync{1000};  // a log sync that takes longer gives a warning
+    milliseconds slow_sync{1000};  // an fsync that takes longer gives a warning
 
     // Sessions and requests.
     milliseconds tick{2000};
@@ -181,7 +181,7 @@ struct Config {
     std::vector<std::string> enforced_schemes;  // clients must authenticate with one of these; empty: no need
     milliseconds container_check_interval{60'000};
     std::uint32_t containers_per_minute_max = 10'000;
-    bool container_check_interval_given = false;  // only then does it hold for TTL nodes too; so with the next
+    bool container_check_interval_given = false;  // only then does it apply to TTL nodes; likewise the next
     bool containers_per_minute_given = false;
     milliseconds container_never_used_max{0};  // when to delete containers that never had a child; 0: never
 
@@ -194,7 +194,7 @@ struct Config {
     bool local_sessions_upgrade = false;
     int leader_priority = 0;
     bool may_form_ensemble = true;     // may start a new ensemble with other empty servers
-    milliseconds silence{700};         // after which zabd members miss each other; 0: only syncLimit counts
+    milliseconds silence{700};         // heartbeat timeout between zabd members; 0: only syncLimit counts
     milliseconds hold_max{2000};       // how long clients' requests wait for a leader
     bool holds_half_timeout = true;    // zabd.holdMs is not set
     bool ssl_quorum = false;           // TLS to the other servers
@@ -215,7 +215,7 @@ struct Config {
     AuditConfig audit;
     milliseconds slow_request{1000};  // a slower request is logged with the time of each stage; 0: none
 
-    milliseconds hot_restart_timeout{60'000};  // in which a process that takes over must come to serve
+    milliseconds hot_restart_timeout{60'000};  // the new process must serve within this time
 
     std::string log_level = "info";
     bool log_as_json = false;
@@ -230,9 +230,9 @@ struct Config {
     /// Standalone, or an ensemble of one that cannot grow, which 0.2.0 ran as standalone.
     [[nodiscard]] bool stays_alone() const { return !ensemble || (ensemble->servers.size() == 1 && !reconfig_enabled); }
     [[nodiscard]] bool has_quorum_tls() const { return ensemble && (ssl_quorum || quorum_port_unified); }
-    /// The ensemble has other members now. The client ports follow our line (core/ensemble/listeners.hpp).
+    /// Applies a reconfiguration. The client ports follow this server's `server.N` line (core/ensemble/listeners.hpp).
     void set_members(const zab::Configuration& members);
-    /// Whether clients without credentials are refused. Then no other way may lead them to the nodes.
+    /// Whether clients without credentials are refused. If so, no other interface may show them znodes either.
     [[nodiscard]] bool requires_authentication() const;
 };
 

@@ -85,8 +85,8 @@ void share_memory(const MemoryBudget& budget, core::Options& options) {
     options.two_states_bytes_max = budget.state;
 }
 
-/// One processor is for the core, and one for the log, the checkpoint and the kernel's network stack. Six threads bring
-/// in about as much as the core can serve.
+/// One CPU is for the core, and one for the log, the checkpoint and the kernel's network stack. Six threads bring in
+/// about as much as the core can serve.
 std::size_t io_threads(const Config& config, unsigned cpus) {
     return config.io_threads.value_or(std::clamp(cpus, 2U, 8U) - 2);
 }
@@ -117,7 +117,7 @@ tls::EndpointOptions endpoint_options(const tls::Options& tls, std::uint32_t tic
 }
 
 tls::EndpointOptions client_tls_options(const Config& config, const DescriptorBudget& budget, unsigned cpus) {
-    constexpr int kNiceness = 5;  // clients that are connected go before those that reconnect in crowds
+    constexpr int kNiceness = 5;  // connected clients have priority over a reconnect storm
     return {.tls = config.client_tls,
             .ticket_lifetime = std::chrono::seconds(config.tls_ticket_seconds),
             .threads = std::min((cpus + 1) / 2, budget.handshake_threads),

@@ -1,7 +1,7 @@
 // The files in which ZooKeeper keeps the members: zoo.cfg.dynamic.VERSION, and the line of zoo.cfg that names it.
 //
-// Truth     the data directory has the members that count. These files are for people, for tools, for ZooKeeper, and
-//           for a start with an empty directory (hazard Z-30).
+// Truth     The membership in the data directory is authoritative. These files are for people, for tools, for
+//           ZooKeeper, and for a start with an empty directory (hazard Z-30).
 // Crashes   each file is replaced in one step, and zoo.cfg last.
 #pragma once
 

@@ -100,7 +100,7 @@ Result<void> check_no_script_is_left_behind(const std::filesystem::path& file) {
     return {};
 }
 
-/// What a JVM would read in another way than as it stands.
+/// Rejects a flag that a JVM might not read literally.
 Result<void> check_plain(const JvmFlag& flag) {
     const auto refuse = [&](std::string_view why) {
         const auto name = printable(flag.text.substr(0, flag.text.find('=')));  // a value may be secret

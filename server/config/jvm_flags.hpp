@@ -1,8 +1,9 @@
 // Finds the flags with which an existing installation starts ZooKeeper's JVM. Many ZooKeeper options are set there and
-// not in zoo.cfg, also those that require a login. So no flag is dropped or guessed: a doubt is an error.
+// not in zoo.cfg, also those that require authentication. So no flag is dropped or guessed: a flag that cannot be
+// determined is an error.
 //
-// Sources   The variables that ZooKeeper's, Kafka's and Pulsar's scripts and the JVM itself read, as the environment and
-//           then the shell scripts beside zoo.cfg set them: zookeeper-env.sh, java.env and environment (Debian's).
+// Sources   The variables that ZooKeeper's, Kafka's and Pulsar's scripts and the JVM itself read, as the environment
+//           and then the shell scripts beside zoo.cfg set them: zookeeper-env.sh, java.env and environment (Debian's).
 // Scripts   are read (script_reading.hpp), or bash runs them (script_running.hpp). With ZABD_SCRIPTS_ARE_SOURCED in the
 //           environment, a shell has run the first two already.
 // Service   The scripts in /etc/zabd are always run. That cannot depend on an argument: a server of an earlier version
@@ -33,7 +34,8 @@ enum class Scripts { kRead, kRun };
 [[nodiscard]] std::vector<std::filesystem::path> scripts_to_run(const std::filesystem::path& configuration,
                                                                 Scripts scripts);
 
-/// `configuration`: the path of zoo.cfg. In the order in which the JVM gets them. If a flag is repeated, the last one wins.
+/// `configuration`: the path of zoo.cfg. In the order in which the JVM gets them. If a flag is repeated, the last one
+/// wins.
 [[nodiscard]] Result<std::vector<JvmFlag>> read_jvm_flags(const std::filesystem::path& configuration,
                                                           const GetEnvironment& environment,
                                                           Scripts scripts = Scripts::kRead);

@@ -20,7 +20,7 @@ bool is_unprefixed_property(std::string_view name) {
            name == "java.security.properties" || name == "com.sun.net.ssl.checkRevocation";
 }
 
-/// Of -Dname=value. The name of any other flag is empty.
+/// Splits -Dname=value. The name of any other flag is empty.
 std::pair<std::string, std::string> name_and_value(std::string_view flag) {
     if (!flag.starts_with("-D")) return {};
     const auto equals = std::min(flag.find('='), flag.size());

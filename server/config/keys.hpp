@@ -39,8 +39,9 @@ struct ConfigDraft {
     std::string sasl_super_password;
     std::map<std::string, std::string> java_properties;  // as ZooKeeper's JVM would have them; secret
     GivenValues given;                                   // keys with an effect that the file or a flag sets
-    /// Keys that are read as they were meant (intended_restriction() in config.cpp). ZooKeeper and earlier releases start with such a line.
-    /// So if it cannot be fulfilled, that is no error: what it was to protect stays closed.
+    /// Keys that are read as they were meant (intended_restriction() in config.cpp). ZooKeeper and earlier releases
+    /// start with such a line. So if the restriction cannot be enforced, zabd also starts, but denies the access that
+    /// the line was meant to protect.
     std::set<std::string> reinterpreted;
 
     /// Says that the port of this key stays closed. `name` is the file's.

@@ -15,7 +15,7 @@
 namespace zabd::server {
 namespace {
 
-constexpr milliseconds kSilenceMin{300};  // members say ten times a second that they are alive
+constexpr milliseconds kSilenceMin{300};  // members send ten heartbeats a second
 
 KeyOutcome add_line(ConfigDraft& draft, std::string key, std::string_view value) {
     auto added = draft.ensemble.add(key.append(draft.suffix), value);
@@ -110,7 +110,7 @@ Result<ServerId> read_myid(const std::filesystem::path& data_dir) {
 
 namespace {
 
-/// A single server is standalone, unless it is told not to be and has all that a member needs.
+/// A single server is standalone, unless standaloneEnabled=false and it has initLimit, syncLimit and myid.
 bool is_ensemble(const ConfigDraft& draft) {
     const auto& servers = draft.ensemble.servers;
     if (servers.size() > 1) return true;

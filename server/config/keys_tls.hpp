@@ -1,4 +1,4 @@
-// Functions for the keys of TLS: ports, stores and what is asked of the other side.
+// Functions for the keys of TLS: ports, stores and the verification of peers.
 #pragma once
 
 #include "server/config/keys.hpp"
@@ -16,9 +16,9 @@ KeyOutcome set_quorum_tls(ConfigDraft& draft, std::string_view value);
 /// metricsProvider.ssl.*
 KeyOutcome set_metrics_tls(ConfigDraft& draft, std::string_view value);
 
-/// Templates name a secure port that nobody uses. For a server that has a plain one.
+/// Configuration templates often set a secure port without a key store. Call this only if the server has a plain port.
 void close_unusable_secure_port(const std::string& name, ConfigDraft& draft);
-/// After the last line: what one key needs of another.
+/// Call after all lines are read. Checks the dependencies between the TLS keys.
 Result<void> complete_tls(const std::string& name, ConfigDraft& draft);
 
 }  // namespace zabd::server

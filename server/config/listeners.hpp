@@ -20,12 +20,12 @@ namespace zabd::server {
 
 struct Listener : core::Listener {
     std::optional<tls::Options> tls{};
-    bool plain = true;  // it speaks without TLS, perhaps besides TLS
+    bool plain = true;  // accepts plaintext, perhaps besides TLS
     std::string_view readers = "anybody";
     std::string_view prefix{};    // of its messages
-    bool waits_for_name = false;  // a name that does not lead here yet does not stop the start
-    /// Its port is one that a reconfig may have put into our line. No file of ours can change that, so the server starts
-    /// even if the port cannot be opened.
+    bool waits_for_name = false;  // the server starts even if the name does not resolve to this machine yet
+    /// A reconfig may have put this port into the server's line. Editing a local file cannot change it, so the server
+    /// starts even if the port cannot be opened.
     bool imposed = false;
     std::string why_closed{};  // empty: it is to be opened
 };
@@ -36,21 +36,21 @@ struct Listener : core::Listener {
 [[nodiscard]] std::optional<Listener> listener_to_open(const Config& config, Listener::Kind kind);
 /// The plain client port, or else the secure one.
 [[nodiscard]] std::optional<Listener> main_client_listener(const Config& config);
-/// What the stores for the members' ports must be good for. Requires an ensemble.
+/// The uses and host names for which the members' certificates must be valid. Requires an ensemble.
 [[nodiscard]] tls::Purpose quorum_purpose(const Config& config);
 /// A line for each listener.
 [[nodiscard]] std::string listeners_text(const Config& config);
 
-/// An error: the server cannot start.
+/// Returns the problems with which the server can still start, or an error if it cannot.
 Result<std::vector<PortProblem>> check_listeners(const Config& config);
-/// Whether a server that runs with `running` can go on with `next`. Only what is new counts against that.
+/// Whether a server that runs with `running` can switch to `next`. Problems that it already has are ignored.
 Result<void> check_move(const Config& running, const Config& next);
 
 // The host names in a configuration. Numeric addresses are not names.
 
 /// The names on which this server listens, once for each port.
 [[nodiscard]] std::multiset<std::string> listening_names(const Config& config);
-/// Those, and the names of all members.
+/// The listening names, and the names of all members.
 [[nodiscard]] std::set<std::string> all_host_names(const Config& config);
 /// A line for each listening name that has resolved to loopback addresses only, as Debian's /etc/hosts makes the
 /// machine's own name do. Looks nothing up.

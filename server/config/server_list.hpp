@@ -28,9 +28,9 @@ struct Ensemble {
     EnsembleServer own_former{};     // our last line, while this server is not a member
 
     [[nodiscard]] const EnsembleServer& own() const { return servers.contains(self) ? servers.at(self) : own_former; }
-    /// The ensemble's lines as this server uses them. A wildcard says where its own server listens, which may be at
-    /// other ports than those that others dial. So ours stays, and that of another server, which a ZooKeeper leader
-    /// passes on, gives way to the addresses that we know.
+    /// The ensemble's lines as this server uses them. A wildcard address says only where its own server listens,
+    /// possibly on other ports than its peers dial. So this server keeps its own wildcard. If a ZooKeeper leader passes
+    /// on another server's wildcard, the addresses already known for that server replace it.
     [[nodiscard]] EnsembleLines localized(EnsembleLines lines) const;
 };
 

@@ -1,4 +1,4 @@
-// What a start makes of the members in the data directory, beside those of the configuration.
+// Reconciles the membership stored in the data directory with that of the configuration files, at the start.
 #pragma once
 
 #include "base/hard_state.hpp"

@@ -79,7 +79,8 @@ private:
         return first.counter() == 1 && first.epoch() <= 1 ? Result<void>() : lacks_snapshot();
     }
 
-    /// Between two epochs no log shows a gap, and a member may have got what lies there in a snapshot.
+    /// A gap between two epochs cannot be detected in a log, and a member may have received the missing transactions in
+    /// a snapshot. So only a log within a single epoch counts as complete.
     [[nodiscard]] bool log_alone_is_complete() const {
         return report_.transactions != 0 && state_->zxid().epoch() == found_.logs.front().zxid.epoch();
     }
@@ -235,7 +236,7 @@ private:
             if (written) written = target.put(std::move(images));
         });
         if (!written) return written;
-        // In place a start follows, which knows the configured limit.
+        // After an in-place migration the server starts, and warns with the configured limit instead.
         if (const auto warning = large.warning(); warning && options_.to != options_.from) note(*warning);
         const storage::ImportedEpochs epochs{.accepted_epoch = report_.accepted_epoch,
                                              .current_epoch = report_.current_epoch,

@@ -139,7 +139,8 @@ Result<Migration> check_migration(const MigrationOptions& options) {
     }
     if (!storage::holds_data(options.data_dir / storage::kZookeeperVersion) &&
         !storage::holds_data(options.log_dir / storage::kZookeeperVersion)) {
-        // An unfinished record is completed. Otherwise a version-2 that returns would replace what is written from now on.
+        // An unfinished record is completed. Otherwise a version-2 that returns would replace what is written from now
+        // on.
         return read_migration_record(options.data_dir / storage::kMigrationMarkerFile) == "" ? Migration::kDue
                                                                                              : Migration::kNone;
     }

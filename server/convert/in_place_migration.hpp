@@ -1,7 +1,8 @@
-// A start on ZooKeeper's own data directory: imports its state into zabd/, beside version-2, which is not changed.
+// In-place migration: when zabd starts on ZooKeeper's own data directory, it imports the state into zabd/, beside
+// version-2, which is not changed.
 //
-// Record    The file storage::kMigrationMarkerFile is empty during the import, so that a crash leads to another import. Then it
-//           lists ZooKeeper's files, so that a later start notices if ZooKeeper has written since.
+// Record    The file storage::kMigrationMarkerFile is empty during the import, so that a crash leads to another import.
+//           Then it lists ZooKeeper's files, so that a later start notices if ZooKeeper has written since.
 // Errors    ErrorKind::kInUse while ZooKeeper runs; ErrorKind::kUnsupported if both kinds of data are there, and zabd's
 //           do not continue ZooKeeper's, or if zabd's are gone and no other voter has them; those of import.hpp.
 #pragma once
@@ -19,14 +20,14 @@ struct MigrationOptions {
 };
 
 enum class Migration {
-    kNone,  // there are no files of ZooKeeper, or they were adopted before
+    kNone,  // there are no files of ZooKeeper, or they were migrated before
     kDue,
-    kEmptied,  // a member's zabd/ was removed after the adoption. ZooKeeper's files are an old copy, and must not vote
+    kEmptied,  // a member's zabd/ was removed after the migration. It must not vote with ZooKeeper's stale files
 };
 
 /// Changes nothing.
 Result<Migration> check_migration(const MigrationOptions& options);
-/// After kDue. nullopt: version-2 has no data.
+/// Call it after check_migration() has returned kDue. nullopt: version-2 has no data.
 Result<std::optional<ImportReport>> migrate_in_place(const MigrationOptions& options);
 
 }  // namespace zabd::server

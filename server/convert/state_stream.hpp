@@ -1,4 +1,4 @@
-// A state in memory as a snapshot stream (wire/snapshot_stream.hpp), for where no checkpoint has it.
+// Serializes an in-memory state as a snapshot stream (wire/snapshot_stream.hpp), for states without a checkpoint.
 #pragma once
 
 #include "core/core.hpp"

@@ -59,7 +59,7 @@ bool InheritedPort::admits(const net::Descriptor& connection) const {
 }
 
 Result<net::ListeningSockets> InheritedPort::claim() {
-    // For the predecessor too, which closing them would not reach.
+    // Unlike close(), shutdown() also stops the predecessor's copies of these sockets.
     for (const auto& socket : conflicting_) ::shutdown(socket.get(), SHUT_RD);
     const auto opened = open_missing();
     if (opened) return std::move(listening_);

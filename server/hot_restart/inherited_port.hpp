@@ -1,8 +1,8 @@
-// The plain client port of a process that takes over: what listens is what its own configuration says.
+// The plain client port of the new process in a hot restart. It listens where the new process's configuration says.
 //
 // Where the predecessor listened too, its socket stays, and no client that connects meanwhile is refused. For other
-// addresses new sockets are opened. The predecessor's sockets are not harmed before claim(), unless the secure
-// port needs their number. Either way the predecessor can go on.
+// addresses new sockets are opened. The predecessor's sockets are not harmed before claim(), unless the secure port
+// needs their number. Either way the predecessor can resume.
 #pragma once
 
 #include "base/result.hpp"
@@ -22,7 +22,8 @@ public:
 
     /// 0: there is no plain port.
     [[nodiscard]] std::uint16_t number() const { return number_; }
-    /// Whether a connection of the predecessor may stay: it could have been made now, if to another port number.
+    /// Whether a connection of the predecessor may stay: the new configuration still listens on its local address, on
+    /// whichever port.
     [[nodiscard]] bool admits(const net::Descriptor& connection) const;
     /// The sockets to listen with. Call it once. After an error the predecessor's sockets still listen.
     Result<net::ListeningSockets> claim();

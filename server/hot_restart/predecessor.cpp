@@ -65,7 +65,7 @@ class Preloader {
 public:
     Preloader(const Config& config, const std::function<bool()>& stops) : config_(config), stops_(stops) {}
 
-    /// nullptr: this process has to do without.
+    /// nullptr: there is no preload, so this process does a full start.
     std::unique_ptr<PreloadedState> run() {
         const auto holder = storage::lock_holder(config_.data_dir);
         if (holder) link_ = LocalLink::connect(kPreloadSocket, config_.data_dir);

@@ -1,4 +1,4 @@
-// The running server of a take-over (protocol.hpp), as the new process sees it.
+// The running server of a hot restart (protocol.hpp), as the new process sees it.
 //
 // Trust     The clients' identities come from it. So it must run as this process's user, and hold the data directory.
 #pragma once
@@ -19,8 +19,8 @@ struct IncomingHandover;
 class Predecessor {
 public:
     /// Preloads if it may, and blocks until the running server has closed its data and sent its clients. nullopt: there
-    /// is nothing to take over, so this process starts as any other, unless `stops` has returned true. After an error
-    /// the running server goes on.
+    /// is no server to replace, so this process starts normally, unless `stops` has returned true. After an error the
+    /// running server keeps serving.
     static Result<std::optional<IncomingHandover>> ask(const Config& config, const std::function<bool()>& stops);
 
     [[nodiscard]] bool has_ended() const { return link_.closed_by_peer(); }
@@ -41,7 +41,7 @@ struct IncomingHandover {
     std::unique_ptr<PreloadedState> preloaded{};
 };
 
-/// A process that has just ended, or one that looks at the lock, may hold it for a moment.
+/// Waits for the lock of the data directory. A process that is exiting, or that probes the lock, may hold it briefly.
 void await_data_unlocked(const Config& config, const std::function<bool()>& stops);
 
 }  // namespace zabd::server::hot_restart

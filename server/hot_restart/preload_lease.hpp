@@ -19,14 +19,14 @@ namespace zabd::server::hot_restart {
 
 class PreloadLease {
 public:
-    /// The references must outlive the object. Its destructor leaves the checkpoint held, for the hand-over.
+    /// The references must outlive the object. Its destructor leaves the checkpoint held, for the handover.
     PreloadLease(Successor successor, const Config& config, StorageShell& storage, MemoryShell& memory);
 
     [[nodiscard]] pid_t process() const { return successor_.process(); }
     /// Call it whenever something has happened, until it returns false: then the lease has ended. `objection`: why the
     /// server cannot be replaced now; empty: it can.
     [[nodiscard]] bool advance(const std::string& objection);
-    /// In place of all further calls: the server stops.
+    /// Call it when the server shuts down. No other call may follow.
     void cancel();
 
 private:

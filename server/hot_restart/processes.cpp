@@ -97,7 +97,7 @@ namespace fs = std::filesystem;
 
 constexpr int kSymbolicLinksMax = 40;
 
-/// No flag of a script can set it. Empty: the file has none, which its proper reading will report.
+/// Reads only dataDir, which no flag of a script can set. Empty: the key is missing, which the full parse will report.
 fs::path data_dir_in(const fs::path& file) {
     std::ostringstream text;
     text << std::ifstream(file).rdbuf();
@@ -107,7 +107,8 @@ fs::path data_dir_in(const fs::path& file) {
     return last;
 }
 
-/// The first file or directory on the way to `path` that another user than root and `user` can change. Empty: there is none.
+/// The first file or directory on the way to `path` that another user than root and `user` can change. Empty: there is
+/// none.
 fs::path first_writable_by_others(const fs::path& path, uid_t user, int& links_left) {
     std::error_code ignored;
     fs::path at;
@@ -136,7 +137,7 @@ fs::path first_writable_by_others(const std::vector<fs::path>& paths, uid_t user
     return {};
 }
 
-/// Only if that user has an account, and no third one can change any of `paths`.
+/// Switches to the owner of `open`, but only if that user has an account and no third user can change any of `paths`.
 bool become_owner_of(const fs::path& open, const std::vector<fs::path>& paths) {
     struct stat found{};
     if (::lstat(open.c_str(), &found) != 0 || !first_writable_by_others(paths, found.st_uid).empty()) return false;

@@ -1,4 +1,4 @@
-// What a take-over needs of the operating system: beginning the new process, and making it like the old one.
+// The process management of a hot restart: spawning the new process, and switching it to the old one's user.
 #pragma once
 
 #include "base/result.hpp"
@@ -13,15 +13,14 @@
 
 namespace zabd::server::hot_restart {
 
-/// Why the end of this process would end its successor too, as far as its place in a container shows it. Empty: it
-/// would not.
+/// Why the exit of `process` would kill its successor too, judging by its position in a container. Empty: it would not.
 [[nodiscard]] std::string why_unsupported(pid_t process);
 
-/// Begins the program anew, which may be another version by now, with `--take-over`. It inherits only the standard
+/// Spawns the program again, which may be another version by now, with `--take-over`. It inherits only the standard
 /// streams.
 Result<pid_t> spawn_successor(std::vector<std::string> arguments);
 
-/// For root. Does nothing if there is no such process, or if it runs as root.
+/// Drops root's privileges to the user of `process`. Does nothing if there is no such process, or if it runs as root.
 Result<void> become_user_of(pid_t process);
 
 /// For the new process, before it has threads or files of its own:
@@ -33,9 +32,10 @@ Result<void> prepare_successor(const std::filesystem::path& data_dir);
 ///
 /// The scripts beside zoo.cfg run while the configuration is read, and may run any other file. So root becomes the
 /// server's user before that. If no server runs, or one of root, the process stays root. Then nobody else may be able
-/// to change zoo.cfg, the scripts, dataDir or the way to them. A server's own child needs no check: it gains no rights.
-/// A process that will not serve leaves dataDir out, and becomes the owner of the rest if that is a single other user.
-/// Call it before the configuration `file` is read. Does nothing unless this is root and bash would run scripts.
+/// to change zoo.cfg, the scripts, dataDir or the directories above them. A server's own child needs no check: it gains
+/// no rights. A process that will not serve leaves dataDir out, and becomes the owner of the rest if that is a single
+/// other user. Call it before the configuration `file` is read. Does nothing unless this is root and bash would run
+/// scripts.
 [[nodiscard]] Result<void> become_script_user(const std::filesystem::path& file, const Overrides& overrides,
                                               Scripts scripts, bool serves);
 

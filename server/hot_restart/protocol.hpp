@@ -1,15 +1,15 @@
-// How a new process takes the place of a running server, and what they say to each other.
+// The protocol of a hot restart, in which a new process replaces a running server without disconnecting its clients.
 //
 //   new      connects to kPreloadSocket of the running server of the same data directory (Predecessor)
-//   running  refuses; or denies a preload; or holds its checkpoint and grants one (PreloadLease). It goes on serving
+//   running  refuses; or denies a preload; or holds its checkpoint and grants one (PreloadLease). It keeps serving
 //   new      reads checkpoint and log (storage/preload.hpp). Either side ends the preload by closing that connection
 //   new      connects to kSocket, which is the request for the clients
-//   running  refuses; or finishes its requests, closes its data (Departure), and sends its clients (Successor)
-//   new      opens the data and joins its ensemble, but leaves the clients' sockets alone (Arrival)
-//   new      confirms when it serves, and goes on with the sockets. The old process ends
+//   running  refuses; or finishes its requests, closes its data (HotRestartSender), and sends its clients
+//   new      opens the data and joins its ensemble, but leaves the clients' sockets alone (HotRestartReceiver)
+//   new      confirms when it serves, and only then uses the sockets. The old process exits
 //
-// Failure   Until the confirmation the old process keeps all sockets. If the new one ends, the old one opens its data
-//           again and goes on. If the old one ends, the new one serves, with the clients if it has got them all.
+// Failure   Until the confirmation the old process keeps all sockets. If the new one ends, the old one reopens its data
+//           and resumes. If the old one ends, the new one serves, with the clients if it has got them all.
 // Deadlines Each process kills the other one when that takes too long, because it may hold the data directory. That
 //           loses nothing which was acknowledged.
 // Formats   The old process may have to open what the new one has written, until the confirmation.

@@ -36,7 +36,7 @@ Result<bool> HotRestartReceiver::advance(bool serves, const std::function<void()
     }
     auto listening = port_.claim();
     if (!listening) return std::unexpected(listening.error());
-    on_ready();  // first, so that a service goes on when the predecessor ends
+    on_ready();  // first, so that the service survives the predecessor's exit
     predecessor_.confirm();
     server_->resume(std::move(*listening));
     return true;

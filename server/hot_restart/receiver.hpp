@@ -1,7 +1,7 @@
-// The new process's steps in a take-over (protocol.hpp), from its open data up to the confirmation.
+// The new process's steps in a hot restart (protocol.hpp), from the moment it has opened the data until it confirms.
 //
 // The core gets the clients at once, so that their watches see every transaction. But their sockets are neither read
-// nor written until this server serves. If it never does, the predecessor can go on as if nothing had happened.
+// nor written until this server serves. If it never does, the predecessor can resume as if nothing had happened.
 //
 // Deadline  a member has initLimit ticks to join.
 // Threads   the core thread only.
@@ -29,8 +29,9 @@ public:
                                             net::ClientServer& server);
 
     [[nodiscard]] std::uint16_t port() const { return port_.number(); }
-    /// Call it whenever something has happened, as long as it returns false. True: this process has taken over, and has
-    /// called `on_ready` just before. After an error it must end without touching the clients.
+    /// Call it whenever something has happened, as long as it returns false. True: the hot restart is complete, and
+    /// `on_ready` was called just before the confirmation. After an error the process must exit without touching the
+    /// clients.
     Result<bool> advance(bool serves, const std::function<void()>& on_ready);
 
 private:

@@ -57,7 +57,8 @@ HotRestartSender::State HotRestartSender::refuse(const std::string& why) {
     return State::kDeclined;
 }
 
-/// Each process has the clients twice, as images and as bytes. Those that do not fit must connect again.
+/// Each process holds the clients twice, as images and serialized. Clients that exceed the memory budget must
+/// reconnect.
 OutgoingHandover HotRestartSender::collect() && {
     ZABD_ASSERT(!listening_.empty());
     Handover handover{

@@ -1,4 +1,4 @@
-// The running server's steps in a take-over (protocol.hpp), up to the moment at which it closes its data.
+// The running server's steps in a hot restart (protocol.hpp), up to the moment at which it closes its data.
 //
 // Steps     1. It writes its checkpoint while it still serves. That shortens the pause, and shows that the disk works.
 //              After a preload it waits instead until it has applied all that the successor may have read in the log.
@@ -23,8 +23,8 @@ namespace zabd::server::hot_restart {
 struct OutgoingHandover {
     Successor successor;
     Handover handover;
-    /// After a preload there is room for both trees, so clients need not wait while this process frees its own. Call
-    /// this before the process loads it again. Empty: it is freed.
+    /// After a preload both trees fit into memory, so clients need not wait while this process frees its own. Call this
+    /// before the process loads it again. Empty: it is freed.
     std::move_only_function<void()> free_memory{};
 };
 
@@ -42,7 +42,7 @@ public:
     State advance(Zxid checkpointed, const std::string& objection);
     /// The second step has begun.
     [[nodiscard]] bool has_paused() const { return !listening_.empty(); }
-    /// In place of all further calls: the server stops.
+    /// Call it when the server shuts down. No other call may follow.
     void cancel() { successor_.refuse("it was told to stop"); }
     /// After kDrained, when the log is closed. The ClientServer must then only be destroyed.
     [[nodiscard]] OutgoingHandover collect() &&;

@@ -1,4 +1,4 @@
-// The new process of a take-over (protocol.hpp), as the running server sees it.
+// The new process of a hot restart (protocol.hpp), as the running server sees it.
 #pragma once
 
 #include "base/result.hpp"
@@ -22,14 +22,14 @@ public:
 
     [[nodiscard]] pid_t process() const { return peer_.process; }
     [[nodiscard]] bool has_ended() const { return link_.closed_by_peer(); }
-    /// Why it must not get the clients, whatever this server does now. Empty: it may.
+    /// Why the new process must not get the clients, regardless of this server's state. Empty: it may.
     [[nodiscard]] std::string objection() const;
 
     void refuse(const std::string& why) { send_message(kRefused, why); }
     void grant_preload() { send_message(kPreloadGranted, ""); }
     void deny_preload(const std::string& why) { send_message(kPreloadDenied, why); }
     /// Blocks until the successor serves; this process must then end. After `timeout`, or as soon as `stops` returns
-    /// true, it kills the successor. After an error `handover` has the clients with which this process may go on.
+    /// true, it kills the successor. After an error `handover` has the clients that this process may continue to serve.
     Result<void> hand_over(Handover& handover, std::chrono::milliseconds timeout, std::function<bool()> stops);
     /// Passes on a request to stop that came for this process.
     void stop() const { signal(SIGTERM); }

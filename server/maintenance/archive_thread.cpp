@@ -208,7 +208,7 @@ void ArchiveThread::write_log(backup::Archiver& archiver) {
     complete_at_ = began;
 }
 
-/// Somebody waits only for a base without which there are no logs.
+/// Callers of archive_now() wait only for the first base backup, because no WAL can be archived before it.
 void ArchiveThread::write_base(backup::Archiver& archiver) {
     using enum backup::Archiver::Pace;
     const bool is_first = !archiver.position();

@@ -1,6 +1,7 @@
 // The thread that keeps the archive (backup/archiver.hpp) up to date.
 //
-// Errors    are logged and counted, and never stop the server. Logs and bases are tried again each by themselves.
+// Errors    are logged and counted, and never stop the server. WAL archiving and base backups are retried
+//           independently.
 // End       stop() and the destructor stop `access`. What is not archived by then stays in the log for the next start.
 //           Only the destructor waits for a directory that hangs.
 #pragma once
@@ -26,15 +27,15 @@ public:
     /// False: the thread hangs. It then changes no further file.
     bool stop();
 
-    // From any thread.
+    // Thread-safe.
     /// Makes one attempt at once. `done` runs on the archive's thread, or is dropped if that ends first.
     void archive_now(DataAccess::Archived done);
-    /// Of the last delivered file. nullopt: there is no base yet.
+    /// The zxid of the last archived file. nullopt: there is no base backup yet.
     [[nodiscard]] std::optional<Zxid> zxid() const;
     [[nodiscard]] ArchiveStats stats() const;
 
 private:
-    /// When to write the next log, or piece of a base.
+    /// When to archive the WAL next, or to write the next piece of a base backup.
     struct Task {
         Instant due{};
         Millis retry{0};  // 0: the last attempt succeeded

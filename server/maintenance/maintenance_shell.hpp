@@ -1,4 +1,4 @@
-// What looks after a server's data while it serves: the archive and the scrubber.
+// Background maintenance of a running server's data: owns the threads of the archiver and the scrubber.
 #pragma once
 
 #include "server/data_access.hpp"
@@ -18,7 +18,7 @@ class MaintenanceShell {
 public:
     static constexpr std::chrono::seconds kArchiveAtStopMax{5};
 
-    /// Starts the threads. Before the storage starts, so that it keeps the log that the archive needs.
+    /// Starts the threads. Create it before the storage starts, so that it keeps the log that the archive needs.
     MaintenanceShell(boost::asio::io_context& io, const Config& config, DataAccess& data, Repairs& repairs);
 
     [[nodiscard]] bool found_corruption() const { return scrubber_ && !scrubber_->corruption().empty(); }

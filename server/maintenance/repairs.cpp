@@ -44,7 +44,7 @@ Result<void> Repairs::execute(const Config& config, const std::optional<Memory>&
     if (!fault_) return {};
     if (std::exchange(tree_diverged_, false))
         diverged_state_ = read_stored_state({config.data_dir, config.log_dir}).value_or(StoredState{}).state;
-    // A job that is still at work would take the new files too.
+    // A cleanup job that is still running would delete the new files too.
     if (fault_ == zab::Fault::kRemoved)
         storage::wait_for_quiescence({config.data_dir / "zabd", config.log_dir / "zabd"});
     auto done = memory ? from_memory(config, *memory) : from_files(config);

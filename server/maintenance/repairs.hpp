@@ -1,5 +1,5 @@
-// Collects what a server has found wrong with its data, and carries out what zab/repair.hpp decides. The runtimes that
-// follow each other in a process share one.
+// Records the faults that a server finds in its data, and performs the repair that zab/repair.hpp decides. The runtimes
+// that follow each other in a process share one.
 //
 // Errors    ErrorKind::kCorrupt is a refusal, with the advice for this server's role. After any error the fault stays
 //           pending, and the call may be repeated.
@@ -15,22 +15,22 @@ namespace zabd::server {
 
 class Repairs {
 public:
-    /// Of a server that has closed its data.
+    /// The in-memory state of a server that has closed its data.
     struct Memory {
         const core::Core& core;
         storage::Metadata metadata;
     };
 
-    /// A fault that is pending stays.
+    /// Does nothing if another fault is already pending.
     void note(zab::Fault fault, std::string why);
-    /// `fits_twice`: there is memory to keep an odd tree beside the leader's.
+    /// `fits_twice`: there is memory to keep the diverged tree beside the leader's.
     void note(const core::DistrustData& verdict, bool fits_twice);
     /// The data must not be opened before execute() has succeeded.
     [[nodiscard]] std::optional<zab::Fault> pending() const { return fault_; }
-    /// While the data are closed.
+    /// Call it only while the data directory is closed.
     Result<void> execute(const Config& config, const std::optional<Memory>& memory);
 
-    /// Of the faults that a running server has found.
+    /// The number of repairs for faults that were found while the server ran.
     [[nodiscard]] std::uint64_t count() const { return count_; }
     /// For core::Options::repaired_at.
     [[nodiscard]] std::optional<Instant> last_at() const { return last_at_; }
@@ -42,7 +42,7 @@ public:
 private:
     Result<void> from_files(const Config& config);
     Result<void> from_memory(const Config& config, const Memory& memory);
-    /// `found` lacks what is the same for both. `history` is its intact copy, if it has one.
+    /// Completes `found` with the fields that both callers share. `history` is the intact copy, if there is one.
     Result<void> act_on(zab::Findings found, const Config& config, storage::Metadata metadata,
                         const storage::IntactHistory& history);
 

@@ -1,4 +1,4 @@
-// A file system for a thread that may be left behind while one of its calls hangs.
+// A file system for a thread that may be abandoned while one of its calls hangs.
 //
 // After revoke(), no further name is opened, made, changed or removed through it, whenever that thread wakes up.
 // Another thread or process may use the same directories by then.
@@ -17,7 +17,7 @@ class RevocableFiles final : public storage::FileSystem {
 public:
     explicit RevocableFiles(storage::FileSystem& files) : files_(files) {}
 
-    /// From any thread.
+    /// Thread-safe.
     void revoke() { revoked_ = true; }
 
     Opened open(const Path& path) override { return revoked_ ? refusal() : files_.open(path); }

@@ -1,8 +1,8 @@
-// How far the archive has a starting server's history. If all members were rolled back, nothing else shows that zxids
-// would be given out a second time.
+// Detects a stale data directory at the start, by comparing it with the end of the archive. If all members were rolled
+// back, only the archive shows that zxids would be reused.
 //
-// Threads   The directory is read while the server loads its checkpoint, on a thread that a hanging directory may keep.
-// Errors    A directory that cannot be read within two seconds does not count.
+// Threads   The directory is read while the server loads its checkpoint, on a detached thread, because it may hang.
+// Errors    A directory that cannot be read within two seconds is ignored.
 #pragma once
 
 #include "base/hard_state.hpp"
@@ -28,7 +28,8 @@ public:
 
     /// For core::Options::archived. `last`: the zxid of the data.
     [[nodiscard]] std::vector<Branch> archived_branches(const HardState& state, Zxid last);
-    /// A server that votes alone can wait for no better leader. ErrorKind::kUnsupported, with advice, if it is behind.
+    /// The only voter cannot wait for a more up-to-date leader. So if it lags behind the archive, this returns
+    /// ErrorKind::kUnsupported with advice.
     Result<void> check_sole_voter(const HardState& state, Zxid last);
 
 private:

@@ -1,6 +1,6 @@
 // The thread that slowly reads the checkpoint and the log from the disk, to find damage before a start needs them.
 //
-// Damage    counts if two readings in a row find it. It is logged; a member's core may act on it.
+// Findings  Corruption counts only if two passes in a row find it. It is logged; a member's core may act on it.
 // End       The destructor stops `access`.
 #pragma once
 
@@ -13,14 +13,14 @@ namespace zabd::server {
 
 class Scrubber {
 public:
-    /// The references must outlive the object. `diverged_state`, unless null, is what this member had before it repaired itself:
-    /// the thread first logs how that differed.
+    /// The references must outlive the object. `diverged_state`, unless null, is what this member had before it
+    /// repaired itself: the thread first logs how that differed.
     Scrubber(const Config& config, DataAccess& access, std::shared_ptr<const core::ImportedState> diverged_state);
     ~Scrubber();
     Scrubber(const Scrubber&) = delete;
     Scrubber& operator=(const Scrubber&) = delete;
 
-    /// From any thread. What the last reading found; empty: nothing.
+    /// Thread-safe. The corruption that the last pass found. Empty: none.
     [[nodiscard]] std::string corruption() const;
     [[nodiscard]] std::uint64_t passes() const { return passes_; }
 

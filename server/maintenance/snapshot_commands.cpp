@@ -47,7 +47,7 @@ Result<bool> note_restore(const Config& config, std::uint64_t ensemble) {
     return true;
 }
 
-/// An empty member joins those that were restored before it. Its own command must then not begin yet another history.
+/// An empty member joins those that were restored before it. Its own command must then not begin yet another timeline.
 Result<bool> has_joined_restored(const Config& config, const HardState& own, const core::ImportedState& state) {
     const auto epoch = own.lineage.restored() ? own.lineage.first.epoch()
                                               : own.current_epoch - own.current_epoch % backup::kEpochStep;  // by 0.2.0
@@ -71,7 +71,7 @@ Result<void> replace_data(const Config& config, const backup::NewHistory& histor
     return {};
 }
 
-/// Carries out a job while the server has its data closed.
+/// Runs a job while the server has its data closed.
 using WhenClosed = std::function<Result<void>(const std::function<Result<void>()>& job)>;
 
 /// Waits until the thread that runs the server has closed the data and done the job. See RestoredSnapshot for `pause`.

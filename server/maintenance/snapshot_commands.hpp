@@ -1,4 +1,4 @@
-// The work of ZooKeeper 3.9's commands snapshot and restore.
+// Implements ZooKeeper 3.9's AdminServer commands snapshot and restore.
 //
 // Threads   one at a time, and not the core thread: all calls block, and use temporary files in the data directory.
 #pragma once
@@ -13,13 +13,13 @@ namespace zabd::server {
 struct TakenSnapshot {
     Zxid zxid;
     std::uint64_t bytes = 0;
-    std::shared_ptr<storage::File> file;  // has no name any more
+    std::shared_ptr<storage::File> file;  // already unlinked
 };
 
 /// A file in ZooKeeper's format with all that the server had applied at the call.
 Result<TakenSnapshot> take_snapshot(const Config& config, DataAccess& access);
 
-/// A snapshot for restore_snapshot(), in a file that goes with this object. There may be one at a time.
+/// A snapshot for restore_snapshot(), in a temporary file that the destructor removes. There may be one at a time.
 class SnapshotUpload {
 public:
     explicit SnapshotUpload(const Config& config) : path_(config.data_dir / "restore.unfinished") {}
@@ -42,11 +42,11 @@ struct RestoredSnapshot {
     std::shared_ptr<void> pause{};  // the HTTP endpoint stays open for a moment while this lives, for the answer
 };
 
-/// Begins a new history with this snapshot (backup/new_history.hpp). A member never loads a state while it takes part in
-/// its ensemble (hazard Z-52): the server closes its data, replaces them, and starts again.
-/// If the snapshot does not fit into memory beside the tree, it is loaded only after that tree is gone.
+/// Begins a new timeline with this snapshot (backup/new_history.hpp). A member never loads a state while it takes part
+/// in its ensemble (hazard Z-52): the server closes its data, replaces them, and starts again. If the snapshot does not
+/// fit into memory beside the tree, it is loaded only after that tree is gone.
 RestoredSnapshot restore_snapshot(const Config& config, DataAccess& access, SnapshotUpload& upload);
-/// nullopt: this data directory has had none.
+/// nullopt: this data directory was never restored.
 [[nodiscard]] std::optional<milliseconds> time_since_restore(const Config& config);
 
 }  // namespace zabd::server

@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::size_t kLostNamesMax = 20;
 
-/// What is left of a checkpoint, as a state.
+/// Builds a state from the readable parts of a checkpoint.
 class SalvagedCheckpoint {
 public:
     Result<void> read(const std::filesystem::path& directory) {

@@ -1,8 +1,8 @@
-// Reads all that is whole of a stopped server's data: its checkpoint and its log, committed or not.
+// Salvages everything that is intact in a stopped server's data: its checkpoint and its log, committed or not.
 //
-// Damage    in a part that is not needed loses nothing: in the log before the checkpoint, or in the checkpoint while
-//           the log has every transaction. Otherwise the state ends before the first record that is lost, and lacks the
-//           nodes that the checkpoint has lost, with all below them.
+// Findings  Corruption in a part that is not needed loses nothing: in the log before the checkpoint, or in the
+//           checkpoint while the log has every transaction. Otherwise the state ends before the first record that is
+//           lost, and lacks the nodes that the checkpoint has lost, with all below them.
 // Effects   none, so the disk may be read-only.
 // Errors    ErrorKind::kCorrupt if no state is left; those of storage/salvageable_files.hpp and of the disk.
 #pragma once
@@ -20,7 +20,7 @@ struct StoredState {
     std::unique_ptr<core::ImportedState> state;  // nullptr: there is no log and no checkpoint
     Result<HardState> hard_state{};
     Zxid checkpointed{};
-    bool fits_format = false;           // the file `format` is whole, and names log and checkpoint as its own
+    bool fits_format = false;           // the file `format` is intact, and names log and checkpoint as its own
     bool tree_intact = true;            // the server had exactly this state, though perhaps not last
     std::vector<std::string> losses{};  // for the operator. Empty: the state is all that the server had
 

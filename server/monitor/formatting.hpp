@@ -1,4 +1,4 @@
-// How the four-letter words, the commands and the metrics write states, operations and averages.
+// Formats states, operations and averages for the four-letter words, the AdminServer commands and the metrics.
 #pragma once
 
 #include "core/status.hpp"

@@ -60,15 +60,15 @@ struct IntegrityStats {
 };
 
 struct ArchiveStats {
-    std::int64_t lag_ms = 0;        // since the archive last had everything
-    std::int64_t base_time_ms = 0;  // 0: there is no base yet
+    std::int64_t lag_ms = 0;        // since the archive was last up to date
+    std::int64_t base_time_ms = 0;  // 0: there is no base backup yet
     std::uint64_t failures = 0;
     std::uint64_t gaps = 0;
 };
 
 using LimitHits = std::array<std::uint64_t, kLimitNames.size()>;  // by Limit
 
-/// Figures of the process and its storage. Those of the replicated state are in core::Status.
+/// Metrics of the process and its storage. Those of the replicated state are in core::Status.
 struct ServerStats {
     std::uint64_t words_received = 0;  // since start or srst
     std::uint64_t words_sent = 0;
@@ -91,12 +91,12 @@ struct ServerStats {
     std::uint64_t sync_us_min = 0;
     std::uint64_t sync_us_max = 0;
     std::uint64_t sync_us_max_recent = 0;  // within the last second or two
-    std::uint64_t sync_us_now = 0;         // how long the running sync has taken so far; 0: none is running
+    std::uint64_t sync_us_now = 0;         // how long the running fsync has taken so far; 0: none is running
     std::uint64_t slow_syncs = 0;          // approximately: those that took longer than Config::slow_sync
     Zxid zxid_durable{};                   // in the log
     Zxid zxid_checkpointed{};              // of the checkpoint on disk
     std::int64_t checkpoint_at = 0;        // wall ms: when it was written; 0: there is none
-    bool disk_full = false;                // writes are refused when the log has no room left
+    bool disk_full = false;                // writes are refused when the log's preallocated space is used up
     std::optional<ArchiveStats> archive{};
     IntegrityStats checks{};
     Recovery recovery{};
@@ -127,7 +127,7 @@ struct Environment {
 /// can tell who answers; the whitelist may forbid `conf`, which has the id too.
 [[nodiscard]] std::string srvr_text(const core::Status& status, const ServerStats& stats,
                                     std::optional<ServerId> self = std::nullopt);
-/// zabd's own word: the answer to srvr, and the health record.
+/// zabd's own four-letter word: the answer to srvr, and the health record.
 [[nodiscard]] std::string hlth_text(const core::Status& status, const ServerStats& stats,
                                     const wire::HealthRecord& health);
 /// An answer with a line for each connection.
@@ -147,7 +147,7 @@ struct ConnectionsText {
 [[nodiscard]] ConnectionsText stat_text(const core::Status& status, const ServerStats& stats, ConnectionId asker);
 [[nodiscard]] ConnectionsText cons_text(ConnectionId asker);
 [[nodiscard]] std::string mntr_text(const core::Status& status, const ServerStats& stats);
-/// zabd's own word, by which zabctl finds the HTTP endpoint. `port`: where that listens; 0: it does not.
+/// zabd's own four-letter word, by which zabctl finds the HTTP endpoint. `port`: where that listens; 0: it does not.
 [[nodiscard]] std::string admn_text(const AdminConfig& admin, std::uint16_t port);
 [[nodiscard]] std::string isro_text(const core::Status& status);
 [[nodiscard]] std::string conf_text(const Config& config, const ServerStats& stats);

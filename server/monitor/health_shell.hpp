@@ -1,5 +1,5 @@
-// Adds to the core's health record what needs files or a date: certificates, the archive, free space, and whether the
-// server could restart now.
+// Completes the core's health record with the warnings that need files, sockets or a date: certificates, the archive,
+// free disk space, closed ports, and whether the server could restart now.
 //
 // Files     are checked on a thread of their own, and only when somebody asks for the record. The answer does not wait:
 //           it has the last results, and says that a check is running.
@@ -36,7 +36,8 @@ public:
     void set_restart_check(RestartCheck check) { restart_check_ = std::move(check); }
     /// Begins a check of the files if the last one is older than `age_max`.
     void complete(wire::HealthRecord& record, const ServerStats& stats, ClosedPorts closed, Millis age_max);
-    /// Before the data directory is closed, whose lock a check tries. It does not wait long for one that hangs.
+    /// Call it before the data directory is closed, because a check probes its lock. Waits only briefly for a check
+    /// that hangs.
     void stop();
 
 private:

@@ -1,4 +1,4 @@
-// Limits the log lines about events that may come in floods: the first event is logged, repetitions are only counted.
+// Rate-limits log lines about events that may come in floods: the first event is logged, repetitions are only counted.
 //
 // Rule      The first event of a kind about a subject (an address, a server) is logged at once. Later ones are counted.
 //           The count is logged after one minute, then after two, four and so on, at most an hour apart. After a pause
@@ -34,14 +34,14 @@ enum class LogTopic : std::uint8_t {
     kOverMemory,   // the process takes more than its limit
     kReconfigRefused,
     kClientPortMove,  // the port that a reconfig has named cannot be opened
-    kOwnName,         // does not lead to this machine yet
+    kOwnName,         // this server's host name does not resolve to this machine yet
     kPeerUnreachable,
     kPeerNotAServer,     // something else than a server connected to the election port
     kPeerNotConfigured,  // a server that is not in the configuration
     kPeerOurId,          // another server has this server's id
     kPeerHandshake,      // TLS or SASL with another server failed
-    kPeerRefused,        // for what it is
-    kPeerPort,           // a port for other servers cannot be opened, and this server goes on without it
+    kPeerRefused,        // the core has refused another server
+    kPeerPort,           // a port for other servers cannot be opened, and this server runs without it
 };
 
 class LogRateLimiter {

@@ -1,4 +1,4 @@
-// What a metric is, and its flat form, which mntr and /commands show. metric_table.cpp lists the metrics.
+// The data model of metrics, and their flat form, which mntr and /commands show. metric_table.cpp lists the metrics.
 //
 // Flat      A name loses the suffix "_total". Values of labels follow it, as in zabd_limit_hits_memory. A summary
 //           becomes avg_NAME, min_NAME, max_NAME, cnt_NAME and sum_NAME, with labels before NAME, as in ZooKeeper.

@@ -20,7 +20,7 @@
 
 namespace zabd::server {
 
-/// What is read only for /metrics: the HTTP endpoint owns it, or the core thread must not wait for it.
+/// Values that only /metrics shows, because the HTTP endpoint owns them or the core thread must not wait for them.
 struct ScrapeStats {
     std::vector<std::pair<std::string_view, Distribution>> stages;
     core::NamespaceLoads namespaces;

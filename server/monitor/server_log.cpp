@@ -47,7 +47,7 @@ private:
     std::chrono::steady_clock::time_point report_due_;
 };
 
-/// The main thread handles them. Here they would interrupt a write, and the line would be lost.
+/// The main thread handles signals. On the logging thread they would interrupt a write, and the line would be lost.
 void block_signals() {
     sigset_t all;
     ::sigfillset(&all);

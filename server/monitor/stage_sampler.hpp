@@ -41,7 +41,7 @@ public:
         return !measuring_ && (++frames_ % kInterval == 0 || batch_began_ > frame_began_ + kPause);
     }
     void before_frame(const core::Outputs& outputs);
-    /// Goes on measuring if the frame became a transaction, or was forwarded as a write.
+    /// Continues measuring if the frame became a transaction, or was forwarded as a write.
     void after_frame(const core::ClientFrame& frame, const core::Outputs& outputs, const core::Core& core);
 
     /// A write is on its way through the stages.
@@ -50,9 +50,9 @@ public:
     void before_step(const core::Input& input);
     void after_step(Zxid applied);
     void on_append(const core::AppendToLog& append);
-    /// Call it when the core's outputs were carried out. Returns the times if they answered the measured write.
+    /// Call it when the core's outputs were executed. Returns the times if they answered the measured write.
     [[nodiscard]] std::optional<StageTimes> after_outputs();
-    /// Gives up the running measurement.
+    /// Abandons the running measurement.
     void cancel() { measuring_ = false; }
     [[nodiscard]] const StepTimes& steps() const { return steps_; }
 

@@ -1,7 +1,7 @@
-// Measures the most processor time that the core thread has spent between two batches of the core: the longest that one
+// Measures the longest CPU time that the core thread has spent between two batches of the core: the longest that one
 // piece of work has kept clients and the other members waiting, whatever else the machine did.
 //
-// Cost      the thread's clock needs a system call, so it is read once a millisecond at most. The figure may be too
+// Cost      the thread's clock needs a system call, so it is read once a millisecond at most. The result may be too
 //           high by as much.
 #pragma once
 
@@ -24,7 +24,7 @@ public:
         if (const auto before = std::exchange(used_us_, used_us))
             longest_us_ = std::max(longest_us_, used_us - *before);
     }
-    /// Processor time since the last call, or since about the begin of the batch if that is later.
+    /// CPU time since the last call, or since about the start of the batch if that is later.
     [[nodiscard]] std::chrono::microseconds used_lately() {
         const auto before = std::exchange(last_reading_us_, read_us());
         return std::chrono::microseconds(last_reading_us_ - before);

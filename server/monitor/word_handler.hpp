@@ -1,4 +1,4 @@
-// Which four-letter word gets which answer. The texts themselves: four_letter_words.hpp.
+// Dispatches four-letter words, and streams the long answers. four_letter_words.hpp formats the texts.
 #pragma once
 
 #include "core/core.hpp"
@@ -19,10 +19,10 @@
 
 namespace zabd::server {
 
-// The answers to dump, wchc, wchp, cons and stat, which may have millions of lines. They are made in slices, between the
-// core's other work, only as fast as their clients read them, and only while the send buffers have room.
+// The answers to dump, wchc, wchp, cons and stat, which may have millions of lines. They are made in slices, between
+// the core's other work, only as fast as their clients read them, and only while the send buffers have free space.
 //
-// Content   what exists while all slices are made is listed once. What comes or goes meanwhile may be listed or not.
+// Content   An entry that exists throughout is listed once. One that is added or removed meanwhile may be missing.
 // Threads   the core thread only.
 
 /// Appends the next slice of an answer. False: that was the last one.
@@ -44,7 +44,7 @@ private:
     CoreDriver& core_;
     net::ClientServer& server_;
     boost::asio::steady_timer timer_;
-    std::deque<std::pair<ConnectionId, Listing>> open_;  // they take turns
+    std::deque<std::pair<ConnectionId, Listing>> open_;  // served round-robin
 };
 
 class WordHandler {
