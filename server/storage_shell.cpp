@@ -140,7 +140,7 @@ void StorageShell::execute(core::PutCheckpoint& output) {
     auto& checkpoint = storage_.checkpoint ? *storage_.checkpoint : *loading_;
     const bool hurried = std::exchange(zxid_put_, output.images.zxid) < zxid_hurried_;
     if (!checkpoint.put(std::move(output.images))) progress_.set_checkpoint_behind();
-    if (hurried) checkpoint.hurry();
+    if (hurried) checkpoint.request_flush();
     if (storage_.checkpoint) measure_pressure();
 }
 

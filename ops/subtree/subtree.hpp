@@ -2,7 +2,7 @@
 //
 // Atomicity What fits into one request is one transaction. More is written in parts.
 // History   Each transaction that deletes a part of a subtree first checks its root. That groups them (ops/past).
-// Errors    Stopped is thrown, and says how much was written. What a Tree throws passes through.
+// Errors    Failure is thrown, and says how much was written. What a Tree throws passes through.
 //           The references must outlive the coroutines.
 #pragma once
 

@@ -137,7 +137,7 @@ TEST_CASE("S-14: a write that finds no space waits, and goes to another file whe
     life.work();
     const auto acknowledged = life.writer->progress();
     CHECK(acknowledged.zxid_durable == Zxid::of(0, 20));
-    CHECK(acknowledged.free_bytes == kUnlimitedRoom);
+    CHECK(acknowledged.free_bytes == kUnlimitedSpace);
 
     life.fill(0);
     life.add(5);
@@ -158,7 +158,7 @@ TEST_CASE("S-14: a write that finds no space waits, and goes to another file whe
     life.work();
     CHECK(life.writer->empty());
     CHECK(life.writer->progress().zxid_durable == life.history.back().zxid);
-    CHECK(life.writer->progress().free_bytes == kUnlimitedRoom);
+    CHECK(life.writer->progress().free_bytes == kUnlimitedSpace);
     const auto all = life.history;
     life.restart(true);
     CHECK(life.history == all);
@@ -180,14 +180,14 @@ TEST_CASE("S-14: where removing a file needs space, segments are removed later a
     life.release(Zxid::of(0, 78));
     for (int second = 0; second < 3; ++second) {
         write_batches(6);
-        CHECK(life.writer->progress().free_bytes != kUnlimitedRoom);
+        CHECK(life.writer->progress().free_bytes != kUnlimitedSpace);
         life.pass();
     }
     life.disk.before_call = nullptr;
     if (killed) life.restart(true);
     life.work();
     CHECK(life.writer->empty());
-    CHECK(life.writer->progress().free_bytes == kUnlimitedRoom);
+    CHECK(life.writer->progress().free_bytes == kUnlimitedSpace);
     CHECK((killed || life.disk.paths().size() < files_before));
     const auto all = life.history;
     life.restart(true);
@@ -222,7 +222,7 @@ TEST_CASE("S-14: whatever comes with a full disk, what was acknowledged is kept 
             life.work();
         }
         REQUIRE(life.writer->empty());
-        REQUIRE(life.writer->progress().free_bytes == kUnlimitedRoom);
+        REQUIRE(life.writer->progress().free_bytes == kUnlimitedSpace);
         const auto all = life.history;
         life.restart(true);
         REQUIRE(life.history == all);

@@ -442,7 +442,7 @@ TEST_CASE("the checkpoint's thread rewrites without a batch to wake it", "[stora
     CHECK_FALSE(watch.check());
 }
 
-TEST_CASE("hurry() and stop() write their batches beside a rewrite", "[storage][rewrite]") {
+TEST_CASE("request_flush() and stop() write their batches beside a rewrite", "[storage][rewrite]") {
     const SparseCheckpoint sparse;
     auto run = std::make_unique<Rewritten>(sparse.path);
     const auto first = run->images_of({node(11, "n", "first")});
