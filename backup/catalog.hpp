@@ -4,7 +4,7 @@
 //           epoch, and of neighbours whose times run against their zxids; all of that epoch only if these name
 //           different histories. Changes nothing.
 // Forks     Each branch of a forked history counts as a history, and also has the files from before the fork. Only
-//           with all headers are the branches exact: live_archive.hpp sees to that.
+//           with all headers are the branches exact: LiveArchive sees to that.
 // Unnamed   Files without an id belong to the history whose logs continue them, or that follows them and was not
 //           restored. Otherwise they count as a history for each thousand epochs, because a restore by 0.2.0 skips as
 //           many.
@@ -14,9 +14,11 @@
 #include "backup/file_reader.hpp"
 #include "backup/forks.hpp"
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
+#include <type_traits>
 #include <vector>
 
 namespace zabd::backup {
@@ -89,6 +91,31 @@ private:
     std::map<HistoryId, HistoryId> aliases_;  // to the id in histories_; several may lead to one
     mutable FileTimelines headers_read_;
     mutable std::set<Name> removed_;
+};
+
+/// Reads an archive that servers may write to meanwhile, and that may have forked.
+///
+/// Changes   If the work fails and the listing was out of date, it is repeated with a new catalog.
+/// Forks     A catalog guesses the branch of a file whose header it has not read. If any header shows a fork, be it one
+///           that the work has read, the work is done with a catalog that has read all.
+/// Errors    those of Catalog::open().
+struct LiveArchive {
+    storage::FileSystem& files;
+    std::filesystem::path place;
+    CatalogOptions options{};
+    std::optional<HistoryId> wanted{};  // the id of a branch takes all headers too
+
+    /// `work` returns whether it has succeeded. Only its last call counts.
+    Result<void> attempt(const std::function<bool(const Catalog&)>& work) const;
+
+    /// The same for work that returns a Result, which must not point into the catalog.
+    template <class Work, class Outcome = std::invoke_result_t<Work, const Catalog&>>
+    Outcome read(const Work& work) const {
+        Outcome outcome = failure(ErrorKind::kIo, "");
+        const auto opened = attempt([&](const Catalog& catalog) { return (outcome = work(catalog)).has_value(); });
+        if (!opened) return std::unexpected(opened.error());
+        return outcome;
+    }
 };
 
 }  // namespace zabd::backup

@@ -1,6 +1,6 @@
 #include "backup/restore.hpp"
 
-#include "backup/live_archive.hpp"
+#include "backup/catalog.hpp"
 #include "backup/new_history.hpp"
 #include "backup/replay.hpp"
 #include "backup/time_search.hpp"

@@ -1,6 +1,6 @@
 #include "backup/retention.hpp"
 
-#include "backup/live_archive.hpp"
+#include "backup/catalog.hpp"
 
 #include <algorithm>
 #include <ranges>

@@ -1,6 +1,6 @@
 #include "backup/verify.hpp"
 
-#include "backup/live_archive.hpp"
+#include "backup/catalog.hpp"
 #include "backup/replay.hpp"
 #include "base/text.hpp"
 

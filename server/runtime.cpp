@@ -32,7 +32,7 @@
 #include "server/security_shell.hpp"
 #include "server/shutdown.hpp"
 #include "server/storage_shell.hpp"
-#include "storage/reservation.hpp"
+#include "storage/data_dir.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>

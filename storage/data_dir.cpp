@@ -1,20 +1,21 @@
 #include "storage/data_dir.hpp"
 
 #include "base/number.hpp"
-#include "storage/data_dir_check.hpp"
 #include "storage/disk/file.hpp"
 #include "storage/generations.hpp"
 #include "storage/hard_state.hpp"
-#include "storage/reservation.hpp"
-#include "storage/stray_files.hpp"
+#include "storage/log/format.hpp"
+#include "storage/zookeeper/directory.hpp"
 
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <sys/file.h>
 #include <sys/random.h>
 #include <sys/statfs.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -226,6 +227,10 @@ Result<void> check_pair(const fs::path& root, const fs::path& log_root) {
     if (*state) return check_formats(root, log_root, **state);
     if (auto unused = check_root_unused(root); !unused) return unused;
     return check_log_root_unused(root, log_root);
+}
+
+int open_for_locks(const std::filesystem::path& root) {
+    return ::open(root.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 }
 
 }  // namespace
@@ -448,6 +453,47 @@ Result<fs::path> DataDir::quarantine(Generation generation) const {
             return std::unexpected(moved.error());
     fs::remove(quarantine_mark(generation), error);  // if it stays, it finds nothing to move
     return root_ / "zabd" / name;
+}
+
+// A record lock, because scripts may use flock(1) on the directory.
+DataDirReservation::DataDirReservation(const std::filesystem::path& root) : descriptor_(open_for_locks(root)) {
+    struct flock lock = {};
+    lock.l_type = F_RDLCK;
+    if (descriptor_ >= 0) (void)::fcntl(descriptor_, F_OFD_SETLK, &lock);
+}
+
+DataDirReservation::~DataDirReservation() {
+    if (descriptor_ >= 0) ::close(descriptor_);
+}
+
+Result<void> check_unreserved(const std::filesystem::path& root) {
+    const int descriptor = open_for_locks(root);
+    if (descriptor < 0) return {};
+    struct flock lock = {};
+    lock.l_type = F_WRLCK;
+    const bool reserved = ::fcntl(descriptor, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+    ::close(descriptor);
+    if (!reserved) return {};
+    return failure(ErrorKind::kInUse, root.string() + ": in use by a server that is saving its state anew");
+}
+
+bool holds_data(const fs::path& directory) {
+    if (std::error_code ignored; !fs::is_directory(directory, ignored)) return false;
+    const auto names = real_file_system().list(directory);
+    return !names || std::ranges::any_of(*names, [](const std::string& name) {
+        return segment_number(name) || name == "data.mdb" || name == "head" || zxid_of_name(kSnapshotKind, name) ||
+               zxid_of_name(kLogKind, name);
+    });
+}
+
+bool is_stray(const fs::path& entry) {
+    constexpr std::array kPatterns{"lost+found", ".*", "*~", "#*#", "*.bak", "*.tmp", "*.pid"};
+    const auto name = entry.filename();
+    if (name == kZookeeperVersion) return !holds_data(entry);
+    if (std::error_code ignored; fs::is_directory(fs::symlink_status(entry, ignored)) && fs::is_empty(entry, ignored))
+        return true;
+    return std::ranges::any_of(kPatterns,
+                               [&](const char* pattern) { return ::fnmatch(pattern, name.c_str(), 0) == 0; });
 }
 
 }  // namespace zabd::storage

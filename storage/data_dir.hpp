@@ -20,9 +20,12 @@
 
 #include "base/result.hpp"
 
+#include <sys/types.h>
+
 #include <cstdint>
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <vector>
 
 namespace zabd::storage {
@@ -76,5 +79,48 @@ private:
     std::uint64_t identity_ = 0;
     std::vector<int> lock_descriptors_;
 };
+
+// Checks whether a data directory could be opened, without creating or changing anything.
+
+/// The error that DataDir::open() would give, as far as it can be known without opening the directory.
+Result<void> check_data_dir(const std::filesystem::path& root, const std::filesystem::path& log_root);
+/// Part of that: an error if `root` has its log elsewhere and `log_root` has no trace of one. That may be temporary.
+Result<void> check_log_mounted(const std::filesystem::path& root, const std::filesystem::path& log_root);
+/// ErrorKind::kInUse if a server has the directory open. Works on a read-only disk.
+Result<void> check_unlocked(const std::filesystem::path& root);
+/// The process that has the directory open, as it has noted itself; 0: it has not. nullopt: there is none.
+[[nodiscard]] std::optional<pid_t> lock_holder(const std::filesystem::path& root);
+/// DataDir::identity() of generation 0. nullopt: the directory has no `format`.
+Result<std::optional<std::uint64_t>> identity_in_format(const std::filesystem::path& root);
+
+/// Keeps other servers out of a closed data directory while its only whole state is in this process's memory. They would
+/// serve what is left, and the repair would then replace their writes.
+///
+/// The lock is on dataDir itself, because zabd/lock may be among the files that were removed. If dataDir is missing too,
+/// nothing is reserved.
+class DataDirReservation {
+public:
+    explicit DataDirReservation(const std::filesystem::path& root);
+    ~DataDirReservation();
+    DataDirReservation(const DataDirReservation&) = delete;
+    DataDirReservation& operator=(const DataDirReservation&) = delete;
+
+private:
+    int descriptor_;
+};
+
+/// ErrorKind::kInUse while a Reservation exists, also in this process.
+Result<void> check_unreserved(const std::filesystem::path& root);
+
+// Tells data from what editors, file systems and ZooKeeper's scripts leave in a directory.
+//
+// Only the names that zabd and ZooKeeper give to logs, checkpoints and snapshots are data. A directory that cannot be
+// listed may hold anything.
+
+/// For version-2, or the directory of a log or checkpoint. False if there is no such directory.
+[[nodiscard]] bool holds_data(const std::filesystem::path& directory);
+
+/// Whether a directory with this entry still counts as empty. Any other file suggests a mistyped path.
+[[nodiscard]] bool is_stray(const std::filesystem::path& entry);
 
 }  // namespace zabd::storage

@@ -1,11 +1,10 @@
 #include "storage/new_directory.hpp"
 
 #include "storage/checkpoint/lmdb_store.hpp"
-#include "storage/data_dir_check.hpp"
+#include "storage/data_dir.hpp"
 #include "storage/disk/file.hpp"
 #include "storage/generations.hpp"
 #include "storage/log/log.hpp"
-#include "storage/stray_files.hpp"
 #include "wire/ensemble_key.hpp"
 
 #include <algorithm>

@@ -94,7 +94,7 @@ private:
 };
 
 /// Creates the directory if it is missing, and an empty kUnfinishedDirectory in it. Error if it holds anything else,
-/// except for myid and stray files (stray_files.hpp).
+/// except for myid and stray files (is_stray()).
 Result<void> prepare_empty_directory(const std::filesystem::path& root);
 
 }  // namespace zabd::storage

@@ -1,7 +1,7 @@
 #include "storage/preload.hpp"
 
 #include "storage/checkpoint/lmdb_loading.hpp"
-#include "storage/data_dir_check.hpp"
+#include "storage/data_dir.hpp"
 #include "storage/generations.hpp"
 #include "storage/hard_state.hpp"
 

@@ -1,7 +1,7 @@
 #include "storage/repair.hpp"
 
 #include "storage/checkpoint/lmdb_store.hpp"
-#include "storage/data_dir_check.hpp"
+#include "storage/data_dir.hpp"
 #include "storage/generations.hpp"
 #include "storage/log/segments.hpp"
 #include "storage/new_directory.hpp"

@@ -1,6 +1,6 @@
 #include "storage/salvageable_files.hpp"
 
-#include "storage/data_dir_check.hpp"
+#include "storage/data_dir.hpp"
 #include "storage/generations.hpp"
 #include "storage/hard_state.hpp"
 

@@ -7,7 +7,7 @@
 #include "server/role_query.hpp"
 #include "server/security_shell.hpp"
 #include "server/storage_shell.hpp"
-#include "storage/data_dir_check.hpp"
+#include "storage/data_dir.hpp"
 #include "storage/hard_state.hpp"
 
 #include <unistd.h>

@@ -8,7 +8,7 @@
 #include "admin/caller_sessions.hpp"
 #include "admin/data_jobs.hpp"
 #include "admin/node_values.hpp"
-#include "backup/live_archive.hpp"
+#include "backup/catalog.hpp"
 #include "base/text.hpp"
 #include "client/error.hpp"
 #include "ops/past/undo.hpp"

@@ -4,7 +4,6 @@
 #include "storage/data_dir.hpp"
 #include "storage/disk/crc32c.hpp"
 #include "storage/disk/file.hpp"
-#include "storage/stray_files.hpp"
 #include "storage/zookeeper/content.hpp"
 #include "storage/zookeeper/directory.hpp"
 

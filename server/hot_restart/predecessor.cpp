@@ -4,7 +4,7 @@
 #include "server/allocator.hpp"
 #include "server/hot_restart/processes.hpp"
 #include "server/hot_restart/protocol.hpp"
-#include "storage/data_dir_check.hpp"
+#include "storage/data_dir.hpp"
 
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>

@@ -3,7 +3,7 @@
 #include "base/arguments.hpp"
 #include "base/properties.hpp"
 #include "base/text.hpp"
-#include "storage/data_dir_check.hpp"
+#include "storage/data_dir.hpp"
 
 #include <fmt/format.h>
 #include <grp.h>

@@ -3,7 +3,7 @@
 #include "base/text.hpp"
 #include "server/config/stored_members.hpp"
 #include "server/maintenance/stored_state.hpp"
-#include "storage/disk/quiet.hpp"
+#include "storage/disk/file_watch.hpp"
 
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>

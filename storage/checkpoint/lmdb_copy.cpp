@@ -2,7 +2,6 @@
 
 #include "storage/checkpoint/lmdb_guard.hpp"
 #include "storage/checkpoint/lmdb_scan.hpp"
-#include "storage/checkpoint/lmdb_value.hpp"
 
 #include <lmdb.h>
 

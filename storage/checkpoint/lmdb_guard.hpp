@@ -10,6 +10,8 @@
 #include <lmdb.h>
 #include <setjmp.h>
 
+#include <string_view>
+
 namespace zabd::storage {
 
 /// Before the first guarded() call on this environment.
@@ -27,6 +29,13 @@ template <class Call>
     const int code = call();
     guard_jump_buffer() = nullptr;
     return code;
+}
+
+// Converts between bytes and LMDB's values, without copying them.
+
+inline MDB_val borrowed(std::string_view bytes) { return {bytes.size(), const_cast<char*>(bytes.data())}; }
+inline std::string_view view_of(const MDB_val& value) {
+    return {static_cast<const char*>(value.mv_data), value.mv_size};
 }
 
 }  // namespace zabd::storage

@@ -9,7 +9,7 @@ namespace zabd::storage {
 
 namespace {
 
-constexpr std::uint64_t kDirtyPageBytesMax = 4 << 20;  // of a slice (lmdb_batch.hpp)
+constexpr std::uint64_t kDirtyPageBytesMax = 4 << 20;  // of a slice (lmdb_store.cpp)
 
 }  // namespace
 

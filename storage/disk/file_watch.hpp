@@ -15,9 +15,11 @@
 
 #include <atomic>
 #include <chrono>
+#include <filesystem>
 #include <map>
 #include <mutex>
 #include <thread>
+#include <vector>
 
 namespace zabd::storage {
 
@@ -67,5 +69,10 @@ private:
     std::atomic<bool> alarmed_ = false;
     std::jthread thread_;
 };
+
+// Waits for another program to finish its work on files.
+
+/// Returns when nothing below the directories has changed for a quarter of a second, or after ten seconds.
+void wait_for_quiescence(const std::vector<std::filesystem::path>& directories);
 
 }  // namespace zabd::storage

@@ -1,10 +1,10 @@
 #include "storage/log/log.hpp"
 
 #include "base/assert.hpp"
+#include "base/ids.hpp"
 #include "base/recent_max.hpp"
 #include "base/time.hpp"
 #include "storage/disk/file.hpp"
-#include "storage/log/reader.hpp"
 #include "storage/log/segments.hpp"
 #include "storage/log/sync_pacer.hpp"
 #include "storage/log/writer.hpp"
@@ -14,11 +14,16 @@
 #include <algorithm>
 #include <chrono>
 #include <condition_variable>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
 #include <future>
 #include <iterator>
 #include <mutex>
 #include <optional>
 #include <span>
+#include <string>
 #include <thread>
 #include <utility>
 #include <variant>
@@ -44,6 +49,109 @@ constexpr std::uint64_t kDirectSyncUsMax = 1000;
 std::uint64_t microseconds_since(steady_clock::time_point start) {
     const auto took = std::chrono::duration_cast<microseconds>(steady_clock::now() - start);
     return static_cast<std::uint64_t>(std::max(took, microseconds{1}).count());
+}
+
+/// The thread that reads the log for learners that lag: one read after another, while the writer goes on.
+///
+/// Order     A read waits until all truncations that were requested before it are done.
+/// Threads   submit() and stop() from one thread; on_truncated() and failures() from any. The first read starts the
+///           reading thread, which calls the callbacks.
+/// Errors    A failed read is answered with no records, and counted.
+class LogReadThread {
+public:
+    /// `segments` must live until stop() has returned.
+    explicit LogReadThread(const LogSegments& segments) : segments_(segments) {}
+    ~LogReadThread() { stop(); }
+    LogReadThread(const LogReadThread&) = delete;
+    LogReadThread& operator=(const LogReadThread&) = delete;
+
+    struct Read {
+        Zxid after;
+        std::size_t bytes_max = 0;
+        std::uint64_t truncations_before = 0;
+        std::function<void(Log::Records)> done;
+    };
+    void submit(Read read);
+    /// `truncations` is how many have been carried out since the start.
+    void on_truncated(std::uint64_t truncations);
+    /// Ends the thread. Reads that have not begun are not answered.
+    void stop();
+
+    struct Failures {
+        std::uint64_t count = 0;
+        std::uint64_t corrupt = 0;
+        std::string last;
+    };
+    [[nodiscard]] Failures failures() const;
+
+private:
+    void run();
+    [[nodiscard]] bool due() const { return !queue_.empty() && queue_.front().truncations_before <= truncations_; }
+
+    const LogSegments& segments_;
+
+    mutable std::mutex mutex_;  // guards all members below
+    std::condition_variable wake_;
+    std::deque<Read> queue_;
+    std::uint64_t truncations_ = 0;
+    bool stopping_ = false;
+    Failures failures_;
+
+    std::thread thread_;
+};
+
+void LogReadThread::submit(Read read) {
+    {
+        const std::lock_guard lock(mutex_);
+        queue_.push_back(std::move(read));
+    }
+    wake_.notify_one();
+    if (!thread_.joinable()) thread_ = std::thread([this] { run(); });
+}
+
+void LogReadThread::on_truncated(std::uint64_t truncations) {
+    {
+        const std::lock_guard lock(mutex_);
+        ZABD_ASSERT(truncations >= truncations_);
+        truncations_ = truncations;
+    }
+    wake_.notify_one();
+}
+
+void LogReadThread::stop() {
+    if (!thread_.joinable()) return;
+    {
+        const std::lock_guard lock(mutex_);
+        stopping_ = true;
+    }
+    wake_.notify_one();
+    thread_.join();
+}
+
+LogReadThread::Failures LogReadThread::failures() const {
+    const std::lock_guard lock(mutex_);
+    return failures_;
+}
+
+void LogReadThread::run() {
+    ::pthread_setname_np(::pthread_self(), "zabd-log-read");
+    std::unique_lock lock(mutex_);
+    for (;;) {
+        wake_.wait(lock, [this] { return stopping_ || due(); });
+        if (stopping_) return;
+        const auto read = std::move(queue_.front());
+        queue_.pop_front();
+        lock.unlock();
+        auto records = segments_.read(read.after, read.bytes_max);
+        if (!records) {
+            const std::lock_guard relock(mutex_);
+            ++failures_.count;
+            if (records.error().code == ErrorKind::kCorrupt) ++failures_.corrupt;
+            failures_.last = records.error().where;
+        }
+        read.done(records ? std::move(*records) : Log::Records());
+        lock.lock();
+    }
 }
 
 struct Truncation {

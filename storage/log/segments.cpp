@@ -1,12 +1,23 @@
 #include "storage/log/segments.hpp"
 
 #include "base/assert.hpp"
+#include "base/result.hpp"
 #include "base/text.hpp"
-#include "storage/log/walk.hpp"
+#include "storage/disk/file.hpp"
+#include "storage/log/format.hpp"
+#include "storage/log/index.hpp"
 
 #include <algorithm>
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <memory>
 #include <optional>
+#include <span>
+#include <string>
+#include <string_view>
 #include <utility>
+#include <vector>
 
 namespace zabd::storage {
 
@@ -35,6 +46,115 @@ std::uint64_t batch_bytes(std::span<const LogRecord> records) {
     std::uint64_t bytes = kBatchHeaderBytes;
     for (const auto& record : records) bytes += kRecordHeaderBytes + record.txn.size();
     return bytes;
+}
+
+/// Called with each position and the record that leads to it; for the first position the record is nullptr. Return
+/// false to stop.
+using PositionVisitor = std::function<bool(const LogPosition&, const RecordView*)>;
+
+constexpr std::uint64_t kBytesAtOnce = 64 << 10;
+
+/// A part of a file in memory, read ahead.
+class Window {
+public:
+    Window(File& file, std::uint64_t end) : file_(file), end_(end) {}
+
+    /// At least `bytes` bytes from `offset` on, or fewer if the file ends before.
+    Result<std::string_view> at(std::uint64_t offset, std::uint64_t bytes) {
+        bytes = std::min(bytes, end_ - std::min(end_, offset));
+        if (offset < begin_ || offset + bytes > begin_ + content_.size()) {
+            content_.resize(std::min(std::max(bytes, kBytesAtOnce), end_ - offset));
+            const auto read = file_.read_at(offset, content_);
+            if (!read) return std::unexpected(read.error());
+            content_.resize(*read);
+            begin_ = offset;
+        }
+        return std::string_view(content_).substr(offset - begin_);
+    }
+
+private:
+    File& file_;
+    std::uint64_t end_;
+    std::uint64_t begin_ = 0;
+    std::string content_;
+};
+
+class Walk {
+public:
+    Walk(const LogOptions& log, const PositionVisitor& visit) : log_(log), visit_(visit) {}
+
+    Result<void> walk_segment(const LogIndex::Extent& extent) {
+        path_ = log_.directory / segment_name(extent.segment);
+        const auto file = log_.files->open_to_read(path_);
+        if (!file) return std::unexpected(file.error());
+        Window window(**file, extent.end);
+        for (auto offset = extent.begin; continuing_ && offset < extent.end;) {
+            const auto end = read_batch(window, extent, offset);
+            if (!end) return std::unexpected(end.error());
+            offset = *end;
+        }
+        return {};
+    }
+
+    [[nodiscard]] bool continuing() const { return continuing_; }
+
+private:
+    [[nodiscard]] std::unexpected<Error> corruption(std::uint64_t offset, std::string_view what) const {
+        return failure(ErrorKind::kCorrupt,
+                       path_.string() + ": corrupt at byte " + std::to_string(offset) + ": " + std::string(what));
+    }
+
+    /// Visits the records of the batch at `offset`. Returns the offset at which to continue.
+    Result<std::uint64_t> read_batch(Window& window, const LogIndex::Extent& extent, std::uint64_t offset) {
+        auto bytes = window.at(offset, kBatchHeaderBytes);
+        if (!bytes) return std::unexpected(bytes.error());
+        auto header = decode_batch_header_at(*bytes, {log_.identity, extent.segment}, offset);
+        if (!header) return corruption(offset, "invalid batch header");
+        const auto end = header->end();
+        bytes = window.at(offset, kBatchHeaderBytes + header->body_bytes);
+        if (!bytes) return std::unexpected(bytes.error());
+        header->offset = 0;
+        std::optional<std::uint64_t> broken_at;
+        decode_batch_body(*bytes, *header, records_, broken_at);
+        if (broken_at) return corruption(offset + *broken_at, "invalid record");
+        if (position_ && *position_ != header->before)
+            return corruption(offset, "a batch does not continue the previous one");
+        if (!position_) {
+            position_ = header->before;
+            continuing_ = visit_(*position_, nullptr);
+        }
+        visit_records(extent.zxid_last);
+        return position_->zxid == extent.zxid_last ? extent.end : end;  // truncated records may follow
+    }
+
+    void visit_records(Zxid zxid_last) {
+        for (const auto& record : records_) {
+            if (!continuing_ || record.zxid > zxid_last) return;
+            position_ = advanced(*position_, record);
+            continuing_ = visit_(*position_, &record);
+        }
+    }
+
+    const LogOptions& log_;
+    const PositionVisitor& visit_;
+    std::filesystem::path path_;
+    std::optional<LogPosition> position_;
+    std::vector<RecordView> records_;
+    bool continuing_ = true;
+};
+
+/// Reads records from the log's files, starting at a batch that the index has found.
+///
+/// Checks    every checksum, and that each batch continues the previous one.
+/// Errors    ErrorKind::kCorrupt with file and offset; ErrorKind::kIo.
+/// Threads   any: it opens the files itself, and reads no bytes that the writer still changes.
+Result<void> walk_log(const LogOptions& log, std::span<const LogIndex::Extent> extents, const PositionVisitor& visit) {
+    Walk walk(log, visit);
+    for (const auto& extent : extents) {
+        if (!walk.continuing()) break;
+        if (auto walked = walk.walk_segment(extent); !walked) return walked;
+    }
+    return {};
 }
 
 }  // namespace
@@ -146,11 +266,10 @@ void LogSegments::set_end(const LogPosition& position) {
 Result<LogPosition> LogSegments::position_at(Zxid zxid) const {
     std::optional<LogPosition> found;
     if (const auto reading = index_->read_after(zxid)) {
-        const auto walked =
-            walk_log(log_files(), reading->extents, [&](const LogPosition& position, const RecordView*) {
-                if (position.zxid == zxid) found = position;
-                return position.zxid < zxid;
-            });
+        const auto walked = walk_log(options_, reading->extents, [&](const LogPosition& position, const RecordView*) {
+            if (position.zxid == zxid) found = position;
+            return position.zxid < zxid;
+        });
         if (!walked) return std::unexpected(walked.error());
     }
     if (found) return *found;
@@ -165,7 +284,7 @@ Result<std::vector<LogRecord>> LogSegments::read(Zxid after, std::size_t bytes_m
     bool found_after = false;
     std::size_t bytes = 0;
     const auto walked =
-        walk_log(log_files(), reading->extents, [&](const LogPosition& position, const RecordView* record) {
+        walk_log(options_, reading->extents, [&](const LogPosition& position, const RecordView* record) {
             if (position.zxid <= after) {
                 found_after = position.zxid == after;
                 return true;
@@ -177,10 +296,6 @@ Result<std::vector<LogRecord>> LogSegments::read(Zxid after, std::size_t bytes_m
         });
     if (!walked) return std::unexpected(walked.error());
     return records;
-}
-
-LogFiles LogSegments::log_files() const {
-    return {.files = *options_.files, .directory = options_.directory, .identity = options_.identity};
 }
 
 bool LogSegments::rolls_for(std::span<const LogRecord> records) const {

@@ -24,7 +24,6 @@
 #include "storage/log/format.hpp"
 #include "storage/log/index.hpp"
 #include "storage/log/log.hpp"
-#include "storage/log/walk.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -71,7 +70,7 @@ Result<void> drop_new_log(FileSystem& files, const std::filesystem::path& direct
 
 class LogSegments {
 public:
-    /// As Log::open. See storage/log/opening.hpp.
+    /// As Log::open. See storage/log/opening.cpp.
     static Result<std::unique_ptr<LogSegments>> open(const LogOptions& options, Zxid after,
                                                      const std::function<void(LogRecord)>& visit, LogScan& scan);
 
@@ -150,7 +149,6 @@ private:
     [[nodiscard]] Result<LogPosition> position_at(Zxid zxid) const;
     /// Sets the end of the log back in memory.
     void set_end(const LogPosition& position);
-    [[nodiscard]] LogFiles log_files() const;
     void begin_next_segment();
     void close_current();
 

@@ -1,5 +1,5 @@
 // `at` and `undo`: look at a subtree as it was, and bring it back (docs/backup.md). Paths are shown with the chroot.
-#include "backup/live_archive.hpp"
+#include "backup/catalog.hpp"
 #include "base/text.hpp"
 #include "ops/past/undo.hpp"
 #include "zabctl/command.hpp"

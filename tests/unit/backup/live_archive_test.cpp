@@ -1,6 +1,5 @@
-#include "backup/live_archive.hpp"
-
 #include "backup/archiver.hpp"
+#include "backup/catalog.hpp"
 #include "backup/replay.hpp"
 #include "backup/verify.hpp"
 #include "tests/catch.hpp"
