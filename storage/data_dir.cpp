@@ -235,79 +235,52 @@ int open_for_locks(const std::filesystem::path& root) {
 
 }  // namespace
 
-class DataDir::Opening {
-public:
-    Opening(const fs::path& root, const fs::path& log_root) : data_(new DataDir) {
-        data_->root_ = root.lexically_normal();
-        data_->log_root_ = log_root.lexically_normal();
-    }
+DataDir::DataDir(const fs::path& root, const fs::path& log_root)
+    : root_(root.lexically_normal()), log_root_(log_root.lexically_normal()) {}
 
-    Result<std::unique_ptr<DataDir>> run() {
-        if (auto unreserved = check_unreserved(data_->root_); !unreserved) return std::unexpected(unreserved.error());
-        for (const auto& root : data_->roots()) {
-            if (auto checked = check_place(root, data_->root_); !checked) return std::unexpected(checked.error());
-        }
-        // Before anything is created, because a directory may be the mount point of a disk that comes later.
-        if (auto fitting = check_pair(data_->root_, data_->log_root_); !fitting)
-            return std::unexpected(fitting.error());
-        if (auto locked = lock_roots(); !locked) return std::unexpected(locked.error());
-        if (auto checked = check_or_create(); !checked) return std::unexpected(checked.error());
-        return std::move(data_);
+Result<void> DataDir::lock_roots() {
+    for (const auto& root : roots()) {
+        if (auto made = make_directories(root / "zabd"); !made) return made;
+        if (auto locked = lock(root / "zabd" / "lock"); !locked) return locked;
     }
+    return {};
+}
 
-    Result<std::unique_ptr<DataDir>> reclaim(std::uint64_t identity) {
-        data_->identity_ = identity;
-        if (auto locked = lock_roots(); !locked) return std::unexpected(locked.error());
-        return std::move(data_);
-    }
+Result<void> DataDir::lock(const fs::path& path) {
+    const int descriptor = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0640);
+    if (descriptor < 0) return std::unexpected(system_error(errno, path, "open"));
+    lock_descriptors_.push_back(descriptor);
+    if (auto locked = try_lock(descriptor, path); !locked) return locked;
+    const auto pid = std::to_string(::getpid()) + "\n";
+    (void)!::ftruncate(descriptor, 0);  // its readers do without the note, so errors are ignored
+    (void)!::pwrite(descriptor, pid.data(), pid.size(), 0);
+    return {};
+}
 
-private:
-    Result<void> lock_roots() {
-        for (const auto& root : data_->roots()) {
-            if (auto made = make_directories(root / "zabd"); !made) return made;
-            if (auto locked = lock(root / "zabd" / "lock"); !locked) return locked;
-        }
+/// Checks the formats of an existing data directory, or creates a new one. The root's format is written last: if it
+/// exists, the directory is complete.
+Result<void> DataDir::check_or_create() {
+    if (auto unreserved = check_unreserved(root_); !unreserved) return unreserved;
+    if (auto fitting = check_pair(root_, log_root_); !fitting) return fitting;  // now under the lock
+    const auto state = read_format(root_);
+    if (!state) return std::unexpected(state.error());
+    if (*state) {
+        identity_ = (*state)->identity;
         return {};
     }
+    if (auto drawn = fill_random({reinterpret_cast<unsigned char*>(&identity_), 8}); !drawn) return drawn;
+    if (auto made = make_generation(0); !made) return made;
+    if (auto made = make_hard_state(); !made) return made;
+    return write_formats();
+}
 
-    Result<void> lock(const fs::path& path) {
-        const int descriptor = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0640);
-        if (descriptor < 0) return std::unexpected(system_error(errno, path, "open"));
-        data_->lock_descriptors_.push_back(descriptor);
-        if (auto locked = try_lock(descriptor, path); !locked) return locked;
-        const auto pid = std::to_string(::getpid()) + "\n";
-        (void)!::ftruncate(descriptor, 0);  // its readers do without the note, so errors are ignored
-        (void)!::pwrite(descriptor, pid.data(), pid.size(), 0);
-        return {};
-    }
-
-    /// Checks the formats of an existing data directory, or creates a new one. The root's format is written last: if it
-    /// exists, the directory is complete.
-    Result<void> check_or_create() {
-        if (auto unreserved = check_unreserved(data_->root_); !unreserved) return unreserved;
-        if (auto fitting = check_pair(data_->root_, data_->log_root_); !fitting) return fitting;  // now under the lock
-        const auto state = read_format(data_->root_);
-        if (!state) return std::unexpected(state.error());
-        if (*state) {
-            data_->identity_ = (*state)->identity;
-            return {};
-        }
-        if (auto drawn = fill_random({reinterpret_cast<unsigned char*>(&data_->identity_), 8}); !drawn) return drawn;
-        if (auto made = data_->make_generation(0); !made) return made;
-        if (auto made = make_hard_state(); !made) return made;
-        return data_->write_formats();
-    }
-
-    Result<void> make_hard_state() const {
-        StoredHardState initial;
-        if (auto drawn = fill_random(initial.secret); !drawn) return drawn;
-        const auto made = HardStateFile::open(real_file_system(), data_->hard_state_path(), initial);
-        if (!made) return std::unexpected(made.error());
-        return {};
-    }
-
-    std::unique_ptr<DataDir> data_;
-};
+Result<void> DataDir::make_hard_state() const {
+    StoredHardState initial;
+    if (auto drawn = fill_random(initial.secret); !drawn) return drawn;
+    const auto made = HardStateFile::open(real_file_system(), hard_state_path(), initial);
+    if (!made) return std::unexpected(made.error());
+    return {};
+}
 
 Result<void> check_unlocked(const fs::path& root) {
     const auto path = root / "zabd" / "lock";
@@ -358,12 +331,24 @@ Result<void> check_log_mounted(const fs::path& root, const fs::path& log_root) {
 }
 
 Result<std::unique_ptr<DataDir>> DataDir::open(const fs::path& root, const fs::path& log_root) {
-    return Opening(root, log_root).run();
+    std::unique_ptr<DataDir> data(new DataDir(root, log_root));
+    if (auto unreserved = check_unreserved(data->root_); !unreserved) return std::unexpected(unreserved.error());
+    for (const auto& place : data->roots()) {
+        if (auto checked = check_place(place, data->root_); !checked) return std::unexpected(checked.error());
+    }
+    // Before anything is created, because a directory may be the mount point of a disk that comes later.
+    if (auto fitting = check_pair(data->root_, data->log_root_); !fitting) return std::unexpected(fitting.error());
+    if (auto locked = data->lock_roots(); !locked) return std::unexpected(locked.error());
+    if (auto checked = data->check_or_create(); !checked) return std::unexpected(checked.error());
+    return data;
 }
 
 Result<std::unique_ptr<DataDir>> DataDir::reclaim(const fs::path& root, const fs::path& log_root,
                                                   std::uint64_t identity) {
-    return Opening(root, log_root).reclaim(identity);
+    std::unique_ptr<DataDir> data(new DataDir(root, log_root));
+    data->identity_ = identity;
+    if (auto locked = data->lock_roots(); !locked) return std::unexpected(locked.error());
+    return data;
 }
 
 Result<void> DataDir::write_formats() const {

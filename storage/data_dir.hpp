@@ -69,9 +69,13 @@ public:
     Result<std::filesystem::path> quarantine(Generation generation) const;
 
 private:
-    class Opening;
+    DataDir(const std::filesystem::path& root, const std::filesystem::path& log_root);
+
+    Result<void> lock_roots();
+    Result<void> lock(const std::filesystem::path& path);
+    Result<void> check_or_create();
+    Result<void> make_hard_state() const;
     [[nodiscard]] std::filesystem::path quarantine_mark(Generation generation) const;
-    DataDir() = default;
     [[nodiscard]] std::vector<std::filesystem::path> roots() const;
 
     std::filesystem::path root_;
