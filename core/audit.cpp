@@ -1,7 +1,6 @@
 #include "core/audit.hpp"
 
 #include "core/request.hpp"
-#include "core/request_paths.hpp"
 #include "znode/acl_rules.hpp"
 
 #include <algorithm>

@@ -1,14 +1,18 @@
 // What the parts of the core share.
 #pragma once
 
+#include "base/ids.hpp"
 #include "base/time.hpp"
 #include "core/options.hpp"
+#include "core/outputs.hpp"
 #include "core/pipeline.hpp"
 #include "core/status.hpp"
 #include "core/work.hpp"
+#include "wire/error_codes.hpp"
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 
 namespace zabd::core {
 
@@ -31,6 +35,17 @@ struct CoreContext {
     [[nodiscard]] std::uint64_t ms_since(Instant then) const {
         return static_cast<std::uint64_t>((now.monotonic - then).count());
     }
+};
+
+/// What a member must know of its clients, and tell them. Everything else goes the other way: the clients' side calls
+/// the member.
+struct ClientCallbacks {
+    /// kNone: the connection has gone.
+    std::function<SessionId(ConnectionId)> session_of;
+    /// The session's client has connected to another server.
+    std::function<void(SessionId, Outputs&)> session_moved;
+    /// The leader has refused this write without a transaction.
+    std::function<void(SessionId, Xid, wire::ErrorCode, Outputs&)> write_refused;
 };
 
 }  // namespace zabd::core

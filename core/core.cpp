@@ -2,12 +2,31 @@
 
 #include "base/assert.hpp"
 #include "core/core_impl.hpp"
-#include "core/look_ahead.hpp"
+#include "core/request.hpp"
+#include "znode/prefetch.hpp"
 
 #include <algorithm>
 #include <utility>
 
 namespace zabd::core {
+namespace {
+
+/// `frames` have their length prefixes, and may be any bytes. A wrong guess only costs time, so nothing is validated.
+void prefetch_for_requests(std::string_view frames, const znode::Tree& tree, const znode::Overlay& overlay) {
+    znode::Prefetch nodes(tree);
+    wire::Decoder stream(frames);
+    while (const auto frame = stream.get_counted()) {
+        wire::Decoder in(*frame);
+        wire::RequestHeader header;
+        wire::decode(in, header);
+        const auto path = in.get_counted();
+        if (path && path->starts_with('/')) nodes.add(*path, is_write(header.op) ? &overlay : nullptr);
+        if (nodes.full()) break;
+    }
+    nodes.run();
+}
+
+}  // namespace
 
 Core::Core(const Options& options, Recovered recovered)
     : impl_(std::make_unique<Impl>(options, std::move(recovered))) {}

@@ -12,17 +12,39 @@
 //   Impl                  hands it back to the parts above
 #pragma once
 
+#include "base/ids.hpp"
+#include "base/time.hpp"
 #include "core/clients/client_sessions.hpp"
 #include "core/core.hpp"
 #include "core/ensemble/member.hpp"
 #include "core/inspect/first_in_line.hpp"
 #include "core/pipeline.hpp"
 #include "core/reaper.hpp"
-#include "core/write_progress.hpp"
 
 #include <set>
+#include <utility>
 
 namespace zabd::core {
+
+/// For how long writes have been in flight without any being applied, whatever holds them up: this server's disk, its
+/// checkpoint, or the rest of the quorum.
+class WriteProgress {
+public:
+    /// At every tick. `now` does not include pauses of the process.
+    void measure(Instant now, Zxid applied, bool in_flight) {
+        const bool moved = std::exchange(applied_, applied) != applied;
+        if (!std::exchange(in_flight_, in_flight) || !in_flight || moved) since_ = now;
+        stalled_ = now - since_;
+    }
+
+    [[nodiscard]] Millis stalled() const { return stalled_; }
+
+private:
+    Zxid applied_;
+    bool in_flight_ = false;
+    Instant since_{};
+    Millis stalled_{0};
+};
 
 struct Core::Impl {
     Impl(const Options& options, Recovered recovered);

@@ -1,8 +1,9 @@
 #include "core/pipeline.hpp"
 
 #include "base/assert.hpp"
-#include "core/look_ahead.hpp"
+#include "wire/txns.hpp"
 #include "zab/history.hpp"
+#include "znode/prefetch.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -36,6 +37,21 @@ zab::Options zab_options(const Options& options, const session::Table& sessions)
             .serves_read_only = options.read_only_enabled,
             .timeline_seed = options.timeline_seed,
             .archived = options.archived};
+}
+
+/// Guesses that a body that begins with a string begins with a path. A wrong guess only costs time.
+void prefetch_for_transactions(const Unapplied& transactions, const znode::Tree& tree) {
+    const auto& queue = transactions.queue();
+    const auto count = std::min(queue.size(), znode::Prefetch::kPathsMax);
+    for (std::size_t i = 0; i < count; ++i) queue[i].txn.prefetch();
+    znode::Prefetch nodes(tree);
+    for (std::size_t i = 0; i < count; ++i) {
+        wire::Decoder in(queue[i].txn.view());
+        wire::TxnHeader header;
+        wire::decode(in, header);
+        if (const auto path = in.get_counted(); path && path->starts_with('/')) nodes.add(*path);
+    }
+    nodes.run();
 }
 
 }  // namespace
@@ -111,10 +127,10 @@ void Pipeline::execute_all(bool may_apply, Outputs& out) {
             if (!committed) break;
             ZABD_ASSERT(committed->zxid <= zab_.zxid_committed());
             if (machine_.evicted()) continue;
-            const auto fit =
+            const auto mode =
                 committed->zxid <= zab_.hard_state().fuzzy_until ? znode::ApplyMode::kFuzzy : znode::ApplyMode::kExact;
             meter_.committed(committed->zxid, !is_behind());
-            unapplied_.push({committed->zxid, std::move(committed->txn), fit});
+            unapplied_.push({committed->zxid, std::move(committed->txn), mode});
         }
         if (may_apply) apply_while_work_is_left(out);
         if (next < zab_outputs_.size()) {

@@ -4,34 +4,105 @@
 // Parts     the Proposer makes transactions, zab orders them, and the StateMachine applies them. This class passes each
 //           transaction from one to the next. Requests, replies and connections belong to client_sessions.hpp.
 // Zxids     applied <= committed <= proposed, and durable <= proposed. A quorum may be faster or slower than our disk.
-//           Only a learner applies what is not durable (unlogged.hpp). While a snapshot is being installed, the old
+//           Only a learner applies what is not durable (Unlogged). While a snapshot is being installed, the old
 //           state may be ahead of the new log.
 // Leader    it proposes only if its log holds nothing but the applied transactions and its own proposals in flight. So
 //           each transaction is prepared against exactly the history that it will follow.
 // Order     transactions are applied in zxid order, one at a time. After each one on_applied is called, before the next
 //           one is applied, so the callback sees exactly the state at its zxid.
-// Work      transactions wait while the step has none left (unapplied.hpp).
+// Work      transactions wait while the step has none left (Unapplied).
 // Nesting   outputs of zab are carried out first in, first out. If carrying one out submits a transaction, the outputs
 //           of that come after those that are already waiting, as they do on each link.
 // Errors    none. A log that does not fit its own history is a broken invariant and stops the process.
 #pragma once
 
+#include "base/bytes.hpp"
+#include "base/ids.hpp"
+#include "base/ring.hpp"
 #include "core/core.hpp"
 #include "core/log_times.hpp"
+#include "core/outputs.hpp"
 #include "core/proposer.hpp"
 #include "core/queue_meter.hpp"
 #include "core/state_machine.hpp"
-#include "core/unapplied.hpp"
-#include "core/unlogged.hpp"
 #include "core/work.hpp"
 #include "session/table.hpp"
+#include "zab/events.hpp"
 #include "zab/participant.hpp"
+#include "znode/apply.hpp"
 
+#include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
+#include <optional>
+#include <utility>
 #include <vector>
 
 namespace zabd::core {
+
+/// Transactions that zab has delivered and the pipeline has not applied yet, because its step had no work left.
+///
+/// Role      zab says that we may serve right after it has delivered what was committed before. That news waits here
+///           until those transactions are applied.
+/// Bound     what zab delivers in one step. It is told to deliver no more while anything waits here.
+class Unapplied {
+public:
+    void push(Committed committed) { queue_.push_back(std::move(committed)); }
+    void pop() {
+        queue_.pop_front();
+        if (role_) --before_role_;
+    }
+    [[nodiscard]] bool empty() const { return queue_.empty(); }
+    [[nodiscard]] const Ring<Committed>& queue() const { return queue_; }
+
+    /// Requires that transactions wait.
+    void defer(zab::RoleChanged serving) { role_ = std::move(serving), before_role_ = queue_.size(); }
+    /// The role has ended before it was served.
+    void drop_role() { role_.reset(); }
+    /// Call it after each pop().
+    [[nodiscard]] std::optional<zab::RoleChanged> take_role_if_due() {
+        return role_ && before_role_ == 0 ? std::exchange(role_, std::nullopt) : std::nullopt;
+    }
+
+private:
+    Ring<Committed> queue_;
+    std::optional<zab::RoleChanged> role_;
+    std::size_t before_role_ = 0;
+};
+
+/// What a learner has applied before it was durable in its own log.
+///
+/// Rule      The log is written ahead: nothing on disk, and nothing that other members remember of this one, may show a
+///           transaction that a power cut can take from the log (hazard Z-14).
+/// Bound     zab delivers early only what its window holds.
+class Unlogged {
+public:
+    /// The transaction at `zxid` is not durable, and is about to change the state `before`.
+    void add(Zxid zxid, zab::DigestSample before) { transactions_.push_back({zxid, before}); }
+    /// release() passes them to the checkpoint, in order.
+    void hold(StateImages images) { images_.push_back(std::move(images)); }
+
+    void release(Zxid durable, Outputs& out) {
+        while (!transactions_.empty() && transactions_.front().zxid <= durable) transactions_.pop_front();
+        for (; !images_.empty() && images_.front().zxid <= durable; images_.pop_front())
+            out.items.emplace_back(PutCheckpoint{std::move(images_.front())});
+    }
+
+    [[nodiscard]] bool empty() const { return transactions_.empty() && images_.empty(); }
+    /// nullopt: the present state is durable.
+    [[nodiscard]] std::optional<zab::DigestSample> last_durable_state() const {
+        return transactions_.empty() ? std::nullopt : std::optional(transactions_.front().before);
+    }
+
+private:
+    struct Transaction {
+        Zxid zxid;
+        zab::DigestSample before;
+    };
+    Ring<Transaction> transactions_;
+    std::deque<StateImages> images_;
+};
 
 /// How fast transactions are applied while clients cannot be sent their events as fast as these come about.
 enum class Pace : std::uint8_t { kFull, kOnePerStep, kNone };

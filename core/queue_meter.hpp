@@ -7,7 +7,7 @@
 
 #include "base/ids.hpp"
 #include "base/time.hpp"
-#include "core/queue_stats.hpp"
+#include "core/status.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -5,6 +5,9 @@
 #include "wire/opcodes.hpp"
 #include "wire/requests.hpp"
 
+#include <boost/container/small_vector.hpp>
+
+#include <cstddef>
 #include <optional>
 #include <string_view>
 
@@ -23,5 +26,18 @@ struct Request {
 
 /// An operation that becomes a transaction, whether it succeeds or fails.
 [[nodiscard]] bool is_write(wire::OpCode op);
+
+// The operations in a request and their paths, for the audit log and for the statistics of paths.
+
+struct Operation {
+    wire::OpCode op = wire::OpCode::kError;
+    std::string_view path;  // borrowed from the request
+    std::size_t bytes = 0;  // its share of the request's body
+};
+using Operations = boost::container::small_vector<Operation, 1>;
+
+/// The request's operation; for a multi, each of its operations. An operation without a path has an empty one. Returns
+/// an empty vector if the request is malformed.
+[[nodiscard]] Operations operations_of(wire::OpCode op, std::string_view body);
 
 }  // namespace zabd::core

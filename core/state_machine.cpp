@@ -3,6 +3,7 @@
 #include "base/assert.hpp"
 #include "base/text.hpp"
 #include "wire/server_lines.hpp"
+#include "wire/zookeeper_txn.hpp"
 #include "znode/path.hpp"
 #include "znode/sequence_counter.hpp"
 
@@ -27,7 +28,7 @@ StateMachine::StateMachine(const Options& options, Work& work, Replacement first
 
 // --- transactions ----------------------------------------------------------------------------------------------------
 
-Applied StateMachine::apply(const Unapplied::Committed& committed, const HardState& hard_state, Outputs& out) {
+Applied StateMachine::apply(const Committed& committed, const HardState& hard_state, Outputs& out) {
     ZABD_ASSERT(!replacement_);
     ZABD_ASSERT(!evicted_);
     ZABD_ASSERT(follows(zxid_applied_, committed.zxid));
@@ -35,7 +36,7 @@ Applied StateMachine::apply(const Unapplied::Committed& committed, const HardSta
     wire::TxnHeader header;
     wire::decode(in, header);
     ZABD_ASSERT(!in.failed() && header.zxid == committed.zxid);
-    const bool exact = committed.fit == znode::ApplyMode::kExact;
+    const bool exact = committed.mode == znode::ApplyMode::kExact;
 
     if (exact && !ending_) begin_slices_if_many(header, in.rest());
     if (ending_) {
@@ -43,7 +44,7 @@ Applied StateMachine::apply(const Unapplied::Committed& committed, const HardSta
         if (!apply_slice()) return {.header = header, .before = zxid_applied_, .complete = false};
         ending_.reset();
     } else {
-        if (!znode::apply(header, in.rest(), state_, changes_, committed.fit))
+        if (!znode::apply(header, in.rest(), state_, changes_, committed.mode))
             fatal("cannot decode transaction " + hex(header.zxid) + ": was it written by a newer version?");
         collect_images();
     }
@@ -196,6 +197,18 @@ std::uint64_t StateMachine::memory_bytes() const { return state_.memory_bytes() 
 void StateMachine::check_invariants() const {
     state_.check_invariants();
     state_.tree.for_each_ephemeral_owner([&](SessionId owner) { ZABD_ASSERT(sessions_.is_open(owner)); });
+}
+
+// --- digests ---------------------------------------------------------------------------------------------------------
+
+void Digests::compare(DigestSample now, std::string_view txn, Outputs& out) {
+    const auto expected = wire::read_zookeeper_txn(txn);
+    if (!expected || !expected->digest) return;
+    ++compared_;
+    if (*expected->digest == now.digest || mismatches_++ != 0) return;
+    out.items.emplace_back(Event{Event::Kind::kPeer, SessionId::kNone, now.zxid,
+                                 "the tree's digest differs from the ZooKeeper leader's: mntr counts the mismatches "
+                                 "(zk_digest_mismatches_count)"});
 }
 
 }  // namespace zabd::core

@@ -12,15 +12,15 @@
 // Errors    none. A transaction that does not fit the history is a broken invariant and stops the process.
 #pragma once
 
+#include "base/bytes.hpp"
 #include "base/hard_state.hpp"
 #include "base/ids.hpp"
 #include "base/time.hpp"
-#include "core/digests.hpp"
 #include "core/ensemble/snapshot_receiver.hpp"
 #include "core/image_collector.hpp"
 #include "core/options.hpp"
 #include "core/outputs.hpp"
-#include "core/unapplied.hpp"
+#include "core/status.hpp"
 #include "core/work.hpp"
 #include "session/table.hpp"
 #include "wire/txns.hpp"
@@ -29,11 +29,19 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <string_view>
 #include <utility>
 
 namespace zabd::core {
+
+/// A transaction that zab has delivered.
+struct Committed {
+    Zxid zxid;
+    Bytes txn;
+    znode::ApplyMode mode{};  // as it was at the delivery
+};
 
 /// A transaction, or a slice of one, that has just changed the tree. StateMachine::changes() says how.
 struct Applied {
@@ -51,6 +59,32 @@ struct TreeStats {
     std::uint64_t digest = 0;
 };
 
+/// The tree's digest over time: samples for members to compare, and the check against a ZooKeeper leader's.
+class Digests {
+public:
+    /// After each transaction that has fitted the tree exactly.
+    void sample(DigestSample now) {
+        constexpr std::size_t kSamplesMax = 1024;
+        constexpr Counter kInterval = 128;
+        if (now.zxid.counter() % kInterval != 0) return;
+        samples_.push_back(now);
+        if (samples_.size() > kSamplesMax) samples_.pop_front();
+    }
+    /// With the digest that a ZooKeeper leader has sent in `txn`, if there is one. A mismatch is counted, and reported
+    /// once. It is no reason to stop: ZooKeeper's own servers only count it too.
+    void compare(DigestSample now, std::string_view txn, Outputs& out);
+    void forget_samples() { samples_.clear(); }
+
+    [[nodiscard]] const std::deque<DigestSample>& samples() const { return samples_; }
+    [[nodiscard]] std::uint64_t compared() const { return compared_; }
+    [[nodiscard]] std::uint64_t mismatches() const { return mismatches_; }
+
+private:
+    std::deque<DigestSample> samples_;
+    std::uint64_t compared_ = 0;
+    std::uint64_t mismatches_ = 0;
+};
+
 class StateMachine {
 public:
     /// `options` and `work` outlive this. `fresh`: the checkpoint has nothing of `first` yet.
@@ -58,7 +92,7 @@ public:
 
     /// Applies the transaction after zxid_applied(), or a slice of it. Call it with the same transaction until the
     /// result is whole.
-    [[nodiscard]] Applied apply(const Unapplied::Committed& committed, const HardState& hard_state, Outputs& out);
+    [[nodiscard]] Applied apply(const Committed& committed, const HardState& hard_state, Outputs& out);
     /// The changes of the last apply(). They point into the transaction's bytes.
     [[nodiscard]] const znode::Changes& changes() const { return changes_; }
     [[nodiscard]] bool is_consistent() const { return !ending_; }

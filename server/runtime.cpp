@@ -25,7 +25,7 @@
 #include "server/monitor/word_handler.hpp"
 #include "server/peer_shell.hpp"
 #include "server/process.hpp"
-#include "server/query_queue.hpp"
+#include "server/queries.hpp"
 #include "server/reconfig_shell.hpp"
 #include "server/reload_signals.hpp"
 #include "server/role_query.hpp"

@@ -3,7 +3,7 @@
 // Order     A client's frames are admitted in the order of their arrival, each after the client's events.
 // Lease     see availability.hpp.
 // Room      A client's requests wait while its socket has no room (replies.hpp), so they are executed as fast as it
-//           reads. Answers above Options::large_answer_bytes also wait for room in send_buffers.hpp.
+//           reads. Answers above Options::large_answer_bytes also wait for room in replies.hpp.
 // Promises  A read after a write must be answered right after that write, whether there is room then or not. So the
 //           sizes of such reads may come to Options::large_answer_bytes at most, by estimate. Such reads also wait
 //           while all clients together have Options::outstanding_max requests pending.
@@ -15,7 +15,6 @@
 
 #include "core/clients/availability.hpp"
 #include "core/clients/client_state.hpp"
-#include "core/clients/fair_queue.hpp"
 #include "core/clients/reads.hpp"
 #include "core/clients/replies.hpp"
 #include "core/clients/request_order.hpp"

@@ -31,7 +31,7 @@
 #include "core/clients/lookups.hpp"
 #include "core/clients/password_rotation.hpp"
 #include "core/clients/passwords.hpp"
-#include "core/clients/reader.hpp"
+#include "core/clients/reads.hpp"
 #include "core/clients/replies.hpp"
 #include "core/clients/request_order.hpp"
 #include "core/clients/scheduler.hpp"

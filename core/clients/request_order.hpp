@@ -20,7 +20,7 @@
 #include "core/clients/client_state.hpp"
 #include "core/clients/connection_table.hpp"
 #include "core/clients/lost_writes.hpp"
-#include "core/clients/reader.hpp"
+#include "core/clients/reads.hpp"
 #include "core/clients/replies.hpp"
 #include "core/clients/scheduler.hpp"
 #include "core/clients/tenants.hpp"

@@ -1,7 +1,7 @@
 #include "core/clients/tenants.hpp"
 
 #include "base/assert.hpp"
-#include "core/request_paths.hpp"
+#include "core/request.hpp"
 #include "znode/path.hpp"
 #include "znode/prepare.hpp"
 

@@ -13,7 +13,6 @@
 #include "base/ids.hpp"
 #include "base/ring.hpp"
 #include "core/context.hpp"
-#include "core/ensemble/client_callbacks.hpp"
 #include "core/ensemble/member_role.hpp"
 #include "core/ensemble/peers.hpp"
 #include "core/ensemble/shared_sessions.hpp"

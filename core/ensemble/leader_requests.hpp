@@ -15,7 +15,6 @@
 #include "base/ids.hpp"
 #include "core/context.hpp"
 #include "core/ensemble/attachments.hpp"
-#include "core/ensemble/client_callbacks.hpp"
 #include "core/ensemble/learner_answers.hpp"
 #include "core/ensemble/local_sessions.hpp"
 #include "core/ensemble/member_queues.hpp"

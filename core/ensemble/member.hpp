@@ -9,12 +9,11 @@
 // Between   two roles nothing is in flight: proposals, forwarded writes, syncs and questions are forgotten when this
 //           server stops serving. What is known of sessions from applied transactions stays.
 // Alone     a standalone server is an ensemble of one: it leads, and has nobody to ask.
-// Clients   their side (client_sessions.hpp) calls this one. The other way there is only client_callbacks.hpp.
+// Clients   their side (client_sessions.hpp) calls this one. The other way there is only ClientCallbacks.
 #pragma once
 
 #include "core/context.hpp"
 #include "core/ensemble/attachments.hpp"
-#include "core/ensemble/client_callbacks.hpp"
 #include "core/ensemble/election_messages.hpp"
 #include "core/ensemble/forwarding.hpp"
 #include "core/ensemble/leader_requests.hpp"

@@ -2,7 +2,6 @@
 
 #include "base/assert.hpp"
 #include "core/core_impl.hpp"
-#include "core/inspect/listed_nodes.hpp"
 #include "core/inspect/tree_walk.hpp"
 #include "znode/acl_rules.hpp"
 

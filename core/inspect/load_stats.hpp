@@ -23,7 +23,7 @@ struct PathLoads {
     bool complete = true;         // false: paths with little use were dropped
 };
 
-/// Since the start. See namespace_loads.hpp.
+/// Since the start. See loads.hpp.
 struct NamespaceLoad {
     std::uint64_t reads = 0, read_bytes = 0, writes = 0, written_bytes = 0;
 

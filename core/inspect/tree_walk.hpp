@@ -14,7 +14,10 @@
 #include "znode/acl_rules.hpp"
 #include "znode/apply.hpp"
 
+#include <cstddef>
 #include <cstdint>
+#include <string>
+#include <string_view>
 
 namespace zabd::core {
 
@@ -36,5 +39,14 @@ struct WalkContext {
 [[nodiscard]] NodeView view_of(const WalkContext& context, const znode::Node& node, bool with_data, bool with_acl);
 [[nodiscard]] NodeAnswer find_node(const WalkContext& context, std::string_view path);
 [[nodiscard]] WalkAnswer walk(const WalkContext& context, const WalkQuery& query);
+
+// Nodes that are found without a walk from the root, and whether a walk with the same identities would have listed them.
+// A node is listed if all nodes above it are readable. inspect.hpp has the contracts.
+
+[[nodiscard]] std::string shown_path(const WalkContext& context, std::string_view path);
+[[nodiscard]] NamedNodes<znode::Ephemerals::Key> ephemerals_named(const WalkContext& context, NameTest test,
+                                                                  znode::Ephemerals::Key from, std::size_t max);
+[[nodiscard]] NamedNodes<znode::Slot> parents_of_named(const WalkContext& context, NameTest test, znode::Slot from,
+                                                       std::size_t max);
 
 }  // namespace zabd::core

@@ -45,7 +45,7 @@ struct LoneState {
     Work work;
     StateMachine machine{options, work, {}, true};
     Proposer proposer{options, work, machine};
-    std::deque<Unapplied::Committed> proposed;
+    std::deque<Committed> proposed;
     Outputs out;
 };
 

@@ -4,7 +4,6 @@
 
 #include "core/context.hpp"
 #include "core/ensemble/attachments.hpp"
-#include "core/ensemble/client_callbacks.hpp"
 #include "core/ensemble/member_role.hpp"
 #include "core/ensemble/peers.hpp"
 #include "core/ensemble/shared_sessions.hpp"

@@ -1,4 +1,4 @@
-#include "server/query_queue.hpp"
+#include "server/queries.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
