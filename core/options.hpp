@@ -83,8 +83,8 @@ struct Options {
     int sync_limit = 5;              // ticks
     Millis silence{700};             // see zab::Options
     Millis hold_max{2000};           // how long requests wait for a leader before their clients are disconnected
-    bool holds_half_timeout = true;  // clients that have their sessions may wait longer than that: see Lease
-    std::size_t sends_max = 3;       // of a write after which the leader is lost each time; see LostWrites
+    bool holds_half_timeout = true;  // clients that have their sessions may wait longer than that: see Availability
+    std::size_t sends_max = 3;  // of a write after which the leader is lost each time; see RequestOrder::drop_suspect()
     std::size_t packet_bytes_max = 4 << 20;   // of one packet from another server
     std::size_t window_bytes_max = 32 << 20;  // committed records kept in memory for learners that lag a little
     /// If our state and a snapshot that is arriving take more together, our tree is evicted (Residence).

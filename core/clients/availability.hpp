@@ -1,9 +1,16 @@
 // Decides whether this server may answer a client now, and keeps the clients that wait until it may.
 //
-// Rule      A client is answered while the member is available and its lease covers the client's timeout (lease.hpp),
-//           and in read-only mode. Its requests also need a state that is whole. Its pings do not.
-// Waiting   A client that cannot go on is noted with wait(). take_woken() returns it once, when something has changed
-//           that may let it go on. If it still cannot, the caller notes it again.
+// Rule      A client is answered while the member is available and its lease covers the client's timeout, and in
+//           read-only mode. Its requests also need a consistent state. Its pings do not.
+// Lease     If a member was confirmed at some time (zab::Participant::confirmed_at), no leader expires the sessions of
+//           its active clients within their timeouts from then (shared_sessions.hpp). The member answers for a quarter
+//           of the timeout. A client trusts an answer for two thirds, so it never trusts an expired session. The lease
+//           lasts at least a second, so timeouts below 4 s have no such guarantee.
+// Deadline  A client waits until half of its timeout is over, which leaves it the other half to find another member. A
+//           client that is still connecting loses nothing by leaving, and a client of a lagging member gains by it.
+//           These wait only for Options::hold_max, except that an election among ZooKeeper servers may take seconds.
+// Waking    wait() registers a blocked client. take_woken() returns it once, after a change that may unblock it. If it
+//           is still blocked, the caller registers it again.
 #pragma once
 
 #include "base/assert.hpp"
@@ -12,9 +19,9 @@
 #include "core/clients/client_state.hpp"
 #include "core/clients/read_only_mode.hpp"
 #include "core/context.hpp"
-#include "core/ensemble/lease.hpp"
 #include "core/ensemble/member.hpp"
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -23,7 +30,7 @@ namespace zabd::core {
 class Availability {
 public:
     /// `member` outlives this.
-    Availability(const CoreContext& core, Member& member) : core_(core), member_(member), lease_(core, member) {}
+    Availability(const CoreContext& core, Member& member) : core_(core), member_(member) {}
 
     [[nodiscard]] ReadOnlyMode& read_only() { return read_only_; }
     [[nodiscard]] const ReadOnlyMode& read_only() const { return read_only_; }
@@ -39,7 +46,7 @@ public:
 
     /// This server may tell the client that its session is alive.
     [[nodiscard]] bool has_lease_for(const Client& client) const {
-        return read_only_.active() || (member_.available() && lease_.covers(client.timeout));
+        return read_only_.active() || (member_.available() && lease_covers(client.timeout));
     }
     /// The client's requests can be answered now.
     [[nodiscard]] bool answers(const Client& client) const {
@@ -47,10 +54,24 @@ public:
     }
     /// The client has to be disconnected, so that it can look for another member.
     [[nodiscard]] bool wait_expired(const Client& client) const {
-        return !read_only_.active() && lease_.wait_expired(client);
+        if (read_only_.active()) return false;
+        const auto& options = core_.options;
+        const auto timeout = client.timeout;
+        const bool connected = client.phase == Client::Phase::kOpen || client.phase == Client::Phase::kResuming;
+        const bool cannot_connect = !connected && core_.zab().partitioned();
+        if (member_.serving() && lease_covers(timeout) && !cannot_connect) return false;
+        const auto confirmed = core_.zab().confirmed_at();
+        auto since = confirmed + (cannot_connect ? options.silence : lease_length(timeout));
+        if (!member_.serving()) since = std::min(since, member_.unserved_since());
+        const bool beside_zookeeper = core_.zab().hard_state().mixed() && !options.read_only_enabled;
+        const bool patient = (beside_zookeeper || (connected && options.holds_half_timeout)) && !core_.zab().lagging();
+        const auto hold = patient ? std::max(options.hold_max, timeout / 2) : options.hold_max;
+        if (core_.now.monotonic >= since + hold) return true;
+        return !client.wants_new_session &&
+               core_.now.monotonic >= confirmed + std::max(timeout / 2, lease_length(timeout));
     }
     /// False: no client has waited enough, whatever its timeout.
-    [[nodiscard]] bool in_doubt() const { return !read_only_.active() && !(member_.serving() && lease_.covers_all()); }
+    [[nodiscard]] bool in_doubt() const { return !read_only_.active() && !(member_.serving() && lease_covers_all()); }
 
     void wait(const Client& client) {
         ZABD_ASSERT(client.phase != Client::Phase::kClosing);
@@ -65,16 +86,22 @@ public:
         };
         const bool wakes =
             !waiting_.empty() && core_.pipeline.is_consistent() &&
-            (read_only_.active() || (member_.accepts_writes() && (lease_.covers_all() || confirmed_anew())));
+            (read_only_.active() || (member_.accepts_writes() && (lease_covers_all() || confirmed_anew())));
         if (!wakes) return {};
         return std::exchange(waiting_, {});
     }
 
 private:
+    [[nodiscard]] static Millis lease_length(Millis timeout) { return std::max(kLeaseMin, timeout / 4); }
+    /// A client with this timeout may be answered now, if the member serves.
+    [[nodiscard]] bool lease_covers(Millis timeout) const {
+        return core_.now.monotonic - core_.zab().confirmed_at() <= lease_length(timeout);
+    }
+    [[nodiscard]] bool lease_covers_all() const { return lease_covers(Millis(0)); }
+
     CoreContext core_;
     Member& member_;
     ReadOnlyMode read_only_;
-    Lease lease_;
     std::set<ConnectionId> waiting_;
     Instant woken_for_{};  // zab::Participant::confirmed_at(), when that last woke the clients
 };

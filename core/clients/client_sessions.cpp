@@ -1,7 +1,9 @@
 #include "core/clients/client_sessions.hpp"
 
 #include "base/assert.hpp"
+#include "core/clients/reads.hpp"
 #include "znode/path.hpp"
+#include "znode/prepare.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -9,6 +11,16 @@
 #include <utility>
 
 namespace zabd::core {
+namespace {
+
+using wire::ErrorCode;
+using wire::OpCode;
+
+bool lacks_ephemerals(const Options& options, SessionId session) {
+    return !options.own_sessions_make_ephemerals && began_at(session, options.server);
+}
+
+}  // namespace
 
 ClientSessions::ClientSessions(const CoreContext& core, Member& member)
     : core_(core),
@@ -28,8 +40,6 @@ ClientSessions::ClientSessions(const CoreContext& core, Member& member)
       authentication_(core, replies_, audit_),
       order_(core, member, connections_, availability_, tenants_, reader_, replies_, scheduler_),
       handshakes_(core, member, connections_, availability_, passwords_, tenants_, order_, replies_),
-      dispatcher_(core, member, availability_, authentication_, tenants_, loads_, order_, replies_),
-      failover_(core, member, connections_, availability_, handshakes_, order_, replies_),
       admission_(core, member, availability_, tenants_, order_, replies_, scheduler_),
       sharing_(core, connections_, scheduler_, admission_) {}
 
@@ -48,7 +58,7 @@ ClientSessions::FollowUpWork ClientSessions::on(const ClientFrame& input, Output
 
     const bool was_open = client.phase == kOpen;
     const bool at_once = (was_open || !availability_.wait_expired(client)) &&
-                         (admission_.admit(client, frame, out) || dispatcher_.may_overtake(client, frame, out));
+                         (admission_.admit(client, frame, out) || may_overtake(client, frame, out));
     if (at_once) {
         sharing_.note_bypass(client);
         execute(client, frame, core_.now.monotonic, out);
@@ -61,11 +71,6 @@ ClientSessions::FollowUpWork ClientSessions::on(const ClientFrame& input, Output
     const bool ordinary =
         at_once && was_open && !client.pending.has_barrier() && member_.serving() && !replies_.has_closed();
     return ordinary ? FollowUpWork::kNone : FollowUpWork::kAny;
-}
-
-void ClientSessions::execute(Client& client, std::string_view frame, Instant since, Outputs& out) {
-    if (client.phase == Client::Phase::kNew) return handshakes_.handle(client, frame, out);
-    dispatcher_.execute(client, frame, since, out);
 }
 
 /// If events come about faster than we can send them, transactions are applied more slowly, which narrows the window.
@@ -123,6 +128,88 @@ void ClientSessions::release_closed(Outputs& out) {
         tenants_.leave(connection);
         if (client.lookup) connections_.remove(client);
     }
+}
+
+// --- admitted requests -----------------------------------------------------------------------------------------------
+
+/// A ping reads nothing, and its client gives up the connection if the answer is late.
+bool ClientSessions::may_overtake(Client& client, std::string_view frame, Outputs& out) const {
+    const auto request = parse_request(frame, {});
+    return request && request->header.op == OpCode::kPing && client.phase == Client::Phase::kOpen &&
+           !client.pending.has_lost() && client.login != Client::Login::kChecking &&
+           authentication_.has_enforced_identity(client) && availability_.has_lease_for(client) &&
+           replies_.poll_buffer_space(client, out);
+}
+
+void ClientSessions::execute(Client& client, std::string_view frame, Instant since, Outputs& out) {
+    if (client.phase == Client::Phase::kNew) return handshakes_.handle(client, frame, out);
+    ZABD_ASSERT(client.login != Client::Login::kChecking);
+    auto parsed = parse_request(frame, since);
+    if (!parsed) return replies_.close(client, out);
+    auto& request = *parsed;
+    const auto op = request.header.op;
+    client.status.last_op = op;
+    if (request.header.xid >= 0) client.status.last_xid = request.header.xid;
+
+    if (op == OpCode::kAuth || op == OpCode::kSasl) return handle_login(client, request, out);
+    if (!authentication_.has_enforced_identity(client))
+        return answer_last(client, request, Zxid{}, ErrorCode::kSessionClosedRequireAuth, out);
+    // If the session has ended there is no answer: the client learns it when its connection ends.
+    if (!availability_.touch(client)) return void(client.dropped = true);
+    if (!tenants_.admits_session(client, out)) {
+        if (member_.accepts_writes()) order_.end_session(client, out);
+        return replies_.close(client, out);
+    }
+    if (op == OpCode::kPing) {
+        request.header.xid = wire::kXidPing;
+        const auto shown = client.unsent.has_events() ? client.unsent.oldest_events().before : core_.zxid_applied();
+        return replies_.send_header(client, request, shown, ErrorCode::kOk, out);
+    }
+    ZABD_ASSERT(!client.unsent.has_events());
+    if (availability_.read_only().active() && (is_write(op) || op == OpCode::kSync))
+        return handle_write_read_only(client, request, out);
+    if (is_write(op)) return handle_write(client, request, out);
+    if (is_answered_here(op)) return order_.add_read(client, request, out);
+    answer_last(client, request, kZxidUnknown, ErrorCode::kUnimplemented, out);
+}
+
+void ClientSessions::handle_login(Client& client, const Request& request, Outputs& out) {
+    const auto verdict = request.header.op == OpCode::kAuth ? authentication_.handle_auth(client, request, out)
+                                                            : authentication_.handle_sasl(client, request, out);
+    if (verdict == Authentication::Verdict::kClose) replies_.close(client, out);
+}
+
+void ClientSessions::handle_write(Client& client, const Request& request, Outputs& out) {
+    const auto op = request.header.op;
+    loads_.note(client, request);
+    if (!member_.has_log_space_for(op, request.frame.size())) {
+        ++core_.status.writes_refused;
+        out.items.emplace_back(client.hit(Limit::kDisk));
+        return order_.add_refusal(client, request, ErrorCode::kSystemError, out);
+    }
+    if (member_.may_follow_zookeeper() && !znode::zookeeper_can_parse(op, request.body))
+        return order_.add_refusal(client, request, ErrorCode::kMarshallingError, out);
+    if (core_.zab().hard_state().mixed() && request.frame.size() > core_.options.zookeeper.request_bytes_max) {
+        out.items.emplace_back(client.hit(Limit::kTransactionBytes));
+        return order_.add_refusal(client, request, ErrorCode::kMarshallingError, out);
+    }
+    if (lacks_ephemerals(core_.options, client.session) && !znode::requested_ephemerals(op, request.body).empty())
+        return order_.add_refusal(client, request, ErrorCode::kEphemeralOnLocalSession, out);
+    if (!tenants_.admits_write(client, request, out))
+        return order_.add_refusal(client, request, ErrorCode::kSystemError, out);
+    order_.add_write(client, request, out);
+}
+
+/// Without a leader a client can do nothing but close a session that only this server knows.
+void ClientSessions::handle_write_read_only(Client& client, const Request& request, Outputs& out) {
+    if (request.header.op != OpCode::kCloseSession || !availability_.read_only().remove_reader(client.session))
+        return order_.add_refusal(client, request, ErrorCode::kNotReadOnly, out);
+    answer_last(client, request, core_.zxid_applied(), ErrorCode::kOk, out);
+}
+
+void ClientSessions::answer_last(Client& client, const Request& request, Zxid zxid, ErrorCode error, Outputs& out) {
+    replies_.send_header(client, request, zxid, error, out);
+    replies_.close(client, out);
 }
 
 // --- signs of life ---------------------------------------------------------------------------------------------------
@@ -280,7 +367,7 @@ void ClientSessions::state_replaced(Outputs& out) {
     event_history_.skip_to(core_.zxid_applied());
     replies_.seal_events();
     tenants_.reload_rules(out);  // the new tree has to count for its subtrees
-    failover_.state_replaced(out);
+    handshakes_.state_replaced(out);
 }
 
 void ClientSessions::detect_key_rotation(Outputs& out) {
@@ -292,7 +379,7 @@ void ClientSessions::detect_key_rotation(Outputs& out) {
 void ClientSessions::time_passed(Outputs& out) {
     sharing_.begin_batch();
     loads_.time_passed();
-    failover_.time_passed(out);
+    handshakes_.time_passed(out);
     tenants_.reload_rules(out);
     while (const auto connection = tenants_.next_woken()) scheduler_.wake(*connection);
     keep_paused_alive(out);

@@ -5,7 +5,7 @@
 //
 //   admit     Admission      Client::held      when the frame may go on: lease, room, credit, rate
 //   execute   RequestOrder   Client::pending   in which order requests are submitted and answered. Before it,
-//                                              Handshakes takes the first frame, and Dispatcher checks the others
+//                                              Handshakes gets the first frame, and execute() checks the others
 //   reply     Replies        Client::unsent    replies, watch events, and the end of the connection
 //
 // Owner     A session is owned by one connection at most (connection_table.hpp), and only that one is answered.
@@ -24,9 +24,7 @@
 #include "core/clients/client_state.hpp"
 #include "core/clients/client_watches.hpp"
 #include "core/clients/connection_table.hpp"
-#include "core/clients/dispatcher.hpp"
 #include "core/clients/event_history.hpp"
-#include "core/clients/failover.hpp"
 #include "core/clients/handshakes.hpp"
 #include "core/clients/lookups.hpp"
 #include "core/clients/password_rotation.hpp"
@@ -42,6 +40,7 @@
 #include "core/inputs.hpp"
 #include "core/inspect/loads.hpp"
 #include "core/outputs.hpp"
+#include "core/request.hpp"
 #include "wire/error_codes.hpp"
 #include "znode/watches.hpp"
 
@@ -89,15 +88,15 @@ public:
     // --- roles, and time ---
     /// Before the first client: which session ids are free.
     void begin_session_ids() { handshakes_.begin_session_ids(); }
-    void leader_lost() { failover_.leader_lost(); }
-    void leader_found(AttachmentsSeen seen, Outputs& out) { failover_.leader_found(seen, out); }
+    void leader_lost() { handshakes_.leader_lost(); }
+    void leader_found(AttachmentsSeen seen, Outputs& out) { handshakes_.leader_found(seen, out); }
     /// A leader's snapshot has replaced the state, so transactions were skipped.
     void state_replaced(Outputs& out);
-    void tree_evicted(Outputs& out) { failover_.time_passed(out); }
+    void tree_evicted(Outputs& out) { handshakes_.time_passed(out); }
     void time_passed(Outputs& out);
     /// Continues what an input has made possible, in two steps: the leader's answers, then frames that were held.
     void handle_revalidations(Outputs& out) { handshakes_.handle_revalidations(out); }
-    void resume_held(Outputs& out) { failover_.resume_waiting(out); }
+    void resume_held(Outputs& out) { handshakes_.resume_waiting(out); }
     /// Answers reads behind syncs that have passed.
     void release_syncs(Outputs& out) { order_.release_syncs(out); }
 
@@ -133,7 +132,17 @@ public:
     void check_invariants() const;
 
 private:
+    /// Checks an admitted frame, keeps its session alive, and passes it to Handshakes, Authentication or RequestOrder.
     void execute(Client& client, std::string_view frame, Instant since, Outputs& out);
+    /// The frame is a ping that needs no admission. Its reply names a zxid from before the client's queued events.
+    [[nodiscard]] bool may_overtake(Client& client, std::string_view frame, Outputs& out) const;
+    void handle_login(Client& client, const Request& request, Outputs& out);
+    /// A write that this server cannot accept, for example with a full disk, is refused in the session's order.
+    void handle_write(Client& client, const Request& request, Outputs& out);
+    void handle_write_read_only(Client& client, const Request& request, Outputs& out);
+    /// Answers ahead of all queued requests, and closes the connection.
+    void answer_last(Client& client, const Request& request, Zxid zxid, wire::ErrorCode error, Outputs& out);
+
     /// True: it wants another turn.
     [[nodiscard]] bool serve_client(Client& client, Outputs& out);
     void wake_if_waiting(Client& client);
@@ -162,8 +171,6 @@ private:
     Authentication authentication_;
     RequestOrder order_;
     Handshakes handshakes_;
-    Dispatcher dispatcher_;
-    Failover failover_;
     Admission admission_;
     TimeSharing sharing_;
 

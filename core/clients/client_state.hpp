@@ -63,12 +63,12 @@ struct PendingRequest {
     } what = For::kTurn;
     /// kWrite, kBarrier: the leader that was asked is lost, so the next leader has to be asked again.
     bool lost = false;
-    std::uint8_t suspected = 0;  // kWrite: see LostWrites
+    std::uint8_t suspected = 0;  // kWrite: see RequestOrder::drop_suspect()
     Xid xid = 0;
     wire::OpCode op = wire::OpCode::kNotification;
     wire::ErrorCode error = wire::ErrorCode::kOk;
     std::uint32_t bytes = 0;  // kWrite: of its frame. Else: its ReadSize
-    std::uint64_t group = 0;  // kBarrier: see Syncs. kWrite: see LostWrites
+    std::uint64_t group = 0;  // kBarrier: see Syncs. kWrite: the number of its last submission
     Instant since{};
     std::string frame{};  // empty for a write on a standalone server, unless the audit log needs it
 };
@@ -100,7 +100,6 @@ public:
 
 private:
     friend class RequestOrder;
-    friend class LostWrites;  // a part of it
 
     void push(PendingRequest&& waiting) {
         frame_bytes_ += waiting.frame.size();

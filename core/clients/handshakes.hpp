@@ -12,9 +12,25 @@
 // Owner     Before the leader is asked about a reconnect, the session's former owner on this server is closed. A wrong
 //           password closes only the connection that gave it. Resuming takes a session from nobody.
 // Ids       A new session has an id that is neither open nor being opened.
+//
+// Without a leader nothing is answered but what turns out to have been committed. Connections stay, and what clients
+// send is kept in order. Once this server serves again:
+//   1. It closes the connections whose sessions may have been attached elsewhere meanwhile (hazard Z-66). Where the
+//      history has a record of that, it has done so while applying it. If records may be missing, because a leader
+//      since wrote none or a snapshot has skipped them, it closes all.
+//   2. It asks the leader about every other session that is connected here (or itself, if it leads). The question takes
+//      a session from nobody. For a dormant session it waits until the client is heard again.
+//   3. For each session that is still open and ours it submits the writes again, in order, that it had submitted and
+//      not seen applied. Such a write is in no history and never will be: this server has the new leader's whole
+//      history; what reached the same leader over an earlier link was committed before it answered (2); and it takes
+//      nothing more from that link (hazard Z-44). RequestOrder bounds how often.
+//   4. Then it handles the frames that were kept.
+// Frames are also kept while a leader is there but does not confirm this server. availability.hpp says when that is, and when
+// connections are closed. In read-only mode, clients that accept it may connect again to read after Options::hold_max.
 #pragma once
 
 #include "base/ids.hpp"
+#include "base/time.hpp"
 #include "core/clients/availability.hpp"
 #include "core/clients/client_state.hpp"
 #include "core/clients/connection_table.hpp"
@@ -53,9 +69,20 @@ public:
         if (client.phase == Client::Phase::kOpen && needs_confirmation(client)) ask_leader(client, out);
         client.heard = core_.now.monotonic;
     }
-    /// This member serves again.
-    void resume(Client& client, Outputs& out);
     void handle_revalidations(Outputs& out);
+
+    // --- failover ---
+
+    /// The member has just stopped serving. Afterwards no client is in the phase kOpen.
+    void leader_lost();
+    /// The member has just begun to serve. Ends read-only mode, and does steps 1 and 2.
+    void leader_found(AttachmentsSeen seen, Outputs& out);
+    /// A leader's snapshot has replaced the state, so transactions were skipped.
+    void state_replaced(Outputs& out);
+    /// Closes the clients that have waited enough, or begins read-only mode.
+    void time_passed(Outputs& out);
+    /// Lets the clients go on that have waited for the leader, if they may now.
+    void resume_waiting(Outputs& out);
 
 private:
     /// The leader may be about to expire a session that was silent for so long, before our next report reaches it.
@@ -78,6 +105,13 @@ private:
     void refuse(Client& client, Outputs& out);
     [[nodiscard]] SessionId new_session();
 
+    /// This member serves again.
+    void resume(Client& client, Outputs& out);
+    void drop_unproven(bool connecting_too, Outputs& out);
+    void close_expired_waiters(Outputs& out);
+    void begin_read_only(Outputs& out);
+    void end_read_only(Outputs& out);
+
     CoreContext core_;
     Member& member_;
     ConnectionTable& connections_;
@@ -87,6 +121,7 @@ private:
     RequestOrder& order_;
     Replies& replies_;
     session::IdSource session_ids_;
+    Instant next_expiry_check_{};  // of close_expired_waiters()
 };
 
 }  // namespace zabd::core

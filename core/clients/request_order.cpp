@@ -146,7 +146,7 @@ void RequestOrder::add_write(Client& client, const Request& request, Outputs& ou
     core_.pipeline.meter().write_admitted(request.since);
     waiting.bytes = static_cast<std::uint32_t>(request.frame.size());
     if (!core_.pipeline.alone() || core_.options.audit) waiting.frame = request.frame;
-    lost_writes_.sent(waiting);
+    waiting.group = ++writes_sent_;
     push(client, std::move(waiting));
     submit(client, request.header, request.body, out);
 }
@@ -169,7 +169,7 @@ void RequestOrder::add_create_session(Client& client, Outputs& out) {
     ZABD_ASSERT(connections_.connection_of(client.session) == client.id);
     PendingRequest waiting{
         .what = PendingRequest::For::kWrite, .op = OpCode::kCreateSession, .since = core_.now.monotonic};
-    lost_writes_.sent(waiting);
+    waiting.group = ++writes_sent_;
     push(client, std::move(waiting));
     submit_create_session(client, out);
 }
@@ -294,7 +294,7 @@ void RequestOrder::answer_turn(Client& client, Outputs& out) {
 // --- the leader is lost ----------------------------------------------------------------------------------------------
 
 void RequestOrder::leader_lost() {
-    lost_writes_.leader_lost(core_.zab().zxid_proposed().counter() >= core_.options.counter_max);
+    suspects_ = core_.zab().zxid_proposed().counter() < core_.options.counter_max;  // else it was a planned rollover
     for (auto& [id, client] : connections_.all()) {
         using enum PendingRequest::For;
         for (auto& waiting : client.pending.queue_)
@@ -302,8 +302,28 @@ void RequestOrder::leader_lost() {
     }
 }
 
+/// A leader handles a link's requests in order. So of those that it has not executed, only the first can have broken
+/// the link. O(pending requests) for the first call after a loss, else O(1).
+Client* RequestOrder::find_suspect() {
+    if (!std::exchange(suspects_, false)) return nullptr;
+    Client* owner = nullptr;
+    PendingRequest* first = nullptr;
+    for (auto& [id, client] : connections_.all()) {
+        if (client.phase == Client::Phase::kClosing) continue;
+        for (auto& waiting : client.pending.queue_) {
+            if (!waiting.lost || waiting.what != PendingRequest::For::kWrite || waiting.group <= writes_examined_)
+                continue;
+            if (first && first->group < waiting.group) continue;
+            owner = &client;
+            first = &waiting;
+        }
+    }
+    writes_examined_ = writes_sent_;
+    return first && ++first->suspected >= core_.options.sends_max ? owner : nullptr;
+}
+
 void RequestOrder::drop_suspect(Outputs& out) {
-    auto* suspect = lost_writes_.find_suspect(connections_.all());
+    auto* suspect = find_suspect();
     if (!suspect) return;
     out.items.emplace_back(Event{Event::Kind::kWarning, suspect->session, core_.zxid_applied(),
                                  "closing the connection of session=" + hex(suspect->session) + " from " +
@@ -326,7 +346,7 @@ bool RequestOrder::submit_lost(Client& client, Outputs& out) {
             continue;
         }
         ZABD_ASSERT(waiting.what == PendingRequest::For::kWrite);
-        lost_writes_.sent(waiting);
+        waiting.group = ++writes_sent_;
         if (waiting.op == OpCode::kCreateSession) {
             submit_create_session(client, out);
             continue;

@@ -19,7 +19,6 @@
 #include "core/clients/availability.hpp"
 #include "core/clients/client_state.hpp"
 #include "core/clients/connection_table.hpp"
-#include "core/clients/lost_writes.hpp"
 #include "core/clients/reads.hpp"
 #include "core/clients/replies.hpp"
 #include "core/clients/scheduler.hpp"
@@ -31,6 +30,7 @@
 #include "wire/error_codes.hpp"
 #include "wire/txns.hpp"
 
+#include <cstdint>
 #include <string_view>
 
 namespace zabd::core {
@@ -48,8 +48,7 @@ public:
           reader_(reader),
           replies_(replies),
           scheduler_(scheduler),
-          audit_(core),
-          lost_writes_(core.options.sends_max) {}
+          audit_(core) {}
 
     // --- a client's next request ---
     void add_read(Client& client, const Request& request, Outputs& out);
@@ -76,8 +75,8 @@ public:
 
     // --- the leader ---
     void leader_lost();
-    /// Closes the client whose write may have caused the loss too often (lost_writes.hpp). Call it when all is applied
-    /// that the lost leader has committed.
+    /// A write may be the very cause of the loss. If it was the suspect Options::sends_max times, it is not retried, and
+    /// this closes its connection. Call it when everything that the lost leader has committed is applied.
     void drop_suspect(Outputs& out);
 
     /// The connection has ended.
@@ -99,6 +98,8 @@ private:
     void submit_create_session(const Client& client, Outputs& out);
     /// False: the rest has to wait.
     [[nodiscard]] bool submit_lost(Client& client, Outputs& out);
+    /// The client that drop_suspect() closes, or nullptr.
+    [[nodiscard]] Client* find_suspect();
     /// For the front. False: the client is woken when there is room.
     [[nodiscard]] bool answer_fits(const Client& client);
     void answer_turn(Client& client, Outputs& out);
@@ -112,7 +113,9 @@ private:
     Replies& replies_;
     Scheduler& scheduler_;
     Audit audit_;
-    LostWrites lost_writes_;
+    std::uint64_t writes_sent_ = 0;      // numbers the submissions, retries included
+    std::uint64_t writes_examined_ = 0;  // writes_sent_ at the last search for a suspect
+    bool suspects_ = false;              // the leader was lost since then, perhaps because of a write
     std::size_t pending_ = 0;
     std::size_t pending_bytes_ = 0;
 };

@@ -35,7 +35,7 @@
 
 namespace zabd::core {
 
-/// For so long after its last confirmation a member answers every client (lease.hpp).
+/// For so long after its last confirmation a member answers every client (availability.hpp).
 inline constexpr Millis kLeaseMin{1000};
 
 class Member {

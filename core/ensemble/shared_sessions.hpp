@@ -2,7 +2,7 @@
 //
 // Leader    it alone expires sessions. It hears of them from its own clients and in its learners' reports. When
 //           it begins to lead, every session gets its full timeout (hazard Z-64). So do the sessions of a learner that is
-//           gone or has not reported for a tick: it may have answered their clients without telling us (lease.hpp).
+//           gone or has not reported for a tick: it may have answered their clients without telling us (availability.hpp).
 //           That happens once for each sign of life, so a learner that comes and goes keeps no session alive.
 // Learner   asks the leader before a client may take up a session again (hazard Z-65).
 // Clock     sessions age by the session clock, which runs only while their clients could be heard.
