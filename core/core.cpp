@@ -44,7 +44,10 @@ Lap Core::step(const Input& input, Outputs& out) {
     } else {
         std::visit([&](const auto& event) { impl_->on(event, out); }, input);
     }
-    if (follows_up && !work.interrupted()) impl_->run_follow_ups(out);
+    if (follows_up && !work.interrupted()) {
+        impl_->run_follow_ups(out);
+        impl_->assert_step_complete();
+    }
     return work.interrupted() ? Lap::kInterrupted : work.lap_is_over() ? Lap::kOver : Lap::kRunning;
 }
 
@@ -287,6 +290,17 @@ void Core::Impl::applied(const Applied& applied, Outputs& out) {
         clients_.disconnect(header.session, out);
     }
     if (pipeline_.alone()) clients_.release_syncs(out);  // a write behind a sync may be the next to be applied
+}
+
+void Core::Impl::assert_step_complete() {
+    ZABD_ASSERT(!pipeline_.has_pending_outputs());
+    ZABD_ASSERT(pipeline_.is_consistent() || pipeline_.is_behind());
+    ZABD_ASSERT(!clients_.read_only().active() || !member_.serving());
+    ZABD_ASSERT(!clients_.has_unreleased());
+    ZABD_ASSERT(shares_left_ == 0);
+    const std::pair position(pipeline_.replacements(), pipeline_.zxid_applied());
+    ZABD_ASSERT(position >= last_position_);
+    last_position_ = position;
 }
 
 void Core::Impl::run_follow_ups(Outputs& out) {

@@ -21,6 +21,7 @@
 #include "core/pipeline.hpp"
 #include "core/reaper.hpp"
 
+#include <cstdint>
 #include <set>
 #include <utility>
 
@@ -69,6 +70,8 @@ struct Core::Impl {
 
     /// Does the follow-up work that the last input has made possible, whichever input it was.
     void run_follow_ups(Outputs& out);
+    /// The invariants of core.hpp, in O(1). An ordinary request has no follow-up work, and skips this too.
+    void assert_step_complete();
     [[nodiscard]] bool has_work() const;
 
     void execute(zab::Output&& output, Outputs& out);
@@ -97,7 +100,8 @@ struct Core::Impl {
     int shares_left_ = 0;   // of the RunDeferredWork in progress
     bool started_ = false;  // the first TimeIs has come: recovery is over
     Instant started_at_;
-    std::set<SessionId> expired_here_;  // sessions whose end this leader has proposed
+    std::pair<std::uint64_t, Zxid> last_position_;  // snapshots installed and zxid applied, as last asserted
+    std::set<SessionId> expired_here_;              // sessions whose end this leader has proposed
 };
 
 }  // namespace zabd::core

@@ -121,6 +121,7 @@ public:
     /// Gives zab an input and carries out its outputs before it returns. A call from within a callback only queues
     /// them: the outer call carries them out.
     void step_zab(const zab::Input& input, Outputs& out);
+    [[nodiscard]] bool has_pending_outputs() const { return executing_ || !zab_outputs_.empty(); }
     [[nodiscard]] const zab::Participant& zab() const { return zab_; }
     [[nodiscard]] bool alone() const { return alone_; }
 

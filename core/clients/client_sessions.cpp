@@ -409,13 +409,17 @@ Unfinished ClientSessions::unfinished() const {
 
 void ClientSessions::check_invariants() const {
     std::size_t queued = 0;
+    std::size_t pending_bytes = 0;
     for (const auto& [id, client] : connections_.all()) {
         queued += client.queued();
+        pending_bytes += client.pending.frame_bytes();
+        ZABD_ASSERT(client.held.paused() == admission_.paused().contains(id));
         client.pending.check_invariants();
         ZABD_ASSERT(client.phase != Client::Phase::kClosing || client.queued() == 0);
         ZABD_ASSERT(!client.unsent.has_events() || client.turn.scheduled() || client.unsent.awaits_socket());
         ZABD_ASSERT(client.phase != Client::Phase::kOpening || client.pending.size() == 1);
     }
+    ZABD_ASSERT(pending_bytes == order_.pending_bytes());
     ZABD_ASSERT(queued == outstanding());
     ZABD_ASSERT(!availability_.read_only().active() || !member_.serving());
     connections_.check_invariants();

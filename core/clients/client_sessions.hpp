@@ -114,6 +114,7 @@ public:
     void detect_key_rotation(Outputs& out);
     /// After each input, last: frees what the stages keep for connections that were closed.
     void release_closed(Outputs& out);
+    [[nodiscard]] bool has_unreleased() const { return replies_.has_closed(); }
 
     // --- for who looks in ---
     [[nodiscard]] const ConnectionTable& connections() const { return connections_; }
