@@ -41,7 +41,8 @@ void DynamicConfigWriter::write_pending() {
         return;
     }
     if (!std::exchange(logged_full_, true))
-        spdlog::warn("no file shows the new members: {}; trying again each second", written.error().where);
+        spdlog::warn("cannot write the dynamic configuration file: {}; trying again each second",
+                     written.error().where);
     retry_.expires_after(std::chrono::seconds{1});
     retry_.async_wait([this](const boost::system::error_code& error) {
         if (!error) write_pending();
@@ -54,7 +55,8 @@ Result<void> DynamicConfigWriter::write_now(const Config& config, const Ensemble
     const auto instead = write_dynamic_file(config.data_dir / config.file.filename(), lines);
     if (!instead && instead.error().code == ErrorKind::kNoSpace) return std::unexpected(instead.error());
     if (!instead) {
-        spdlog::warn("no file shows the new members: {}; {}", written.error().where, instead.error().where);
+        spdlog::warn("cannot write the dynamic configuration file: {}; {}", written.error().where,
+                     instead.error().where);
     } else if (!std::exchange(logged_read_only_, true)) {
         spdlog::info("{}. The members are in {} instead", written.error().where, instead->string());
     }

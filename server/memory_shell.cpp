@@ -60,8 +60,9 @@ void MemoryShell::measure_if_due(net::ClientServer& clients) {
                            .write_total = account_.buffer_bytes_max(clients.queued_bytes_total())});
     if (left.free_bytes != 0) return;
     log_.warn(LogTopic::kOverMemory, "", [&] {
-        return fmt::format("the process takes {} MiB of memory, and its limit is {} (from {}). The system may end it",
-                           account_.usage().held_bytes >> 20, budget_.limit.bytes >> 20, budget_.limit.source);
+        return fmt::format(
+            "the process takes {} MiB of memory, and its limit is {} (from {}). The OOM killer may end it",
+            account_.usage().held_bytes >> 20, budget_.limit.bytes >> 20, budget_.limit.source);
     });
 }
 

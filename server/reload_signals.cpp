@@ -41,7 +41,7 @@ void ReloadSignals::restart() {
         return service_manager_.ready();
     }
     child_ = *child;
-    spdlog::info("began process={} to take this server's place", child_);
+    spdlog::info("began process={} for a hot restart", child_);
     kill_child_after(timeout_);
 }
 

@@ -327,7 +327,7 @@ void Runtime::Impl::warn_of_own_name() {
         if (name_warnings_.insert(warning).second) spdlog::warn("{}", warning);
     for (const auto& obstacle : {clients_.server().listen_error(), peers_ ? peers_->obstacle() : std::string()}) {
         if (obstacle.empty()) continue;
-        warnings_.warn(LogTopic::kOwnName, "", [&] { return obstacle + ". This member joins when that has changed"; });
+        warnings_.warn(LogTopic::kOwnName, "", [&] { return obstacle + ". This member joins once that is resolved"; });
     }
 }
 
@@ -348,7 +348,7 @@ void Runtime::Impl::start_ticking() {
                           storage_.watch().finding());
         storage_.set_spare_memory(memory_.spare_bytes());
         if (core_->inspect().residence() == core::Residence::kAbandoned && reopen({}))
-            spdlog::warn("the snapshot broke off, so this member loads its own tree from disk again");
+            spdlog::warn("the snapshot transfer was interrupted, so this member loads its own tree from disk again");
         storage_.on_tick();
         warn_of_own_name();
         move_client_ports();
@@ -504,9 +504,8 @@ ServerStats Runtime::Impl::stats() const {
 // --- hot restart -----------------------------------------------------------------------------------------------------
 
 std::string Runtime::Impl::hot_restart_objection() const {
-    if (found_corruption() && votes_alone(config_))
-        return "its files are corrupt. Stop it, so that it writes them anew";
-    return client_ports_.must_move() ? "it does not listen where its line says" : "";
+    if (found_corruption() && votes_alone(config_)) return "its files are corrupt. Stop it, so that it rewrites them";
+    return client_ports_.must_move() ? "it does not listen on the client ports of its server line" : "";
 }
 
 void Runtime::Impl::listen_for_successors() {

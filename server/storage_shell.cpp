@@ -325,7 +325,7 @@ void StorageShell::warn_of_log_or_checkpoint_space() const {
     const auto room = progress_.log().free_bytes;
     if (room != storage::kUnlimitedSpace) {
         return spdlog::error(
-            "disk full directory={} room_bytes={}: free some space. Writes are refused when the log has no room left",
+            "disk full directory={} room_bytes={}: free some space. Writes are refused when the log's space is used up",
             config_.log_dir.string(), room);
     }
     spdlog::error("disk full directory={}: free some space. Writes are refused when too much waits for the checkpoint",
@@ -352,10 +352,10 @@ void StorageShell::on_tick() {
 void StorageShell::warn_of_fast_syncs() const {
     const auto directory = storage_.directory->log_directory(storage_.hard_state_found.generation);
     const auto took = storage::probe_sync(storage::real_file_system(), directory);
-    if (!took) return spdlog::warn("cannot measure how long a sync of the log's disk takes: {}", took.error().where);
+    if (!took) return spdlog::warn("cannot measure how long an fsync of the log's disk takes: {}", took.error().where);
     if (*took >= storage::kSyncPlausibleMin) return;
     spdlog::warn(
-        "a sync took {} us: too fast for a disk that survives a power cut. Acknowledged writes may be lost in one. "
+        "an fsync took {} us: too fast for a disk that survives a power cut. Acknowledged writes may be lost in one. "
         "Check the disk of directory={}",
         took->count(), directory.string());
 }

@@ -64,7 +64,7 @@ struct RestoreCommand {
         add_history_option(app, "--history", options.history, "The history to restore, if the archive has several");
         app.add_option("--epoch", options.epoch,
                        "Epoch of the new history, as the first member's restore has printed it");
-        add_history_option(app, "--id", options.id, "Id of the new history, likewise");
+        add_history_option(app, "--id", options.id, "ID of the new history, as that restore has printed it");
     }
 
     [[nodiscard]] int run() {
@@ -97,7 +97,7 @@ struct RecoverCommand {
     [[nodiscard]] int run() const {
         auto candidates = RecoveryCandidates::find(members, to);
         if (!candidates) return fail(candidates.error(), kExitNoData);
-        std::cout << candidates->plan() << (confirmed ? "" : "Type yes to go on: ") << std::flush;
+        std::cout << candidates->plan() << (confirmed ? "" : "Type yes to continue: ") << std::flush;
         if (std::string answer; !confirmed && (!std::getline(std::cin, answer) || trimmed(answer, " \r") != "yes"))
             return std::cout << "nothing was changed\n", kExitUnexpected;
         const auto report = candidates->recover();
@@ -118,12 +118,12 @@ void declare_subcommand(CLI::App* app, std::function<int()>& chosen) {
 
 void declare_backup_commands(CLI::App& app, std::function<int()>& chosen) {
     declare_subcommand<VerifyCommand>(
-        app.add_subcommand("verify", "Read all of a backup or an archive, and say what is in it"), chosen);
+        app.add_subcommand("verify", "Check a backup or an archive for corruption, and list its contents"), chosen);
     declare_subcommand<RestoreCommand>(
-        app.add_subcommand("restore", "Make data directories from a backup, or from any moment of an archive"), chosen);
+        app.add_subcommand("restore", "Restore a backup, or do a point-in-time recovery from an archive"), chosen);
     declare_subcommand<RecoverCommand>(
-        app.add_subcommand(
-            "recover", "Begin anew with the best data that are left after corruption, or after a majority was lost"),
+        app.add_subcommand("recover",
+                           "Disaster recovery after corruption or quorum loss: continue with the best remaining data"),
         chosen);
 }
 

@@ -46,7 +46,8 @@ void declare(CLI::App& app, Arguments& arguments) {
     app.add_option("-p,--port", arguments.overrides.client_port, "Port for clients (0: choose a free port)");
     app.add_option("-a,--address", arguments.overrides.client_address,
                    "Address for clients (0.0.0.0, :: or '': all IPv4 and IPv6 addresses)");
-    app.add_option("-d,--data-dir", arguments.overrides.data_dir, "Directory for zabd's data: checkpoint and log");
+    app.add_option("-d,--data-dir", arguments.overrides.data_dir,
+                   "Directory for zabd's data: checkpoint and transaction log");
     app.add_option("-l,--log-level", arguments.log_level, "Lowest level of messages to log to standard error")
         ->check(CLI::IsMember({"debug", "info", "warn", "error", "off"}))
         ->capture_default_str();
@@ -55,8 +56,9 @@ void declare(CLI::App& app, Arguments& arguments) {
     app.add_flag(
         "--status", arguments.status,
         "Print the role of the server that runs with this data directory, and exit. Fails if it does not serve");
-    app.add_flag("--take-over", arguments.take_over,
-                 "Take the place of the server that runs with this data directory. Clients without TLS stay connected");
+    app.add_flag(
+        "--take-over", arguments.take_over,
+        "Hot restart: replace the server that runs with this data directory. Clients without TLS stay connected");
     app.add_flag("--run-scripts", arguments.run_scripts,
                  "Let bash run java.env and the other scripts beside zoo.cfg, to get ZooKeeper's flags. In /etc/zabd "
                  "it always does");
@@ -201,7 +203,7 @@ std::vector<std::string> loopback_notes(const server::Config& config, std::uint1
         notes.push_back(fmt::format("{} on {} accept connections from this machine only. To change this, set {}", what,
                                     host_port_text(address, port), key));
     };
-    add("admin page and API", config.admin.address, admin_port, "admin.serverAddress");
+    add("admin UI and API", config.admin.address, admin_port, "admin.serverAddress");
     add("metrics", config.metrics.address, metrics_port, "metricsProvider.httpHost");
     return notes;
 }

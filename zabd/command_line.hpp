@@ -20,7 +20,7 @@ namespace zabd::program {
 inline constexpr int kExitNormal = 0;
 inline constexpr int kExitUnexpected = 1;  // cannot listen, or any error without a code of its own
 inline constexpr int kExitBadConfig = 2;
-inline constexpr int kExitNoData = 3;  // the data directory cannot be used: no access, damaged, or in use
+inline constexpr int kExitNoData = 3;  // the data directory cannot be used: no access, corrupt, or in use
 
 struct Command {
     server::Config config;

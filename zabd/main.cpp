@@ -64,7 +64,7 @@ int print_report(const auto& report) {
     return fail(report.error(), kExitNoData);
 }
 
-/// Also accepts a quarantine, a read-only disk, and damage that has lost nothing.
+/// Also accepts a quarantine, a read-only disk, and corruption that has lost nothing.
 Result<server::ExportReport> export_with_salvage(const server::ExportOptions& options) {
     auto report = server::export_zookeeper(options);
     if (report || report.error().code == ErrorKind::kInUse || report.error().code == ErrorKind::kNoSpace) return report;

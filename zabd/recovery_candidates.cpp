@@ -91,7 +91,7 @@ Result<void> RecoveryCandidates::add(const storage::DataPlace& place) {
     if (*migration == server::Migration::kDue)
         return failure(ErrorKind::kBadConfig,
                        place.root.string() +
-                           ": has data of ZooKeeper. Start zabd on it, which takes them over, stop it, and try again");
+                           ": has data of ZooKeeper. Start zabd on it, which migrates them, stop it, and try again");
 
     auto stored = server::read_stored_state(place);
     if (!stored && stored.error().code != ErrorKind::kCorrupt) return std::unexpected(stored.error());
@@ -125,7 +125,7 @@ Result<bool> RecoveryCandidates::consider(const storage::DataPlace& place, serve
     epoch_highest_ = std::max({epoch_highest_, hard.accepted_epoch, zxid.epoch()});
     if (!stored.has_history() || zxid == Zxid{}) {
         const bool corrupt = (hard.has_history || !stored.hard_state) && !stored.losses.empty();
-        return note(place, corrupt ? "corrupt: " + stored.losses.front() : "has no whole history"), false;
+        return note(place, corrupt ? "corrupt: " + stored.losses.front() : "has no intact history"), false;
     }
     candidates_.push_back({.hard_state = hard,
                            .last = zxid,

@@ -1,11 +1,11 @@
-// `zabd recover`: begins a new timeline (backup/new_history.hpp) with the best of the data that are left.
+// `zabd recover`: begins a new history (backup/new_history.hpp) with the best of the data that are left.
 //
 // Best      zab/repair.hpp chooses. A directory without a history is represented by its newest quarantine.
 // Targets   are the given directories that can be written, and whose `format` and `hard-state` are intact.
 // Effects   find() reads. recover() replaces the data of each target in one step, and keeps the former ones in its
-//           quarantine. After a crash in between, run it again: the new timeline is then the best.
+//           quarantine. After a crash in between, run it again: the new history is then the best.
 // Errors    ErrorKind::kInUse if a server runs; ErrorKind::kBadConfig if no directory has a history, or if their
-//           histories conflict; ErrorKind::kCorrupt if a damaged directory needs a new one; those of the disk.
+//           histories conflict; ErrorKind::kCorrupt if a corrupt directory needs a new one; those of the disk.
 #pragma once
 
 #include "server/maintenance/stored_state.hpp"
@@ -18,7 +18,7 @@ namespace zabd::program {
 
 class RecoveryCandidates {
 public:
-    /// `members`: the zoo.cfg, the dataDir or a quarantine of each. Some may be missing or damaged. `more_targets`:
+    /// `members`: the zoo.cfg, the dataDir or a quarantine of each. Some may be missing or corrupt. `more_targets`:
     /// empty directories, each as a zoo.cfg or a dataDir.
     static Result<RecoveryCandidates> find(const std::vector<std::string>& members,
                                            const std::vector<std::string>& more_targets);
@@ -37,7 +37,7 @@ private:
 
     std::vector<std::filesystem::path> seen_;
     std::vector<storage::DataPlace> targets_;
-    std::optional<Error> irreplaceable_;  // the damage of a directory that would otherwise be a target
+    std::optional<Error> irreplaceable_;  // the corruption of a directory that would otherwise be a target
     std::string findings_;
     std::vector<zab::RecoverySource> candidates_;
     std::vector<std::filesystem::path> places_;  // of the candidates

@@ -37,7 +37,7 @@ Result<void> migrate_zookeeper_data(const server::Config& config, const server::
     if (!migration) return std::unexpected(migration.error());
     if (*migration == server::Migration::kEmptied) {
         spdlog::warn(
-            "this member starts empty: ZooKeeper's files were taken over before, and are old. To take them over again, "
+            "this member starts empty: ZooKeeper's files were migrated before, and are stale. To migrate them again, "
             "remove zabd/ and {}",
             storage::kMigrationMarkerFile);
     }
@@ -53,7 +53,7 @@ Result<void> migrate_zookeeper_data(const server::Config& config, const server::
     const auto& report = **migrated;
     for (const auto& note : report.notes) spdlog::warn("{}", note);
     spdlog::info(
-        "took over the data of ZooKeeper: zxid={} nodes={} sessions={}. Its files in version-2 stay as they are",
+        "migrated the data of ZooKeeper: zxid={} nodes={} sessions={}. Its files in version-2 stay as they are",
         hex(report.zxid), report.nodes, report.sessions);
     spdlog::info("to go back, stop zabd and start ZooKeeper. {}",
                  options.member ? "Its leader sends it what was written since"
@@ -112,7 +112,7 @@ int ServerProcess::run_until_exit() {
     if (const auto end = check_config()) return *end;
     if (const auto end = options_.take_over ? take_over() : End()) return *end;
     server::DiskFullRetry retry(config_, options_.service_manager);
-    const auto migrated = retry.run("take over the data of ZooKeeper",
+    const auto migrated = retry.run("migrate the data of ZooKeeper",
                                     [&] { return migrate_zookeeper_data(config_, options_.service_manager); });
     if (retry.stopped()) return kExitNormal;
     if (!migrated) return fail(migrated.error(), kExitNoData);
@@ -208,11 +208,11 @@ ServerProcess::End ServerProcess::run(server::Runtime& runtime, admin::Admin& ad
 /// The end of the process would lose the state. So only a refusal or a signal ends the attempts.
 Result<void> ServerProcess::save_only_copy(server::Runtime& runtime, server::DiskFullRetry& retry) {
     for (std::string logged;;) {
-        auto saved = retry.run("write the only whole copy of its data", [&] { return runtime.save_only_copy(); });
+        auto saved = retry.run("write the only intact copy of its data", [&] { return runtime.save_only_copy(); });
         if (saved || saved.error().code == ErrorKind::kCorrupt || runtime.is_stopped()) return saved;
         if (std::exchange(logged, saved.error().where) != saved.error().where)
             spdlog::error(
-                "cannot save the state, which is only in memory: {}. Put that right, and do not stop this server",
+                "cannot save the state, which is only in memory: {}. Fix the cause, and do not stop this server",
                 logged);
         if (signals_.await_stop(std::chrono::seconds(1))) return saved;
     }
@@ -231,7 +231,7 @@ ServerProcess::End ServerProcess::hand_over(server::hot_restart::OutgoingHandove
     auto& [successor, handover, free_memory] = outgoing;
     if (stops_()) return successor.refuse("it was told to stop"), kExitNormal;
     const server::ServiceManager::TimeoutExtension extension(options_.service_manager);
-    options_.service_manager.status("another process takes over");
+    options_.service_manager.status("hot restart in progress");
     if (const auto replaced = successor.hand_over(handover, config_.hot_restart_timeout, stops_); !replaced) {
         if (stops_()) return spdlog::info("{}", replaced.error().where), kExitNormal;
         spdlog::error("this process goes on: {}", replaced.error().where);
@@ -242,7 +242,7 @@ ServerProcess::End ServerProcess::hand_over(server::hot_restart::OutgoingHandove
     }
     handover = {};  // else a client that the successor disconnects would not notice
     options_.service_manager.set_main_process(successor.process());
-    spdlog::info("another process has taken this server's place");
+    spdlog::info("hot restart complete: the new process serves the clients");
     if (stops_()) successor.stop();
     if (free_memory) free_memory();
     return kExitNormal;

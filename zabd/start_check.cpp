@@ -67,7 +67,7 @@ Result<void> check_data(const server::Config& config, std::vector<std::string>& 
     const auto migration = server::check_migration({config.data_dir, config.log_dir, !server::votes_alone(config)});
     if (migration == server::Migration::kDue) {
         obstacles.push_back(config.data_dir.string() +
-                            ": holds files of Apache ZooKeeper (version-2), whose data zabd takes over");
+                            ": holds files of Apache ZooKeeper (version-2), whose data zabd migrates in place");
         return {};
     }
     auto usable =

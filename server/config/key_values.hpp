@@ -60,8 +60,6 @@ KeyOutcome with_number(std::string_view value, const Range& range, const Set& se
     return accepted();
 }
 
-/// nullopt: not a number from 0 to 65535.
-
 /// The address to bind to for `host`. Returns an empty string, which means all addresses, for 0.0.0.0 and ::, because
 /// Java accepts IPv4 and IPv6 with both.
 [[nodiscard]] std::string listening_address(std::string host);

@@ -62,7 +62,7 @@ KeyOutcome set_words(ConfigDraft& draft, std::string_view value) {
         if (word != "*" && !std::ranges::binary_search(kFourLetterWords, word)) unknown += " '" + printable(word) + "'";
         draft.config.words.insert(std::move(word));
     }
-    return unknown.empty() ? accepted() : warning("has words that do not exist:" + unknown);
+    return unknown.empty() ? accepted() : warning("has four-letter words that do not exist:" + unknown);
 }
 
 KeyOutcome set_read_only_mode(ConfigDraft& draft, std::string_view value) {
@@ -134,8 +134,7 @@ KeyOutcome set_segment_bytes(ConfigDraft& draft, std::string_view value) {
 }
 
 KeyOutcome check_force_sync(ConfigDraft&, std::string_view value) {
-    return boolean(value) == true ? accepted()
-                                  : warning("has no effect: zabd always syncs a write to disk before it answers");
+    return boolean(value) == true ? accepted() : warning("has no effect: zabd always fsyncs a write before it answers");
 }
 
 // --- sessions and requests -------------------------------------------------------------------------------------------

@@ -138,7 +138,7 @@ Result<void> complete_sasl(const std::string& name, ConfigDraft& draft) {
     if (!jaas) {
         return failure(
             ErrorKind::kBadConfig,
-            fmt::format("{}: {}. Correct the file, or do not name it if nobody logs in", key, jaas.error().where));
+            fmt::format("{}: {}. Correct the file, or do not name it if nobody uses SASL", key, jaas.error().where));
     }
     SaslKeys keys(name, draft, std::move(*jaas));
     auto complete = keys.complete_clients();

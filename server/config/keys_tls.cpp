@@ -139,10 +139,10 @@ Result<void> check_understood(const std::string& name, const std::string& prefix
 
 void warn_of_untrusted(const tls::Options& options, const std::string& place, std::vector<std::string>& warnings) {
     for (const auto& subject : tls::untrusted_authorities(options)) {
-        warnings.push_back(fmt::format(
-            "{}: {} has the authority {}, but not as a trusted entry, so its certificates are refused. keytool "
-            "-importcert makes it one",
-            place, printable(options.trust_store.location.string()), printable(subject)));
+        warnings.push_back(
+            fmt::format("{}: {} has the CA {}, but not as a trusted entry, so its certificates are refused. keytool "
+                        "-importcert makes it one",
+                        place, printable(options.trust_store.location.string()), printable(subject)));
     }
 }
 
@@ -194,7 +194,7 @@ Result<void> complete_quorum_tls(const std::string& name, ConfigDraft& draft) {
     return failure(
         ErrorKind::kBadConfig,
         fmt::format(
-            "{}: {} needs {}: with TLS, servers show each other certificates", draft.place(key, name), key,
+            "{}: {} needs {}: servers authenticate each other with mutual TLS", draft.place(key, name), key,
             tls.key_store.location.empty() ? "ssl.quorum.keyStore.location" : "ssl.quorum.trustStore.location"));
 }
 

@@ -255,7 +255,7 @@ private:
     storage::ZookeeperDirectory found_;
     std::unique_ptr<core::ImportedState> state_;
     Zxid loaded_;                                       // of the snapshot
-    std::optional<std::pair<Zxid, Error>> corruption_;  // of the newest damaged snapshot, with its zxid
+    std::optional<std::pair<Zxid, Error>> corruption_;  // of the newest corrupt snapshot, with its zxid
     std::optional<storage::TreeDigest> digest_of_snapshot_;
     std::optional<storage::TreeDigest> digest_last_;  // the last one in the log
     bool digest_differed_ = false;

@@ -4,8 +4,8 @@
 //           these files are compared with the resulting tree.
 // Identity  epochs and session ids are kept, so the new directory continues the same server or ensemble member.
 // Effects   reads FROM, and creates TO (storage/new_directory.hpp) complete and durable, or not at all.
-// Errors    ErrorKind::kBadConfig for a wrong FROM or TO; ErrorKind::kCorrupt, with file and byte, for damage and for
-//           missing transactions; errors of the disk.
+// Errors    ErrorKind::kBadConfig for a wrong FROM or TO; ErrorKind::kCorrupt, with file and byte, for corruption and
+//           for missing transactions; errors of the disk.
 #pragma once
 
 #include "base/ids.hpp"

@@ -121,7 +121,7 @@ Result<std::string> read_migration_record(const fs::path& path) {
 std::unexpected<Error> two_states(const MigrationOptions& options, std::string_view why) {
     return failure(ErrorKind::kUnsupported,
                    fmt::format("{}: has data of both ZooKeeper and zabd, and {}. Nothing was changed. Move zabd/ away "
-                               "to go on with ZooKeeper's data, or version-2 to go on with zabd's",
+                               "to use ZooKeeper's data, or version-2 to use zabd's",
                                options.data_dir.string(), why));
 }
 
@@ -156,13 +156,13 @@ Result<Migration> check_migration(const MigrationOptions& options) {
     for (const auto& line : *files) {
         if (record->contains("\n" + line + "\n")) continue;
         if (!has_own) return Migration::kDue;
-        return two_states(options, "ZooKeeper has written " + line.substr(0, line.find(' ')) + " since zabd took over");
+        return two_states(options, "ZooKeeper has written " + line.substr(0, line.find(' ')) + " since the migration");
     }
     if (has_own) return Migration::kNone;
     if (options.member) return Migration::kEmptied;
     return failure(ErrorKind::kUnsupported,
-                   fmt::format("{}: zabd/ is missing, and ZooKeeper's files lack all that was written since zabd took "
-                               "over. Put zabd/ back, or remove {} to take them over again",
+                   fmt::format("{}: zabd/ is missing, and ZooKeeper's files lack all that was written since the "
+                               "migration. Put zabd/ back, or remove {} to migrate them again",
                                options.data_dir.string(), storage::kMigrationMarkerFile));
 }
 

@@ -23,7 +23,7 @@ std::optional<std::string> LargeNodes::warning() const {
     if (count_ == 0) return std::nullopt;
     return fmt::format(
         "some nodes are too large to be written again with jute.maxbuffer={}: nodes={}. The largest is named '{}' and "
-        "has {} bytes. Raise jute.maxbuffer on all members, with room for the path",
+        "has {} bytes. Raise jute.maxbuffer on all members, and allow for the path",
         frame_bytes_max_, count_, printable(largest_name_), largest_bytes_);
 }
 

@@ -30,9 +30,9 @@ Result<HotRestartReceiver> HotRestartReceiver::begin(Predecessor predecessor, Ha
 Result<bool> HotRestartReceiver::advance(bool serves, const std::function<void()>& on_ready) {
     if (!serves && !predecessor_.has_ended()) {
         if (std::chrono::steady_clock::now() < deadline_) return false;
-        return failure(
-            ErrorKind::kIo,
-            fmt::format("the running server goes on: this process has not come to serve in {} ms", timeout_.count()));
+        return failure(ErrorKind::kIo,
+                       fmt::format("the running server goes on: this process did not start serving within {} ms",
+                                   timeout_.count()));
     }
     auto listening = port_.claim();
     if (!listening) return std::unexpected(listening.error());

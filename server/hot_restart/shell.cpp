@@ -31,7 +31,8 @@ std::string HotRestartShell::why_not_now(const std::string& objection) const {
 
 std::string HotRestartShell::why_busy(const Successor& successor) const {
     if (ended_) return "it is stopping";
-    if (sender_ || (preload_ && preload_->process() != successor.process())) return "another process is taking over";
+    if (sender_ || (preload_ && preload_->process() != successor.process()))
+        return "another hot restart is in progress";
     return "";
 }
 
@@ -40,7 +41,7 @@ bool HotRestartShell::begin_preload(Successor successor, const std::string& obje
     if (const auto why = why_busy(successor); !why.empty()) return successor.refuse(why), false;
     if (const auto why = why_not_now(objection); !why.empty()) return successor.deny_preload(why), false;
     if (!memory_.fits_twice(config_.log_segment_bytes))
-        return successor.deny_preload("its memory has no room for a second process"), false;
+        return successor.deny_preload("there is not enough free memory for a second process"), false;
     feed_.submit(core::FlushImages{});
     feed_.finish_batch();
     preload_.emplace(std::move(successor), config_, storage_, memory_);
@@ -56,8 +57,8 @@ void HotRestartShell::begin_handover(Successor successor, const std::string& obj
     advance_preload(objection);
     if (const auto why = why_busy(successor); !why.empty()) return successor.refuse(why);
     if (const auto could = check_reopening(); !could)
-        return successor.refuse("it could not go on if this process failed: " + could.error().where);
-    spdlog::info("process={} asks to take this server's place", successor.process());
+        return successor.refuse("it could not resume if this process failed: " + could.error().where);
+    spdlog::info("process={} requests a hot restart", successor.process());
     sender_.emplace(std::move(successor), has_preload(), config_, core_, server_);
     feed_.submit(core::FlushImages{});
     feed_.finish_batch();

@@ -14,8 +14,7 @@
 namespace zabd::server::hot_restart {
 
 std::string Successor::objection() const {
-    if (peer_.user != ::geteuid())
-        return fmt::format("it runs with uid={}, and so must the process that takes over", ::geteuid());
+    if (peer_.user != ::geteuid()) return fmt::format("it runs with uid={}, and so must the new process", ::geteuid());
     if (peer_.process == 0) return "it is in another PID namespace, and could not end the new process if that hung";
     return {};
 }
@@ -95,7 +94,7 @@ SuccessorListener::SuccessorListener(boost::asio::io_context& io, const std::fil
             LocalListener::open(io, kSocket, data_dir, if_eligible(service_manager, std::move(on_handover)))) {
         handovers_ = std::move(*opened);
     } else {
-        spdlog::warn("no other process can take this server's place while it runs: {}", opened.error().where);
+        spdlog::warn("hot restart is unavailable: {}", opened.error().where);
     }
     preloads_ = LocalListener::open(io, kPreloadSocket, data_dir, if_eligible(service_manager, std::move(on_preload)))
                     .value_or(nullptr);

@@ -159,7 +159,7 @@ backup::ArchiverOptions ArchiveThread::options() {
         return run_archive_command(config_.backup.archive_command, directory / name.text(), access_.stopping());
     };
     const auto on_gap = [this](const std::string& why) {
-        spdlog::warn("the archive has a gap {}. It goes on with a new base", why);
+        spdlog::warn("the archive has a gap {}. It continues with a new base backup", why);
         const std::lock_guard lock(mutex_);
         ++stats_.gaps;
     };

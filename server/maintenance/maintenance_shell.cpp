@@ -45,7 +45,7 @@ void MaintenanceShell::add_stats(ServerStats& stats) const {
 }
 
 void MaintenanceShell::stop() {
-    if (archive_ && !archive_->stop()) spdlog::warn("the archive does not answer: going on without waiting for it");
+    if (archive_ && !archive_->stop()) spdlog::warn("the archive does not answer: continuing without waiting for it");
     scrubber_.reset();
 }
 

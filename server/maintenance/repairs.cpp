@@ -20,7 +20,7 @@ std::string advice_for(const zab::Findings& found, const Config& config) {
                "recover";
     }
     const auto member = config.file.empty() ? config.data_dir : std::filesystem::path(config.file);
-    return fmt::format("`zabd recover --members {}` shows what is whole, and can save it. Or restore a backup",
+    return fmt::format("`zabd recover --members {}` shows what is intact, and can save it. Or restore a backup",
                        member.string());
 }
 
@@ -111,7 +111,7 @@ Result<void> Repairs::act_on(zab::Findings found, const Config& config, storage:
 
 std::string advice_while_running(const Config& config) {
     if (!votes_alone(config)) return "This member needs the state of the others";
-    return "The tree in memory is whole, and an orderly stop writes it beside the corrupt files. Save it with "
+    return "The tree in memory is intact, and a graceful shutdown writes it beside the corrupt files. Save it with "
            "zabctl export in case the disk fails at that, and restart the server";
 }
 

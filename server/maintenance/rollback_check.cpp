@@ -67,10 +67,11 @@ Result<void> RollbackCheck::check_sole_voter(const HardState& state, Zxid last) 
     const auto why =
         zab::why_behind_archive(backup::committed_branch(state.timelines, last), archived_branches(state, last));
     if (why.empty()) return {};
-    return failure(ErrorKind::kUnsupported,
-                   config_.data_dir.string() + ": " + why +
-                       ". So it is an old copy, or has lost the end of its log. Use zabd restore to get the archive's "
-                       "state, or zabd recover to go on with this one as a new history");
+    return failure(
+        ErrorKind::kUnsupported,
+        config_.data_dir.string() + ": " + why +
+            ". So it is an old copy (stale), or has lost the end of its log. Use zabd restore to get the archive's "
+            "state, or zabd recover to continue with this one as a new history");
 }
 
 }  // namespace zabd::server

@@ -166,7 +166,7 @@ Result<void> Scrubber::read_log(backup::Source& source) {
     if (!present) return std::unexpected(present.error());
     for (auto zxid = present->log_begin; zxid < present->point.zxid;) {
         const auto records = source.read_log(zxid);
-        if (!records) break;  // damaged, or the log is written and discarded faster than it is read here
+        if (!records) break;  // corrupt, or the log is written and discarded faster than it is read here
         zxid = records->back().zxid;
         std::size_t bytes = 0;
         for (const auto& record : *records) bytes += record.txn.size();

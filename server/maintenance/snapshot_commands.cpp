@@ -32,7 +32,7 @@ Result<std::unique_ptr<core::ImportedState>> state_of_snapshot(const SnapshotUpl
     release_free_memory();
     if (state || state.error().code != ErrorKind::kCorrupt) return state;
     return failure(ErrorKind::kBadConfig,
-                   "the body is not a whole, uncompressed snapshot of ZooKeeper: " + state.error().where);
+                   "the body is not a complete, uncompressed snapshot of ZooKeeper: " + state.error().where);
 }
 
 std::filesystem::path restore_note(const Config& config) { return config.data_dir / "zabd" / "restored"; }
@@ -47,7 +47,7 @@ Result<bool> note_restore(const Config& config, std::uint64_t ensemble) {
     return true;
 }
 
-/// An empty member joins those that were restored before it. Its own command must then not begin yet another timeline.
+/// An empty member joins those that were restored before it. Its own command must then not begin yet another history.
 Result<bool> has_joined_restored(const Config& config, const HardState& own, const core::ImportedState& state) {
     const auto epoch = own.lineage.restored() ? own.lineage.first.epoch()
                                               : own.current_epoch - own.current_epoch % backup::kEpochStep;  // by 0.2.0

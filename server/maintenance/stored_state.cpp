@@ -86,7 +86,7 @@ Result<void> replay(const storage::SalvagedLog& log, core::ImportedState& state)
 /// Empty: the log has lost nothing after `reached`.
 std::string loss_of_log(const storage::SalvagedLog& log, Zxid reached) {
     if (log.last() > reached)
-        return fmt::format("the writes after zxid={} are lost: the log is corrupt there, and goes on to zxid={}",
+        return fmt::format("the writes after zxid={} are lost: the log is corrupt there, and continues to zxid={}",
                            hex(reached), hex(log.last()));
     if (log.last() == reached && log.has_intact_end()) return {};
     return "the end of the log is missing: if there were writes after zxid=" + hex(reached) + ", they are lost";

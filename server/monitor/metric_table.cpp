@@ -257,7 +257,7 @@ void service(Metrics& out, const Status& status, const ServerStats& stats) {
     out.gauge("zabd_serving", status.serving, "1 if the server serves client requests");
     out.gauge("zabd_lag_seconds", seconds_of_ms(status.lag.count()),
               "How far the server is behind its quorum, or how long its disk has finished nothing");
-    out.gauge("zabd_write_window_bytes", status.write_window_bytes, "Bytes of writes that it may have in flight");
+    out.gauge("zabd_write_window_bytes", status.write_window_bytes, "Bytes of writes allowed in flight");
     out.gauge("zabd_epoch", status.epoch, "Epoch of the current leader");
     out.gauge("zabd_epoch_transactions", status.zxid_applied.counter(), "Transactions applied in this epoch");
     out.counter("zabd_elections_total", status.elections, "Completed elections");
@@ -284,19 +284,19 @@ void service(Metrics& out, const Status& status, const ServerStats& stats) {
 }
 
 void limits(Metrics& out, const Status& status, const ServerStats& stats) {
-    out.gauge("zabd_memory_max_bytes", stats.memory_bytes_max, "The memory limit that this server goes by");
+    out.gauge("zabd_memory_max_bytes", stats.memory_bytes_max, "Memory limit in effect for this server");
     out.gauge("zabd_memory_used_bytes", stats.memory_bytes, "Anonymous memory, which counts against that limit");
     out.gauge("zabd_memory_fragmented_bytes", stats.memory_waste_bytes, "Unused memory between objects in use");
     out.gauge("zabd_tree_memory_bytes", status.state_bytes, "Memory of tree, ACLs and sessions, by estimate");
     out.gauge("zabd_tree_memory_max_bytes", status.state_bytes_max,
-              "What the smallest voter has for them. Beyond it, writes that grow the tree are refused");
+              "Memory budget of the smallest voter for the tree. Beyond it, writes that grow the tree are refused");
     out.gauge("zabd_watch_memory_bytes", status.watch_bytes, "Memory of this server's watches, by estimate");
     out.gauge("zabd_sequence_used_ratio", status.sequence_used_percent / 100.0,
-              "Of the fullest sequence counter, in steps of 0.01. At 1, sequential creates under its node are refused")
+              "Used share of the fullest sequence counter, in steps of 0.01. At 1, its sequential creates fail")
         .only_prometheus();
     out.gauge("zabd_sequence_counter_used_percent", status.sequence_used_percent, "The same").only_flat();
     out.gauge("zabd_longest_turn_seconds", seconds_of_us(stats.longest_turn_cpu_us),
-              "Most processor time that one piece of work has kept all clients waiting, since the start or srst")
+              "Longest CPU time that one piece of work has kept all clients waiting, since the start or srst")
         .only_prometheus();
     out.gauge("zabd_longest_turn_cpu_us", stats.longest_turn_cpu_us, "The same").only_flat();
     auto& hits = out.family("zabd_limit_hits_total", kCounter, "Times that a client has run into each limit");
@@ -319,19 +319,19 @@ void stored_data(Metrics& out, const Status& status, const ServerStats& stats) {
     out.gauge("zabd_members_agreeing", status.members_agreeing, "Other members with this server's digest");
     out.gauge("zabd_members_differing", status.members_differing, "Other members with another digest at the same zxid");
     out.counter("zabd_repairs_total", stats.checks.repairs,
-                "Times that this member has put its data aside while it ran");
+                "Times that this member has quarantined and repaired its data while running");
 }
 
 void archive(Metrics& out, const ArchiveStats& stats) {
-    out.gauge("zabd_archive_lag_seconds", seconds_of_ms(stats.lag_ms), "Time since the archive last had everything");
+    out.gauge("zabd_archive_lag_seconds", seconds_of_ms(stats.lag_ms), "Time since the archive was last up to date");
     out.gauge("zabd_archive_base_timestamp_seconds", seconds_of_ms(stats.base_time_ms),
-              "Time of the archive's newest base, 0 if there is none");
+              "Time of the archive's newest base backup, 0 if there is none");
     out.counter("zabd_archive_failures_total", stats.failures, "Failed attempts to archive");
-    out.counter("zabd_archive_gaps_total", stats.gaps, "Times that the archive could not go on where it ended");
+    out.counter("zabd_archive_gaps_total", stats.gaps, "Gaps in the archived WAL");
 }
 
 void health(Metrics& out, const wire::HealthRecord& record) {
-    auto& refusals = out.family("zabd_write_refusal", kGauge, "1 for the reason why this server takes no writes");
+    auto& refusals = out.family("zabd_write_refusal", kGauge, "1 for the reason why this server refuses writes");
     for (const auto name : wire::kRefusalNames)
         refusals.add({{"reason", std::string(name)}}, record.refusal && wire::kind_name(record.refusal->kind) == name);
     auto& warnings = out.family("zabd_warnings", kGauge, "Warnings in the health record, which zabctl status prints");
@@ -356,7 +356,7 @@ void scraped(Metrics& out, const ScrapeStats& scrape, const ServerStats& stats) 
         out.gauge("zabd_disk_free_bytes", scrape.log_disk->available, "Free space on the disk of the log");
         out.gauge("zabd_disk_size_bytes", scrape.log_disk->capacity, "Size of the disk of the log");
     }
-    out.counter("process_cpu_seconds_total", scrape.cpu_seconds, "Processor time used");
+    out.counter("process_cpu_seconds_total", scrape.cpu_seconds, "CPU time used");
     out.gauge("process_resident_memory_bytes", scrape.resident_bytes, "Memory in use");
     out.gauge("process_open_fds", stats.descriptors_open, "Open file descriptors");
     out.gauge("process_max_fds", stats.descriptors_max, "Limit of open file descriptors");

@@ -33,7 +33,7 @@ std::string reason_text(const core::Event& event, Zxid applied, bool member) {
     if (event.kind == core::Event::Kind::kAuthenticationRefused)
         return "its authentication failed: the scheme is unknown or disabled, or the client sent too many identities";
     if (event.kind == core::Event::Kind::kTooManyLogins)
-        return "too many of its logins have failed (zabd.failedLoginsMax): it may try again within a minute";
+        return "it has failed to authenticate too often (zabd.failedLoginsMax): it may try again within a minute";
     if (event.kind == core::Event::Kind::kOtherEnsemble)
         return "it expects an ensemble that ensembleAuthName does not name";
     return fmt::format("it has seen zxid={}, but this server has only {}. {}", hex(event.zxid), hex(applied),
@@ -46,7 +46,7 @@ std::string consequence_of(Limit limit, const std::string& detail) {
     switch (limit) {
         using enum Limit;
         case kRequests:
-        case kBytes: return fmt::format("it is slowed down by the rule {} (zabctl limits)", detail);
+        case kBytes: return fmt::format("it is throttled by the rule {} (zabctl limits)", detail);
         case kSessions: return fmt::format("its new session is ended by the rule {} (zabctl limits)", detail);
         case kWatches:
         case kEphemerals: return fmt::format("its request is refused by the rule {} (zabctl limits)", detail);

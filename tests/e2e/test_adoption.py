@@ -31,19 +31,19 @@ def test_there_and_back_and_there_again(tmp_path: pathlib.Path) -> None:
             write_every_kind(link)
         nodes = tree_of(java)
     files = files_of_zookeeper(tmp_path)
-    assert "takes over" in zabd("--check", ours.config_file).stderr
+    assert "migrates in place" in zabd("--check", ours.config_file).stderr
     assert [path.name for path in ours.data_dir.iterdir()] == ["version-2"]
 
     with ours:
         assert differences(tree_of(ours), nodes) == []
-        ours.await_in_log("(?s)took over the data of ZooKeeper.*go back")
+        ours.await_in_log("(?s)migrated the data of ZooKeeper.*go back")
         create(ours, "/of-zabd")
         assert "/of-zabd" in tree_of(ours.restart())
     assert files_of_zookeeper(tmp_path) == files
 
     with java:
         create(java, "/of-java")
-    assert "since zabd took over" in zabd(ours.config_file, code=3).stderr
+    assert "since the migration" in zabd(ours.config_file, code=3).stderr
     for root in ("data", "log"):
         shutil.rmtree(tmp_path / root / "zabd")
     with ours:
@@ -94,7 +94,7 @@ def test_members_change_over_one_by_one(tmp_path: pathlib.Path) -> None:
             ensemble.become(number, "zabd", keeps_files=True)
             ensemble.launch(number)
             ensemble.await_all_in()
-            ensemble[number].await_in_log("took over the data of ZooKeeper")
+            ensemble[number].await_in_log("migrated the data of ZooKeeper")
         ensemble.kill(1)
         shutil.rmtree(ensemble[1].data_dir / "zabd")
         ensemble.launch(1)

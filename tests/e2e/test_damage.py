@@ -213,7 +213,7 @@ def test_the_only_whole_copy_waits_for_space_at_a_stop(then, tmp_path):
         nodes = tree_of(server.server)
         disk.fill()
         server.process.terminate()
-        server.await_in_log("waits to write the only whole copy")
+        server.await_in_log("waits to write the only intact copy")
         disk.empty() if then == "space is freed" else server.process.terminate()
         assert server.process.wait(SECONDS) == (0 if then == "space is freed" else 3)
         if then == "space is freed":

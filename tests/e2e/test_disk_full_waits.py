@@ -94,9 +94,9 @@ def test_the_data_of_zookeeper_wait_to_be_taken_over(disk: SmallDisk, ensemble: 
     disk.fill()
     disk.free(30 * PAGE)  # the import begins
     ensemble.launch(1)
-    await_waiting(member, "take over the data of ZooKeeper")
+    await_waiting(member, "migrate the data of ZooKeeper")
     disk.empty()
-    member.await_in_log("took over the data of ZooKeeper")
+    member.await_in_log("migrated the data of ZooKeeper")
 
 
 @fills
@@ -192,7 +192,7 @@ def test_the_dynamic_file_follows_when_there_is_space(disk: SmallDisk, ensemble:
     disk.fill()
     with wire.open_session(ensemble[2]) as link:
         link.result(Op.RECONFIG, wire.reconfig(leaving="4"))
-    member.await_in_log("no file shows the new members: .*No space")
+    member.await_in_log("cannot write the dynamic configuration file: .*No space")
     disk.empty()
     member.await_in_log("members' files has space again")
     dynamic_file = member.config_file.read_text().split("dynamicConfigFile=")[1].strip()

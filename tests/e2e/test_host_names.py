@@ -135,7 +135,7 @@ def test_a_successor_without_its_name_does_not_disturb_the_member(name, tmp_path
         ended = subprocess.run([harness.zabd_binary(), "--take-over", ensemble[1].config_file], capture_output=True,
                                text=True, timeout=SECONDS, check=False)
         assert ended.returncode == 1 and "cannot listen on zoo1.test" in ended.stderr
-        assert "asks to take" not in ensemble[1].log_text()
+        assert "requests a hot restart" not in ensemble[1].log_text()
 
 
 @pytest.mark.full

@@ -91,4 +91,4 @@ def test_endpoints_for_this_machine_only_are_named(only_zabd: None, tmp_path: pa
     port = harness.free_port()
     with harness.zabd(tmp_path / "server", config={"admin.enableServer": "true", "admin.serverPort": port,
                                                    "admin.serverAddress": "127.0.0.1"}) as server:
-        server.await_in_log(f"admin page and API on 127.0.0.1:{port} accept connections from this machine only")
+        server.await_in_log(f"admin UI and API on 127.0.0.1:{port} accept connections from this machine only")

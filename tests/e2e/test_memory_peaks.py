@@ -91,7 +91,7 @@ def test_a_full_member_gets_a_snapshot_that_breaks_off_once(tmp_path: pathlib.Pa
             assert member.http("GET", "/api/v1/raw/large").status == 503
             ensemble.kill(leader)
             stall.unlink()
-            member.await_in_log(rf"(?s)the snapshot broke off.*recovered zxid=\w+ nodes={nodes} ")
+            member.await_in_log(rf"(?s)the snapshot transfer was interrupted.*recovered zxid=\w+ nodes={nodes} ")
             ensemble.await_all_in()
             ensemble.await_converged(node_by_node=False)
         assert member.log_text().count("the snapshot does not fit") >= 2

@@ -198,7 +198,7 @@ def test_failed_logins_may_go_on_up_to_a_limit(users: dict[str, str], tmp_path: 
             with pytest.raises(wire.ConnectionClosed):
                 log_in(link, "bob", "bob-secret")
         server.await_in_log("wrong password for the user bob")
-        server.await_in_log("address=127.0.0.1: too many of its logins have failed")
+        server.await_in_log("address=127.0.0.1: it has failed to authenticate too often")
 
 
 def test_the_limit_holds_over_http_too(tmp_path: pathlib.Path) -> None:

@@ -81,7 +81,7 @@ def test_a_store_trusts_only_its_trusted_entries(kind, form, certificates, tmp_p
         assert admits(server, certificates, clients.issue("app"))
         assert not admits(server, certificates, certificates.app)
         assert not admits(server, certificates, certificates.server)
-    assert "has the authority CN=authority,O=zabd tests, but not as a trusted" in checked(tmp_path, settings).stderr
+    assert "has the CA CN=authority,O=zabd tests, but not as a trusted" in checked(tmp_path, settings).stderr
 
 
 def test_a_server_refuses_a_store_without_trusted_entries_and_a_client_takes_it(certificates, tmp_path):

@@ -140,7 +140,7 @@ def test_the_old_member_goes_on_if_the_new_one_cannot_join(only_zabd, release, w
             server.await_in_log("took over clients=1 of 1")
             with wire.open_session(ensemble[ensemble.leader()]) as other:
                 other.result(Op.CREATE, wire.create("/meanwhile"))
-            server.await_in_log("the running server goes on: this process has not come to serve in 1000 ms")
+            server.await_in_log("the running server goes on: this process did not start serving within 1000 ms")
             ensemble.await_all_in()
             assert server.address in listening(old.pid)
             if release != "0.2.0":
@@ -162,7 +162,7 @@ def test_a_server_refuses_if_its_own_certificate_is_gone(only_zabd, certificates
     with harness.zabd(tmp_path, secure_settings(certificates, **{"ssl.keyStore.location": own})) as server:
         server.write_config(**{"ssl.keyStore.location": own.rename(tmp_path / "moved.pem")})
         assert begin_by_command(server).wait(SECONDS) == 1
-        assert f"it could not go on if this process failed: {own}" in server.log_text()
+        assert f"it could not resume if this process failed: {own}" in server.log_text()
         shutil.copy(certificates.server.pem, own)
         server.replace()
 
@@ -411,7 +411,7 @@ def test_no_clients_are_taken_from_another_process_that_has_the_servers_socket(o
         other.bind("\0" + name_of_socket(server))
         other.listen()
         if runs:
-            server.start().await_in_log("no other process can take this server's place")
+            server.start().await_in_log("hot restart is unavailable")
             assert begin_by_command(server).wait(SECONDS) == 1
             assert "another process has taken the name of its socket" in server.log_text()
         else:

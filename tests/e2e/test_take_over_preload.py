@@ -151,7 +151,7 @@ def test_a_stop_of_the_old_process_ends_both(begin: Begin, when: str) -> None:
 def test_only_one_process_preloads_at_a_time(begin: Begin) -> None:
     restart = begin()
     assert begin_by_command(restart.server).wait(SECONDS) == 1
-    assert "refuses: another process is taking over" in restart.server.log_text()
+    assert "refuses: another hot restart is in progress" in restart.server.log_text()
     restart.finish()
     restart.assert_client_noticed_nothing()
 
@@ -162,7 +162,7 @@ def test_without_memory_for_two_processes_there_is_no_preload(only_zabd: None, t
         for number in range(22):
             link.result(Op.CREATE, wire.create(f"/large{number}", bytes(1_000_000)))
         server.replace()
-        server.await_in_log("no preload.*no room for a second process")
+        server.await_in_log("no preload.*not enough free memory for a second process")
         link.result(Op.DELETE, wire.path_and_version("/large0"))
 
 

@@ -261,7 +261,7 @@ def test_three_members_wait_for_their_names(bundle: pathlib.Path) -> None:
     with contextlib.ExitStack() as stack:
         first, second, third = ensemble = [stack.enter_context(member(bundle, number, {})) for number in (1, 2, 3)]
         for container in ensemble:
-            container.await_in_log("This member joins when that has changed")
+            container.await_in_log("This member joins once that is resolved")
             assert four_letter_word(2181, "ruok", container.address) == "imok"
         # Names appear one after the other: first those of two members, who need the third neither alive nor known.
         for name, address in (("zoo1", first.address), ("zoo2", second.address)):

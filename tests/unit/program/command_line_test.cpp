@@ -104,7 +104,7 @@ TEST_CASE("endpoints that only this machine reaches are named", "[server][comman
     config.metrics.address = "::1";
     CHECK(loopback_notes(config, 8080, 7000).empty());  // without a file nobody expects anything else
     config.file = "zoo.cfg";
-    CHECK(loopback_notes(config, 8080, 7000) == Notes{"admin page and API on 127.0.0.1:8080 accept connections from "
+    CHECK(loopback_notes(config, 8080, 7000) == Notes{"admin UI and API on 127.0.0.1:8080 accept connections from "
                                                       "this machine only. To change this, set admin.serverAddress",
                                                       "metrics on [::1]:7000 accept connections from this machine "
                                                       "only. To change this, set metricsProvider.httpHost"});

@@ -205,7 +205,7 @@ TEST_CASE("what would be dangerous to ignore is an error", "[server][config]") {
          "zoo.cfg:3: client.portUnification needs ssl.keyStore.location: the server's key and certificate"},
         {"java.security.auth.login.config==file:/none",
          "zoo.cfg:3: java.security.auth.login.config: /none: cannot be read by this user, or does not exist. Correct "
-         "the file, or do not name it if nobody logs in"},
+         "the file, or do not name it if nobody uses SASL"},
         {"secureClientPort=2281\nssl.keyStore.location=/tls/key.pem",
          "zoo.cfg:3: secureClientPort needs ssl.trustStore.location, to verify the clients' certificates. Set "
          "ssl.clientAuth=none to serve clients without certificates"},
@@ -264,7 +264,8 @@ TEST_CASE("S-03: keys without effect, forceSync=no among them, are warned about 
          "zoo.cfg:3: authProvider.1=org.apache.zookeeper.server.auth.KeyAuthenticationProvider has no effect: zabd "
          "does not support this scheme yet, so no client will match ACLs that use it"},
         {"4lw.commands.whitelist=stat, rouk,mntr conf,*",
-         "zoo.cfg:3: 4lw.commands.whitelist=stat, rouk,mntr conf,* has words that do not exist: 'rouk' 'mntr conf'"},
+         "zoo.cfg:3: 4lw.commands.whitelist=stat, rouk,mntr conf,* has four-letter words that do not exist: 'rouk' "
+         "'mntr conf'"},
         {"admin.portUnification=true\nssl.quorum.keyStore.location=/none",
          "zoo.cfg: admin.portUnification has no effect: /none: cannot be read by this user, or does not exist"},
         {"oraclePath=/o", "zoo.cfg:3: oraclePath has no effect: it is for a feature that zabd does not support yet"},
@@ -278,7 +279,7 @@ TEST_CASE("S-03: keys without effect, forceSync=no among them, are warned about 
          "zabd does not know it"},
         {"admin.somethingElse=1",
          "zoo.cfg:3: admin.somethingElse has no effect: it is for a feature that zabd does not support yet"},
-        {"forceSync=no", "zoo.cfg:3: forceSync=no has no effect: zabd always syncs a write to disk before it answers"},
+        {"forceSync=no", "zoo.cfg:3: forceSync=no has no effect: zabd always fsyncs a write before it answers"},
         {"skipACL=yes", "zoo.cfg:3: skipACL=yes turns off ACLs: every client can read and change every node"},
         {"server.1=127.0.0.1:2888:3888", "zoo.cfg: there is only one server line, so this server is standalone"},
         {"extendedTypesEnabled=yes",
