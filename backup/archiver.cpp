@@ -14,13 +14,13 @@
 namespace zabd::backup {
 namespace {
 
-/// A drill may write into the same directory with the same number.
+/// Includes the history id, because a restore drill may write into the same directory with the same server id.
 std::string unfinished_prefix(const Header& header) {
     return fmt::format("unfinished-{}-{}-{}", header.kind == Kind::kBase ? "base" : "log", header.server,
                        history_text(header.lineage.id));
 }
 
-/// A clone has the same history too.
+/// Adds the timeline id, because a cloned server has the same history id too.
 std::string unfinished_name(const Header& header) {
     const auto writer = zab::writer_of(header.timelines, header.to.zxid);
     return unfinished_prefix(header) + "-" + history_text(static_cast<HistoryId>(writer));
@@ -64,7 +64,7 @@ void Archiver::find_undelivered() {
         undelivered_ = reader->header();
 }
 
-/// What a crash has left. If a clone is just writing one of them, it tries again.
+/// Removes temporary files that a crash has left. If a clone is still writing one of them, the clone retries.
 void Archiver::remove_unfinished(const SourceState& present) {
     const auto base = unfinished_prefix(present.header(Kind::kBase, {}));
     const auto log = unfinished_prefix(present.header(Kind::kLog, {}));
@@ -158,18 +158,18 @@ Result<void> Archiver::check_position(const SourceState& present) {
     if (!position_) return {};
     const auto last = position_->file;
     if (!continues_position(present)) {
-        position_.reset();  // a new history begins with a base, and that is no gap
+        position_.reset();  // a new history begins with a base, and that is not a gap
     } else if (!includes_position(present)) {
         begin_timeline("this server has less than that, or another branch");
     } else if (options_.keeps_files && !files_.open_to_read(options_.directory / last.text())) {
-        const auto names = files_.list(options_.directory);  // a volume that is away for a while is no gap
+        const auto names = files_.list(options_.directory);  // a temporarily unmounted volume is not a gap
         if (!names) return std::unexpected(names.error());
         if (!std::ranges::binary_search(*names, last.text())) begin_timeline(last.text() + " is missing");
     }
     return {};
 }
 
-/// From the position to `header.to`.
+/// Archives the transactions from the position to `header.to`.
 Result<void> Archiver::write_log(Header header, Instant now) {
     header.kind = Kind::kLog;
     header.from = position_->point();
@@ -207,7 +207,7 @@ Result<void> Archiver::deliver(Instant now) {
     const auto name = Name::of(*undelivered_);
     const auto path = options_.directory / name.text();
     if (auto delivered = options_.deliver ? options_.deliver(name) : Result<void>(); !delivered) {
-        if (!files_.open_to_read(path)) undelivered_.reset();  // somebody took it away: write another one
+        if (!files_.open_to_read(path)) undelivered_.reset();  // the file was removed: write a new one
         return delivered;
     }
     const auto header = *std::exchange(undelivered_, {});

@@ -1,12 +1,14 @@
-// The work of the archive's thread, without the thread: writes logs and bases, delivers them, and removes old ones.
+// Continuous archiving for point-in-time recovery: writes base backups ("bases") and archived WAL files ("logs"),
+// delivers them to the archive command, and applies retention. It has no thread of its own, so the simulator can run
+// it.
 //
 // Position  The end of the last delivered log is kept in the data directory. After a crash the next log begins there,
 //           so two logs may overlap, but none is missing.
-// Bases     are written piece by piece, and logs in between. They are due by the monotonic clock.
+// Bases     A base is written in pieces, so that logs can be archived in between. The monotonic clock schedules it.
 // Delivery  One file at a time. Its name is noted first, so that it is offered again after a crash or a stop.
 // Gaps      If the server's log no longer has what follows the position, or the position is on another branch, the
-//           archive goes on with a base.
-// Errors    are returned, and the next call tries again. On a full disk, old files are removed meanwhile.
+//           archive continues with a base.
+// Errors    are returned, and the next call retries. On a full disk, retention runs at once to free space.
 #pragma once
 
 #include "backup/file_stream.hpp"
@@ -20,9 +22,9 @@ namespace zabd::backup {
 struct ArchiverOptions {
     std::filesystem::path directory;
     std::filesystem::path position_file;
-    std::string destination{};  // when it changes, the position no longer counts
+    std::string destination{};  // a change invalidates the saved position
     RetentionOptions bases{};
-    Millis idle_interval{60'000};  // after so long without a transaction, an empty log shows that the archive lives
+    Millis idle_interval{60'000};  // of the empty logs that show that an idle server still archives
     bool keeps_files = true;       // false: the directory holds files only until they are delivered
     std::function<Result<void>(const Name&)> deliver{};
     std::function<void(const std::string& why)> on_gap{};
@@ -36,17 +38,17 @@ public:
     /// On success, and if there is a position, the archive has everything that the server had applied at the call. A
     /// server without a leader archives that too, but gets ErrorKind::kInUse.
     Result<void> archive_log(Instant now);
-    /// As of the last archive_log(), and until the base is delivered.
+    /// Updated by archive_log(). Stays true until the base is delivered.
     [[nodiscard]] bool base_is_due() const { return base_due_; }
     /// Begins that base, writes its next piece, or finishes it.
     enum class Pace : std::uint8_t { kThrottled, kUnthrottled };
     Result<void> continue_base(Instant now, Pace pace);
 
     struct Position {
-        Name file{};  // the last one
+        Name file{};  // the last archived file
         std::int64_t digest = 0;
         std::int64_t base_time_ms = 0;
-        std::int64_t destination = 0;  // its checksum
+        std::int64_t destination = 0;  // checksum of ArchiverOptions::destination
         HistoryId history{};           // 0.2.0 does not write it
         Timelines timelines{};         // since 0.4.0
 
@@ -88,11 +90,11 @@ private:
     ArchiverOptions options_;
     Retention retention_;
     std::optional<Position> position_;
-    Zxid zxid_saved_;  // of the position on the disk, from which a restart goes on
+    Zxid zxid_saved_;  // of the position on the disk, from which a restart continues
     std::optional<Header> undelivered_;
-    std::optional<SourceState> own_;  // when the server last served
+    std::optional<SourceState> own_;  // the server's state when it last served clients
     std::optional<Writing> base_;
-    std::optional<Instant> base_at_;  // when the last one was delivered
+    std::optional<Instant> base_at_;  // when the last base was delivered
     Instant log_at_;
     bool base_due_ = false;
     bool retention_due_ = true;

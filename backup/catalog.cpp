@@ -14,7 +14,7 @@ namespace {
 
 constexpr Epoch kUnnamedEpochs = 1000;
 
-/// Below 2^32, where hardly a drawn id is.
+/// Synthetic ids are below 2^32, where a random id is very unlikely to be.
 HistoryId id_or_synthetic(const Lineage& lineage, Zxid zxid) {
     if (lineage.id != HistoryId::kNone) return lineage.id;
     return HistoryId{std::int64_t{zxid.epoch()} / kUnnamedEpochs * kUnnamedEpochs + 1};
@@ -72,14 +72,15 @@ private:
             return (name.kind == Kind::kLog && name != names.back()) || read_id(name) == id;
         };
         bool uniform = !catalog_.options_.all_headers && id != HistoryId::kNone && std::ranges::all_of(names, agrees);
-        // A branch needs no base. But it gives out zxids again, so its files are out of step with their neighbours.
+        // A branch need not begin with a base. But it reuses zxids, so its timestamps are out of order with its
+        // neighbours'.
         for (std::size_t at = 1; uniform && at < names.size(); ++at)
             if (names[at].time_ms < names[at - 1].time_ms)
                 uniform = read_id(names[at - 1]) == id && read_id(names[at]) == id;
         for (const auto& name : names) uniform ? void(ids_[name] = id) : void(read_id(name));
     }
 
-    /// They go with the file before, so that their states are missed.
+    /// Assigns each unreadable file to the history of the preceding file, so that its states are reported as missing.
     void sort_unreadable() {
         auto id = ids_.empty() ? id_or_synthetic({}, {}) : ids_.begin()->second;
         for (const auto& name : catalog_.paths_ | std::views::keys) id = ids_.try_emplace(name, id).first->second;
@@ -238,7 +239,7 @@ const HistoryFiles* Catalog::parent_of(const HistoryFiles& child) const {
         const auto file = std::ranges::lower_bound(names, lineage.branched_at, {}, &Name::zxid);
         if (file != names.end() && branches_with(*file) == branches) parent = branches.front();
     }
-    // A parent begins earlier, so no file can make a circle.
+    // Requiring the parent to begin earlier rules out cycles, whatever the files contain.
     return parent != nullptr && parent->names.front() < child.names.front() ? parent : nullptr;
 }
 

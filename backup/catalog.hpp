@@ -3,8 +3,8 @@
 // Effects   lists the directory. Reads the headers of the bases, of the first and last file that a member wrote in an
 //           epoch, and of neighbours whose times run against their zxids; all of that epoch only if these name
 //           different histories. Changes nothing.
-// Forks     Each branch of a forked history counts as a history, and also has the files from before the fork. Only
-//           with all headers are the branches exact: LiveArchive sees to that.
+// Forks     Each branch of a forked history counts as a history, and includes the files from before the fork. Branches
+//           are exact only if all headers were read, which LiveArchive ensures.
 // Unnamed   Files without an id belong to the history whose logs continue them, or that follows them and was not
 //           restored. Otherwise they count as a history for each thousand epochs, because a restore by 0.2.0 skips as
 //           many.
@@ -24,7 +24,7 @@
 namespace zabd::backup {
 
 struct HistoryFiles {
-    Lineage lineage;                        // its id is made up if no file has one
+    Lineage lineage;                        // has a synthetic id if no file has one
     std::vector<Name> names;                // in order; at least one
     TimelineId branch = TimelineId::kNone;  // set if the history has forked
 
@@ -49,26 +49,28 @@ public:
                                 CatalogOptions options = {});
 
     [[nodiscard]] const std::filesystem::path& place() const { return place_; }
-    /// At least one.
+    /// Never empty.
     [[nodiscard]] const std::map<Name, std::filesystem::path>& files() const { return paths_; }
     [[nodiscard]] Result<FileReader> reader(const Name& name) const;
     /// Only adds to headers_read().
     void read_header(const Name& name) const;
-    /// Since the listing. May list the directory again.
+    /// Whether the file was removed after open() listed it. May list the directory again.
     [[nodiscard]] bool was_removed(const Name& name) const;
-    /// Lists again: a file is gone, or the listing has missed one that appeared while it ran.
+    /// Lists the directory again. True if a file is gone, or if the first listing missed a file that appeared while it
+    /// ran.
     [[nodiscard]] bool is_outdated() const;
 
     /// Ordered by their first zxids; the branches of one history are neighbours.
     [[nodiscard]] const std::vector<HistoryFiles>& histories() const { return histories_; }
-    /// One, unless the history has forked or has no file here.
+    /// Returns one branch, unless the history has forked or has no file here.
     [[nodiscard]] std::vector<const HistoryFiles*> branches_of(HistoryId id) const;
-    /// By the id of a history or of a timeline. nullptr, here and below: it has no file, or several branches fit.
+    /// Looks up a history id or a timeline id. This and parent_of() return nullptr if no branch or several branches
+    /// match.
     [[nodiscard]] const HistoryFiles* find(HistoryId id) const;
     [[nodiscard]] const HistoryFiles* parent_of(const HistoryFiles& child) const;
     /// The files whose transactions a server has. The id of its history may be none.
     [[nodiscard]] std::optional<HistoryFiles> files_of(const Lineage& lineage, const Branch& own) const;
-    /// Several, if the file is from before a fork.
+    /// The branches that include this file: several if it was written before a fork.
     [[nodiscard]] std::vector<const HistoryFiles*> branches_with(const Name& name) const;
 
     /// These two also know the headers that reader() has read since open().
@@ -96,14 +98,14 @@ private:
 /// Reads an archive that servers may write to meanwhile, and that may have forked.
 ///
 /// Changes   If the work fails and the listing was out of date, it is repeated with a new catalog.
-/// Forks     A catalog guesses the branch of a file whose header it has not read. If any header shows a fork, be it one
-///           that the work has read, the work is done with a catalog that has read all.
+/// Forks     A catalog guesses the branch of a file whose header it has not read. If any header shows a fork, including
+///           one that `work` has read, `work` runs with a catalog that has read all headers.
 /// Errors    those of Catalog::open().
 struct LiveArchive {
     storage::FileSystem& files;
     std::filesystem::path place;
     CatalogOptions options{};
-    std::optional<HistoryId> wanted{};  // the id of a branch takes all headers too
+    std::optional<HistoryId> wanted{};  // finding a branch by its id also needs all headers
 
     /// `work` returns whether it has succeeded. Only its last call counts.
     Result<void> attempt(const std::function<bool(const Catalog&)>& work) const;

@@ -1,4 +1,4 @@
-// Reads a base or a log, and checks all that can be checked without building the tree.
+// Reads a base backup or an archived WAL file, and runs every check that does not need the tree.
 //
 // Checks    checksums, the order of frames, that the state decodes, and that the transactions lead from the header's
 //           first zxid to its last one without a gap.
@@ -33,8 +33,8 @@ struct FileVisitor {
     std::function<Result<void>(const Transaction&)> on_transaction{};
 };
 
-/// zabd names a file when it is complete, but cp does so first. Waits while the file lacks its end and keeps changing,
-/// for at most a minute.
+/// Waits up to a minute while the file lacks its end frame and keeps changing. zabd gives a file its final name only
+/// when it is complete, but cp does so at the start.
 void await_copy(storage::FileSystem& files, const std::filesystem::path& path);
 
 class FileReader {

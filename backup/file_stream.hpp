@@ -1,7 +1,7 @@
-// The bytes of a base or a log, piece by piece, from a running server.
+// Streams a base backup or an archived WAL file from a running server, in pieces.
 //
 // Base      The checkpoint as it is, and the log from there to the present. So the server writes nothing for a backup.
-// Pace      A base is paced by its source. A log is not, because it must keep up with the clients.
+// Throttle  The source throttles a base. A log is never throttled, because it must keep up with the clients' writes.
 // Errors    those of the source, which must outlive the stream.
 #pragma once
 
@@ -14,12 +14,12 @@ public:
     static constexpr std::size_t kPieceBytes = 256 << 10;
 
     static Result<FileStream> base(Source& source, bool of_archive = false);
-    /// `header`: of a log.
+    /// Streams the log that `header` describes.
     FileStream(Source& source, Header header)
         : source_(&source), header_(std::move(header)), sent_(header_.from.zxid) {}
 
     [[nodiscard]] const Header& header() const { return header_; }
-    /// From now on a base is not paced either.
+    /// Streams the rest of a base at full speed.
     void disable_throttling() { paced_ = false; }
     /// Empty after the end.
     Result<std::string> next();

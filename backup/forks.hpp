@@ -2,7 +2,7 @@
 //
 // Reach     A header has only the latest timelines. So a file is compared with a nearby later file of the branch, not
 //           with the branch's end.
-// Unknown   Where the timelines do not tell, a file is in every branch that reaches its zxid.
+// Unknown   If the timelines are inconclusive, a file belongs to every branch that reaches its zxid.
 // Effects   none.
 #pragma once
 
@@ -14,7 +14,7 @@
 
 namespace zabd::backup {
 
-/// What the headers say. No timelines: an earlier release wrote the file, or it was not read.
+/// The timelines in each file's header. Empty if an earlier release wrote the file, or if its header was not read.
 using FileTimelines = std::map<Name, Timelines>;
 
 struct BranchFiles {
@@ -23,7 +23,7 @@ struct BranchFiles {
     std::vector<Name> names{};          // in order
 };
 
-/// All that a file has is committed.
+/// An archived file contains only committed transactions.
 [[nodiscard]] inline Branch committed_branch(const Timelines& timelines, Zxid last) { return {timelines, last, last}; }
 
 /// The branch with the highest zxid comes first.
@@ -31,7 +31,7 @@ struct BranchFiles {
 /// The files that have nothing but transactions of `end`, in order.
 [[nodiscard]] std::vector<Name> included_in(const Branch& end, const FileTimelines& files);
 
-/// For a log that begins after `from`: enough to compare it with the files around it.
+/// Trims the timelines for the header of a log that begins after `from`. Keeps enough to compare it with nearby files.
 [[nodiscard]] Timelines timelines_since(Timelines timelines, Zxid from);
 
 }  // namespace zabd::backup

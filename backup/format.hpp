@@ -1,7 +1,7 @@
-// The bytes and names of the files of a backup or an archive. docs/storage.md has the tables.
+// The file format and file names of backups and archives. docs/storage.md has the layout tables.
 //
-// Kinds     A base has a checkpoint and the transactions after it, which together are the state at `to`. A log has the
-//           transactions from one point to the next.
+// Kinds     A base (base backup) has a checkpoint and the transactions after it, which together give the state at `to`.
+//           A log (archived WAL) has the transactions from one point to the next.
 // Chain     A file is named after its last point, and a log's header has the point before. The header also names the
 //           history, unless 0.2.0 wrote the file or the history had no id yet.
 // Effects   none.
@@ -37,12 +37,12 @@ enum class Kind : std::uint8_t { kBase = 1, kLog = 2 };
 struct Header {
     Kind kind = Kind::kBase;
     std::int32_t server = 0;  // myid; 0 for a standalone server
-    Point from{};             // of a base only the zxid, which is its checkpoint's
+    Point from{};             // a base sets only the zxid, to that of its checkpoint
     Point to{};
     std::string members{};  // the text of /zookeeper/config
     // 0.2.0 neither writes nor reads the rest.
     Lineage lineage{};
-    bool of_archive = false;  // else a backup, between which and the file before it no log is expected
+    bool of_archive = false;  // false for a standalone backup, which no log needs to precede
     Timelines timelines{};    // since 0.4.0
 
     static void fields(auto& self, auto&& visit) {

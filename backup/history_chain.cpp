@@ -78,7 +78,7 @@ Result<HistoryChain> HistoryChain::choose(const Catalog& catalog, std::optional<
     for (const auto* history : latest)
         if (target.zxid) having.insert(HistoryChain(catalog, *history).history_of(*target.zxid));
     having.erase(nullptr);
-    // The other branch may have given out the same zxid without archiving it.
+    // The other branch may have issued the same zxid without archiving it.
     if (having.size() == 1 && !(*having.begin())->forked()) return HistoryChain(catalog, **having.begin());
     if (const auto branch = std::ranges::find_if(latest, &HistoryFiles::forked); branch != latest.end())
         return ambiguous_history(catalog, fork_text(catalog, (*branch)->lineage.id));
@@ -100,7 +100,7 @@ std::int64_t HistoryChain::last_time_at(Zxid zxid) const {
     return found.empty() ? 0 : found.back().time_ms;
 }
 
-/// The first zxid from this one on after which the line leaves a history; the highest possible one if it does not.
+/// The next branch point at or after `zxid`, where the chain leaves a history; kZxidUnknown if there is none.
 Zxid HistoryChain::branch_from(Zxid zxid) const {
     auto branch = kZxidUnknown;
     for (const auto* history : histories_)
@@ -108,7 +108,7 @@ Zxid HistoryChain::branch_from(Zxid zxid) const {
     return branch;
 }
 
-/// Two of each member, because after a crash the second may begin before the first one's end.
+/// Returns two logs per member, because after a crash the second may begin before the end of the first.
 std::vector<Name> HistoryChain::logs_after(Zxid zxid, std::int32_t server_first) const {
     std::vector<Name> found;
     for (const auto& [server, logs] : logs_) {
@@ -128,7 +128,8 @@ Result<void> HistoryChain::follow(const Reader& reader) const {
             const auto opened = catalog_->reader(log);
             if (opened && opened->header().from.zxid > at) continue;
             outcome = opened ? reader.read(log, branch) : std::unexpected(opened.error());
-            // What was read before the corruption has passed its checksums. But at its end a file has led to a wrong tree.
+            // Transactions before a corrupt frame have passed their checksums, so another file can continue from there.
+            // An error at the end of a file is final, because the tree is then wrong.
             const auto kind = outcome ? ErrorKind::kIo : outcome.error().code;
             const bool passable = kind == ErrorKind::kIo || kind == ErrorKind::kCorrupt;
             if (!outcome && (!passable || reader.zxid() == log.zxid)) return outcome;
@@ -136,7 +137,7 @@ Result<void> HistoryChain::follow(const Reader& reader) const {
             if (reader.zxid() != at || reader.done()) break;
         }
         if (reader.zxid() == at && !reader.done()) return outcome;
-        // The header of a file that was passed over may show a fork.
+        // The header of a file that was skipped may show a fork.
         const auto end = std::ranges::upper_bound(names_, reader.zxid(), {}, &Name::zxid);
         for (auto name = std::ranges::upper_bound(names_, at, {}, &Name::zxid); name < end; ++name)
             catalog_->read_header(*name);

@@ -1,9 +1,9 @@
-// One line of histories in an archive: a history, and its ancestors up to where it branched from them. Within a line a
-// zxid means one state, so everything here goes by zxids and by no clock.
+// A history in an archive, together with its ancestors up to the points at which it branched from them. Within a chain
+// each zxid identifies one state, so all lookups use zxids and never a clock.
 //
-// Members   Several may write into one directory. Where one's log is missing or corrupt, another's will do.
+// Members   Several members may archive into one directory. If one's log is missing or corrupt, another's is used.
 // Errors    ErrorKind::kBadConfig if the operator must choose, or no file has the state; ErrorKind::kCorrupt if a file
-//           is missing; those of FileReader. The catalog must outlive the line.
+//           is missing; those of FileReader. The catalog must outlive the chain.
 #pragma once
 
 #include "backup/catalog.hpp"
@@ -20,24 +20,24 @@ namespace zabd::backup {
 class HistoryChain {
 public:
     HistoryChain(const Catalog& catalog, const HistoryFiles& history);
-    /// The line of `wanted`, or else the only one that can be meant. A history that was restored from counts for a
-    /// day, and for ever if it has anything later: the restore may have been a drill. A branch must be named.
+    /// Returns the chain of `wanted`, or else the only candidate. Because a restore may have been a drill, its parent
+    /// history stays a candidate for a day, and for ever if it has later writes. A branch of a fork must be named.
     static Result<HistoryChain> choose(const Catalog& catalog, std::optional<HistoryId> wanted,
                                        const RecoveryTarget& target);
 
     [[nodiscard]] const Catalog& catalog() const { return *catalog_; }
     /// The newest first.
     [[nodiscard]] const std::vector<const HistoryFiles*>& histories() const { return histories_; }
-    /// nullptr: the zxid is beyond the line's end, or was given up at a branch.
+    /// nullptr: the zxid is beyond the end of the chain, or was abandoned at a branch point.
     [[nodiscard]] const HistoryFiles* history_of(Zxid zxid) const;
-    /// The files that end within the line, in order. At least one.
+    /// The files that end within the chain, in order. Never empty.
     [[nodiscard]] const std::vector<Name>& names() const { return names_; }
     /// The latest time at which a member wrote a file at this zxid; 0: none did.
     [[nodiscard]] std::int64_t last_time_at(Zxid zxid) const;
 
-    /// Somebody who reads transactions in order.
+    /// A consumer of transactions, in zxid order.
     struct Reader {
-        std::function<Zxid()> zxid;  // of the last one
+        std::function<Zxid()> zxid;  // of the last transaction that it has read
         std::function<bool()> done;
         std::function<Result<void>(const Name& log, Zxid up_to)> read;
     };

@@ -5,7 +5,7 @@
 namespace zabd::backup {
 namespace {
 
-/// One large sync at the end would hold up the syncs of a server's log on the same disk.
+/// One large fsync at the end would hold up the fsyncs of a server's log on the same disk.
 constexpr std::uint64_t kUnsyncedBytesMax = 1 << 20;
 
 }  // namespace

@@ -10,15 +10,15 @@
 namespace zabd::backup {
 namespace {
 
-constexpr int kCheckBits = 16;  // at the end of an id: they show which state it is for
+constexpr int kCheckBits = 16;  // the low bits of an id, which identify the restored state
 
 HistoryId id_for(std::uint64_t ensemble, std::uint64_t random) {
     constexpr std::uint64_t kNotSmall = std::uint64_t{1} << 62;
     return static_cast<HistoryId>(kNotSmall | random << kCheckBits | ensemble >> (64 - kCheckBits));
 }
 
-/// The epoch of the state itself, which must not depend on the moment of the command. A whole step would take a history
-/// that was restored a short while ago above the floor, and the next restore of an older backup would be below it.
+/// The epoch of the state itself, which must not depend on when the command runs. A recently restored history gets only
+/// the next epoch: a full step would lift it above the floor, and a later restore of an older backup would be below it.
 Epoch epoch_of_state(const core::ImportedState& state, const NewHistoryOptions& options) {
     constexpr Epoch kFloorsFrom = 100'000'000;  // no ensemble has had so many elections
     const auto known = std::max(state.zxid().epoch(), options.epoch_replaced);
@@ -30,7 +30,7 @@ Epoch epoch_of_state(const core::ImportedState& state, const NewHistoryOptions& 
     return raised_epoch(known) <= epoch_floor(WallTime{written_ms}) ? raised_epoch(known) : known + 1;
 }
 
-/// Also rises with the clock if the state is of a history that was restored a moment ago, and so is above the floor.
+/// The result rises with the clock even for a recently restored history, whose epoch is above the floor.
 Epoch epoch_above_all(Epoch state_epoch, const NewHistoryOptions& options) {
     const auto floor = epoch_floor(options.now), then = epoch_floor(options.state_time);
     const auto age = then != 0 && floor > then ? floor - then : 0;

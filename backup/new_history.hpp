@@ -1,8 +1,8 @@
 // Makes a state the beginning of a new history, as a restore and a recovery do.
 //
-// Epoch     Zxids are fencing tokens, and the history that is given up may have come further than any file shows. So
-//           the new one gives out zxids only above every known epoch, and above a floor that rises by one each second.
-// Sessions  all end, with their ephemerals: a client must not go on as if nothing had happened.
+// Epoch     Zxids are fencing tokens, and the abandoned history may have advanced further than any file shows. So the
+//           new history uses only zxids above every known epoch, and above a floor that rises by one each second.
+// Sessions  All sessions expire and their ephemerals are deleted, so that every client notices the restore.
 // Identity  The history gets an id, so that servers with another one cannot join (hazard Z-52). The state's own zxid
 //           and the ensemble's number depend only on the state, so members that are restored one by one are siblings
 //           (zab/ensemble_id.hpp) even if they are not given the id.
@@ -27,22 +27,22 @@ inline constexpr Epoch kNewEpochMax = 0x7f000000;  // leaves room for elections 
 /// The seconds since 2020. 0 before, and from 2080 on: a wrong clock must not use up the epochs.
 [[nodiscard]] Epoch epoch_floor(WallTime time);
 
-/// The number of the ensemble that begins with this state in this epoch.
+/// The id of the ensemble that begins with this state in this epoch.
 [[nodiscard]] std::uint64_t ensemble_of(const core::ImportedState& state, Epoch epoch);
 
 struct NewHistoryOptions {
     HistoryId parent = HistoryId::kNone;
-    Epoch epoch_replaced = 0;       // the highest one of the directories that get the state
-    bool replaced_differs = false;  // a little, among members that must come to the same history each by itself
-    Epoch epoch_known = 0;          // the highest one anywhere else
+    Epoch epoch_replaced = 0;       // the highest epoch in the directories that are replaced
+    bool replaced_differs = false;  // members that restore separately may differ slightly in epoch_replaced
+    Epoch epoch_known = 0;          // the highest epoch found anywhere else
     WallTime now{};
     WallTime state_time{};     // 0: unknown
     std::uint64_t random = 0;  // for the id
-    // From the operator, for further members:
+    // Set by the operator, so that further members get the same history as the first:
     std::optional<Epoch> epoch{};
     std::optional<HistoryId> id{};
 };
-/// With the time and a random number.
+/// Fills in the current time and a random number.
 [[nodiscard]] NewHistoryOptions default_history_options();
 
 class NewHistory {
@@ -51,15 +51,15 @@ public:
     /// that of another state.
     static Result<NewHistory> begin(core::ImportedState& state, const NewHistoryOptions& options);
 
-    /// Once for each member.
+    /// Writes the state into one member's directory. Call it once for each member.
     Result<void> write(storage::NewDirectory& target) const;
     /// What write() stores besides the state.
     [[nodiscard]] const storage::ImportedEpochs& marks() const { return marks_; }
-    /// For further members, whose own may be higher.
+    /// The epoch to pass to the restore of further members. Their own floor may raise it.
     [[nodiscard]] Epoch epoch() const { return epoch_; }
     /// Waits until the floor is above the epoch, if that takes only seconds. So the next restore gets a higher one.
     void await_floor() const;
-    /// After that: why the next restore may not get a higher one. Empty: it will.
+    /// Call it after await_floor(). Explains why the next restore may not get a higher epoch; empty if it will.
     [[nodiscard]] std::string warning() const;
     /// One line for the operator.
     [[nodiscard]] std::string text() const;

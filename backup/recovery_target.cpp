@@ -26,7 +26,7 @@ WallTime time_of(std::tm& fields, bool utc) {
     return WallTime{(utc ? ::timegm(&fields) : ::mktime(&fields)) * kMs};
 }
 
-/// nullopt if the calendar or a change to summer time leaves it out.
+/// nullopt if the date does not exist, or if the start of daylight saving time skips this time.
 std::optional<WallTime> existing_time(const std::tm& written, bool utc) {
     auto normal = written;
     const auto time = time_of(normal, utc);

@@ -1,9 +1,9 @@
-// Times as people write them in a request.
+// Parses and formats recovery targets: timestamps, ages and zxids as operators write them.
 //
 // Forms     "15:00" is the last time at which the server's clock showed this. "2026-11-23T15:00" has the date. Both may
 //           have seconds, and are in the server's time zone, as in its log; with a Z at the end they are UTC. A number
 //           of 13 digits is in ms since 1970.
-// Refused   are times that no clock showed, such as 31 February, and shorter numbers: there a unit was forgotten.
+// Invalid   Nonexistent times such as 31 February are rejected. So are shorter numbers, which probably lack a unit.
 #pragma once
 
 #include "base/ids.hpp"
@@ -21,7 +21,7 @@ namespace zabd::backup {
 /// "90s", "10m", "2h" or "1d".
 [[nodiscard]] std::optional<Millis> parse_age(const std::string& text);
 
-/// A moment of a history, by zxid or by time. With neither it is the end.
+/// The point to which a history is recovered, by zxid or by time. If neither is set, it is the latest state.
 struct RecoveryTarget {
     std::optional<Zxid> zxid{};
     std::optional<std::int64_t> time_ms{};
@@ -32,8 +32,8 @@ struct RecoveryTarget {
     [[nodiscard]] std::string text_with_zone() const;
 };
 
-/// A time as above, also with a blank for the T and with milliseconds; "90s", "10m", "2h" or "1d" before `now`; or a
-/// zxid, "0x200000007". ErrorKind::kBadConfig names these forms.
+/// Accepts a timestamp as above, also with a space for the T and with milliseconds; an age such as "10m" before `now`;
+/// or a zxid such as "0x200000007". The error, ErrorKind::kBadConfig, lists these forms.
 Result<RecoveryTarget> parse_target(const std::string& text, WallTime now);
 
 [[nodiscard]] WallTime wall_clock();

@@ -1,9 +1,9 @@
-// Builds a state in memory from a base and the logs after it.
+// Rebuilds a state in memory from a base backup and the archived WAL after it.
 //
 // Check     At the end of each file the tree must have the digest that the server had there, unless a filter has left
 //           something out.
-// Errors    ErrorKind::kCorrupt; those of Line. Transactions are applied with tolerance (znode::ApplyMode::kFuzzy), so that
-//           a wrong file gives a wrong digest and does not stop the process.
+// Errors    ErrorKind::kCorrupt; those of Line. Transactions are applied with tolerance (znode::ApplyMode::kFuzzy), so
+//           that a wrong file gives a wrong digest and does not stop the process.
 #pragma once
 
 #include "backup/history_chain.hpp"
@@ -27,19 +27,19 @@ public:
 
     /// A base replaces the state. A log continues it, but not beyond `up_to`.
     Result<void> read(const Catalog& catalog, const Name& name, Zxid up_to = kZxidUnknown);
-    /// Reads the newest whole base that is not after `target`, and the logs from there to it. If no transaction has
-    /// that zxid, the state is the last one before it.
+    /// Reads the newest intact base that is not after `target`, and replays the logs from there. If no transaction has
+    /// that zxid, the result is the last state before it.
     Result<void> read_to(const HistoryChain& chain, Zxid target);
-    /// Goes on as far as logs lead.
+    /// Replays logs until the first gap, or the end of the chain.
     Result<void> read_to_end(const HistoryChain& chain);
     /// Ignores a transaction that it has seen.
     Result<void> apply(const Transaction& transaction);
 
-    /// Of the last transaction, even if the filter left it out.
+    /// The zxid of the last transaction, even if the filter skipped it.
     [[nodiscard]] Zxid zxid_seen() const { return zxid_seen_; }
     [[nodiscard]] const Header& header() const { return header_; }   // of the last file
     [[nodiscard]] std::int64_t time_ms() const { return time_ms_; }  // of the last transaction, or of the base
-    /// Why read_to() has passed over bases.
+    /// The errors of the bases that read_to() had to skip.
     [[nodiscard]] const std::vector<Error>& skipped_bases() const { return skipped_bases_; }
     [[nodiscard]] const core::ImportedState& state() const { return *state_; }
     [[nodiscard]] std::unique_ptr<core::ImportedState> release() { return std::move(state_); }

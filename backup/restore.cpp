@@ -16,7 +16,7 @@ namespace {
 
 using NewDirectories = std::vector<std::unique_ptr<storage::NewDirectory>>;
 
-/// All before any is filled, so that a wrong one is noticed first.
+/// Prepares all directories before it fills any, so that a wrong path is reported early.
 Result<void> begin_directories(const RestoreOptions& options, NewDirectories& directories) {
     if (!options.log_to.empty() && options.log_to.size() != options.to.size())
         return failure(ErrorKind::kBadConfig, "give one --log-to for each --to, or none");
@@ -85,7 +85,7 @@ std::string notes_of(const NewHistory& history, const ArchivedState& archived) {
     return notes;
 }
 
-/// All are complete before the first appears, so that an interrupted restore can be repeated.
+/// Completes all directories before it renames the first into place, so that an interrupted restore can be retried.
 Result<void> write_all(const NewHistory& history, const NewDirectories& directories) {
     for (const auto& directory : directories) {
         directory->defer_rename();

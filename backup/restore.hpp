@@ -1,7 +1,7 @@
-// `zabd restore`: makes data directories with the state of a backup, or of any moment of an archive.
+// `zabd restore`: creates data directories from a backup, or from any point in time that an archive covers.
 //
 // Effects   reads FROM. Each directory appears complete and durable, or not at all (storage/new_directory.hpp).
-// Errors    ErrorKind::kBadConfig for a wrong place, moment or epoch; ErrorKind::kCorrupt; errors of the disk.
+// Errors    ErrorKind::kBadConfig for a wrong path, recovery target or epoch; ErrorKind::kCorrupt; disk errors.
 #pragma once
 
 #include "backup/recovery_target.hpp"
@@ -16,9 +16,9 @@ namespace zabd::backup {
 struct RestoreOptions {
     std::filesystem::path from;
     std::vector<std::filesystem::path> to;        // one for each member
-    std::vector<std::filesystem::path> log_to{};  // none, or as many
+    std::vector<std::filesystem::path> log_to{};  // empty, or one for each entry of `to`
     RecoveryTarget target{};
-    std::optional<HistoryId> history{};  // whose line to follow, if there is a choice
+    std::optional<HistoryId> history{};  // the history to restore, if there are several
     std::optional<Epoch> epoch{};        // these two: of the new history (new_history.hpp)
     std::optional<HistoryId> id{};
 };

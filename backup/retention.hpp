@@ -1,11 +1,11 @@
-// Which of its own files a member removes from the archive.
+// The retention policy: decides which of its own files a member deletes from the archive.
 //
-// Own       are the files with its number and of its present history. Those of the history that it was restored from
-//           stay: that one may be production, and this one a drill. So do all files of another branch, with those from
-//           before the fork.
-// Age       is not the difference to the clock, which may have jumped. For bases that this process wrote it is
-//           measured. From there back, each base is older than the next by the difference of their times, but by no
-//           more than the interval of bases. So time in which no server ran may not count.
+// Scope     Only files with this server's id and of its current history. Files of the parent history are kept, because
+//           the parent may be production and this server a drill. So are the files of other branches, and those from
+//           before a fork.
+// Age       The wall clock may have jumped, so it does not decide. The age of bases that this process wrote is
+//           measured. Each earlier base is older than the next by the difference of their timestamps, but by at most
+//           the base interval. So downtime may not count.
 // Safety    The oldest base that stays is read first. If it is corrupt, an older one stays as well.
 // Errors    those of the disk. What a crash leaves is removed the next time.
 #pragma once
@@ -20,8 +20,8 @@ namespace zabd::backup {
 
 struct RetentionOptions {
     Millis base_interval{};
-    Millis keep_time{};          // every moment of this time stays restorable
-    std::size_t keep_bases = 1;  // so many stay, however old they are
+    Millis keep_time{};          // the recovery window: every point in it stays restorable
+    std::size_t keep_bases = 1;  // the number of bases that are kept regardless of age
 };
 
 class Retention {

@@ -1,4 +1,4 @@
-// What a backup reads of a running server: a real one (server/data_access.hpp), or the simulator's.
+// The interface through which a backup reads a running server, either real (server/data_access.hpp) or simulated.
 //
 // Threads   one at a time, and never the server's core thread: the calls wait for it.
 // Errors    ErrorKind::kInUse while the server does not serve clients or stops; a later attempt may succeed.
@@ -21,10 +21,10 @@ struct SourceState {
     std::string members{};
     Lineage lineage{};
     Timelines timelines{};
-    bool serving = true;    // else the ensemble may be further
+    bool serving = true;    // false: the ensemble may be ahead of this server
     bool confirmed = true;  // else the state is a snapshot of ZooKeeper with transactions that may never commit
 
-    /// Of a file that ends here.
+    /// The header of a file that ends at this state.
     [[nodiscard]] Header header(Kind kind, const Point& from) const {
         return {kind, server, from, point, members, lineage, false, timelines};
     }
@@ -34,7 +34,7 @@ class Source {
 public:
     virtual ~Source() = default;
 
-    /// Also while the server does not serve clients.
+    /// Unlike present(), this also works while the server does not serve clients.
     virtual Result<SourceState> applied() = 0;
     Result<SourceState> present() {
         auto present = applied();
@@ -50,7 +50,7 @@ public:
     virtual Result<std::vector<LogRecord>> read_log(Zxid after) = 0;
     /// Asks the server to keep later transactions while this object lives. Until the first call it keeps all.
     virtual void keep_log_after(Zxid zxid) = 0;
-    /// Waits for as long as so many bytes may take.
+    /// Throttles the caller: sleeps for the time that the rate limit allots to `bytes`.
     virtual Result<void> pace(std::size_t bytes) = 0;
 };
 

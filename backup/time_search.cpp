@@ -11,8 +11,8 @@
 namespace zabd::backup {
 namespace {
 
-/// Up to where the names leave it open whether the time comes again: the file of each member that follows its last one
-/// up to that time, or a step back of its clock.
+/// The zxid up to which, judging by the file names, the target time may occur again. For each member that is the file
+/// after its last one up to that time, or after a backward step of its clock.
 Zxid end_of_ambiguity(const HistoryChain& chain, std::int64_t time_ms) {
     Zxid end;
     std::map<std::int32_t, std::int64_t> last_ms;  // of each member
@@ -25,7 +25,7 @@ Zxid end_of_ambiguity(const HistoryChain& chain, std::int64_t time_ms) {
     return end;
 }
 
-/// Whether all members that can tell had a later zxid long before the time, or did not have this one long after it.
+/// True if every member that reached `zxid` was past it long before `time_ms`, or had not reached it long after.
 bool names_contradict(const HistoryChain& chain, Zxid zxid, std::int64_t time_ms) {
     struct Times {
         std::optional<std::int64_t> without;  // of its last file before the zxid

@@ -40,7 +40,7 @@ private:
     std::set<std::pair<std::int32_t, std::int32_t>> reported_;
 };
 
-/// Of the files of one member in one history.
+/// Verifies the files of one member in one history.
 class Verification {
 public:
     Verification(const Catalog& catalog, std::int32_t server, Digests& digests, VerifyReport& report)
@@ -131,8 +131,8 @@ private:
     std::vector<Span> spans_;
 };
 
-/// Before a member's first file no other is expected. The files of a stopped member get old there, and so do
-/// those from before a fork, which stay for the other branch.
+/// A gap before a member's first file is only a note, because retention never removes the older files of a stopped
+/// member. The same holds for a gap after files from before a fork, which are kept for the other branch.
 void report_gaps(const Catalog& catalog, std::vector<Span> spans, VerifyReport& report) {
     std::ranges::sort(spans, {}, &Span::first);
     Name reached;
@@ -162,7 +162,7 @@ void verify_history(const Catalog& catalog, const HistoryFiles& history, VerifyR
     std::ranges::move(spans, std::back_inserter(report.spans));
 }
 
-/// Goes by the files with the highest zxid. A time in the future is that of a wrong clock, and does not count.
+/// Checks the files with the highest zxid. A timestamp in the future comes from a wrong clock, and is ignored.
 void check_freshness(const HistoryChain& chain, const VerifyOptions& options, Millis age_max, VerifyReport& report) {
     constexpr std::int64_t kAheadMaxMs = 60'000;
     const auto now_ms = std::to_underlying(options.now);
@@ -177,7 +177,7 @@ void check_freshness(const HistoryChain& chain, const VerifyOptions& options, Mi
                                           recovery_point_text(last.zxid, last.time_ms), time_text(now_ms)));
 }
 
-/// What concerns the files from before a fork is found once for each branch.
+/// Removes duplicates, which arise because files from before a fork are verified once for each branch.
 void drop_repetitions(std::vector<std::string>& lines) {
     std::set<std::string> seen;
     std::erase_if(lines, [&](const std::string& line) { return !seen.insert(line).second; });

@@ -1,8 +1,8 @@
-// `zabd verify`: reads every file of a backup or an archive, builds the states, and says which moments can be restored.
+// `zabd verify`: reads every file of a backup or an archive, rebuilds the states, and reports the restorable ranges.
 //
 // Problems  a file that is corrupt or missing; a gap in an archive that no member's files close; members whose trees
 //           differ at the same zxid; an archive that is not fresh; a fork, unless a branch was chosen. The rest is
-//           still read. A file that is removed meanwhile is no problem: the report then begins after it.
+//           still read. A file that is removed meanwhile is not a problem: the report then begins after it.
 // Effects   changes nothing.
 // Errors    those of Catalog::open() and HistoryChain::choose().
 #pragma once
@@ -19,8 +19,8 @@ namespace zabd::backup {
 
 struct VerifyOptions {
     std::filesystem::path place;
-    std::optional<HistoryId> history{};    // only its line. nullopt: all files
-    std::optional<Millis> fresher_than{};  // the age of the line's end; of several lines, the newest
+    std::optional<HistoryId> history{};    // verify only its chain. nullopt: all files
+    std::optional<Millis> fresher_than{};  // maximum age of the newest chain's last file
     WallTime now{};
 };
 

@@ -70,8 +70,8 @@ private:
     std::map<MemberHealth, Servers> by_health_;
 };
 
-/// What the loss of one of `servers`, which have a quorum, does; empty: writes continue. With weights and groups that may
-/// depend on who is lost.
+/// Describes the effect of losing one of `servers`, which form a quorum; empty if writes continue. With weights and
+/// groups, the effect may depend on which server is lost.
 std::string effect_of_a_loss(const zab::Membership& membership, const Servers& servers) {
     const auto needed = [&](ServerId voter) {
         auto others = servers;

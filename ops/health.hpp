@@ -1,5 +1,5 @@
-// What the states of the members mean for clients, in one line for people. Whoever knows the same states gives the same
-// line: the admin endpoint of every server, and zabctl.
+// Summarises the members' health in one human-readable line. The admin endpoint and zabctl share this code, so the same
+// states always give the same text.
 #pragma once
 
 #include "base/ids.hpp"
@@ -13,10 +13,10 @@
 namespace zabd::ops {
 
 enum class MemberHealth : std::uint8_t {
-    kServes,      // takes writes, which it does only with a quorum
-    kNotServing,  // answers, but takes no writes
+    kServes,      // accepts writes, which implies a quorum
+    kNotServing,  // responds, but rejects writes
     kUnreachable,
-    kUnknown,  // nobody could ask it, so it may well serve
+    kUnknown,  // could not be probed, so it may be serving
 };
 
 struct EnsembleHealth {
@@ -28,7 +28,7 @@ struct EnsembleHealth {
     std::string text;  // for example "server 3 is unreachable: one more loss stops writes"
 };
 
-/// In place of the line, for a server that is no member of an ensemble.
+/// Replaces the summary for a standalone server.
 inline constexpr std::string_view kStandaloneText = "this server is standalone";
 
 /// A member that is missing in `members` counts as kUnknown.

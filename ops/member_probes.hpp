@@ -1,8 +1,8 @@
-// Probes the members of an ensemble at their client ports, for callers that ask again and again.
+// Probes the members of an ensemble at their client ports, and caches the results for callers that poll.
 //
-// Identity  zabd tells its id in srvr. ZooKeeper tells it in conf, if its whitelist allows that word; it is asked when
-//           the server begins to answer. An answer without an id counts as the member's, because it came from the only
-//           member that the configuration has at this address.
+// Identity  zabd reports its id in srvr. ZooKeeper reports it in conf, if that four-letter word is whitelisted; conf is
+//           sent when the server starts responding. A response without an id is attributed to the member that is
+//           configured at this address.
 // Queries   probe_results() probes all members at the same time, but not more often than every kAgeMax.
 // Bounds    A server that does not answer srvr within kAnswerTimeout counts as unreachable. Only the given hosts are
 //           contacted.
@@ -29,8 +29,8 @@ namespace zabd::ops {
 /// What was found at a member's client port.
 struct ProbeResult {
     std::chrono::steady_clock::time_point checked{};
-    std::optional<SrvrAnswer> answer;  // nullopt: none of this member
-    bool other_answers = false;        // another server is there
+    std::optional<SrvrAnswer> answer;  // nullopt: this member did not respond
+    bool other_answers = false;        // a different server responded at its address
 };
 using ProbeResults = std::map<ServerId, ProbeResult>;
 
@@ -38,7 +38,7 @@ class MemberProbes {
 public:
     using Clock = std::chrono::steady_clock;
     static constexpr std::chrono::milliseconds kAgeMax{1000};
-    static constexpr std::chrono::milliseconds kAnswerTimeout{1000};  // of a word
+    static constexpr std::chrono::milliseconds kAnswerTimeout{1000};  // for each four-letter word
     static constexpr std::chrono::seconds kIdAgeMax{10};
 
     /// `io` must outlive the object.
@@ -47,9 +47,9 @@ public:
     MemberProbes(const MemberProbes&) = delete;
     MemberProbes& operator=(const MemberProbes&) = delete;
 
-    /// For later sightings.
+    /// Takes effect at the next probe_results().
     void set_members(std::map<ServerId, wire::Endpoint> members);
-    /// One of each member, at most kAgeMax old when it was asked for.
+    /// Returns one result per member, at most kAgeMax old at the time of the call.
     [[nodiscard]] boost::asio::awaitable<ProbeResults> probe_results();
 
 private:

@@ -33,13 +33,14 @@ struct SrvrAnswer {
     std::optional<std::string> latency_ms{};  // as the server writes it: "min/avg/max"
     std::optional<double> latency_avg_ms{};
     std::optional<std::string> version{};        // its first 80 bytes
-    std::optional<ServerId> id{};                // ZooKeeper does not tell it
+    std::optional<ServerId> id{};                // ZooKeeper does not report it
     std::optional<wire::HealthRecord> health{};  // only in an answer to hlth
 
     [[nodiscard]] bool looking() const { return role == "looking"; }
     /// It is a member of an ensemble that has a quorum.
     [[nodiscard]] bool in_quorum() const { return role == "leader" || role == "follower" || role == "observer"; }
-    /// Why it takes no writes; empty: it does. Without a health record, the role is all that is known.
+    /// Why the server rejects writes; empty if it accepts them. Without a health record, this is inferred from the
+    /// role.
     [[nodiscard]] std::string refusal() const;
 };
 
@@ -58,8 +59,8 @@ struct Probe {
 
 [[nodiscard]] boost::asio::awaitable<Probe> probe(client::Host host, client::Millis timeout,
                                                   std::optional<client::Tls> tls = {});
-/// The same, and then the word hlth unless the server is known to be ZooKeeper, which logs unknown words. Waits for up
-/// to `timeout` more while the server checks its files.
+/// As probe(), followed by the four-letter word hlth unless the server is known to be ZooKeeper, which logs unknown
+/// words. Waits for up to `timeout` more while the server checks its files.
 [[nodiscard]] boost::asio::awaitable<Probe> probe_health(client::Host host, client::Millis timeout,
                                                          std::optional<client::Tls> tls);
 

@@ -22,7 +22,7 @@ std::optional<ServerId> leader_of(const Survey::Server& server) {
     return server.answer->role == "leader" ? server.id : std::nullopt;
 }
 
-/// What proves that two servers with roles do not serve together; empty: nothing. Both may be the same server.
+/// Evidence of a split brain between two serving servers; empty if there is none. Both may be the same server.
 std::string conflict_of(const Survey::Server& one, const Survey::Server& other) {
     const auto &first = *one.answer, &second = *other.answer;
     if (is_standalone(first) != is_standalone(second)) return "are not in one ensemble, because one is standalone";
@@ -99,7 +99,7 @@ std::string Survey::disagreement() const {
     return {};
 }
 
-/// A leader refuses for all. Its learners may not know that yet.
+/// If the leader rejects writes, they fail on every member, even if its learners do not report that yet.
 std::string Survey::common_refusal() const {
     if (const auto* leading = leader()) return leading->refusal();
     const auto found = std::ranges::find_if(asked_, has_role);

@@ -1,5 +1,5 @@
-// Compares what servers have said of themselves. zabctl and the admin endpoint collect the answers in their own ways, and
-// both display this verdict.
+// Judges an ensemble's health by comparing the servers' own reports. zabctl and the admin endpoint collect the reports
+// differently, and both display this verdict.
 #pragma once
 
 #include "ops/health.hpp"
@@ -17,7 +17,7 @@ public:
     struct Server {
         std::string name;                  // for messages
         std::optional<ServerId> id;        // as it says, or as the configuration has it for its address
-        std::optional<SrvrAnswer> answer;  // nullopt: it was asked in vain
+        std::optional<SrvrAnswer> answer;  // nullopt: the probe failed
     };
     /// A server may be there twice, under two names.
     explicit Survey(std::vector<Server> asked) : asked_(std::move(asked)) {}
@@ -25,18 +25,19 @@ public:
     // These return nullptr if there is no such answer.
     [[nodiscard]] const SrvrAnswer* answer_of(ServerId member) const;
     [[nodiscard]] const SrvrAnswer* leader() const;
-    /// By its own answer. If it was not asked: by the health records of the others.
+    /// Uses the member's own report or, if it was not probed, the health records of the others.
     [[nodiscard]] MemberHealth health_of(ServerId member) const;
-    /// It is known not to acknowledge proposals. One that only lacks room for clients' writes still does.
+    /// True if the member is known not to acknowledge proposals. One that only lacks space for clients' writes is not
+    /// down.
     [[nodiscard]] bool is_down(ServerId member) const;
-    /// As the health records have it, without groups and weights. nullopt: none has members.
+    /// The membership according to the health records, without groups and weights. nullopt: no record lists members.
     [[nodiscard]] std::optional<zab::Membership> membership() const;
 
     /// Without `members`, the text is empty unless the servers disagree or refuse writes.
     [[nodiscard]] EnsembleHealth verdict(const std::optional<zab::Membership>& members) const;
-    /// All that were asked take writes and agree, and no other member is known to be out.
+    /// True if all probed servers accept writes and agree, and no other member is known not to serve.
     [[nodiscard]] bool is_healthy(const std::optional<zab::Membership>& members) const;
-    /// Each text once, after the names of its servers unless all have it.
+    /// Deduplicated. A warning is prefixed with the names of its servers, unless all servers have it.
     [[nodiscard]] std::vector<std::string> warnings() const;
 
 private:

@@ -29,8 +29,9 @@ namespace fs = std::filesystem;
 
 namespace {
 
-/// The format's number. From 3 on the first release that reads it follows, as in "3 (zabd 1.4 or later)": a release that
-/// refuses the directory shows all of this. So whatever changes in a file of the directory, the number here does too.
+/// The format's number. From 3 on the first release that reads it follows, as in "3 (zabd 1.4 or later)": a release
+/// that refuses the directory shows all of this. So whatever changes in a file of the directory, the number here does
+/// too.
 constexpr std::string_view kVersion = "2";
 static_assert(kVersion == "2" || kVersion.find(" (zabd ") != std::string_view::npos);
 constexpr std::string_view kHoldsAll = "state+log";
@@ -417,7 +418,7 @@ bool DataDir::is_marked_for_quarantine(Generation generation) const {
 Result<fs::path> DataDir::quarantine(Generation generation) const {
     std::error_code error;
     std::string name;
-    // An empty one is left of an attempt that found no space.
+    // An empty quarantine is reused: an earlier attempt created it and then ran out of space.
     const auto taken = [&](const fs::path& root) {
         return fs::exists(root / "zabd" / name, error) && !fs::is_empty(root / "zabd" / name, error);
     };

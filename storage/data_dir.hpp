@@ -7,7 +7,7 @@
 //   DIR/zabd/checkpoint/   LMDB; checkpoint.G with generation G > 0
 //   DIR/zabd/quarantine-N/ a corrupt log and checkpoint (repair.hpp)
 //
-// Other files are ignored: the admin endpoint keeps figures there, and later versions may add more.
+// Other files are ignored: the admin endpoint keeps its metrics history there, and later versions may add more.
 //
 // With a separate log directory, zabd/log/ is there, beside a format and a lock of its own.
 //
@@ -30,7 +30,7 @@
 
 namespace zabd::storage {
 
-/// In DIR. With it ZooKeeper's own files may be there too (server/convert/in_place_migration.hpp).
+/// In DIR. Marks an in-place migration, so ZooKeeper's files may be there too (server/convert/in_place_migration.hpp).
 inline constexpr const char* kMigrationMarkerFile = "zabd-adopted";
 /// In DIR, while new data are being built there (new_directory.hpp).
 inline constexpr const char* kUnfinishedDirectory = "unfinished";
@@ -84,24 +84,24 @@ private:
     std::vector<int> lock_descriptors_;
 };
 
-// Checks whether a data directory could be opened, without creating or changing anything.
+// The checks below create and change nothing.
 
 /// The error that DataDir::open() would give, as far as it can be known without opening the directory.
 Result<void> check_data_dir(const std::filesystem::path& root, const std::filesystem::path& log_root);
-/// Part of that: an error if `root` has its log elsewhere and `log_root` has no trace of one. That may be temporary.
+/// Fails if `root` has its log elsewhere and `log_root` has no trace of it, for example while a disk is not mounted.
 Result<void> check_log_mounted(const std::filesystem::path& root, const std::filesystem::path& log_root);
 /// ErrorKind::kInUse if a server has the directory open. Works on a read-only disk.
 Result<void> check_unlocked(const std::filesystem::path& root);
-/// The process that has the directory open, as it has noted itself; 0: it has not. nullopt: there is none.
+/// The pid in the lock file of a directory that is in use; 0 if the holder wrote none. nullopt: it is not in use.
 [[nodiscard]] std::optional<pid_t> lock_holder(const std::filesystem::path& root);
 /// DataDir::identity() of generation 0. nullopt: the directory has no `format`.
 Result<std::optional<std::uint64_t>> identity_in_format(const std::filesystem::path& root);
 
-/// Keeps other servers out of a closed data directory while its only whole state is in this process's memory. They would
-/// serve what is left, and the repair would then replace their writes.
+/// Keeps other servers out of a closed data directory while the only intact state is in this process's memory. They
+/// would serve the remaining files, and the repair would then overwrite their writes.
 ///
-/// The lock is on dataDir itself, because zabd/lock may be among the files that were removed. If dataDir is missing too,
-/// nothing is reserved.
+/// The lock is on dataDir itself, because zabd/lock may be among the files that were removed. If dataDir is missing
+/// too, nothing is reserved.
 class DataDirReservation {
 public:
     explicit DataDirReservation(const std::filesystem::path& root);
@@ -113,10 +113,10 @@ private:
     int descriptor_;
 };
 
-/// ErrorKind::kInUse while a Reservation exists, also in this process.
+/// ErrorKind::kInUse while a DataDirReservation exists, even in this process.
 Result<void> check_unreserved(const std::filesystem::path& root);
 
-// Tells data from what editors, file systems and ZooKeeper's scripts leave in a directory.
+// The functions below distinguish data from the stray files of editors, file systems and ZooKeeper's scripts.
 //
 // Only the names that zabd and ZooKeeper give to logs, checkpoints and snapshots are data. A directory that cannot be
 // listed may hold anything.

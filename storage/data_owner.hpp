@@ -1,4 +1,4 @@
-// Gives the files that root has made in a data directory to the user of the service.
+// Changes the owner of the files that root has created in a data directory to the service's user.
 //
 // User      the first owner other than root of: zabd/ in the dataDir, the dataDir, and the same for the dataLogDir. A
 //           missing directory has the owner of its nearest parent. If all are root's, new data go to the package's user
@@ -19,7 +19,7 @@ namespace zabd::storage {
 
 class DataOwner {
 public:
-    /// Before anything is created in the two directories, which may be the same.
+    /// Construct it before anything is created in the two directories, which may be the same.
     DataOwner(const std::filesystem::path& root, const std::filesystem::path& log_root);
 
     /// Another file that is being created.

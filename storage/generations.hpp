@@ -24,7 +24,7 @@ inline constexpr std::string_view kCheckpointDirectory = "checkpoint";
 [[nodiscard]] std::vector<std::filesystem::path> spares_in(const std::filesystem::path& place);
 
 [[nodiscard]] bool has_segment(const std::filesystem::path& log_directory);
-/// A generation gets its log last. So this is the newest one that was ever complete.
+/// The newest generation that was ever complete: a generation's log is created last.
 [[nodiscard]] std::optional<std::uint64_t> newest_with_log(const std::filesystem::path& place);
 
 }  // namespace zabd::storage

@@ -4,11 +4,11 @@
 // Contract  save() makes the whole state durable in one step: after a crash there is the old state or the new one.
 // Format    Two slots in a file, each in a block of its own. A slot has a checksum and the number of its write
 //           (docs/storage.md). save() writes and syncs one, and then copies it to the other. So if a slot is invalid,
-//           whether by a power cut or by corruption, the other one has the last state that was reported as saved.
-// Members   have no fixed size. They are in a file of their own, which save() replaces in a step before the rest.
+//           whether by a power loss or by corruption, the other one has the last state that was reported as saved.
+// Members   The membership has no fixed size, so it has a file of its own, which save() replaces before the rest.
 // Threads   one at a time. hard_state_writer.hpp has the thread.
 // Errors    ErrorKind::kCorrupt if no slot can be trusted, or if a file that must exist is missing. After a failed
-//           save() no function may be called any more, except if there was no space: nobody can know what reached the
+//           save() no function may be called any more, except if there was no space: it is unknown what reached the
 //           disk.
 #pragma once
 
@@ -42,7 +42,7 @@ public:
 
     [[nodiscard]] const StoredHardState& current() const { return current_; }
     /// ErrorKind::kNoSpace: after a crash either state may be found. Save the same state again until that succeeds. It
-    /// goes into a new file, because nobody knows what the old file's slot holds on disk. After any other error no
+    /// goes into a new file, because it is unknown what the old file's slot holds on disk. After any other error no
     /// function may be called any more.
     Result<void> save(const StoredHardState& state);
     /// Saves the state again unless both slots have it, as after a crash, corruption, or a write by 0.2.0.
@@ -62,7 +62,7 @@ private:
     FileSystem& files_;
     std::filesystem::path path_;
     std::unique_ptr<File> file_;
-    bool found_no_space_ = false;  // the last save() failed for want of space
+    bool found_no_space_ = false;  // the last save() failed for lack of space
     bool redundant_ = false;
     bool may_be_outdated_ = false;
     StoredHardState current_;

@@ -5,7 +5,7 @@
 // Threads   update() from any. `saved` is called on the writer's thread, which the first update starts.
 // Full disk A change waits until there is space. If the writer is destroyed meanwhile, the change is lost and `saved`
 //           is not called.
-// Errors    Any other failed write or sync stops the process: nobody can know what reached the disk.
+// Errors    Any other failed write or fsync stops the process: it is unknown what reached the disk.
 #pragma once
 
 #include "storage/hard_state.hpp"

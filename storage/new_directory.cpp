@@ -157,7 +157,7 @@ Result<void> NewDirectory::switch_to(Zxid zxid, HardState state) {
     if (auto owned = owner_.apply(); !owned) return owned;
     state.has_history = true;
     if (auto saved = hard_state_->save({std::move(state), generation_}); !saved) return saved;
-    if (!keeps_members_)  // only now: the former history must never go by other members
+    if (!keeps_members_)  // only now: the old history must never run with a different membership
         if (auto forgotten = hard_state_->forget_members(); !forgotten) return forgotten;
     if (!had_data) return defers_rename_ ? Result<void>() : move_into_place();
     auto moved = directory_->quarantine(generation_ - 1);

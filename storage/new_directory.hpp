@@ -45,7 +45,8 @@ struct ImportedEpochs {
 
 class NewDirectory {
 public:
-    /// LMDB takes up to twice as much for its pages, and a server writes a state beside a tree that fills its share.
+    /// Kept small: LMDB needs up to twice as much for its pages, and the server's tree may already fill its memory
+    /// budget.
     static constexpr std::uint64_t kBatchBytes = 8 << 20;
 
     /// `log_root`: the dataLogDir; empty: `root`.

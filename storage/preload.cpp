@@ -30,7 +30,7 @@ Result<CheckpointMeta> preload_checkpoint(const std::filesystem::path& directory
 }
 
 Result<LogPrefix> preload_log(LogTailer tailer, const PreloadVisitor& visitor) {
-    // The newest segment is read twice: the first time may take long, and the writer goes on meanwhile.
+    // The newest segment is read twice: the first time may take long, and the writer continues meanwhile.
     for (int ends = 0; ends < 2;) {
         const auto more = tailer.read_segment(visitor.on_record);
         if (auto wanted = visitor.check_cancelled(); !wanted) return std::unexpected(wanted.error());

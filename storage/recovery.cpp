@@ -20,7 +20,7 @@ public:
     Result<Storage> run() {
         if (auto opened = open_directory(); !opened) return std::unexpected(opened.error());
         const auto opened = open_generation();
-        // Other generations go only when this one has proved whole, or has no room without their space.
+        // Other generations are removed only if this one has proved intact, or needs their disk space.
         if (!opened && opened.error().code != ErrorKind::kNoSpace) return std::unexpected(opened.error());
         if (auto removed = remove_other_generations(); !removed) return std::unexpected(removed.error());
         if (!opened) return std::unexpected(opened.error());

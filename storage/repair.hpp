@@ -1,5 +1,5 @@
-// The step on disk of every repair (zab/repair.hpp): the closed data directory gets a new generation, and the former
-// ones go to quarantine.
+// The on-disk part of every repair (zab/repair.hpp): gives the closed data directory a new generation, and moves the
+// old ones to quarantine.
 //
 // Contract  Nothing in the directory is read, and all of it may be missing. One rename of the hard state switches to
 //           the new generation, when that is durable.

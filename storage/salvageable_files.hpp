@@ -28,7 +28,7 @@ struct SalvageableFiles {
 
 /// nullopt: there is no log and no checkpoint.
 Result<std::optional<SalvageableFiles>> find_salvageable_files(const DataPlace& place);
-/// Those of a dataDir, the newest first.
+/// The quarantine directories of a dataDir, newest first.
 [[nodiscard]] std::vector<DataPlace> quarantines_of(const DataPlace& place);
 
 }  // namespace zabd::storage

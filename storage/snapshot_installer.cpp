@@ -117,7 +117,7 @@ public:
         done(std::move(installed));
     }
 
-    /// False: the files stay for want of space. The next snapshot or the next start removes them.
+    /// False: the files stay for lack of space. The next snapshot or the next start removes them.
     bool drop() {
         store_.reset();
         pending_.reset();

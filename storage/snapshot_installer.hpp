@@ -12,7 +12,7 @@
 // Threads   calls from one thread (the core's). The work and `done` run on a thread of their own, which the first call
 //           starts.
 // Full disk Every step is retried each second, until it succeeds or drop() is called.
-// Errors    Any other failed write or sync stops the process.
+// Errors    Any other failed write or fsync stops the process.
 // Bounds    Images are written in batches of NewDirectory::kBatchBytes. The caller keeps queued_bytes() small.
 #pragma once
 

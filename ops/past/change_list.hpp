@@ -1,8 +1,8 @@
 // The last changes of a subtree. If they are grouped, a recursive delete is one entry.
 //
 // The log has no record of a recursive delete. So a delete absorbs the deletes below its node that its session made
-// directly before it. If their transactions check the same ancestor, as those of ops/subtree do, pauses and the session's
-// other writes do not matter. Otherwise either of these ends the group.
+// directly before it. If their transactions check the same ancestor, as those of ops/subtree do, pauses and the
+// session's other writes do not matter. Otherwise either of these ends the group.
 #pragma once
 
 #include "ops/past/past.hpp"

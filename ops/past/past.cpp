@@ -110,7 +110,7 @@ private:
                (is_asked(path) || is_at_or_below(query_.path, path) || is_at_or_below(path, znode::kSystemPath));
     }
 
-    /// Also notices that the server stops.
+    /// Enforces the memory budget. Also fails if the server is shutting down.
     Result<void> check_size(std::size_t bytes) {
         constexpr std::size_t kStopCheckInterval = 4096;
         if (bytes > query_.bytes_max)
@@ -195,7 +195,7 @@ private:
     backup::Replay replay_{
         {.node = [this](const wire::SnapshotNode& node) { return wants(node); },
          .transaction = [this](const backup::Transaction& transaction) { return wants(transaction); }}};
-    bool passed_ = false;  // the moment
+    bool passed_ = false;  // the target
     std::size_t base_bytes_ = 0;
     std::size_t checks_ = 0;
     ChangeList changes_{query_};
@@ -203,7 +203,7 @@ private:
         std::int64_t then = 0;
         std::int64_t highest = 0;
     };
-    std::map<std::string, Counts, std::less<>> counters_;  // of the nodes at the moment
+    std::map<std::string, Counts, std::less<>> counters_;  // of the nodes at the target
     Past past_;
 };
 

@@ -1,9 +1,9 @@
-// A subtree as it was at some moment, and what has happened to it since.
+// Rebuilds a subtree as of a recovery target, and lists its changes since then.
 //
-// Sources   an archive, a running server's log, or the first and then the second. A log alone will do only while it
-//           begins with the first transaction.
+// Sources   An archive, a running server's log, or the archive followed by the log. The log alone suffices only while
+//           it still begins with the first transaction.
 // Bounds    Only the subtree and its ancestors are built, so that a server can do this beside its own tree.
-// Errors    ErrorKind::kBadConfig for an invalid path, a moment that is not covered, or too large a subtree; those of
+// Errors    ErrorKind::kBadConfig for an invalid path, a target that is not covered, or too large a subtree; those of
 //           zxid_at(), Replay and Source.
 #pragma once
 
@@ -36,7 +36,7 @@ struct PastChange {
     std::string operation{};  // "create", "setData", "setACL", "delete"
     std::string path{};
     std::string user{};  // transactions have none; a server adds it from its audit log
-    // The rest is not in the binary form. Of a recursive delete, the fields above are those of its root.
+    // The remaining fields are not serialised. For a recursive delete, the fields above describe its root.
     Zxid czxid{};  // of a deleted node
     Zxid zxid_first{};
     std::size_t nodes = 1;
@@ -56,16 +56,16 @@ struct PastCounter {
 
 /// Lists of nodes have parents before their children.
 struct Past {
-    Zxid zxid;                        // the last one at the moment
+    Zxid zxid;                        // the last one at the target
     Zxid zxid_end;                    // the last one that was read
-    std::vector<PastNode> ancestors;  // at the moment
-    std::vector<PastNode> nodes;      // at the moment
+    std::vector<PastNode> ancestors;  // at the target
+    std::vector<PastNode> nodes;      // at the target
     std::vector<PastNode> nodes_end;  // at zxid_end
     std::vector<PastChange> changes;  // the last kPastChangesMax between the two, oldest first
     std::int64_t changes_total = 0;
     // 0.2.0 neither sends nor reads the rest.
     HistoryId history{};
-    std::vector<PastCounter> counters;  // the highest ones since, of the moment's nodes whose counters have risen
+    std::vector<PastCounter> counters;  // the peak values of those counters that have risen since the target
 
     static void fields(auto& self, auto&& visit) {
         visit(self.zxid, self.zxid_end, self.ancestors, self.nodes, self.nodes_end, self.changes, self.changes_total,
@@ -79,7 +79,7 @@ struct PastQuery {
     std::string path;
     backup::RecoveryTarget target{};
     bool shallow = false;              // only the node and its children
-    bool with_changes = true;          // false: nothing after the moment is read
+    bool with_changes = true;          // false: nothing after the target is read
     bool grouped = false;              // a recursive delete is one change
     std::size_t bytes_max = SIZE_MAX;  // of memory for the subtree, roughly
 };

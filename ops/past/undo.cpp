@@ -30,7 +30,7 @@ asio::awaitable<std::error_code> read_node(client::Client& client, std::string p
     co_return error;
 }
 
-/// Of kAdvance, it adds one child.
+/// For kAdvance, each call advances the counter by one.
 void add_undo_step(const UndoStep& step, subtree::Transaction& part) {
     const auto& then = step.then;
     const subtree::ExportedNode node{then.path, then.data, then.acl, znode::kind_of(then.owner),

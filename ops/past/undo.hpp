@@ -1,7 +1,7 @@
-// Brings a subtree back through a client's session, with that session's permissions.
+// Reverts a subtree to an earlier state through a client's session, with that session's permissions.
 //
-// Whole     All steps are one multi, with the versions that prepare_undo() read. A multi cannot set an ACL: so ACLs of
-//           existing nodes are set before it, and set back if it fails.
+// Atomicity All steps are one multi, conditional on the versions that prepare_undo() read. A multi cannot set an ACL,
+//           so the ACLs of existing nodes are set before it, and rolled back if it fails.
 // Errors    UndoFailure. The references must outlive the coroutines.
 #pragma once
 
@@ -25,7 +25,7 @@ struct UndoFailure {
 boost::asio::awaitable<std::expected<UndoPlan, UndoFailure>> prepare_undo(client::Client& client, std::string path,
                                                                           const Past& past);
 
-enum class UndoMode : std::uint8_t { kAtomic, kInParts };  // the second for more than fits into one request
+enum class UndoMode : std::uint8_t { kAtomic, kInParts };  // kInParts: if one request is too small
 
 /// nullopt: done.
 boost::asio::awaitable<std::optional<UndoFailure>> write_undo(client::Client& client, const UndoPlan& plan,

@@ -21,7 +21,7 @@ bool looks_sequential(std::string_view path) {
     return path.size() - path.find_last_not_of("0123456789") > kDigits;
 }
 
-/// The living ephemerals, and what they keep from being changed.
+/// The live ephemerals, and what they keep from being changed.
 class Ephemerals {
 public:
     explicit Ephemerals(const std::vector<PastNode>& nodes) {

@@ -1,8 +1,8 @@
-// The writes that make a subtree what it was.
+// Plans the writes that revert a subtree to an earlier state.
 //
-// Left out  Ephemerals belong to their sessions: none is created, changed or deleted, and the parents of living ones stay.
-//           Nothing below /zookeeper is touched.
-// Counters  A node that is created again counts its children from 0, so it would give out sequence numbers a second
+// Left out  Ephemerals belong to their sessions: none is created, changed or deleted, and the parents of live ones
+//           stay. Nothing below /zookeeper is touched.
+// Counters  A node that is created again counts its children from 0, so it would issue sequence numbers a second
 //           time. Only creating a child advances the counter. So the plan creates and deletes one until the counter is
 //           the highest that the node is known to have had.
 // Effects   none.
@@ -26,16 +26,17 @@ struct UndoStep {
 
 struct UndoPlan {
     std::vector<UndoStep> steps;
-    std::vector<std::string> notes;  // what does not become as it was
+    std::vector<std::string> notes;  // explain what cannot be reverted
 
     /// Leaves out the steps that advance counters.
     void reset_counters();
-    /// The path of the first step that `shown` lacks, or has for a node that was written since. nullopt: there is none.
+    /// Detects a stale preview: returns the path of the first step that `shown` lacks, or whose node was written since.
+    /// nullopt: there is none.
     [[nodiscard]] std::optional<std::string> first_not_in(const UndoPlan& shown) const;
 };
 
-/// The first node that the plan creates although `past` has not seen it go, and that has had sequential children. Its
-/// counter may have risen further than anybody knows. nullopt: there is none.
+/// The first node with sequential children that the plan recreates, although `past` does not include its deletion. Its
+/// counter may have risen after the end of `past`. nullopt: there is none.
 [[nodiscard]] std::optional<std::string> first_with_unknown_counter(const UndoPlan& plan, const Past& past);
 
 /// `then`: the subtree, and those of its ancestors that no longer exist.

@@ -49,15 +49,15 @@ asio::awaitable<Probe> probe_of(const wire::EnsembleServer& server, const Option
 
 bool serves(const Probe& found) { return found.answer && found.answer->in_quorum(); }
 
-/// By its health record, why a vote of this server would be of no use; empty: nothing says so. A tree that cannot grow
-/// is no reason: a larger server may be the remedy.
+/// Why this server would be useless as a voter, according to its health record; empty if no reason is known. An
+/// exhausted memory budget does not count, because adding a larger server may be the remedy.
 std::string why_unfit(const Probe& found) {
     if (!found.answer || !found.answer->health) return {};
     const auto& refusal = found.answer->health->refusal;
     return refusal && refusal->kind != wire::RefusalKind::kMemory ? refusal->text : "";
 }
 
-/// `expected`, unless the server tells another id.
+/// `expected`, unless the server reports another id.
 ServerId id_of(const Probe& found, ServerId expected) {
     return found.answer ? found.answer->id.value_or(expected) : expected;
 }
@@ -81,15 +81,16 @@ asio::awaitable<zab::Configuration> read_members(client::Client& session) {
     co_return std::move(*members);
 }
 
-/// A reconfig needs WRITE permission on the node. ACL and identities do not tell whether the session has it, because of
-/// skipACL and the super user. Servers check it before the version, so a write that cannot succeed does.
+/// A reconfig needs WRITE permission on the node. Because of skipACL and the super user, the ACL does not show whether
+/// the session has it. Servers check permission before the version, so a write with an impossible version is a safe
+/// test.
 asio::awaitable<void> check_permission(client::Client& session) {
     const client::VersionOptions impossible{.version = std::numeric_limits<std::int32_t>::min()};
     const auto [error, stat] = co_await session.set(kConfigPath, "", impossible, kAsValue);
     if (error == client::Errc::kNoAuth) throw client::failure_at(kConfigPath, error);
 }
 
-/// A server that lets no client read without credentials passes.
+/// Returns false if the server requires authentication for reads, because its membership is then unknown.
 asio::awaitable<bool> has_other_members(const JoiningServer& joiner, const wire::EnsembleLines& ours,
                                         const Options& options) {
     const auto executor = co_await asio::this_coro::executor;
@@ -124,7 +125,7 @@ asio::awaitable<void> check_joiner(const JoiningServer& joiner, const wire::Ense
     options.report(name + " answers, and has this ensemble's data");
 }
 
-/// The voters that would not acknowledge a change. For one that cannot be asked, the leader's health record speaks.
+/// The voters that would not acknowledge a reconfig. If a voter cannot be probed, the leader's health record decides.
 asio::awaitable<std::set<ServerId>> voters_down(const wire::EnsembleLines& members, const Options& options) {
     std::vector<Survey::Server> asked;
     for (const auto& entry : members.servers) {
@@ -188,9 +189,9 @@ client::Reconfig request_for(const Step& step, Zxid version) {
     return {.members = lines_text_of(step.after.lines), .version = expected};
 }
 
-/// Returns the new version. nullopt: the leader has found no quorum of the new members.
-/// Servers drop their clients when a step changes their role, so it may be the step before that costs the connection. To
-/// ask again is safe: the request holds for one version only.
+/// Returns the new version. nullopt: the leader has found no quorum of the new members. Servers disconnect their
+/// clients when a step changes their role, so a connection loss may be due to the previous step. Retrying is safe,
+/// because the request is conditional on the version.
 asio::awaitable<std::optional<Zxid>> apply_step(const Step& step, Zxid version, client::Client& session) {
     const auto request = request_for(step, version);
     const client::CallOptions call;

@@ -1,11 +1,12 @@
-// Checks a change of the members against the running servers, and makes it. For zabctl and the admin endpoint.
+// Validates a membership change against the running servers, and applies it by dynamic reconfiguration. Used by zabctl
+// and the admin endpoint.
 //
-// Checks    the servers are asked at their client ports. The new one must answer, have its number, and serve no other
-//           ensemble. Those that serve must be a quorum before, between and after the steps.
-//           The session must be allowed to write /zookeeper/config.
-// Races     each step holds only for the version that the step before has made. One that is lost with the connection is
-//           asked for again.
-// Errors    are thrown. What was done until then stays, and is safe: at worst there is one observer more or less.
+// Checks    The servers are probed at their client ports. The new server must respond, have the expected id, and not
+//           serve another ensemble. The serving voters must form a quorum before, between and after the steps. The
+//           session must be allowed to write /zookeeper/config.
+// Races     Each step is conditional on the configuration version that the previous step produced. So a step can be
+//           retried after a connection loss.
+// Errors    are thrown. Completed steps are not rolled back, which is safe: at worst an observer was added or removed.
 #pragma once
 
 #include "client/client.hpp"

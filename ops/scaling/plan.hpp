@@ -2,7 +2,7 @@
 //
 // Adding    the server becomes an observer first, and gets its vote when it has synchronised.
 // Replacing the old server leaves in the same request in which the new one gets its vote.
-// Repeating steps that are done already are left out, so an interrupted change can be asked for again.
+// Retry     Completed steps are omitted, so an interrupted change can be requested again.
 // Effects   none.
 #pragma once
 
@@ -39,15 +39,15 @@ struct Step {
     bool lists_all = false;  // the request must list all members, because a joining line would need a client port
 };
 
-/// Empty: the members are as wished.
+/// Returns no steps if the membership is already as requested.
 Result<std::vector<Step>> plan(const wire::EnsembleLines& members, const MemberChange& change);
 
 struct QuorumCheck {
     bool holds = true;
     std::string line;  // "a quorum now: 2 of 3 participants serve; not server.1"
 };
-/// Whether the participants that are not `down` are a quorum. One without a client port cannot be asked. It counts, the
-/// line says so, and the leader's own check decides. `tls`: a secure port can be asked, too.
+/// Whether the participants that are not `down` form a quorum. A participant without a client port cannot be probed: it
+/// counts as serving, the report says so, and the leader's own check decides. `tls`: secure ports can be probed too.
 [[nodiscard]] QuorumCheck check_quorum(std::string_view when, const zab::Configuration& members,
                                        const std::set<ServerId>& down, bool tls = false);
 

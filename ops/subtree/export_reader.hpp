@@ -2,10 +2,10 @@
 //
 // zabctl    {"path":"/child","data":"text","acl":["world:anyone:r"]}. Paths are relative. There is no end line, so a
 //           cut is noticed only inside a line.
-// HTTP      what GET /api/v1/tree/PATH?recursive=true&data=true&acl=true and the page give. Paths are absolute, and the
-//           last line is {"end":true,"nodes":N}. Of an export of "/", /zookeeper is left out, as zabctl does.
-// Refused   a malformed line, no node at all, a missing end line, a wrong count, and a node whose data or ACL the export
-//           lacks or has only in part. Errors are kMalformed, and begin with "line N: " if one line is at fault.
+// HTTP      what GET /api/v1/tree/PATH?recursive=true&data=true&acl=true and the admin UI produce. Paths are absolute,
+//           and the last line is {"end":true,"nodes":N}. Of an export of "/", /zookeeper is left out, as zabctl does.
+// Refused   a malformed line, no node at all, a missing end line, a wrong count, and a node whose data or ACL the
+//           export lacks or has only in part. Errors are kMalformed, and begin with "line N: " if one line is at fault.
 // Effects   none.
 #pragma once
 
@@ -35,7 +35,8 @@ struct ExportedNode {
     [[nodiscard]] std::string path_below(std::string_view root) const;
 };
 
-/// Reads line by line, and keeps no nodes. An export is whole only if finish() says so. Do not go on after an error.
+/// A streaming reader that keeps no nodes. The export is complete only if finish() succeeds. Do not use it after an
+/// error.
 class ExportReader {
 public:
     /// nullopt: the line is blank, is the end line, or has a node that is left out.
@@ -51,7 +52,7 @@ private:
     bool ended_ = false;
 };
 
-/// All nodes of a whole export, in its order.
+/// All nodes of a complete export, in its order.
 [[nodiscard]] Result<std::vector<ExportedNode>> read_export(std::string_view text);
 
 }  // namespace zabd::ops::subtree

@@ -55,8 +55,8 @@ void require(const FoundNode& node, const Condition& condition = {}) {
     if (condition.czxid && condition.czxid != node.stat.czxid) throw concurrent_change(node.path);
 }
 
-/// A server closes the connection if a request exceeds its jute.maxbuffer, which no client can ask for. True: go on from
-/// `begin` with the smaller `bounds`.
+/// A server closes the connection if a request exceeds its jute.maxbuffer, which no client can ask for. True: continue
+/// from `begin` with the smaller `bounds`.
 asio::awaitable<bool> shrink_after_loss(Tree& tree, const Transaction& lost, std::size_t begin, Bounds& bounds) {
     const auto steps = lost.end() - begin;
     if (steps == 1) co_return false;
@@ -67,7 +67,8 @@ asio::awaitable<bool> shrink_after_loss(Tree& tree, const Transaction& lost, std
 /// A move creates every copy first, and then deletes a node only if it is still the one that was copied:
 /// 1. Its version shows a write, and NotEmpty shows a new child.
 /// 2. If it was deleted and created again, it may have the same version. Its parent's count of creations shows that.
-/// 3. The root's parent may be busy, or closed to the caller. A pin guards the root instead: nobody can replace the root
+/// 3. The root's parent may be busy, or closed to the caller. A pin guards the root instead: nobody can replace the
+/// root
 ///    without deleting the pin. After a lost connection the pin stays until the session ends, so the caller chooses.
 class Relocator {
 public:

@@ -63,8 +63,8 @@ inline const std::map<std::string, Existing> kExistingNames{
 boost::asio::awaitable<void> import_nodes(Tree& tree, std::vector<ExportedNode> nodes, Existing existing,
                                           Written& written);
 
-/// Returns the number of deleted nodes. Nodes that others delete meanwhile are no error, and do not count. Those that
-/// others create meanwhile are deleted too.
+/// Returns the number of deleted nodes. Nodes that others delete meanwhile are not an error, and do not count. Those
+/// that others create meanwhile are deleted too.
 boost::asio::awaitable<std::size_t> remove_all(Tree& tree, std::string root, Condition condition);
 
 }  // namespace zabd::ops::subtree

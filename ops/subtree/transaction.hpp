@@ -1,4 +1,4 @@
-// Cuts many writes into transactions. A step is a group of operations that stay together.
+// Splits many writes into transactions. A step is a group of operations that must be in the same transaction.
 #pragma once
 
 #include "client/multi.hpp"
@@ -52,8 +52,8 @@ public:
     [[nodiscard]] std::size_t end() const { return end_; }  // the first step that it lacks
     [[nodiscard]] const std::set<std::string>& parents_checked() const { return parents_checked_; }
     [[nodiscard]] boost::asio::awaitable<Outcome> commit(client::Client& client) const;
-    /// After a commit with an unknown result: a node that it creates is missing, one that it deletes is there, or it
-    /// does neither. False also if the server does not say.
+    /// For a commit with an unknown outcome. True if a node that it creates is missing, if a node that it deletes still
+    /// exists, or if it neither creates nor deletes. False also if the server does not respond.
     [[nodiscard]] boost::asio::awaitable<bool> is_safe_to_retry(client::Client& client) const;
 
 private:

@@ -164,7 +164,8 @@ private:
         wake_.notify_one();
     }
 
-    /// Does nothing if the hold is another one, or if the caller has changed it since the thread last looked.
+    /// Compare and swap: does nothing unless the hold is `from`, and the caller has not changed it since the thread
+    /// read it.
     void advance_hold(CheckpointHold from, CheckpointHold to) {
         const std::lock_guard lock(mutex_);
         if (hold_ == from && stats_.hold == from) hold_ = stats_.hold = to;
@@ -238,7 +239,7 @@ private:
         rewrite_at_ = steady_clock::now();
     }
 
-    /// Somebody waits for the thread.
+    /// True if a stop, flush, snapshot or hold is waiting for the thread.
     [[nodiscard]] bool has_waiters() const {
         const std::lock_guard lock(mutex_);
         return stopping_ || flush_requested_ || flush_due_ || !snapshots_requested_.empty() ||

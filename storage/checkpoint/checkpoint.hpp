@@ -4,8 +4,8 @@
 //           image of each node, and writes them in one atomic batch together with the zxid up to which they are
 //           complete. So the state on disk is always that of exactly one zxid.
 // Threads   put() and stop() from one thread (the core's). `on_progress` is called on the checkpoint's thread.
-// Pace      A batch is written in slices with pauses, so that syncs of the log do not wait for it. There are no pauses
-//           when too much is waiting, and none at the end.
+// Throttle  A batch is written in slices with pauses, so that it does not delay the log's fsyncs. The pauses are
+//           skipped under backpressure and at shutdown.
 // Space     Between batches the thread rewrites a file that is much larger than its records (rewriter.hpp). Batches,
 //           snapshots and stop() wait for one slice of that at most.
 // Errors    open() returns them. A commit that fails for any reason but a full disk or corruption stops the process.
@@ -28,11 +28,11 @@
 
 namespace zabd::storage {
 
-/// When the file is rewritten to give disk space back (rewrite_policy.hpp).
+/// When the file is rewritten to reclaim disk space (rewrite_policy.hpp).
 struct RewriteOptions {
     std::uint64_t slack_bytes = 8 << 20;     // a smaller gain is not worth a rewrite
     std::uint64_t reserve_bytes = 64 << 20;  // free space that a rewrite leaves to the log
-    Millis delay{2'000};                     // unless the last rewrite was in vain
+    Millis delay{2'000};                     // for which the file must be oversized; longer after a wasted rewrite
     Millis recent{120'000};                  // for how long a batch counts as recent: above CheckpointTriggers::age
 };
 
@@ -98,7 +98,7 @@ struct CheckpointStats {
 };
 
 /// The state of a checkpoint as the stream that a learner reads (wire/snapshot_stream.hpp). It is the state at exactly
-/// one zxid, while the checkpoint goes on.
+/// one zxid, while the checkpoint continues.
 ///
 /// Threads   any, one at a time. It may outlive the checkpoint.
 /// Cost      The file grows by what changes while this object lives. So it ends if next() is not called for kIdleMax.
@@ -129,8 +129,8 @@ public:
 
     /// Starts the thread. `on_progress` is called after every change of the progress.
     virtual void start(std::function<void(const CheckpointProgress&)> on_progress) = 0;
-    /// False: too much is waiting, as with CheckpointProgress::behind. Put no more until on_progress reports that it is
-    /// over. Before start() the images are only merged in memory.
+    /// False signals backpressure, as CheckpointProgress::behind does: put no more until on_progress reports that it
+    /// has ended. Before start() the images are only merged in memory.
     virtual bool put(StateImages images) = 0;
     /// As put() for images that are merged already, in O(1). Call it before any put() and start().
     virtual void adopt(PendingImages images) = 0;
@@ -144,11 +144,11 @@ public:
     /// read it: until release(), request_flush(), or until the images that wait take too much memory. Requires start().
     virtual void hold() = 0;
     virtual void release() = 0;
-    /// So much memory may be borrowed from now on (CheckpointTriggers::bytes_borrowed).
+    /// Sets how much memory the checkpoint may borrow (CheckpointTriggers::bytes_borrowed).
     virtual void set_spare_memory(std::uint64_t bytes) = 0;
-    /// Writes everything that waits if the disk has room for it and there is no hold, then ends the thread.
+    /// Writes everything that waits if the disk has space for it and there is no hold, then ends the thread.
     virtual void stop() = 0;
-    /// After stop(), for a caller that has no time to free them now: the images that were not written.
+    /// After stop(): returns the images that were not written, so that the caller can free them later.
     [[nodiscard]] virtual PendingImages take_unwritten() = 0;
 
     [[nodiscard]] virtual CheckpointStats stats() const = 0;  // from any thread

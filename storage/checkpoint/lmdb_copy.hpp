@@ -1,4 +1,4 @@
-// Copies the checkpoint's records into a new file with full pages, a slice at a time, while batches go on.
+// Copies the checkpoint's records into a new file with full pages, a slice at a time, while batches continue.
 //
 // How       Each slice reads the newest state of the source, and holds no transaction afterwards. It appends the next
 //           records in the order of their keys. Copied records that a batch has changed since are copied again at the

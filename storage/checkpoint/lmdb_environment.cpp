@@ -323,8 +323,8 @@ Result<void> LmdbEnvironment::allocate(std::uint64_t bytes) const {
     if (error == 0 && ::fsync(descriptor) == 0) return {};
     auto failed =
         error == 0 ? sync_error() : system_error(error, file(), "extend to " + std::to_string(bytes) + " bytes");
-    // Frees the blocks that it got: others need them, and the next attempt must allocate and sync them anew. The pages
-    // of the published state were synced before, so a failed sync cannot have lost any.
+    // Frees the blocks that it got: others need them, and the next attempt must allocate and sync them again. The pages
+    // of the published state were synced before, so a failed fsync cannot have lost any.
     if (::ftruncate(descriptor, static_cast<off_t>(before)) != 0)
         return std::unexpected(system_error(errno, file(), "shorten"));
     return std::unexpected(std::move(failed));

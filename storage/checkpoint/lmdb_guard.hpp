@@ -1,5 +1,5 @@
-// Turns corruption that would crash LMDB into an error. LMDB trusts its pages: a corrupt one may make it fail an assertion
-// or read any address, and a block that the disk cannot read raises SIGBUS in the map.
+// Turns corruption that would crash LMDB into an error. LMDB trusts its pages: a corrupt one may make it fail an
+// assertion or read any address, and a block that the disk cannot read raises SIGBUS in the map.
 //
 // How       Both jump back to guarded(). So the call must hold no lock and no object with a destructor, and the cursor
 //           or write transaction that it used may only be closed afterwards.
@@ -14,10 +14,10 @@
 
 namespace zabd::storage {
 
-/// Before the first guarded() call on this environment.
+/// Installs the handlers. Call it before the first guarded() call on this environment.
 void guard_environment(MDB_env* env);
 
-/// Where this thread goes on after a crash; nullptr outside guarded().
+/// The jump target of this thread after a crash in LMDB; nullptr outside guarded().
 sigjmp_buf*& guard_jump_buffer();
 
 /// Returns the code of `call()`, or MDB_CORRUPTED if it crashed.

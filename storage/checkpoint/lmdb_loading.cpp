@@ -57,7 +57,7 @@ struct NodeScan {
     Result<bool> more = true;
 };
 
-/// The part was written on another processor.
+/// The part was written on another CPU.
 void prefetch_ahead(const NodeScan::Part& part, std::size_t at) {
     constexpr std::size_t kAhead = 4;
     if (at + 2 * kAhead >= part.size()) return;

@@ -23,7 +23,7 @@ bool within(std::string_view map, std::string_view bytes) {
     return at >= begin && at - begin <= map.size() && bytes.size() <= map.size() - (at - begin);
 }
 
-/// LMDB fills a page from its end, and the processor does not foresee that.
+/// LMDB fills a page from its end, which the CPU's prefetcher does not predict.
 void prefetch_page(const char* at, const char* last) {
     constexpr std::uintptr_t kPage = 4096, kLine = 64;
     const auto address = reinterpret_cast<std::uintptr_t>(at);

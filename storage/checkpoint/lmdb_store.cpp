@@ -43,8 +43,8 @@ constexpr std::size_t kImagesAhead = 8;
 
 std::uint64_t unsigned_id(SessionId session) { return static_cast<std::uint64_t>(session); }
 
-/// Writes a slice of a batch into an LMDB transaction. The last slice has the meta record, with the zxid up to which the
-/// after-images are complete.
+/// Writes a slice of a batch into an LMDB transaction. The last slice has the meta record, with the zxid up to which
+/// the after-images are complete.
 ///
 /// Memory    LMDB keeps each changed page in memory until the commit. So a slice ends at about 1.5 MiB of them.
 /// Errors    LMDB's code. After an error the transaction must be aborted.
@@ -57,7 +57,8 @@ public:
     }
 
     /// Begins after the first `written` images of the batch, and updates `written` and the meta record.
-    /// Writes in the order of the keys, so that a page changes in one slice only, and a cursor mostly stays on its page.
+    /// Writes in the order of the keys, so that a page changes in one slice only, and a cursor mostly stays on its
+    /// page.
     int write(const CheckpointBatch& batch, std::size_t& written) {
         const auto nodes = batch.nodes.size();
         for (; written < batch.size() && dirty_bytes_ < kSliceDirtyBytes && code_ == MDB_SUCCESS; ++written) {

@@ -43,9 +43,10 @@ public:
                                                    CheckpointSummary& summary);
     ~LmdbStore() override;
 
-    /// Called after each slice of a batch with the share of its images that is written, so that the writing can pause for others.
+    /// Called after each slice of a batch with the share of its images that is written, so that the writing can pause
+    /// for others.
     void set_pause(std::function<void(double)> pause) { pause_ = std::move(pause); }
-    /// Has the files watched from now on, unless it is nullptr.
+    /// Registers the files with `watch`, unless it is nullptr.
     void set_watch(FileWatch* watch);
     /// ErrorKind::kCorrupt after an alarm of the watch. LMDB must not touch the file then.
     Result<void> check_files();
@@ -73,8 +74,8 @@ public:
     [[nodiscard]] bool settled() const { return present_ && !unpublished_ && !partial_ && !must_discard_; }
     [[nodiscard]] LmdbEnvironment& environment() { return *environment_; }
     [[nodiscard]] const CheckpointMeta& meta() const { return meta_; }
-    /// Goes on with `copy`, which has published the same state in the spare directory (spare_directory.hpp). Open
-    /// sources go on reading the former file. After an error nothing has changed.
+    /// Switches to `copy`, which has published the same state in the spare directory (spare_directory.hpp). Open
+    /// sources keep reading the former file. After an error nothing has changed.
     Result<void> exchange_with(std::unique_ptr<LmdbEnvironment> copy);
     /// Makes the last exchange durable, if it may not be yet. Errors are those of commit(), which calls it first.
     Result<void> sync_exchange();
@@ -111,12 +112,12 @@ private:
     std::optional<CheckpointMeta> published_;      // of the published state, which a start would find
     bool present_ = false;                         // the file holds a state
     bool unpublished_ = false;                     // the newest state is committed, but not published yet
-    /// The newest state must be discarded before the next batch. A sync of the file found no space, as happens where
-    /// overwriting takes new blocks, so nobody knows what the disk holds of the batch. The batch is written again on
+    /// The newest state must be discarded before the next batch. An fsync of the file found no space, as happens where
+    /// overwriting takes new blocks, so it is unknown what the disk holds of the batch. The batch is written again on
     /// top of the published state.
     bool must_discard_ = false;
-    /// A power cut could bring the former file back. So it must stay whole, and no batch may be reported as durable.
-    /// The exchange may also be that of a process that was killed.
+    /// The exchange is not durable yet, so a power loss could bring the old file back. That file must stay intact, and
+    /// no batch may be reported as durable. A process that was killed may also have left such an exchange.
     bool exchange_unsynced_ = false;
     std::uint64_t last_batch_bytes_ = 0;
 };

@@ -7,7 +7,7 @@ namespace zabd::storage {
 
 namespace {
 
-constexpr Millis kRewriteMustLast = std::chrono::hours(1);  // else it was in vain
+constexpr Millis kRewriteMustLast = std::chrono::hours(1);  // else it was wasted
 constexpr Millis kRewriteBackoffMin = std::chrono::minutes(2);
 constexpr Millis kRetryDelayMin = std::chrono::seconds(10);
 constexpr Millis kRetryDelayMax = std::chrono::hours(1);

@@ -3,10 +3,11 @@
 // Effects     none. Callers pass the time.
 // Oversized   The file is 1.75 times as long as its records and the working space of recent batches, plus some slack.
 //             Growth alone never gets there, because the file grows by half.
-// Patience    A rewrite is due when the file has been oversized without a break for a while: at first for seconds.
-// Hysteresis  If the file soon grows back, the rewrite was in vain. The patience then becomes minutes, and four times
-//             as long with each further one. So it soon exceeds the period of a workload that needs the space again and
-//             again. It does not apply once the records have halved or the file has doubled: that is another workload.
+// Delay       A rewrite is due when the file has been continuously oversized for a while: initially for seconds.
+// Backoff     If the file soon grows back, the rewrite was wasted. The delay then becomes minutes, and quadruples with
+//             each further wasted rewrite. So it soon exceeds the period of a workload that needs the space
+//             periodically. The backoff ends once the records have halved or the file has doubled, which indicates a
+//             new workload.
 #pragma once
 
 #include "base/time.hpp"
@@ -59,7 +60,7 @@ private:
     std::deque<RecentBatch> batches_;  // oldest first; each is larger than all later ones
     std::optional<Instant> oversized_since_;
     std::optional<LastRewrite> last_;
-    Millis backoff_{};  // applies if the last rewrite was in vain
+    Millis backoff_{};  // applies if the last rewrite was wasted
     Millis retry_delay_{};
     std::optional<Instant> retry_at_;
 };

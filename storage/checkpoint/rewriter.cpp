@@ -44,8 +44,7 @@ Rewriter::Next Rewriter::begin_if_due(Instant now) {
     const auto sizes = store_.sizes();
     if (!policy_.due(sizes, now) || !store_.settled())
         return policy_.may_become_due(sizes) ? Next::kInASecond : Next::kAfterBatch;
-    // Looking costs nothing, so a lack of room does not count as a failure: the rewrite begins as soon as there is
-    // room.
+    // The check is cheap, so low disk space causes no backoff: the rewrite begins as soon as there is space.
     if (const auto space_checked = check_free_space(sizes.dense_bytes + sizes.dense_bytes / 4); !space_checked) {
         stats_.last_error = space_checked.error().where;
         return Next::kInASecond;

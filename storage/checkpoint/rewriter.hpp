@@ -1,15 +1,15 @@
-// Gives disk space back: replaces a checkpoint that is much larger than its records by a dense copy.
+// Compaction: reclaims disk space by replacing a checkpoint that is much larger than its records with a dense copy.
 //
 // Contract  Batches go to the store through commit(). Between them the caller calls step(), which does a few
 //           milliseconds of work: it copies a slice (lmdb_copy.hpp), exchanges the directories, or frees a slice of the
 //           former file (spare_directory.hpp). rewrite_policy.hpp says when a rewrite begins.
 // End       It may be destroyed between any two steps, at no cost. The next Rewriter removes what is left.
-// Space     A rewrite begins only if the copy leaves room for the log and for the checkpoint's next extension. It is
-//           abandoned when that room is gone, or a batch finds none.
+// Space     A rewrite begins only if the copy leaves space for the log and for the checkpoint's next extension. It is
+//           abandoned when that space is gone, or a batch finds none.
 // Threads   one at a time.
 // Errors    A failed rewrite changes nothing in the checkpoint. Its copy is removed, stats() has the reason, and it
-//           is tried again later, unless it met corruption. step() returns only a failed sync of the directory, after which
-//           the process must stop.
+//           is retried later, unless it met corruption. step() returns only a failed fsync of the directory, after
+//           which the process must stop.
 #pragma once
 
 #include "base/result.hpp"

@@ -14,7 +14,7 @@ namespace fs = std::filesystem;
 
 namespace {
 
-/// A scan that goes on after records and pages that it cannot read.
+/// A scan that continues after records and pages that it cannot read.
 class LenientScan {
 public:
     LenientScan(LmdbEnvironment& environment, Database database)
@@ -42,7 +42,7 @@ private:
         return scan.seek(id, transaction.get());
     }
 
-    /// Whether the first record from `id` on is whole, or there is none.
+    /// Whether the first record from `id` on is intact, or there is none.
     [[nodiscard]] bool is_readable(std::uint64_t id) const {
         LmdbTransaction transaction;
         LmdbScan probe(environment_, nullptr, database_);

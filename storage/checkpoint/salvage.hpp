@@ -1,4 +1,4 @@
-// Reads what is whole of a checkpoint that may be corrupt.
+// Salvages the intact records of a checkpoint that may be corrupt.
 //
 // Effects   writes nothing there and takes no lock, so the disk may be read-only. If the first pages of data.mdb are
 //           not those of `head`, it reads a copy in the temporary directory.

@@ -75,7 +75,7 @@ Result<SpareRemoval> remove_slice_of_spare(const fs::path& checkpoint) {
 }
 
 void remove_spare_if_space_is_short(const fs::path& checkpoint, std::uint64_t bytes_free_min) {
-    std::error_code ignored;  // the checkpoint's thread tries again, and reports it
+    std::error_code ignored;  // the checkpoint's thread retries, and reports it
     if (!has_spare(checkpoint) || fs::space(checkpoint, ignored).available >= bytes_free_min) return;
     if (real_file_system().sync_directory(checkpoint.parent_path())) fs::remove_all(spare_of(checkpoint), ignored);
 }

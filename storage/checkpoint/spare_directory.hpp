@@ -3,7 +3,7 @@
 //
 // Why       data.mdb and head are valid only together. Two renames would leave a moment in which they do not match.
 // Contract  No start reads the spare directory. It has an unfinished copy or the former checkpoint, and may be removed
-//           once its parent has been synced: before that, a power cut could undo an exchange.
+//           once its parent has been synced: before that, a power loss could undo an exchange.
 // Errors    ErrorKind::kNoSpace, ErrorKind::kIo.
 #pragma once
 

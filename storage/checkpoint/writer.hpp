@@ -1,15 +1,15 @@
-// The work of the checkpoint's thread, without the thread: merges after-images, says when a batch is due, and writes
-// it. The simulator runs it with a store in memory.
+// The logic of the checkpoint's thread: merges after-images, decides when a batch is due, and writes it. It has no
+// thread of its own, so the simulator can run it with an in-memory store.
 //
-// Contract  A batch holds everything up to one zxid. Images that find no room on the disk are kept.
+// Contract  A batch holds everything up to one zxid. Images that find no space on the disk are kept.
 // Threads   one at a time. Callers pass the time. During commit() the store may call add().
-// Errors    are returned. After an error the process must stop, because nobody can know what reached the disk. A full
-//           disk is no error: progress() reports it, nothing was changed, and due() names the next attempt.
-// Corruption that a batch meets is no error either: the server's memory may have the only whole copy. From then on
-//           nothing is written and images are dropped, so the log keeps everything after the last batch.
-// Bounds    The batch being written and the next one share CheckpointTriggers::bytes_max. The next one gets its part
-//           step by step, as the writing advances (levels()). So writers are slowed evenly, instead of using it all and
-//           then waiting for the end of the batch.
+// Errors    are returned. After an error the process must stop, because it is unknown what reached the disk. A full
+//           disk is not an error: progress() reports it, nothing was changed, and due() names the next attempt.
+// Corrupt   A corrupt file is not an error either, because the server's memory may hold the only intact copy. From then
+//           on nothing is written and images are dropped, so the log keeps everything after the last batch.
+// Bounds    The batch being written and the next one share CheckpointTriggers::bytes_max. The next batch gets its share
+//           gradually, as the write advances (levels()). So backpressure slows writers evenly, instead of stalling them
+//           until the end of the batch.
 // Growth    Scattered changes rewrite nearly every page, however many they are. So batches grow with the checkpoint, as
 //           far as memory can be borrowed.
 #pragma once
@@ -54,16 +54,16 @@ struct CheckpointTriggers {
     [[nodiscard]] std::uint64_t bytes_reserved() const { return bytes_max - bytes_borrowed; }
 };
 
-/// For CheckpointWriter::bytes().
+/// Backpressure thresholds for CheckpointWriter::bytes().
 struct CheckpointLevels {
     QueueLevels pressure;
-    std::uint64_t behind = 0;  // above this, the caller must hold back
+    std::uint64_t behind = 0;  // above this, the caller must stop adding images
 };
 
 struct CheckpointProgress {
     Zxid zxid_durable;          // the checkpoint on disk holds everything up to here
     bool behind = false;        // more than CheckpointLevels::behind is pending
-    bool out_of_space = false;  // the last batch found no room
+    bool out_of_space = false;  // the last batch found no space
     friend bool operator==(const CheckpointProgress&, const CheckpointProgress&) = default;
 };
 
@@ -79,7 +79,7 @@ public:
     [[nodiscard]] bool can_postpone() const;
     /// When write() must be called if nothing more is added; nullopt: nothing is pending.
     [[nodiscard]] std::optional<Instant> due() const;
-    /// Writes everything pending as one batch. Images that found no room before are a batch of their own, and come
+    /// Writes everything pending as one batch. Images that found no space before are a batch of their own, and come
     /// first. Does nothing if nothing is pending.
     Result<void> write(Instant now);
     /// During commit(): this share of the batch is written, from 0 to 1.
@@ -91,7 +91,7 @@ public:
     void resize(const Sizes& sizes);
 
     [[nodiscard]] const CheckpointProgress& progress() const { return progress_; }
-    /// What a batch has found. Empty: nothing.
+    /// Describes the corruption that a batch has found; empty if there is none.
     [[nodiscard]] const std::string& corruption() const { return corruption_; }
     [[nodiscard]] std::uint64_t bytes() const;  // of pending images
     [[nodiscard]] CheckpointLevels levels() const;
@@ -108,7 +108,7 @@ private:
     std::uint64_t batch_bytes_ = triggers_.bytes;
     double share_written_ = 1;  // 1 also while no batch advances
     CheckpointStore& store_;
-    std::optional<PendingImages> writing_;  // the store is writing it, or had no room for it
+    std::optional<PendingImages> writing_;  // the store is writing it, or had no space for it
     PendingImages pending_;                 // added since
     CheckpointProgress progress_;
     Instant oldest_{};                 // when the first image in pending_ was added

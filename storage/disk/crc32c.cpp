@@ -43,7 +43,7 @@ Word load(const char* from) {
     return word;
 }
 
-// Each processor's instructions that advance a checksum by eight, four and one bytes.
+// Each CPU's instructions that advance a checksum by eight, four and one bytes.
 #if defined(__x86_64__)
 #define ZABD_CRC_TARGET __attribute__((target("sse4.2")))
 ZABD_CRC_TARGET std::uint64_t add_8(std::uint64_t crc, std::uint64_t word) { return __builtin_ia32_crc32di(crc, word); }

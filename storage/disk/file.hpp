@@ -1,6 +1,6 @@
 // Access to files: the only place through which the log and the hard state reach the disk.
 //
-// Contract  Bytes written with write_at() survive a power cut after sync_data() or sync_all() has returned, and the
+// Contract  Bytes written with write_at() survive a power loss after sync_data() or sync_all() has returned, and the
 //           name of a file after sync_directory() has. Nothing else is durable.
 // Threads   A FileSystem may be used from any thread, a File from one at a time.
 // Errors    are returned: ErrorKind::kNoSpace for a full disk or quota, else ErrorKind::kIo. The text names the file,
@@ -30,19 +30,19 @@ public:
     /// Reserves disk space for the first `bytes` of the file. ErrorKind::kNoSpace comes here, before anything is
     /// written.
     virtual Result<void> allocate(std::uint64_t bytes) = 0;
-    /// Waits until the disk has taken these bytes, so that a later sync has less to do. Makes nothing durable.
+    /// Waits until the disk has taken these bytes, so that a later fsync has less to do. Makes nothing durable.
     virtual Result<void> write_back(std::uint64_t /*offset*/, std::uint64_t /*bytes*/) { return {}; }
     /// Syncs the content, and the metadata that is needed to read it back.
     virtual Result<void> sync_data() = 0;
     virtual Result<void> sync_all() = 0;
     virtual Result<std::uint64_t> size() = 0;
-    /// Makes later reads come from the disk if possible: after a failed sync the page cache holds pages that the disk
+    /// Makes later reads come from the disk if possible: after a failed fsync the page cache holds pages that the disk
     /// never got.
     virtual void drop_cache() = 0;
     /// From now on only whole blocks are written, and nothing is read through this object. Where the file system allows
-    /// it, they go straight to the disk. They are durable only after a sync, as ever.
+    /// it, they go straight to the disk. They are durable only after an fsync, as ever.
     virtual void bypass_cache() {}
-    /// The file has this content here, and an older copy of it would not. Only file_watch.hpp takes note.
+    /// Tells a FileWatch that the file has this content here, and that a stale copy would not. Other files ignore it.
     virtual void track(std::uint64_t /*offset*/, std::string_view /*content*/) {}
 };
 
@@ -72,8 +72,8 @@ Result<std::string> read_contents(File& file, std::string buffer = {});
 /// filter does not offer sync_file_range. False: errno has the cause.
 [[nodiscard]] bool write_back_range(int descriptor, std::uint64_t offset, std::uint64_t bytes);
 
-/// Overwrites the bytes from `begin` up to `end` with zeros. They go to the disk in slices, as the syncs of other files
-/// would wait behind one large write.
+/// Overwrites the bytes from `begin` up to `end` with zeros. They go to the disk in slices, as the fsyncs of other
+/// files would wait behind one large write.
 Result<void> write_zeros(File& file, std::uint64_t begin, std::uint64_t end);
 
 /// Replaces the file at `path` by one with this content. After a crash either the old file is there or the new one,
@@ -84,7 +84,7 @@ Result<void> replace_file(FileSystem& files, const std::filesystem::path& path, 
 /// The error of a failed system call: "PATH: cannot CALL: reason".
 Error system_error(int error_number, const std::filesystem::path& path, std::string_view call);
 
-/// Stops the process after a failed write or sync, because nobody can know what reached the disk. `part` begins the
+/// Stops the process after a failed write or fsync, because it is unknown what reached the disk. `part` begins the
 /// message: "log", "checkpoint".
 [[noreturn]] void stop_after_disk_error(std::string_view part, const Error& error);
 

@@ -48,9 +48,9 @@ struct FileWatch::Expected {
     struct stat status{};
     FileSample newest;
     FileSample seen;             // `newest` at the last look. A write that follows a copy cannot hide that copy
-    std::uint64_t revision = 0;  // rises before we make any of this untrue
+    std::uint64_t revision = 0;  // incremented before our own changes invalidate the fields above
 
-    /// Empty: there is none.
+    /// Says how the file has changed; empty if it has not.
     [[nodiscard]] std::string_view difference_to(const fs::path& path) const {
         const auto is_gone = [&](const FileSample& sample) {
             return bytes_at(path, sample.offset, sample.bytes.size()).value_or(sample.bytes) != sample.bytes;

@@ -1,13 +1,13 @@
-// Notices that somebody else has removed or replaced a file that the server relies on. Writes would not show it: they
-// go on into a file without a name.
+// Detects that another process has removed or replaced a file in use. Write errors would not reveal that, because
+// writes to an unlinked file succeed.
 //
 // Test      The name must lead to the same inode, the file must not be shorter, and bytes that we have synced lately
 //           must still be there. So a copy over the file is noticed, but not a new owner, mode, time or hard link.
 // Own work  Files that are opened for writing through this FileSystem are watched, and its calls raise no alarm. A
 //           write gains no system call. Other writers use track() and release().
-// After it  The directory may be somebody else's, so no name in it changes any more. Such calls, and those that have
-//           failed because of the finding, return ErrorKind::kNoSpace. Their callers then wait as on a full disk. Any
-//           other error would end the process, whose memory may have the only copy.
+// Alarm     After an alarm the directory may belong to another server, so no file in it is created, renamed or removed.
+//           Such calls, and calls that failed because of the change, return ErrorKind::kNoSpace, so that their callers
+//           wait as on a full disk. Any other error would end the process, whose memory may hold the only copy.
 // Threads   any. A file has one writer. No lock is held during a system call.
 #pragma once
 
@@ -29,15 +29,15 @@ public:
 
     /// Starts a thread that calls check() every kInterval.
     void start();
-    /// Looks at the files now: all, or those in `place`. ErrorKind::kCorrupt: this or an earlier look has a finding.
+    /// Checks all files now, or those in `place`. ErrorKind::kCorrupt: this or an earlier check has raised the alarm.
     Result<void> check(const std::filesystem::path& place = {});
-    /// These two touch no file. The first finding stays.
+    /// These two do no I/O. An alarm is permanent, and finding() describes the first one.
     [[nodiscard]] bool alarmed() const { return alarmed_; }
     [[nodiscard]] std::string finding() const;
 
-    /// From now on the file must stay, with the first `bytes` that it has now.
+    /// Starts watching the file. It must keep its inode and its current first `bytes`.
     void track(const std::filesystem::path& path, std::size_t bytes);
-    /// Looks a last time at this file, or at those in this directory.
+    /// Checks this file, or the files in this directory, one last time and stops watching them.
     void release(const std::filesystem::path& place);
 
     Result<std::unique_ptr<File>> open(const std::filesystem::path& path) override;

@@ -2,8 +2,8 @@
 //
 // Purpose   Group commit joins only records that arrive during an fsync. But one commit often causes two writes a round
 //           trip apart: a lock's former holder queues again, and the next holder releases it. Those never meet.
-// Rule      The record waits for the time of four fsyncs, 1 ms at most. After each wait in vain, the number of records
-//           that do not wait doubles. So a lone writer waits for one write in a thousand.
+// Rule      The record waits for the time of four fsyncs, 1 ms at most. After each unsuccessful wait, the number of
+//           records that do not wait doubles. So a lone writer waits for one write in a thousand.
 // Source    PostgreSQL's commit_delay, with feedback in place of commit_siblings.
 // Effects   none. The caller keeps the time.
 #pragma once
@@ -25,7 +25,7 @@ public:
         if (!waiting_) --skips_;
         return waiting_;
     }
-    /// `joined`: another record has arrived. Waiting goes on as long as about six in seven waits succeed.
+    /// `joined`: another record has arrived. Waiting continues as long as about six in seven waits succeed.
     void end(bool joined) {
         waiting_ = false;
         // An even number, or each wait might hit the second record of a pair.
@@ -40,7 +40,7 @@ private:
 
     bool waiting_ = false;
     int skips_ = 0;       // records before the next one that waits
-    double backoff_ = 0;  // skips_ after the next wait in vain
+    double backoff_ = 0;  // skips_ after the next unsuccessful wait
 };
 
 }  // namespace zabd::storage

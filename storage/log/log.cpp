@@ -42,8 +42,8 @@ T or_fatal(Result<T> result) {
     if constexpr (!std::is_void_v<T>) return std::move(*result);
 }
 
-/// If the last sync took at most this long, the core's thread may write and sync a record itself. A slower disk, or one
-/// that hangs, must not keep it from its other work.
+/// If the last fsync took at most this long, the core's thread may write and sync a record itself. A slower disk, or
+/// one that hangs, must not keep it from its other work.
 constexpr std::uint64_t kDirectSyncUsMax = 1000;
 
 std::uint64_t microseconds_since(steady_clock::time_point start) {
@@ -51,7 +51,7 @@ std::uint64_t microseconds_since(steady_clock::time_point start) {
     return static_cast<std::uint64_t>(std::max(took, microseconds{1}).count());
 }
 
-/// The thread that reads the log for learners that lag: one read after another, while the writer goes on.
+/// The thread that reads the log for lagging learners: one read after another, while the writer continues.
 ///
 /// Order     A read waits until all truncations that were requested before it are done.
 /// Threads   submit() and stop() from one thread; on_truncated() and failures() from any. The first read starts the
@@ -422,7 +422,7 @@ private:
     Stats stats_;
     std::optional<steady_clock::time_point> sync_began_;
     RecentMax<steady_clock::time_point> sync_us_max_recent_;
-    std::uint64_t last_sync_us_ = kDirectSyncUsMax + 1;  // no direct write before the first sync was measured
+    std::uint64_t last_sync_us_ = kDirectSyncUsMax + 1;  // no direct write before the first fsync was measured
 
     std::thread thread_;
 };

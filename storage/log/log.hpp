@@ -1,17 +1,17 @@
-// The log on disk: segments of framed records, written by one thread and synced in groups.
+// The transaction log (write-ahead log, WAL): segments of framed records, written by one thread with group commit.
 //
 // Contract  append() collects records, flush() hands them to the writer thread. The thread writes everything that is
 //           queued, syncs once and reports how far the log is durable. Records become durable in order.
-// Shortcut  Waking the thread and being woken by it costs about as much as a sync of a fast disk. So flush() writes
-//           one or two records itself if the caller has no other work and the last sync was fast.
-// Reads     Written records can be read back on a separate thread, for learners that lag. A read sees nothing that was
+// Fast path Waking the thread and being woken by it costs about as much as an fsync on a fast disk. So flush() writes
+//           one or two records itself if the caller has no other work and the last fsync was fast.
+// Reads     Written records can be read back on a separate thread, for lagging learners. A read sees nothing that was
 //           truncated, and the segments that it reads are not released meanwhile.
 // Threads   append(), truncate(), flush(), read(), discard_through() and stop() from one thread (the core's).
 //           `on_progress` is called on the writer thread, the callback of read() on the reading thread. Appended bytes
 //           are shared, not copied, until they are written.
-// Errors    open() and create() return them. A write or sync that fails later is never retried: the process stops,
-//           because nobody can know what reached the disk (docs/storage.md).
-// Full disk No error while serving: queued records wait, and LogProgress says how much still has room.
+// Errors    open() and create() return them. A write or fsync that fails later is never retried: the process stops,
+//           because it is unknown what reached the disk (docs/storage.md).
+// Full disk Not an error while serving: queued records wait, and LogProgress says how many bytes still fit.
 // Bounds    The queue is bounded by the core's limit of outstanding requests.
 #pragma once
 
@@ -40,7 +40,7 @@ struct LogOptions {
     std::filesystem::path directory;
     std::size_t segment_bytes = 16 << 20;  // a segment is closed when the next batch would exceed this
     std::uint64_t identity = 0;            // DataDir::identity(): distinguishes this log from that of another directory
-    /// Segments that the checkpoint covers are kept for learners that lag: the newest ones, up to this many bytes.
+    /// Segments that the checkpoint covers are kept for lagging learners: the newest ones, up to this many bytes.
     std::uint64_t retain_bytes = 64 << 20;
     bool pacing = true;           // see sync_pacer.hpp
     FileSystem* files = nullptr;  // nullptr: real_file_system()
@@ -60,14 +60,14 @@ struct LogScan {
 inline constexpr std::uint64_t kUnlimitedSpace = std::numeric_limits<std::uint64_t>::max();
 
 struct LogProgress {
-    Zxid zxid_durable;  // this record and all earlier ones survive a power cut
-    /// Bytes of batches (storage/log/format.hpp) that still have room after zxid_durable. Later records wait until the
+    Zxid zxid_durable;  // this record and all earlier ones survive a power loss
+    /// Bytes of batches (storage/log/format.hpp) that still fit after zxid_durable. Later records wait until the
     /// disk has space again. kUnlimitedSpace unless the disk is full.
     std::uint64_t free_bytes = kUnlimitedSpace;
     Zxid zxid_begin{};              // records after this one can be read
     std::uint64_t truncations = 0;  // made durable since the start; zxid_durable is the value after the last of them
     std::uint64_t segment_bytes = kUnlimitedSpace;  // of the segment that free_bytes or allocated_bytes is in
-    /// Bytes of batches that have room after zxid_durable without a new file, whatever their sizes.
+    /// Bytes of batches that fit after zxid_durable without a new file, whatever their sizes.
     std::uint64_t allocated_bytes = kUnlimitedSpace;
     bool has_next_segment = false;
     friend bool operator==(const LogProgress&, const LogProgress&) = default;
@@ -110,7 +110,7 @@ public:
     virtual void discard_through(Zxid zxid) = 0;
     /// Builds the next segment now, if it is missing. Otherwise that begins when the current one is half full.
     virtual void request_next_segment() = 0;
-    /// Flushes, writes and syncs what is queued (on a full disk: what has room), removes the segments that wait to be
+    /// Flushes, writes and syncs what is queued (on a full disk: what fits), removes the segments that wait to be
     /// recycled, then ends the thread.
     virtual void stop() = 0;
 
@@ -123,7 +123,7 @@ public:
         std::uint64_t sync_us_max = 0;
         std::uint64_t sync_us_max_recent = 0;  // within the last second or two
         std::uint64_t sync_us_sum = 0;
-        std::uint64_t sync_us_now = 0;  // how long the running sync has taken so far; 0: none is running
+        std::uint64_t sync_us_now = 0;  // how long the running fsync has taken so far; 0: none is running
         std::uint64_t size_bytes = 0;   // of the segments on disk
         std::uint64_t reads_failed = 0;
         std::uint64_t reads_corrupt = 0;  // those of them that found corruption

@@ -1,5 +1,5 @@
-// Reads what is whole of a log that may be corrupt. Each batch names its segment, its offset and the record before it,
-// so it can be found without the bytes before it.
+// Salvages the intact records of a log that may be corrupt. Each batch names its segment, its offset and the preceding
+// record, so it can be found even if earlier bytes are lost.
 //
 // Effects   writes nothing. A block that the disk cannot read counts as corrupt.
 // Torn tail A last batch that fails its checks is left out, as at a start.
@@ -29,15 +29,15 @@ public:
     [[nodiscard]] Zxid last() const { return last_; }
     /// No file is missing or cut off where later records would be.
     [[nodiscard]] bool has_intact_end() const { return has_intact_end_; }
-    /// How far whole records lead from `after` without a gap.
+    /// The last zxid that intact records reach from `after` without a gap.
     [[nodiscard]] Zxid reach(Zxid after) const;
-    /// Visits these records.
+    /// Visits the records from `after` up to reach(after).
     Result<void> replay(Zxid after, const std::function<Result<void>(const RecordView&)>& visit) const;
 
 private:
     struct Batch {
         BatchHeader header;
-        Zxid last;  // of its whole records that no later batch has truncated
+        Zxid last;  // of its intact records that no later batch has truncated
         bool intact = true;
     };
 

@@ -26,7 +26,7 @@ namespace fs = std::filesystem;
 namespace {
 
 constexpr std::size_t kSparesMax = 4;
-/// Zeros save each sync a write of the file system's journal, but the disk gets all bytes twice, and syncs wait for
+/// Zeros save each fsync a write of the file system's journal, but the disk gets all bytes twice, and syncs wait for
 /// the zeros of the next segment. That only pays for batches below this size.
 constexpr std::uint64_t kLargeBatchBytes = 16 << 10;
 constexpr std::size_t kRecordsAhead = 8;

@@ -8,9 +8,9 @@
 //           segments hold after that position. It is one write of one sector, so after a crash the log ends either at
 //           the old end or at the new one. Truncated records cannot come back, because all later records follow that
 //           batch. Segments without valid records are released with the others, oldest first.
-// No space  Where overwriting takes new blocks (ZFS, btrfs, thin volumes), a write or sync may find no space even in an
-//           allocated file. Nobody knows then what reached the disk of that batch, so that file is neither written nor
-//           synced again. The log continues in another file, as after a truncation to the last durable record:
+// No space  Where overwriting takes new blocks (ZFS, btrfs, thin volumes), a write or fsync may find no space even in
+//           an allocated file. Nobody knows then what reached the disk of that batch, so that file is neither written
+//           nor synced again. The log continues in another file, as after a truncation to the last durable record:
 //           interrupted(), resume(). From then on the failed batch is ignored. After a crash before that, a start may
 //           find it complete, like any batch that was being written.
 // Threads   one, except for build_segment() and drop_segments(), which touch only their arguments and may run on
@@ -65,7 +65,7 @@ Result<Segment> build_segment(FileSystem& files, const SegmentPlan& plan);
 /// ErrorKind::kNoSpace it may be called again.
 Result<void> drop_segments(FileSystem& files, const std::vector<std::filesystem::path>& paths);
 
-/// Removes what a failed LogSegments::create() left, so that it can be tried again.
+/// Removes what a failed LogSegments::create() left, so that it can be retried.
 Result<void> drop_new_log(FileSystem& files, const std::filesystem::path& directory);
 
 class LogSegments {
@@ -84,15 +84,15 @@ public:
     /// True if append() of these records would begin the next segment.
     [[nodiscard]] bool rolls_for(std::span<const LogRecord> records) const;
     /// Durably removes all records after `up_to`, as Log::truncate. Requires has_next() if rolls_for_truncate(up_to).
-    /// ErrorKind::kCorrupt: `up_to` is no position of the log, or the records that lead to it are corrupt; nothing has
-    /// changed. ErrorKind::kNoSpace: the log is interrupted(), and resume() will truncate it; after a crash before that
-    /// the log ends at the old end or at the new one.
+    /// ErrorKind::kCorrupt: `up_to` is not a position of the log, or the records that lead to it are corrupt; nothing
+    /// has changed. ErrorKind::kNoSpace: the log is interrupted(), and resume() will truncate it; after a crash before
+    /// that the log ends at the old end or at the new one.
     Result<void> truncate(Zxid up_to);
     [[nodiscard]] bool rolls_for_truncate(Zxid up_to) const;
     /// As Log::read, but returns the records. None: `after` is not, or no longer, a position to read from, or no record
     /// follows it.
     [[nodiscard]] Result<std::vector<LogRecord>> read(Zxid after, std::size_t bytes_max) const;
-    /// A write or sync found no space. Call resume() before the next append() or truncate().
+    /// A write or fsync found no space. Call resume() before the next append() or truncate().
     [[nodiscard]] bool interrupted() const { return interrupted_; }
     /// Continues after the last durable record, in the next segment. Requires has_next(). ErrorKind::kNoSpace: there is
     /// still no space.
@@ -111,7 +111,7 @@ public:
     /// The next segment is missing, and the current one is half full or cannot be used: call
     /// adopt(build_segment(next_plan())).
     [[nodiscard]] bool wants_next() const;
-    /// Of late, batches have had several blocks each.
+    /// True if recent batches have had several blocks each.
     [[nodiscard]] bool batches_are_large() const;
     [[nodiscard]] SegmentPlan next_plan();
     void adopt(Segment next);
@@ -120,7 +120,7 @@ public:
     /// that are being read, and the newest segment with a record, which tells where the log ends. Returns the files to
     /// remove, oldest first.
     std::vector<std::filesystem::path> release_through(Zxid zxid);
-    /// Gives up the released segments that wait to be recycled. Returns their files, oldest first.
+    /// Stops keeping released segments for recycling. Returns their files, oldest first.
     std::vector<std::filesystem::path> release_spares();
 
     [[nodiscard]] Zxid zxid_last() const { return position_.zxid; }

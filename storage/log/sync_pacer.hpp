@@ -1,11 +1,12 @@
-// Spaces the syncs of the log while they stall again and again.
+// Limits the rate of the log's fsyncs while they stall repeatedly.
 //
-// Purpose   Many small syncs use up a quota: a cloud disk's operations, or the processor time of a container or virtual
-//           machine. Everything then stands still until the quota's next period. Fewer and larger batches stay within
-//           the quota, so writes wait a little longer as a rule, and much less at worst.
+// Purpose   Many small fsyncs exhaust a quota: a cloud disk's IOPS, or the CPU time of a container or virtual machine.
+//           The server then stalls until the quota's next period. Fewer, larger batches stay within the quota, so
+//           typical write latency rises a little and tail latency falls a lot.
 // Rule      If a stall soon follows another, the interval becomes a quarter longer than syncs were apart between the
 //           two, and 1 ms at most. It shrinks with time, and ends after ten seconds without such stalls.
-// Exempt    are a lone writer, for whom nothing would join the batch, and large batches, which cost by their bytes.
+// Exempt    A single writer is not delayed, because nothing would join its batch. Nor are large batches, whose cost
+//           depends on their size.
 // Effects   none. The caller passes the time.
 #pragma once
 
@@ -25,7 +26,7 @@ public:
         std::size_t records = 0;
         bool large = false;
     };
-    /// Returns how long to wait before the next one.
+    /// Returns how long to wait before the next fsync.
     [[nodiscard]] Duration pause_after(const Sync& sync);
 
 private:

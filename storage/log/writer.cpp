@@ -153,7 +153,8 @@ LogProgress LogWriter::progress() const {
     const bool waits = segments_->interrupted() || (space_unproven_ && !empty());
     if (waits) progress.free_bytes = 0;
     if (retry_at_ && !waits) progress.free_bytes = truncations_waiting_.empty() ? segments_->free_bytes() : 0;
-    // The two rooms do not add up: a batch that does not fit leaves the rest of the current segment unused.
+    // The free space of the two segments is not added: a batch that does not fit leaves the rest of the current one
+    // unused.
     if (progress.free_bytes == kUnlimitedSpace && progress.has_next_segment) {
         progress.segment_bytes = segments_->next_bytes();
         progress.allocated_bytes = progress.segment_bytes - kBlockBytes;

@@ -1,14 +1,14 @@
-// The work of the log's thread, without the thread: groups records into batches and keeps the next segment ready. The
-// simulator runs it over a faulty disk.
+// The logic of the log's thread: groups records into batches (group commit) and keeps the next segment ready. It has no
+// thread of its own, so the simulator can run it over a faulty disk.
 //
 // Contract  Records become durable, and truncations are done, in the order in which they were added. Slow work on files
 //           is a SegmentJob, which may run beside write_batch(), one at a time.
-// Full disk A segment that cannot be built is no error. progress() then says how many bytes of batches still have room;
-//           later records wait, and the job is tried again every kRetrySpace. A batch whose write or sync finds no
+// Full disk A segment that cannot be built is not an error. progress() then says how many bytes of batches still fit;
+//           later records wait, and the job is retried every kRetrySpace. A batch whose write or fsync finds no
 //           space waits too, and is then written to another file (LogSegments::interrupted). Where a removal
 //           needs space, it is repeated before any other work on files, so the numbers of the segments get no gap.
 // Threads   one at a time, except for run_segment_job(). Callers pass the time.
-// Errors    are returned. After an error no function may be called any more, because nobody can know what reached the
+// Errors    are returned. After an error no function may be called any more, because it is unknown what reached the
 //           disk.
 #pragma once
 
@@ -53,17 +53,18 @@ public:
     void release_through(Zxid zxid) { released_ = zxid; }
     /// As Log::request_next_segment().
     void request_next_segment() { next_requested_ = !segments_->has_next(); }
-    /// The job of an orderly stop. It removes the files kept for recycling, which the next start would read and check.
+    /// The job of a graceful shutdown. It removes the files kept for recycling, which the next start would read and
+    /// check.
     [[nodiscard]] SegmentJob last_segment_job();
 
     [[nodiscard]] bool empty() const { return begin_ == queue_.size() && truncations_waiting_.empty(); }
-    /// The first waiting record or truncation has room.
+    /// The first waiting record or truncation fits on the disk.
     [[nodiscard]] bool has_batch() const;
     /// The records that write_batch() will write. Empty if has_batch() is false or the next batch is a truncation.
     [[nodiscard]] std::span<const LogRecord> next_batch() const;
     /// Writes and syncs one batch of what waits, or the batch that resumes an interrupted log. Requires has_batch().
     Result<void> write_batch();
-    /// Ends the log in an orderly stop with a batch that names all earlier ones durable. On a full disk it may be
+    /// Ends the log in a graceful shutdown with a batch that names all earlier ones durable. On a full disk it may be
     /// missing.
     Result<void> write_end();
 
@@ -90,7 +91,7 @@ private:
         return !truncations_waiting_.empty() && truncations_waiting_.front().at == begin_;
     }
     Result<void> write_truncation();
-    /// Notes that the disk is full, which is no error. Returns all other errors.
+    /// Notes that the disk is full, which is not an error. Returns all other errors.
     Result<void> tolerate_full_disk(Result<void> written);
     void drop_written_records();
     [[nodiscard]] bool has_space_for(std::span<const LogRecord> records) const;
@@ -104,7 +105,7 @@ private:
     std::vector<std::filesystem::path> undropped_;  // to be removed by the next job, oldest first
     std::optional<Instant> retry_at_;               // while the disk is full
     bool next_requested_ = false;
-    bool found_no_space_ = false;  // a write failed for want of space, and retry_at_ is not set for it yet
+    bool found_no_space_ = false;  // a write failed for lack of space, and retry_at_ is not set for it yet
     bool space_unproven_ = false;  // a write found no space, and no waiting record has been written since
 };
 
