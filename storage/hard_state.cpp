@@ -210,6 +210,7 @@ Result<void> HardStateFile::save(const StoredHardState& state) {
     ZABD_ASSERT(state.accepted_epoch >= current_.accepted_epoch && state.current_epoch >= current_.current_epoch);
     ZABD_ASSERT(state.current_epoch <= state.accepted_epoch);
     ZABD_ASSERT(state.generation >= current_.generation);
+    ZABD_ASSERT(state.timelines.size() <= kTimelinesMax);  // a longer chain would read back as corrupt
     if (state.members != current_.members) {
         const auto content = members_heading(state.members) + state.members;
         if (auto saved = replace_file(files_, path_.parent_path() / kMembersFile, content); !saved) return saved;

@@ -6,6 +6,7 @@
 //           (docs/storage.md). save() writes and syncs one, and then copies it to the other. So if a slot is invalid,
 //           whether by a power loss or by corruption, the other one has the last state that was reported as saved.
 // Members   The membership has no fixed size, so it has a file of its own, which save() replaces before the rest.
+// Invariant Epochs and generation never decrease, and current epoch <= accepted epoch.
 // Threads   one at a time. hard_state_writer.hpp has the thread.
 // Errors    ErrorKind::kCorrupt if no slot can be trusted, or if a file that must exist is missing. After a failed
 //           save() no function may be called any more, except if there was no space: it is unknown what reached the

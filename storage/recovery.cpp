@@ -1,5 +1,6 @@
 #include "storage/recovery.hpp"
 
+#include "base/assert.hpp"
 #include "storage/disk/file.hpp"
 #include "storage/generations.hpp"
 #include "storage/preload.hpp"
@@ -143,11 +144,15 @@ private:
         // on_state needs the begin of the log, which is known only when the log passes its first record.
         std::optional<Result<void>> state_visited;
         const auto on_record = [&](LogRecord record) {
+            ZABD_ASSERT(record.zxid > storage_.checkpoint_found.zxid);
             if (!state_visited) state_visited = visit_state();
             if (*state_visited) visitor_.on_record(std::move(record));
         };
         auto log = Log::open(options, storage_.checkpoint_found.zxid, on_record, storage_.log_found);
         if (!log) return std::unexpected(log.error());
+        // Log::open() has returned an error for files that violate this.
+        ZABD_ASSERT(storage_.log_found.zxid_begin <= storage_.checkpoint_found.zxid);
+        ZABD_ASSERT(storage_.checkpoint_found.zxid <= storage_.log_found.zxid_last);
         if (!state_visited) state_visited = visit_state();
         if (!*state_visited) return *state_visited;
         storage_.log = std::move(*log);

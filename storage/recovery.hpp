@@ -2,6 +2,7 @@
 //
 // Contract  Opens the directory (and locks it), then the checkpoint, then the log. Everything is checked before the log
 //           is repaired. After an error the caller discards everything that the visitor got.
+// Invariant On success, the log's begin <= the checkpoint's zxid <= the log's end. Only later records are replayed.
 // Threads   the caller's. No thread runs yet: start() the log, the checkpoint and the watch that are returned.
 // Errors    those of DataDir, Checkpoint and Log. A log that ends before the checkpoint is ErrorKind::kCorrupt:
 //           acknowledged transactions are lost. After ErrorKind::kNoSpace the directory is as after a crash, and may

@@ -269,6 +269,7 @@ Result<void> LmdbStore::write_and_publish(const CheckpointBatch& batch) {
         if (partial_ && partial_->slices == 0) partial_.reset();
         return written;
     }
+    ZABD_ASSERT(meta_.zxid == batch.zxid && !partial_ && !must_discard_);  // only a complete batch is published
     unpublished_ = true;
     track_files();
     if (auto synced = environment_->sync(); !synced) {

@@ -85,6 +85,7 @@ Result<void> CheckpointWriter::write(Instant now) {
     if (!writing_ && pending_.empty()) return {};
     if (!writing_) writing_ = pending_.split();
     ZABD_ASSERT(writing_->zxid() >= progress_.zxid_durable);
+    ZABD_ASSERT(writing_->zxid() <= pending_.zxid());
     const auto batch = writing_->batch();
     note_written(0);
     const auto committed = store_.commit(batch);

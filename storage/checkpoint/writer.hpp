@@ -2,6 +2,7 @@
 // thread of its own, so the simulator can run it with an in-memory store.
 //
 // Contract  A batch holds everything up to one zxid. Images that find no space on the disk are kept.
+// Invariant durable zxid <= zxid of the batch being written <= zxid of the pending images.
 // Threads   one at a time. Callers pass the time. During commit() the store may call add().
 // Errors    are returned. After an error the process must stop, because it is unknown what reached the disk. A full
 //           disk is not an error: progress() reports it, nothing was changed, and due() names the next attempt.

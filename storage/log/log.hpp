@@ -12,6 +12,7 @@
 // Errors    open() and create() return them. A write or fsync that fails later is never retried: the process stops,
 //           because it is unknown what reached the disk (docs/storage.md).
 // Full disk Not an error while serving: queued records wait, and LogProgress says how many bytes still fit.
+// Invariant zxid_begin <= zxid_durable. Appended zxids have no gaps, and only a truncation lowers the end of the log.
 // Bounds    The queue is bounded by the core's limit of outstanding requests.
 #pragma once
 

@@ -150,6 +150,7 @@ LogProgress LogWriter::progress() const {
                          .segment_bytes = segments_->current_bytes(),
                          .allocated_bytes = segments_->free_bytes(),
                          .has_next_segment = segments_->has_next()};
+    ZABD_ASSERT(progress.zxid_begin <= progress.zxid_durable);
     const bool waits = segments_->interrupted() || (space_unproven_ && !empty());
     if (waits) progress.free_bytes = 0;
     if (retry_at_ && !waits) progress.free_bytes = truncations_waiting_.empty() ? segments_->free_bytes() : 0;
