@@ -63,9 +63,10 @@ void PeerListeners::warn_of_missing() {
     for (const auto& [binding, socket] : sockets_) {
         if (socket.listen_error().empty() || !reachable()) continue;
         const auto* what = binding.first == PeerPort::kObservers ? "observerMasterPort: " : "";
-        events_.on_peer_warning({.kind = PeerWarning::Kind::kCannotListen,
-                                 .about = host_port_text(binding.second.host, binding.second.port),
-                                 .text = what + socket.listen_error() + ". Going on without it, and trying again"});
+        events_.on_peer_warning(
+            {.kind = PeerWarning::Kind::kCannotListen,
+             .about = host_port_text(binding.second.host, binding.second.port),
+             .text = what + socket.listen_error() + ". Continuing without this port, and retrying"});
     }
 }
 

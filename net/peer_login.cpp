@@ -28,7 +28,7 @@ PeerLogin::PeerLogin(boost::asio::io_context& io, const PeerLinksOptions& option
 }
 
 void PeerLogin::set_deadline(std::chrono::milliseconds time) {
-    deadline_.start(time, [this] { exchange_ ? fail("the login takes too long") : handle_without_login(); });
+    deadline_.start(time, [this] { exchange_ ? fail("authentication timed out") : handle_without_login(); });
 }
 
 void PeerLogin::log_in(const std::string& host, std::string_view hello) {
@@ -42,14 +42,14 @@ void PeerLogin::check(bool after_hello) { awaits_hello_ = after_hello; }
 
 void PeerLogin::on_bytes(std::string_view bytes) {
     input_.append(bytes);
-    if (input_.size() > kLoginInputBytesMax) return fail("it sends too much");
+    if (input_.size() > kLoginInputBytesMax) return fail("the peer sent too much data during authentication");
     if (!stepping_) handle_input();
 }
 
 /// A server closes at once after it has asked, or been asked, to dial back.
 void PeerLogin::on_lost() {
     if (admitted_) return;  // our last step decides
-    if (exchange_) return fail("the connection was closed during the login");
+    if (exchange_) return fail("the connection was closed during authentication");
     connection_.unread.empty() ? fail({}) : handle_without_login();
 }
 
@@ -78,13 +78,15 @@ void PeerLogin::handle_input() {
 }
 
 void PeerLogin::handle_without_login() {
-    options_.sasl.required ? fail("it does not log in, and quorum.auth.serverRequireSasl is set") : succeed();
+    options_.sasl.required ? fail("the peer does not authenticate, and quorum.auth.serverRequireSasl is set")
+                           : succeed();
 }
 
 void PeerLogin::handle_answer(const wire::QuorumAuth& packet) {
     admitted_ = packet.status == AuthStatus::kSuccess;
     if (peer_verified_ && admitted_) return succeed();
-    if (peer_verified_ || packet.status == AuthStatus::kError) return fail("it refuses our login: its log says why");
+    if (peer_verified_ || packet.status == AuthStatus::kError)
+        return fail("the peer rejected our credentials: its log says why");
     step(packet.token);
 }
 
@@ -100,7 +102,8 @@ void PeerLogin::step(std::string token) {
 void PeerLogin::on_client_step(const Result<sasl::Step>& step) {
     if (!step) return fail(printable(step.error().where));
     peer_verified_ = step->done;
-    if (admitted_) return peer_verified_ ? succeed() : fail("it has not proved who it is");
+    if (admitted_)
+        return peer_verified_ ? succeed() : fail("mutual authentication failed: the peer has not proved its identity");
     send({.token = step->token});
     handle_input();
 }

@@ -11,7 +11,7 @@ public:
     explicit AnyMechanism(const ServerOptions& options) : options_(options) {}
 
     Result<Step> step(std::string_view token) override {
-        if (ended_) return refused("a token came after the end of the login");
+        if (ended_) return refused("unexpected token after authentication had ended");
         auto next = chosen_ ? chosen_->step(token) : begin(token);
         ended_ = !next || next->done;
         return next;

@@ -122,7 +122,7 @@ Result<void> expect_no_layer(const SecurityContext& context, std::string_view to
     if (GSS_ERROR(major) != 0) return gss_failure(major, minor);
     const auto layers = text_of(message);
     if (layers.size() >= kNoLayer.size() && (layers[0] & kNoLayer[0]) != 0) return {};
-    return refused("the other side wants SASL to encrypt: use TLS for that");
+    return refused("the peer requires SASL encryption, which is not supported: use TLS");
 }
 
 class KerberosServer final : public Exchange {

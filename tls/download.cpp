@@ -124,7 +124,7 @@ Result<std::string> download(std::string url, const std::string& ocsp_request) {
         if (answer->redirect.empty()) return std::move(answer->body);
         url = resolved(url, answer->redirect);
     }
-    return failure(ErrorKind::kIo, url + " is reached only by too many or too slow redirects");
+    return failure(ErrorKind::kIo, url + " cannot be fetched: too many redirects, or they timed out");
 }
 
 }  // namespace zabd::tls

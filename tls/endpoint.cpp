@@ -93,7 +93,7 @@ void AsyncHandshake::begin(std::shared_ptr<const Context> context, Stream::Side 
     stream_ = std::make_shared<Stream>(std::move(context), socket_.native_handle(), side, options.hosts);
     timer_.expires_after(options.timeout);
     timer_.async_wait([self = shared_from_this()](const error_code& error) {
-        if (!error) self->finish({.error = "the TLS handshake takes too long"});
+        if (!error) self->finish({.error = "the TLS handshake timed out"});
     });
     side == Stream::Side::kServer ? await_hello(options.plain_too) : advance();
 }

@@ -42,7 +42,7 @@ Result<StoreContents> parse_any_format(std::string_view bytes, const std::string
     if (bytes.starts_with(kDerSequence)) return parse_pkcs12(bytes, password);
     if (!bytes.starts_with(kJceksMagic)) return parse_pem(bytes, password);
     return failure(ErrorKind::kBadConfig,
-                   "is in the form JCEKS. Convert it with keytool -importkeystore -deststoretype PKCS12");
+                   "is in the unsupported format JCEKS. Convert it with keytool -importkeystore -deststoretype PKCS12");
 }
 
 }  // namespace

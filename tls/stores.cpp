@@ -123,7 +123,7 @@ Result<Trusted> load_trusted(const Store& store) {
     if (trusted.certificates.empty() && others.empty()) return refused(store.location, "has no certificate to trust");
     if (trusted.certificates.empty()) {
         return refused(store.location,
-                       "has no trusted entry, and Java trusts no other certificates. Add the authority with keytool "
+                       "has no trusted entry, and Java trusts no other certificates. Add the CA with keytool "
                        "-importcert, or use a PEM file");
     }
     for (auto& other : others) {

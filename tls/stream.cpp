@@ -20,7 +20,7 @@ std::string protocol_failure() {
     const auto code = ::ERR_peek_error();
     if (code == 0 || ERR_SYSTEM_ERROR(code)) return {};
     const int reason = ERR_GET_REASON(code);
-    if (reason == SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE) return "the client has shown no certificate";
+    if (reason == SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE) return "the client presented no certificate";
     if (reason == SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED) return "the server requires a client certificate";
     const int alert = reason - SSL_AD_REASON_OFFSET;
     if (alert >= SSL_AD_BAD_CERTIFICATE && alert <= SSL_AD_UNKNOWN_CA && alert != SSL_AD_ILLEGAL_PARAMETER)
@@ -79,7 +79,7 @@ bool Stream::resumed() const { return ::SSL_session_reused(connection_.get()) ==
 Stream::Progress Stream::check_peer() {
     auto* certificate = ::SSL_get0_peer_certificate(connection_.get());
     if (certificate == nullptr && ::SSL_is_server(connection_.get()) == 1) return Progress::kDone;  // none is needed
-    if (certificate == nullptr) return failure_ = "the server has shown no certificate", Progress::kFailed;
+    if (certificate == nullptr) return failure_ = "the server presented no certificate", Progress::kFailed;
     peer_subject_ = spellings_of_subject(certificate);
     failure_ = host_mismatch(std::exchange(hosts_, {}));
     return failure_.empty() ? Progress::kDone : Progress::kFailed;

@@ -51,7 +51,8 @@ void CommandLine::declare_json(CLI::App& parser) {
 }
 
 void CommandLine::declare_settings() {
-    app_.add_option("--server", settings_.server, "Servers and optional chroot: host:port,host:port/chroot")
+    app_.add_option("--server", settings_.server,
+                    "Connection string, with an optional chroot: host:port,host:port/chroot")
         ->envname(kServerVariable)
         ->take_last()
         ->capture_default_str();
@@ -59,17 +60,17 @@ void CommandLine::declare_settings() {
                     "How long to wait for a session and for each reply: 10s, 2m, or a number of ms");
     duration_option(app_, "--session-timeout", session_timeout_ms_, "Session timeout to request from the server");
     app_.add_option("--auth", identity_words_,
-                    "Identity as scheme:credentials, such as digest:bob:secret; can be repeated")
+                    "Authenticate with scheme:credentials, such as digest:bob:secret; can be repeated")
         ->allow_extra_args(false);
     app_.add_option("--config", config_file_,
-                    "File with settings, passwords among them; default: ~/.config/zabctl.conf")
+                    "Configuration file, which can also hold passwords (default: ~/.config/zabctl.conf)")
         ->envname("ZABCTL_CONFIG");
-    app_.add_option("--tls-ca", keys_["tls-ca"], "Use TLS, and trust the authorities in this file");
-    app_.add_option("--tls-cert", keys_["tls-cert"], "Use TLS, and show the certificate in this file");
-    app_.add_option("--tls-key", keys_["tls-key"], "File with the certificate's key, if that is apart");
+    app_.add_option("--tls-ca", keys_["tls-ca"], "Use TLS, and trust the CA certificates in this file");
+    app_.add_option("--tls-cert", keys_["tls-cert"], "Use mutual TLS (mTLS) with the client certificate in this file");
+    app_.add_option("--tls-key", keys_["tls-key"], "File with the private key, if --tls-cert does not contain it");
     app_.add_option("--tls-server-name", keys_["tls-server-name"],
-                    "Name that servers' certificates must have; default: their host");
-    app_.add_flag("--kerberos", kerberos_, "Log in with the ticket that kinit has got");
+                    "Host name to verify in server certificates (default: the host in --server)");
+    app_.add_flag("--kerberos", kerberos_, "Authenticate with Kerberos (SASL), using the ticket from kinit");
     app_.add_flag("--read-only", settings_.read_only,
                   "Also connect to a server without a quorum; its data may be stale");
     app_.add_flag("--version", version_, "Print the version of zabctl");

@@ -144,7 +144,7 @@ private:
         if (aborted && channel_->socket().is_open()) throw boost::system::system_error(error);  // Ctrl-C
         auto why = aborted ? "no answer within --timeout" : channel_->explain(error);
         if (endpoint_.loopback_only && !is_loopback(endpoint_.host.name))
-            why += "; it listens only for its own machine (admin.serverAddress)";
+            why += "; it listens only on loopback (admin.serverAddress)";
         throw http_failure(kCannotConnect, endpoint_, why + ". Set the server's HTTP endpoint with --http");
     }
 
@@ -279,7 +279,7 @@ asio::awaitable<void> http_read(HttpEndpoint endpoint, std::string target,
         }
     }
     if (response.status() == 0)
-        throw http_failure(kCannotConnect, endpoint, "no answer in HTTP. Set the server's HTTP endpoint with --http");
+        throw http_failure(kCannotConnect, endpoint, "no HTTP response. Set the server's HTTP endpoint with --http");
     if (response.status() != 200) throw refusal_of(endpoint, response.status(), refusal);
 }
 
@@ -288,13 +288,14 @@ asio::awaitable<Json> http_get(HttpEndpoint endpoint, std::string target) {
     auto reading = http_read(endpoint, std::move(target), [&text](std::string_view piece) { text += piece; });
     co_await std::move(reading);
     auto body = Json::parse(text, nullptr, false);
-    if (!body.is_object()) throw http_failure(kFailed, endpoint, "the answer is incomplete, or is none of zabd");
+    if (!body.is_object()) throw http_failure(kFailed, endpoint, "the response is incomplete, or is not from zabd");
     co_return body;
 }
 
 CLI::Option* http_option(CLI::App& app, std::string& given) {
     return app
-        .add_option("--http", given, "The server's HTTP endpoint, after https:// for TLS (default: ask the server)")
+        .add_option("--http", given,
+                    "HTTP endpoint of the server; prefix it with https:// for TLS (default: ask the server)")
         ->type_name("HOST:PORT");
 }
 

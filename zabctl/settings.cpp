@@ -51,7 +51,7 @@ public:
         for (const auto& [key, value, line] : *properties) {
             const bool for_java = key.contains('.');
             if (!for_java && std::ranges::find(kOwnKeys, key) == std::end(kOwnKeys))
-                throw Failure(kUsage, file + ':' + std::to_string(line) + ": this is not a key of zabctl");
+                throw Failure(kUsage, file + ':' + std::to_string(line) + ": unknown key");
             values_[key] = value;
         }
         return true;

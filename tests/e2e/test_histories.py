@@ -174,7 +174,7 @@ def test_undo_from_a_backup_does_not_guess_a_counter(tmp_path):
         run(*command, "deleteall", "/queue")
         undo = (*command, "undo", "/queue", "--to", "0s", "--archive", tmp_path / "backups", "--yes")
         assert "--reset-counters" in run(*undo, code=1).stderr
-        assert "may come again" in run(*undo, "--reset-counters").stderr
+        assert "may be reused" in run(*undo, "--reset-counters").stderr
 
 
 def test_tokens_rise_whichever_backup_is_restored_next(tmp_path):

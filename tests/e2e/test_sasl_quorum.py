@@ -77,7 +77,7 @@ def test_a_wrong_password(tmp_path: pathlib.Path) -> None:
 
 
 def test_cve_2018_8012_no_server_joins_without_a_login(tmp_path: pathlib.Path) -> None:
-    assert_kept_out(tmp_path, passwords(tmp_path), dict.fromkeys(STEPS, "false"), "it does not log in")
+    assert_kept_out(tmp_path, passwords(tmp_path), dict.fromkeys(STEPS, "false"), "the peer does not authenticate")
 
 
 def test_cve_2023_44981_a_principal_without_a_host_is_no_member(realm: Realm, tmp_path: pathlib.Path) -> None:

@@ -40,7 +40,7 @@ def test_a_member_starts_although_one_of_its_addresses_is_gone(tmp_path):
         ensemble = Ensemble(tmp_path, voters=1, standaloneEnabled="false", config={
             "multiAddress.enabled": "true", "server.1": f"10.99.0.1:{quorum}:{election}|127.0.0.1:{quorum}:{election}"})
         with ensemble:
-            ensemble[1].await_in_log(f"cannot listen on 10.99.0.1:{election}.*Going on without it")
+            ensemble[1].await_in_log(f"cannot listen on 10.99.0.1:{election}.*Continuing without this port")
 
 
 def test_a_reconfig_adds_an_address_only_when_all_members_take_it(tmp_path):

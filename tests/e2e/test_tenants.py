@@ -161,7 +161,7 @@ def test_zabctl_works_in_the_shell_and_with_a_chroot(first):
     (["set"], "limits set NAME RULE"),
     (["set", "a"], "limits set NAME RULE"),
     (["remove", "a", "b"], "limits remove NAME"),
-    (["list", "a"], "write limits,"),
+    (["list", "a"], "usage: limits,"),
     (["drop", "a"], "drop"),
     (["set", "a=b", BATCH], "is not a name for a rule"),
     (["set", "a", "requests=0 for address *"], "needs a number from 1"),

@@ -53,7 +53,7 @@ def test_many_frames_at_once(server: harness.Server, certificates: Certificates)
         assert [link.receive_reply().xid for _ in sent] == sent
 
 
-@pytest.mark.parametrize("shown, why", [("none", "the client has shown no certificate"), ("stranger", "is refused: "),
+@pytest.mark.parametrize("shown, why", [("none", "the client presented no certificate"), ("stranger", "is refused: "),
                                         ("expired", "certificate has expired")])
 def test_clients_that_are_not_trusted(server: harness.Server, certificates: Certificates, shown: str, why: str) -> None:
     own = {"none": None, "stranger": certificates.stranger,

@@ -74,7 +74,7 @@ def test_a_revoked_certificate(source: str, where: str, url: str, certificates: 
 
 @pytest.mark.parametrize("source, where, why", [
     ("crl", "nowhere", "unable to get certificate CRL"), ("ocsp", "nowhere", "it names no OCSP responder"),
-    ("crl", "loop", ".* too many or too slow redirects"), ("ocsp", "dead", ".* does not answer"),
+    ("crl", "loop", ".* too many redirects, or they timed out"), ("ocsp", "dead", ".* does not answer"),
     ("ocsp", "forged", "the OCSP answer is not from the issuer")])
 def test_in_doubt_it_is_refused(source: str, where: str, why: str, url: str, certificates: Certificates,
                                 tmp_path: pathlib.Path) -> None:

@@ -58,9 +58,9 @@ def test_a_body_is_read_however_it_is_framed(answer: bytes) -> None:
 
 
 @pytest.mark.parametrize(("answer", "code", "message"), [
-    (b"", CANNOT_CONNECT, "no answer in HTTP"),
-    (b"SSH-2.0-OpenSSH_9.2\r\n\r\n", CANNOT_CONNECT, "no answer in HTTP"),
-    (OK + b"Content-Length: 99999999999\r\n\r\n" + BODY[:9], FAILED, "the answer is incomplete"),
+    (b"", CANNOT_CONNECT, "no HTTP response"),
+    (b"SSH-2.0-OpenSSH_9.2\r\n\r\n", CANNOT_CONNECT, "no HTTP response"),
+    (OK + b"Content-Length: 99999999999\r\n\r\n" + BODY[:9], FAILED, "the response is incomplete"),
     (b"HTTP/1.1 502 Bad Gateway\r\n\r\n<html>", FAILED, "status 502"),
 ], ids=["nothing", "another protocol", "cut off", "a proxy's error"])
 def test_a_wrong_answer_is_explained(answer: bytes, code: int, message: str) -> None:

@@ -54,7 +54,7 @@ def test_it_shows_a_past_time(server: admin.WithAdmin) -> None:
     moment = time.strftime("%H:%M:%S", time.localtime(first["at_ms"] / 1000))
     answer = top(server, "--json", "--at", moment)
     assert json.loads(answer.stdout)["figures"][-1] == first, answer
-    assert "no figures" in top(server, "--at", "2001-01-01T15:00").stdout
+    assert "no metrics" in top(server, "--at", "2001-01-01T15:00").stdout
 
 
 def test_what_is_wrong_is_explained(server: admin.WithAdmin, tmp_path: pathlib.Path) -> None:

@@ -115,8 +115,8 @@ CommandFamily acl_commands() {
             {
                 entry<GetAcl>("getAcl", "Prints a node's ACL"),
                 entry<SetAcl>("setAcl", "Sets the ACL of a node or of a subtree"),
-                entry<AddAuth>("addauth", "Adds an identity to this connection and to later ones"),
-                entry<WhoAmI>("whoami", "Lists the identities that the server has for this connection"),
+                entry<AddAuth>("addauth", "Authenticates this connection, and later ones, with an additional identity"),
+                entry<WhoAmI>("whoami", "Lists the authenticated identities of this connection"),
             }};
 }
 

@@ -18,7 +18,8 @@ class Backup : public Command {
     std::string http_;
 
     void declare(CLI::App& app) override {
-        app.add_option("directory", directory_, "Created if it is missing. Earlier backups in it stay")
+        app.add_option("directory", directory_,
+                       "Directory for the backup, created if missing; earlier backups in it are kept")
             ->type_name("DIR")
             ->required();
         http_option(app, http_);
@@ -56,7 +57,7 @@ class Archive : public Command {
     std::string http_;
 
     void declare(CLI::App& app) override {
-        app.add_option("when", when_, "now")
+        app.add_option("when", when_, "Must be `now`")
             ->check(CLI::IsMember({"now"}).description(""))
             ->type_name("WHEN")
             ->required();
@@ -76,10 +77,11 @@ class Archive : public Command {
 }  // namespace
 
 CommandFamily backup_commands() {
-    return {"Backup and the past",
-            {entry<Backup>("backup", "Saves the whole state of a zabd server while it serves"),
-             entry<Archive>("archive", "Makes a zabd server archive all that it has, and waits for it"), at_command(),
-             undo_command()}};
+    return {
+        "Backup and point-in-time recovery",
+        {entry<Backup>("backup", "Takes a full backup of a running zabd server"),
+         entry<Archive>("archive", "Archives the latest transactions of a zabd server, and waits until that is done"),
+         at_command(), undo_command()}};
 }
 
 }  // namespace zabd::zabctl

@@ -122,7 +122,7 @@ CommandFamily bench_commands() {
     return {"Load",
             {
                 top_command(),
-                entry<Bench>("bench", "Puts a light load on the servers and prints throughput and latencies"),
+                entry<Bench>("bench", "Runs a light benchmark and prints throughput and latencies"),
             }};
 }
 

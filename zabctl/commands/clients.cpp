@@ -86,11 +86,12 @@ class OneSession : public Command {
 
     void declare(CLI::App& app) override {
         app.add_option("action", action_,
-                       "show it with its ephemeral nodes and watches, or close it, which deletes these nodes")
+                       "show lists the session's ephemeral nodes and watches; close ends the session and deletes its "
+                       "ephemeral nodes")
             ->type_name("{show,close}")
             ->check(CLI::IsMember({"show", "close"}).description(""))
             ->required();
-        app.add_option("id", id_, "The session, as `sessions` lists it")->type_name("ID")->check(check_id)->required();
+        app.add_option("id", id_, "Session ID, as listed by `sessions`")->type_name("ID")->check(check_id)->required();
         http_option(app, http_);
     }
 
@@ -195,7 +196,7 @@ class Locks : public Command {
         const bool counted = answer.value("total", std::size_t{0}) > answer.at("locks").size();
         if (!answer.value("complete", true) && !counted)
             output.message(
-                fmt::format("zabctl: the list is cut off, and the server does not tell the total; {}", kHint));
+                fmt::format("zabctl: the list is truncated, and the server does not report the total; {}", kHint));
         report_missing(output, answer);
     }
 };

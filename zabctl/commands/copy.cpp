@@ -15,7 +15,7 @@ protected:
 
     void declare(CLI::App& app) override {
         app.add_option("source", wanted_.from, "Root of the subtree")->type_name(kPathType)->required();
-        app.add_option("target", wanted_.to, "Its new path, which must not exist; the parent must")
+        app.add_option("target", wanted_.to, "Destination path; it must not exist, but its parent must")
             ->type_name(kPathType)
             ->required();
     }
@@ -44,7 +44,7 @@ private:
                     fmt::format("{} nodes {}", written.nodes, verb()));
         if (written.numbered)
             output.message(
-                "zabctl: warning: the new nodes number their sequential children anew, so numbers may come again");
+                "zabctl: warning: the sequence counters of the new nodes are reset, so sequence numbers may be reused");
         if (written.ephemerals != 0)
             output.message(fmt::format("zabctl: {} ephemeral nodes were left out", written.ephemerals));
     }
@@ -57,7 +57,7 @@ class Move : public Copy {
         Copy::declare(app);
         wanted_.moves = true;
         app.add_flag("--in-parts", wanted_.in_parts,
-                     "If one transaction cannot hold it all, copy first and then delete; clients see the parts");
+                     "If the subtree is too large for one transaction, copy it and then delete it; this is not atomic");
     }
 };
 

@@ -166,12 +166,12 @@ class Edit : public Command {
             if (failure.code() != kBadVersion) throw;
         }
         throw Failure(kBadVersion,
-                      fmt::format("somebody else has changed {} meanwhile, so nothing was written", path_));
+                      fmt::format("another client has changed {} meanwhile, so nothing was written", path_));
     }
 };
 
 }  // namespace
 
-CommandEntry edit_command() { return entry<Edit>("edit", "Changes a node's data in $VISUAL or $EDITOR"); }
+CommandEntry edit_command() { return entry<Edit>("edit", "Edits a node's data in $VISUAL or $EDITOR"); }
 
 }  // namespace zabd::zabctl

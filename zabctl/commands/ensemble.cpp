@@ -173,7 +173,7 @@ class Config : public Command {
     bool watch_ = false;
 
     void declare(CLI::App& app) override {
-        app.add_flag("-c,--client", client_form_, "Print it as a connection string for clients");
+        app.add_flag("-c,--client", client_form_, "Print the configuration as a connection string for clients");
         stat_flag(app, with_stat_);
         watch_flag(app, watch_);
     }
@@ -264,10 +264,10 @@ class ReconfigCommand : public Command {
 CommandFamily ensemble_commands() {
     return {"The ensemble",
             {
-                entry<Status>("status", "Shows the state of each server of the ensemble"),
+                entry<Status>("status", "Shows the role and health of each server of the ensemble"),
                 entry<Config>("config", "Prints the configuration of the ensemble"),
                 members_command(),
-                entry<ReconfigCommand>("reconfig", "Changes the members of the ensemble by a single request"),
+                entry<ReconfigCommand>("reconfig", "Sends a single dynamic reconfiguration request, as in zkCli.sh"),
             }};
 }
 

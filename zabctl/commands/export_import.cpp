@@ -189,14 +189,15 @@ class Import : public Command {
 
     void declare(CLI::App& app) override {
         path_argument(app, path_);
-        app.add_option("-f,--file", file_, "File written by `export`, the page or the HTTP API; - means standard input")
+        app.add_option("-f,--file", file_,
+                       "File written by `export`, the admin UI or the HTTP API; - means standard input")
             ->type_name("FILE")
             ->capture_default_str();
         app.add_option("--existing", existing_,
                        "What to do with nodes that already exist: fail, skip or overwrite (default: fail)")
             ->transform(CLI::CheckedTransformer(ops::subtree::kExistingNames).description(""))
             ->type_name("WHAT");
-        app.add_option("-b,--batch", batch_, "Most nodes in one transaction (default: all, if they fit)")
+        app.add_option("-b,--batch", batch_, "Maximum number of nodes per transaction (default: all, if they fit)")
             ->type_name("N")
             ->check(above_zero());
     }

@@ -25,8 +25,8 @@ class Find : public Command {
     void declare(CLI::App& app) override {
         optional_path_argument(app, path_);
         app.add_option("pattern,--name", pattern_,
-                       "Part of the name, or the whole name with * ? [a-z], in any case. With a slash it is compared "
-                       "with the path")
+                       "Substring of the name, or a glob with * ? [a-z]; case-insensitive. A pattern with a slash is "
+                       "matched against the path")
             ->type_name("PATTERN");
         app.add_option("--data", data_, "Only nodes whose data contains this text")->type_name("TEXT");
         app.add_flag("-e,--ephemeral", ephemeral_, "Only ephemeral nodes");

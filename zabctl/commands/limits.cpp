@@ -65,7 +65,7 @@ asio::awaitable<std::string> change_limits_node(client::Client& client, const zn
         const bool written = co_await write_limits_node(client, node, *lines);
         if (written) co_return *lines;
     }
-    throw Failure(kBadVersion, fmt::format("others keep changing {}; try again later", znode::kLimitsPath));
+    throw Failure(kBadVersion, fmt::format("other clients keep changing {}; try again later", znode::kLimitsPath));
 }
 
 Json json_of_rule(const std::string& name, const std::optional<znode::LimitRule>& rule) {
@@ -90,17 +90,16 @@ class LimitsCommand : public Command {
             ->type_name("{list,set,remove,rm}")
             ->check(CLI::IsMember({"list", "set", "remove", "rm"}).description(""));
         app.add_option("name", name_, "Name of the rule: letters, digits, - and _")->type_name("NAME");
-        app.add_option(
-               "rule", rule_words_,
-               "Any of requests=N and bytes=N (a second), sessions=N, watches=N, ephemerals=N; then for address "
-               "ADDRESS, for identity SCHEME:NAME or for subtree PATH")
+        app.add_option("rule", rule_words_,
+                       "Limits, then the tenant. Limits: requests=N and bytes=N (per second), sessions=N, watches=N, "
+                       "ephemerals=N. Tenant: 'for address ADDRESS', 'for identity SCHEME:NAME' or 'for subtree PATH'")
             ->type_name("RULE");
     }
 
     asio::awaitable<void> run(Context& context) override {
         if (action_ == "list" && name_.empty() && rule_words_.empty()) return list(context);
         if (action_ == "list" || name_.empty() || (action_ == "set") == rule_words_.empty())
-            throw Failure(kUsage, "write limits, limits set NAME RULE, or limits remove NAME");
+            throw Failure(kUsage, "usage: limits, limits set NAME RULE, or limits remove NAME");
         std::optional<std::string> rule;
         if (action_ == "set") rule = fmt::format("{}", fmt::join(rule_words_, " "));
         auto requested = znode::LimitChange::parse(name_, rule);
@@ -137,7 +136,8 @@ class LimitsCommand : public Command {
 }  // namespace
 
 CommandEntry limits_command() {
-    return entry<LimitsCommand>("limits", "Lists, sets or removes the limits of tenants in a zabd ensemble");
+    return entry<LimitsCommand>("limits",
+                                "Lists, sets or removes per-tenant rate limits and resource limits in a zabd ensemble");
 }
 
 }  // namespace zabd::zabctl

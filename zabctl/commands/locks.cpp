@@ -117,19 +117,19 @@ class RunUnderLock : public Command {
         app.add_option("command", program_,
                        "Program to run, after --; without it, list the holder and the waiting clients")
             ->type_name("-- PROGRAM ARGUMENTS...");
-        app.add_option("--id", identifier_, "Name that the list shows for this client (default: the host name)")
+        app.add_option("--id", identifier_, "Name of this client in the list of contenders (default: the host name)")
             ->type_name("TEXT");
-        app.add_option("--layout", layout_, "Whose clients respect this lock (default: both)")
+        app.add_option("--layout", layout_, "Client libraries that the lock nodes are compatible with (default: both)")
             ->type_name("{both,curator,kazoo}")
             ->check(CLI::IsMember({"both", "curator", "kazoo"}).description(""));
-        app.add_option("--acl", acl_, "ACL of the nodes that are created (default: open to everybody)")
-            ->type_name("ACL");
+        app.add_option("--acl", acl_, "ACL of the created nodes (default: world:anyone:cdrwa)")->type_name("ACL");
         app.add_flag("--container-parents", container_parents_, "Create missing ancestors as containers");
-        app.add_option("--wait", wait_seconds_, "Give up after this time: 5m, 1h, or a number of seconds")
+        app.add_option("--wait", wait_seconds_,
+                       "Timeout for acquiring the lock or the leadership: 5m, 1h, or a number of seconds")
             ->transform(time_in_seconds())
             ->type_name(kTimeType);
         app.add_option("--kill-after", kill_after_seconds_,
-                       "Longest time from SIGTERM to SIGKILL when the job must end (default: 10s)")
+                       "Maximum grace period between SIGTERM and SIGKILL when the job is stopped (default: 10s)")
             ->transform(time_in_seconds())
             ->type_name(kTimeType);
         // Collect the program's arguments unparsed: a vector option of CLI11 would split an argument like [a,b].
@@ -253,7 +253,8 @@ CommandFamily lock_commands() {
     return {"Coordination",
             {
                 entry<RunUnderLock<recipes::Lock>>("lock", "Runs a command while holding a lock"),
-                entry<RunUnderLock<recipes::LeaderLatch>>("elect", "Runs a command while being the elected leader"),
+                entry<RunUnderLock<recipes::LeaderLatch>>(
+                    "elect", "Joins a leader election, and runs a command while this client is the leader"),
             }};
 }
 

@@ -35,9 +35,9 @@ class MembersCommand : public Command {
             ->type_name("{list,add,remove,replace}")
             ->required();
         app.add_option("servers", servers_,
-                       "SERVER is a line such as 'server.4=zk4:2888:3888;2181', ID a member's number");
-        app.add_flag("--dry-run", dry_run_, "Check, and print the steps without taking them");
-        app.add_option("--wait", wait_ms_, "How long the new server may take to synchronise (default: 10m)")
+                       "SERVER is a line such as 'server.4=zk4:2888:3888;2181'; ID is a server ID (myid)");
+        app.add_flag("--dry-run", dry_run_, "Run the checks and print the steps, but change nothing");
+        app.add_option("--wait", wait_ms_, "How long to wait for the new server to sync with the leader (default: 10m)")
             ->transform(time_in_ms().description(""))
             ->type_name(kTimeType);
     }
@@ -48,7 +48,7 @@ class MembersCommand : public Command {
         if (action_ == "replace" && servers_.size() == 2 && !servers_[0].empty() && !servers_[1].empty())
             return ops::scaling::MemberChange::parse(servers_[1], servers_[0], tls);
         throw Failure(kUsage,
-                      "write members list, members add SERVER, members remove ID, or members replace ID SERVER");
+                      "usage: members list, members add SERVER, members remove ID, or members replace ID SERVER");
     }
 
     boost::asio::awaitable<void> run(Context& context) override {
@@ -111,8 +111,8 @@ class MembersCommand : public Command {
 }  // namespace
 
 CommandEntry members_command() {
-    return entry<MembersCommand>("members",
-                                 "Lists the members, or adds, removes or replaces one, with checks and in safe steps");
+    return entry<MembersCommand>(
+        "members", "Lists the members, or adds, removes or replaces one by dynamic reconfiguration with safety checks");
 }
 
 }  // namespace zabd::zabctl

@@ -19,7 +19,7 @@ namespace {
 
 namespace asio = boost::asio;
 
-constexpr const char* kTimestampHelp = "15:00, 2026-11-23T15:00:30, 10m for ten minutes ago, or a zxid";
+constexpr const char* kTimestampHelp = "Point in time: 15:00, 2026-11-23T15:00:30, 10m for ten minutes ago, or a zxid";
 constexpr client::Millis kReplayTimeMax = std::chrono::minutes(10);  // the server may have hours of logs to read
 
 template <class T>
@@ -34,11 +34,10 @@ struct PastArguments {
 
     void declare_source(CLI::App& app) {
         auto* server = http_option(app, http);
-        auto* files =
-            app.add_option("--archive", archive, "Read the past from this archive or backup, not from the server")
-                ->type_name("DIR")
-                ->excludes(server);
-        app.add_option("--history", history, "The history to read, if that archive has several")
+        auto* files = app.add_option("--archive", archive, "Read from this archive or backup instead of the server")
+                          ->type_name("DIR")
+                          ->excludes(server);
+        app.add_option("--history", history, "Timeline to read, if the archive has several")
             ->type_name("ID")
             ->check([](const std::string& text) { return parse_history(text) ? "" : "an id has 16 hex digits"; })
             ->needs(files);
@@ -53,12 +52,12 @@ struct PastArguments {
     }
 
     asio::awaitable<ops::past::Past> read(Context& context, const ops::past::PastQuery& query) const {
-        if (query.target.time_ms) context.output.message("zabctl: the moment is " + query.target.text_with_zone());
+        if (query.target.time_ms) context.output.message("zabctl: the target time is " + query.target.text_with_zone());
         ops::past::Past past;
         if (archive.empty()) past = co_await ask_server(context, query);
         if (!archive.empty()) past = read_archive(context, query);
         const auto of = past.history == HistoryId::kNone ? "" : " of history=" + history_text(past.history);
-        context.output.message("zabctl: the state is that at zxid=" + hex(past.zxid) + of);
+        context.output.message("zabctl: using the state at zxid=" + hex(past.zxid) + of);
         co_return past;
     }
 
@@ -79,7 +78,7 @@ struct PastArguments {
             co_await pause.async_wait(asio::use_awaitable);
         }
         throw Failure(kFailed,
-                      "the HTTP endpoint does not know this session, so its past is that of another ensemble. Set "
+                      "the HTTP endpoint does not know this session, so it belongs to another ensemble. Set "
                       "--http to a member of this one; nothing was changed");
     }
 
@@ -129,7 +128,7 @@ class At : public Command {
     std::string view_;
 
     void declare(CLI::App& app) override {
-        app.add_option("time", arguments_.moment, kTimestampHelp)->type_name("MOMENT")->required();
+        app.add_option("time", arguments_.moment, kTimestampHelp)->type_name("TIMESTAMP")->required();
         app.add_option("view", view_, "ls, get or tree; or diff for what has changed since, and who changed it")
             ->check(CLI::IsMember({"ls", "get", "tree", "diff"}).description(""))
             ->type_name("VIEW")
@@ -196,12 +195,12 @@ class Undo : public Command {
 
     void declare(CLI::App& app) override {
         path_argument(app, arguments_.path);
-        app.add_option("--to", arguments_.moment, kTimestampHelp)->type_name("MOMENT")->required();
-        app.add_flag("-y,--yes", confirmed_, "Do not ask");
+        app.add_option("--to", arguments_.moment, kTimestampHelp)->type_name("TIMESTAMP")->required();
+        app.add_flag("-y,--yes", confirmed_, "Do not ask for confirmation");
         app.add_flag("--in-parts", in_parts_,
-                     "Use several transactions, if one cannot hold it all; clients see the parts");
+                     "If the undo is too large for one transaction, use several; this is not atomic");
         app.add_flag("--reset-counters", resets_counters_,
-                     "Let nodes that come back number their sequential children anew");
+                     "Reset the sequence counters of restored nodes, so sequence numbers may be reused");
         arguments_.declare_source(app);
     }
 
@@ -235,10 +234,10 @@ class Undo : public Command {
 
     /// For a past that may end before the present.
     void check_counters(ops::past::UndoPlan& plan, const ops::past::Past& past) const {
-        const auto doubt = "sequence numbers that were given out after zxid=" + hex(past.zxid_end) + " may come again";
+        const auto doubt = "sequence numbers that were assigned after zxid=" + hex(past.zxid_end) + " may be reused";
         if (const auto path = ops::past::first_with_unknown_counter(plan, past); path && !resets_counters_)
-            throw Failure(kFailed, fmt::format("{} was deleted after the archive's end, so {}. Use a newer archive or "
-                                               "the server's past, or add --reset-counters; nothing was changed",
+            throw Failure(kFailed, fmt::format("{} was deleted after the archive's end, so {}. Use a newer archive, "
+                                               "omit --archive, or add --reset-counters; nothing was changed",
                                                printable(*path), doubt));
         const auto creates = [](const auto& step) { return step.action == ops::past::UndoStep::Action::kCreate; };
         if (std::ranges::any_of(plan.steps, creates)) plan.notes.push_back(doubt);
@@ -272,8 +271,8 @@ class Undo : public Command {
     static Failure failure(const ops::past::UndoFailure& failed) {
         if (failed.error == client::Errc::kRequestTooLarge)
             return {kFailed,
-                    "this is too much for one transaction: add --in-parts, or leave out advances of counters, if there "
-                    "are any, with --reset-counters; " +
+                    "the undo is too large for one transaction: add --in-parts, or add --reset-counters to skip any "
+                    "steps that advance sequence counters; " +
                         failed.effect};
         const auto cause = failure_of(failed.error, failed.path);
         return {cause.code(), fmt::format("{}; {}", cause.what(), failed.effect)};
@@ -282,9 +281,11 @@ class Undo : public Command {
 
 }  // namespace
 
-CommandEntry at_command() { return entry<At>("at", "Shows a subtree as it was, or what has changed in it since"); }
+CommandEntry at_command() {
+    return entry<At>("at", "Shows a subtree at an earlier point in time, or the changes since then");
+}
 CommandEntry undo_command() {
-    return entry<Undo>("undo", "Shows how a subtree differs from what it was, and writes that back");
+    return entry<Undo>("undo", "Restores a subtree to an earlier point in time, after showing the changes");
 }
 
 }  // namespace zabd::zabctl

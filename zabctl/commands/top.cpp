@@ -19,7 +19,8 @@ class Top : public Command {
     std::string http_;
 
     void declare(CLI::App& app) override {
-        app.add_option("--at", at_, "Show a past time: 15:00 or 2026-11-23T15:00, in the server's time zone")
+        app.add_option("--at", at_,
+                       "Show the metrics history at this time: 15:00 or 2026-11-23T15:00, in the server's time zone")
             ->type_name("TIME");
         http_option(app, http_);
     }
@@ -42,7 +43,7 @@ class Top : public Command {
         if (!at_.empty()) {
             const auto until_ms = history["from_ms"].get<std::int64_t>() +
                                   history["interval_ms"].get<std::int64_t>() * std::ssize(history["rows"]);
-            context.output.message("zabctl: the figures end at " + clock_text(until_ms));
+            context.output.message("zabctl: the metrics end at " + clock_text(until_ms));
         }
         // The busiest paths are known of the present only.
         auto busiest = Json::object();
@@ -76,7 +77,7 @@ class Top : public Command {
     }
 
     static std::string text_of(const Json& value) {
-        if (value["figures"].empty()) return "no figures of this time";
+        if (value["figures"].empty()) return "no metrics for this time";
         auto text = json_table(value["figures"], {{"at_ms", "TIME", Cell::kTimeWithoutZone},
                                                   {"ops", "OPS/S"},
                                                   {"zxid_rate", "WRITES/S"},
@@ -105,6 +106,8 @@ class Top : public Command {
 
 }  // namespace
 
-CommandEntry top_command() { return entry<Top>("top", "Shows how busy a zabd server is, or was at a past time"); }
+CommandEntry top_command() {
+    return entry<Top>("top", "Shows the load metrics, slow requests and busiest nodes of a zabd server");
+}
 
 }  // namespace zabd::zabctl

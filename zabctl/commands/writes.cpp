@@ -77,7 +77,7 @@ class DeleteAll : public Command {
 
     void declare(CLI::App& app) override {
         path_argument(app, path_);
-        app.add_option("-b,--batch", batch_, "Most nodes in one transaction (default: all, if they fit)")
+        app.add_option("-b,--batch", batch_, "Maximum number of nodes per transaction (default: all, if they fit)")
             ->type_name("N")
             ->check(above_zero());
     }
