@@ -203,7 +203,7 @@ groups:
         annotations:
           summary: "A certificate of {{ $labels.instance }}, or one of its CAs, expires soon"
           description: zabctl status names the port. Renew the certificate.
-          runbook_url: docs/security.md#renewed-certificates
+          runbook_url: docs/security.md#certificate-rotation-and-expiry
       - alert: ZabdCannotRestart
         expr: zabd_warnings{kind="restart"} > 0
         for: 5m
