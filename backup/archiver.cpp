@@ -160,7 +160,7 @@ Result<void> Archiver::check_position(const SourceState& present) {
     if (!continues_position(present)) {
         position_.reset();  // a new history begins with a base, and that is not a gap
     } else if (!includes_position(present)) {
-        begin_timeline("this server has less than that, or another branch");
+        begin_timeline("this server is behind the archive, or on another branch");
     } else if (options_.keeps_files && !files_.open_to_read(options_.directory / last.text())) {
         const auto names = files_.list(options_.directory);  // a temporarily unmounted volume is not a gap
         if (!names) return std::unexpected(names.error());

@@ -45,8 +45,9 @@ std::unexpected<Error> ambiguous_history(const Catalog& catalog, std::string_vie
 std::string fork_text(const Catalog& catalog, HistoryId id) {
     std::string ids;
     for (const auto* branch : catalog.branches_of(id)) ids += (ids.empty() ? "" : " and ") + history_text(branch->id());
-    return fmt::format("history={} has forked into {}, because data were copied, rolled back or started alone",
-                       history_text(id), ids);
+    return fmt::format(
+        "history={} has forked into {}, because a data directory was copied, rolled back or started alone",
+        history_text(id), ids);
 }
 
 HistoryChain::HistoryChain(const Catalog& catalog, const HistoryFiles& history) : catalog_(&catalog) {
@@ -149,9 +150,8 @@ Error HistoryChain::why_not_reached(Zxid reached, Zxid target) const {
     const auto next = std::ranges::upper_bound(names_, reached, {}, &Name::zxid);
     if (next == names_.end() || next->kind == Kind::kBase || history_of(target) == nullptr)
         return not_covered({.zxid = target});
-    return {ErrorKind::kCorrupt,
-            fmt::format("{}: the file before it is missing. The last state that can be had is zxid={}",
-                        catalog_->files().at(*next).string(), hex(reached))};
+    return {ErrorKind::kCorrupt, fmt::format("{}: the file before it is missing. The last recoverable state is zxid={}",
+                                             catalog_->files().at(*next).string(), hex(reached))};
 }
 
 Error HistoryChain::not_covered(const RecoveryTarget& target) const {

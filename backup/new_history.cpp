@@ -70,7 +70,7 @@ Result<NewHistory> NewHistory::begin(core::ImportedState& state, const NewHistor
     if (options.id && id_for(ensemble, static_cast<std::uint64_t>(*options.id) >> kCheckBits) != options.id) {
         return failure(ErrorKind::kBadConfig,
                        "the id " + history_text(*options.id) +
-                           " is of another state: give all options that the first restore printed");
+                           " belongs to another state: give all options that the first restore printed");
     }
     NewHistory history(state);
     // The floor counts even with the first member's epoch: the same command may be typed again for a second attempt.
@@ -100,7 +100,7 @@ void NewHistory::await_floor() const {
 
 std::string NewHistory::warning() const {
     const auto floor = epoch_floor(wall_clock());
-    if (floor == 0) return "this machine's clock is wrong, so zxids of a former history may be given out again";
+    if (floor == 0) return "this machine's clock is wrong, so zxids of a former history may be reused";
     if (floor >= marks_.accepted_epoch) return {};
     return fmt::format(
         "the epoch is {} s ahead of the clock. Another restore before then needs --epoch with more than the last epoch "

@@ -94,9 +94,10 @@ Result<RecoveryTarget> parse_target(const std::string& text, WallTime now) {
     const auto fraction = cut_fraction(plain);
     if (const auto time = parse_timestamp(plain, now))
         return RecoveryTarget{.time_ms = static_cast<std::int64_t>(*time) + fraction};
-    return failure(ErrorKind::kBadConfig, "'" + printable(text) +
-                                              "' is not a moment. Write 15:00, 2026-11-23T15:00:30 (with Z for UTC), "
-                                              "10m for ten minutes ago, or a zxid such as 0x200000007");
+    return failure(ErrorKind::kBadConfig,
+                   "'" + printable(text) +
+                       "' is not a recovery target. Write 15:00, 2026-11-23T15:00:30 (with Z for UTC), "
+                       "10m for ten minutes ago, or a zxid such as 0x200000007");
 }
 
 std::string RecoveryTarget::text() const { return zxid ? hex(*zxid) : time_text(time_ms.value_or(0)); }

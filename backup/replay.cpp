@@ -44,7 +44,7 @@ Result<void> Replay::read_to(const HistoryChain& chain, Zxid target) {
         }
         auto followed = read_logs(chain, target);
         if (!followed && followed.error().code == ErrorKind::kCorrupt && zxid_seen_ < target)
-            followed.error().where += ". The last state that can be had is zxid=" + hex(zxid_seen_);
+            followed.error().where += ". The last recoverable state is zxid=" + hex(zxid_seen_);
         if (!followed || zxid_seen_ == target || ended_) return followed;
         if (skipped_bases_.empty()) return std::unexpected(chain.why_not_reached(zxid_seen_, target));
         return failure(ErrorKind::kCorrupt,

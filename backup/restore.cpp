@@ -45,7 +45,8 @@ Result<Zxid> zxid_of(const RecoveryTarget& target, const HistoryChain& chain) {
 
 std::string notes_of(const Replay& replay, const HistoryChain& chain, const RecoveryTarget& target) {
     std::string notes;
-    for (const auto& error : replay.skipped_bases()) notes += "note: took an earlier base for " + error.where + "\n";
+    for (const auto& error : replay.skipped_bases())
+        notes += "note: used an earlier base backup because of " + error.where + "\n";
     const auto& last = chain.names().back();
     if (target.time_ms > last.time_ms && replay.zxid_seen() == last.zxid)
         notes +=

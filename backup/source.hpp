@@ -42,7 +42,7 @@ public:
         return present;
     }
     static std::unexpected<Error> no_leader() {
-        return failure(ErrorKind::kInUse, "this server has no leader, so its data may be old");
+        return failure(ErrorKind::kInUse, "this server has no leader, so its data may be stale");
     }
     virtual Result<std::unique_ptr<storage::SnapshotSource>> checkpoint() = 0;
     /// At least one of the next transactions. Those after present() may never commit. ErrorKind::kCorrupt: the log does

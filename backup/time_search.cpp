@@ -182,7 +182,7 @@ Result<void> read_server_log(Source& server, Zxid after, Zxid end,
 std::unexpected<Error> log_begins_later(Zxid log_begin) {
     return failure(ErrorKind::kBadConfig,
                    "this server's log begins after " + hex(log_begin) +
-                       ", and no archive leads there. To keep the past, set zabd.archive.directory");
+                       ", and no archive covers the gap. For point-in-time recovery, set zabd.archive.directory");
 }
 
 }  // namespace zabd::backup

@@ -53,9 +53,9 @@ public:
                                  [](const Name& name) { return std::pair(name.zxid, name.kind == Kind::kBase); });
         const auto first_base = std::ranges::find(names, Kind::kBase, &Name::kind);
         if (first_base == names.end())
-            report_.problems.push_back(catalog_.files().at(names.front()).string() + ": no base comes before it");
+            report_.problems.push_back(catalog_.files().at(names.front()).string() + ": no base backup precedes it");
         else if (names.front().zxid < first_base->zxid)
-            report_.notes.push_back(fmt::format("the logs before {} have no base any more", first_base->text()));
+            report_.notes.push_back(fmt::format("the logs before {} no longer have a base backup", first_base->text()));
         for (const auto& name : names) {
             auto read = name.kind == Kind::kBase ? add_base(name) : add_log(name);
             if (read) continue;

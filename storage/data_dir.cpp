@@ -460,7 +460,7 @@ Result<void> check_unreserved(const std::filesystem::path& root) {
     const bool reserved = ::fcntl(descriptor, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
     ::close(descriptor);
     if (!reserved) return {};
-    return failure(ErrorKind::kInUse, root.string() + ": in use by a server that is saving its state anew");
+    return failure(ErrorKind::kInUse, root.string() + ": in use by a server that is rewriting its data from memory");
 }
 
 bool holds_data(const fs::path& directory) {

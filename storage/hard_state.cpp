@@ -178,7 +178,7 @@ Result<std::string> read_stored_members(FileSystem& files, const std::filesystem
     if (!content) return std::unexpected(content.error());
     auto members = content->substr(content->find('\n') + 1);
     if (!content->starts_with(members_heading(members)))
-        return failure(ErrorKind::kCorrupt, path.string() + ": corrupt or edited: it is unknown who the members are");
+        return failure(ErrorKind::kCorrupt, path.string() + ": corrupt or edited: the membership is unknown");
     return members;
 }
 

@@ -46,7 +46,7 @@ private:
 
 void add_steps(const Difference& one, const Ephemerals& ephemerals, UndoPlan& plan) {
     if (ephemerals.one_is_at_or_above(one.path())) {
-        if (one.then != nullptr) plan.notes.push_back(one.path() + " does not come back: an ephemeral has its place");
+        if (one.then != nullptr) plan.notes.push_back(one.path() + " is not restored: an ephemeral node is in the way");
     } else if (one.now == nullptr) {
         plan.steps.push_back({Action::kCreate, *one.then});
     } else if (one.then != nullptr) {
@@ -92,9 +92,9 @@ std::string_view UndoStep::operation() const {
 void UndoPlan::reset_counters() {
     std::erase_if(steps, [this](const UndoStep& step) {
         if (step.action != Action::kAdvance) return false;
-        notes.push_back(fmt::format(
-            "the counter of {} is set back by {}: sequential children get numbers again that were given out",
-            step.then.path, step.padding));
+        notes.push_back(
+            fmt::format("the counter of {} is rewound by {}: sequential children will reuse earlier numbers",
+                        step.then.path, step.padding));
         return true;
     });
 }

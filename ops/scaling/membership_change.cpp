@@ -75,7 +75,8 @@ asio::awaitable<zab::Configuration> read_members(client::Client& session) {
     const auto node = co_await session.get(kConfigPath, read, asio::use_awaitable);
     if (wire::version_in(node.data) == Zxid{})
         throw PreconditionFailed(
-            "the members are fixed: all servers need reconfigEnabled=true, a single one also standaloneEnabled=false");
+            "dynamic reconfiguration is disabled: all servers need reconfigEnabled=true, a single one also "
+            "standaloneEnabled=false");
     auto members = zab::Configuration::parse(node.data);
     if (!members) throw PreconditionFailed(std::string(kConfigPath) + ": " + members.error().where);
     co_return std::move(*members);
@@ -172,7 +173,7 @@ asio::awaitable<void> wait_until_synchronised(const JoiningServer& joiner, Zxid 
         if (Clock::now() - began >= options.sync_timeout)
             throw PreconditionFailed(name +
                                      " has not synchronised, and stays an observer. Its log says why. Ask for the same "
-                                     "change again to go on, or remove it");
+                                     "change again to resume, or remove it");
         if (Clock::now() >= report_at) {
             report_at += kReportEvery;
             options.report("waiting for " + name +
@@ -200,7 +201,7 @@ asio::awaitable<std::optional<Zxid>> apply_step(const Step& step, Zxid version, 
         if (!error) co_return wire::version_in(node.data);
         if (error == client::Errc::kNewConfigNoQuorum) co_return std::nullopt;
         if (error == client::Errc::kBadVersion)
-            throw PreconditionFailed("somebody else has changed the members meanwhile");
+            throw PreconditionFailed("another client has changed the membership concurrently");
         if (error == client::Errc::kBadArguments && step.after.membership.voters().size() == 1)
             throw PreconditionFailed("a single participant needs standaloneEnabled=false");
         if (error == client::Errc::kBadArguments && !step.joining.empty())

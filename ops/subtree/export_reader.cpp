@@ -150,7 +150,7 @@ Result<std::optional<ExportedNode>> ExportReader::read_line(std::string_view lin
 
 std::optional<ExportedNode> ExportReader::node_in(std::string_view text) {
     const auto line = json::parse(text, nullptr, false);
-    if (!line.is_object()) throw BadLine("not a JSON object: the export is cut off, or this is no export");
+    if (!line.is_object()) throw BadLine("not a JSON object: the export is cut off, or this is not an export");
     if (ended_) throw BadLine("there is more after the end line");
     if (http_root_ && flag_of(line, "end")) {
         const auto count = member_of(line, "nodes", json::value_t::number_unsigned).get<std::size_t>();

@@ -201,7 +201,7 @@ Result<void> LmdbCopy::check_against(const CheckpointMeta& meta) {
     }
     if (same) return {};
     return failure(ErrorKind::kCorrupt, target_->directory().string() +
-                                            ": the copy lacks the counts or the sum that the checkpoint should have");
+                                            ": the copy's record counts or checksum differ from the checkpoint's");
 }
 
 Result<bool> LmdbCopy::write_meta(const CheckpointMeta& meta) {

@@ -82,7 +82,7 @@ public:
             if (auto loaded = (this->*load)(); !loaded) return std::unexpected(loaded.error());
         }
         if (content_sum_ != meta_.content_sum)
-            return corruption("the sum over its records is wrong, so some are outdated");
+            return corruption("the checksum over all records is wrong, so some are stale");
         return meta_;
     }
 

@@ -192,7 +192,7 @@ private:
         if (auto counted = check_count(nodes_, meta_.node_count, Database::kNodes); !counted) return counted;
         if (auto counted = check_count(data_, meta_.data_count, Database::kData); !counted) return counted;
         if (content_sum_ != meta_.content_sum)
-            return corruption("the sum over its records is wrong, so some are outdated");
+            return corruption("the checksum over all records is wrong, so some are stale");
         wire::SnapshotEncoder(out).end();
         step_ = nullptr;
         return {};

@@ -81,8 +81,9 @@ Result<ZookeeperDirectory> list_zookeeper_directory(const fs::path& root, const 
     std::error_code error;
     for (const auto& directory : {files, log_files}) {
         if (fs::is_directory(directory, error)) continue;
-        return failure(ErrorKind::kBadConfig,
-                       directory.string() + ": does not exist, so its parent is no dataDir or dataLogDir of ZooKeeper");
+        return failure(
+            ErrorKind::kBadConfig,
+            directory.string() + ": does not exist, so its parent is not a dataDir or dataLogDir of ZooKeeper");
     }
     ZookeeperDirectory found;
     auto snapshots = list_kind(files, kSnapshotKind);

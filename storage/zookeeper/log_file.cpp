@@ -122,7 +122,7 @@ private:
             if (!bytes) return std::unexpected(bytes.error());
             if (bytes->empty()) return {};
             if (bytes->find_first_not_of('\0') != bytes->npos) {
-                (void)end("the remaining bytes are no record");
+                (void)end("the remaining bytes are not a record");
                 return {};
             }
             used_ += bytes->size();

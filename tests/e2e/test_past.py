@@ -203,13 +203,13 @@ def test_undo_takes_no_sequence_number_back(server: WithAdmin, client: KazooClie
     zabctl(server, *undo, "--in-parts")
     assert take(1) == 15_009
     client.delete("/app/ids")
-    assert "is set back by 15010" in zabctl(server, *undo, "--reset-counters").stderr
+    assert "is rewound by 15010" in zabctl(server, *undo, "--reset-counters").stderr
     assert take(1) == 0
 
 
 def test_a_moment_is_shown_as_it_was_understood_or_refused(server: WithAdmin) -> None:
     for moment in ("10", "2026-02-31T10:00"):
-        assert "is not a moment" in zabctl(server, "undo", "/app", "--to", moment, "--yes", code=2).stderr
+        assert "is not a recovery target" in zabctl(server, "undo", "/app", "--to", moment, "--yes", code=2).stderr
     said = zabctl(server, "at", "2099-01-02T15:00", "ls", "/", TZ="TST-2").stderr
     assert "2099-01-02 15:00:00.000 TST (2099-01-02T13:00:00.000Z)" in said
 

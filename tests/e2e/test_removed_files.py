@@ -73,7 +73,7 @@ def test_the_only_copy_waits_until_it_can_be_written(tmp_path: pathlib.Path) -> 
 def test_no_second_server_starts_while_the_only_copy_is_in_memory(tmp_path: pathlib.Path) -> None:
     with unable_to_save(tmp_path, "dataLogDir") as server:
         second = start_once(harness.zabd(tmp_path / "second", dataDir=server.data_dir, dataLogDir=tmp_path / "away"))
-        assert second.code and "saving its state anew" in second.log
+        assert second.code and "rewriting its data from memory" in second.log
 
 
 def test_a_job_hits_all_members_at_once(tmp_path: pathlib.Path) -> None:
