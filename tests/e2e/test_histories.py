@@ -232,7 +232,7 @@ def test_a_restored_server_looks_back_along_its_own_line(tmp_path):
 def test_the_manuals_drill_leaves_the_archive_as_it_is(tmp_path):
     archive = tmp_path / "archive"
     page = (pathlib.Path(__file__).parents[2] / "docs/backup.md").read_text()
-    commands = re.search(r"## A drill\n.*?```sh[^\n]*\n(.*?)```", page, re.DOTALL)[1]
+    commands = re.search(r"## Restore drill\n.*?```sh[^\n]*\n(.*?)```", page, re.DOTALL)[1]
     commands = commands.replace("/mnt/archive/zk", str(archive)).replace("2191", str(harness.free_port()))
     programs = ":".join(os.path.dirname(os.environ[name]) for name in ("ZABD_BINARY", "ZABCTL_BINARY"))
     with harness.zabd(tmp_path, archiving(archive)) as production:

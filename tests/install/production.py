@@ -27,7 +27,7 @@ FIRST = (1, 2, 3)
 
 
 def sections(page: str) -> dict[str, str]:
-    """By their links, such as "backup.md#a-drill"."""
+    """By their links, such as "backup.md#restore-drill"."""
     _, *parts = re.split(r"^##+ (.*)$", (REPOSITORY / "docs" / page).read_text(), flags=re.MULTILINE)
     return {page + "#" + re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-"): text
             for heading, text in zip(parts[::2], parts[1::2])}

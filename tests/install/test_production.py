@@ -283,13 +283,13 @@ def delete_by_mistake(site):
 
 def test_backup_verify_and_drill(site):
     site[2].type(block("backup.md#backup") + "zabd verify /backups; zabd verify 2*")
-    assert re.search(r"\bapp\b", site[2].type(block("backup.md#a-drill")))
+    assert re.search(r"\bapp\b", site[2].type(block("backup.md#restore-drill")))
     site[2].type(ARCHIVE_NOW + "\n" + block("backup.md#verify"))
 
 
 def test_a_delete_is_undone(site):
     moment = delete_by_mistake(site)
-    for command in block("backup.md#look-back-and-undo", {"14:55": moment, "10m": moment}).splitlines():
+    for command in block("backup.md#view-earlier-states-and-undo-changes", {"14:55": moment, "10m": moment}).splitlines():
         assert "kept" in site[1].type(f"script --quiet --return --command '{command}' /dev/null", answer="yes")
 
 
@@ -313,7 +313,7 @@ def test_emptied_members_serve_nothing_until_they_are_restored(site):
 
 
 def recover_from(site, survivor):
-    recover = block("backup.md#a-majority-is-lost")
+    recover = block("backup.md#disaster-recovery-after-quorum-loss")
     survivor.type(f"{recover.strip()} || :; ! ls {DATA}/zabd/quarantine-*", answer="no")
     survivor.type(recover, answer="yes")
     survivor.type("systemctl start zabd")
