@@ -42,7 +42,8 @@ Answer resolve_blocking(const std::string& name) {
     return answer;
 }
 
-/// Faults stay unblocked, or they would bypass the program's crash handler. False: the process may have no more threads.
+/// Fault signals stay unblocked, or they would bypass the program's crash handler. Returns false if no thread can be
+/// created.
 bool detach_without_signals(std::function<void()> work) {
     sigset_t blocked, before;
     ::sigfillset(&blocked);
@@ -66,7 +67,7 @@ public:
         return table;
     }
 
-    /// Null: too many run.
+    /// Returns null if too many queries are running.
     std::shared_ptr<const Query> join_or_start(const std::string& name) {
         std::unique_lock lock(mutex_);
         if (const auto found = running_.find(name); found != running_.end()) return found->second;
@@ -78,7 +79,7 @@ public:
         return query;
     }
 
-    /// What a lookup gives if it ends now. `query` may be null.
+    /// The result of a lookup that ends now. `query` may be null.
     Answer answer_now(const std::string& name, const Query* query) {
         const std::scoped_lock lock(mutex_);
         auto answer = query != nullptr && query->answer ? *query->answer : Answer{.error = asio::error::timed_out};

@@ -1,11 +1,12 @@
 // Resolves host names, for servers and clients alike.
 //
-// Threads   The system's resolver blocks and cannot be cancelled. So each name is queried on a thread of its own, which
-//           blocks signals and which nobody joins. Lookups of the same name share the query that runs. Callers poll,
-//           because the thread may outlive their event loop. Any thread may have lookups.
-// Fallback  Every lookup asks anew. If the query fails, or has run for a quarter of the timeout or 250 ms, the lookup
-//           gives the last good answer of this process. An answer that comes too late serves the next lookup.
-// Bounds    The answers for the 1024 names that were used last are kept. See also limit_queries().
+// Threads   The system's resolver blocks and cannot be cancelled, so each name is queried on a detached thread with
+//           signals blocked. Concurrent lookups of one name share a query. Callers poll, because that thread may
+//           outlive their event loop. Any thread may create lookups.
+// Fallback  Every lookup sends a new query. If the query fails, or has run for a quarter of the timeout or 250 ms, the
+//           lookup returns the last good answer that this process has cached. A late answer is cached for the next
+//           lookup.
+// Bounds    The cache holds the 1024 most recently used names. See also limit_queries().
 // Fork      The child keeps the answers. Lookups that it has inherited time out.
 #pragma once
 
@@ -28,7 +29,7 @@ struct Answer {
     boost::system::error_code error{};  // timed_out: the query still runs
     bool withdrawn = false;             // since the last good answer, the resolver has said that there is no such name
 
-    /// Of the error.
+    /// Describes `error`.
     [[nodiscard]] std::string message() const;
 };
 
@@ -51,9 +52,9 @@ private:
     std::shared_ptr<const Query> query_;
 };
 
-/// Asks nobody. Empty: the name has not resolved yet.
+/// Reads only the cache. Empty if the name has not resolved yet.
 [[nodiscard]] Addresses last_good_answer(const std::string& name);
-/// How many names this process may query at a time; at first 256. Further lookups wait, within their timeouts.
+/// Limits the concurrent queries of this process (default: 256). Further lookups wait, within their timeouts.
 void limit_queries(std::size_t count);
 
 }  // namespace zabd::dns

@@ -1,8 +1,8 @@
-// Reads and writes a connected, non-blocking TCP socket, with or without TLS. No call waits.
+// Reads and writes a connected, non-blocking TCP socket, with or without TLS. No call blocks.
 //
-// Owner     The stream does not own the socket. The owner waits until it is ready, with Asio (stream_socket.hpp)
-//           or in the clients' epoll set (client_connection.hpp), and calls detach() when it gives the descriptor up.
-// Errors    would_block, eof, or that the connection is broken. A call that succeeds clears `error`.
+// Owner     The stream does not own the socket. The owner waits for readiness, with Asio (stream_socket.hpp) or with
+//           epoll (client_connection.hpp), and calls detach() before it closes or transfers the descriptor.
+// Errors    would_block, eof, or a connection error. A successful call clears `error`.
 #pragma once
 
 #include "tls/stream.hpp"
@@ -27,15 +27,16 @@ public:
     /// From now on everything is encrypted.
     void encrypt(std::shared_ptr<tls::Stream> stream) { tls_ = std::move(stream); }
     [[nodiscard]] const tls::Stream* tls() const { return tls_.get(); }
-    /// The next read_some() may have bytes although the socket has none, so do not wait for the socket.
+    /// Whether TLS may have buffered input. If so, call read_some() again without waiting for the socket.
     [[nodiscard]] bool more() const { return tls_ && tls_->more(); }
 
     /// `buffer` is not empty.
     std::size_t read_some(std::span<char> buffer, ErrorCode& error);
     std::size_t write_some(std::string_view bytes, ErrorCode& error);
-    /// The peer has read everything when it notices. False: the connection is broken.
+    /// Half-closes the connection: the peer sees EOF after all bytes written so far. Returns false if the connection is
+    /// broken.
     [[nodiscard]] bool finish_sending();
-    /// The descriptor's number may soon belong to another file. Later plain calls fail; with TLS, make none.
+    /// Forgets the descriptor, whose number may be reused. Later plaintext calls fail; with TLS, no call is allowed.
     void detach() { descriptor_ = -1; }
 
 private:

@@ -131,7 +131,7 @@ void Connection::on_read(const Transfer& transfer) {
     if (state_ == State::kOpen && !transfer.input.empty()) handle_input(transfer.input);
 }
 
-/// No word and no frame that is short enough begins as a handshake does.
+/// Port unification. The first byte is enough, because no four-letter word or valid frame begins like a TLS handshake.
 void Connection::detect_tls() {
     if (state_ != State::kOpen || input_ != Input::kStart || !start_.empty() || encrypted()) return;
     const auto first = tls::first_byte(descriptor());

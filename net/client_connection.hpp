@@ -51,7 +51,7 @@ public:
     Connections(boost::asio::io_context& io_context, const ServerOptions& server_options,
                 ConnectionEvents& server_events);
 
-    /// `secure`: on the port that speaks nothing but TLS.
+    /// `secure`: the connection was accepted on the TLS-only port.
     void accept(const Accepted& accepted, bool secure);
     std::shared_ptr<Connection> add(const Accepted& accepted);
     [[nodiscard]] Connection* find(ConnectionId id) const;
@@ -66,13 +66,13 @@ public:
     void close_largest_above_total();
     void report_output();
     void grant_reservations();
-    /// From half of the limit up, and then down to a quarter.
+    /// Hysteresis: true above half of the limit, and then until the queued bytes fall to a quarter.
     [[nodiscard]] bool wants_buffers_full() const {
         return queued_total > options.write_bytes_total_max / (buffers_full ? 4 : 2);
     }
     /// The connection's id is invalid from now on; on_closed follows in the next turn.
     void retire(ConnectionId id);
-    /// Its socket is closed.
+    /// Frees the slot of a connection whose socket has been closed.
     void forget(const Connection& connection);
     void start_sweeping();
     void sweep();
@@ -92,17 +92,17 @@ public:
     std::unique_ptr<Listener> listener;
     std::unique_ptr<Listener> secure_listener;
 
-    std::vector<std::shared_ptr<Connection>> slots;  // null where free. Taken until the socket is closed
+    std::vector<std::shared_ptr<Connection>> slots;  // null if free; a slot is in use until its socket is closed
     std::vector<std::size_t> slots_free;
     std::uint64_t serial_last = 0;
     std::vector<ConnectionId> retired;                       // on_closed is still to be called
     std::vector<std::pair<ConnectionId, std::size_t>> sent;  // on_sent is still to be called
     std::vector<Refused> refused;                            // on_refused is still to be called
     std::vector<std::string> spare_buffers;                  // buffers for reuse, from outboxes that became empty
-    std::size_t read_bytes_each = kBytesPerReadMax;          // frames up to half of it need no room
+    std::size_t read_bytes_each = kBytesPerReadMax;          // frames up to half of this need no reservation
     FrameBudget frame_budget{options.read_bytes_total_max};
     std::size_t queued_total = 0;
-    bool buffers_full = false;  // as the owner was last told
+    bool buffers_full = false;  // as last reported by on_buffers_full
     std::size_t open_count = 0;
     ConnectionStats counts;
     bool accepting = true;  // connections and input
@@ -131,11 +131,11 @@ public:
 
     /// Begins to read and write.
     void start();
-    /// `events` are those of epoll.
+    /// `events` is a mask of epoll events.
     void on_ready(std::uint32_t events);
-    /// Joins the scheduler's queues for what it can do now. Call it whenever that may have become more.
+    /// Joins the scheduler's read or write queue if I/O is possible. Call it after every change that may enable I/O.
     void request_io();
-    /// It has left the scheduler's queue for `direction`. nullopt: there is nothing to read or write.
+    /// Called when the scheduler dequeues the connection. Returns nullopt if there is nothing to read or write.
     [[nodiscard]] std::optional<Transfer> begin_transfer(Direction direction, bool may_read);
     void end_transfer(const Transfer& transfer);
     /// Does the server's part of a TLS handshake before anything else.
@@ -151,10 +151,10 @@ public:
     void close_slow_consumer();
     void close_if_overdue();
     void abandon();
-    /// Neither TLS nor a client inside this process.
+    /// False for TLS connections and for in-process clients.
     [[nodiscard]] bool is_plain_tcp() const;
     [[nodiscard]] std::optional<ConnectionImage> release_image();
-    /// Right after the start: what an earlier owner of the socket left.
+    /// Replaces start() for an adopted socket: restores the buffers that its previous owner left.
     void restore(const ConnectionImage& image);
 
     [[nodiscard]] ConnectionId id() const { return id_; }
@@ -182,15 +182,15 @@ private:
     }
     [[nodiscard]] bool can_read() const { return readable_ && wants_input(); }
     [[nodiscard]] bool can_write() const { return writable_ && server_.writing && queued_bytes() != 0; }
-    /// It is closing, and nothing more will be written.
+    /// Whether the connection is closing and has nothing more to write.
     [[nodiscard]] bool can_finish() const {
         return state_ == State::kClosing && (queued_bytes() == 0 || !server_.writing);
     }
-    /// No read will find the reset.
+    /// Whether the peer has reset the connection while reading is paused, so that no read would detect it.
     [[nodiscard]] bool is_reset_unread() const {
         return reset_ && state_ == State::kOpen && (paused_ || awaits_reservation_);
     }
-    /// How much the next read may take.
+    /// The size limit of the next read.
     [[nodiscard]] std::size_t read_bytes_max() const;
     void on_read(const Transfer& transfer);
     void on_written(const Transfer& transfer);
@@ -201,7 +201,7 @@ private:
     void handle_frames(std::string_view bytes);
     void refuse(std::size_t frame_bytes);
     void end_handshake();
-    /// False: it has asked for some.
+    /// Reserves memory if the current frame is large. Returns false if the connection must wait for the reservation.
     [[nodiscard]] bool try_reserve_frame();
     void release_reservation();
     [[nodiscard]] bool has_stalled();
@@ -223,7 +223,7 @@ private:
     bool peer_finished_ = false;
     bool awaits_sent_ = false;
     bool awaits_reservation_ = false;
-    bool readable_ = false;  // epoll has said so, and no transfer has found otherwise since
+    bool readable_ = false;  // reported by epoll, and no transfer has hit EAGAIN since
     bool writable_ = true;   // likewise
     bool hung_up_ = false;   // the end of the input or an error is waiting, which epoll reports only once
     bool reset_ = false;
@@ -231,7 +231,7 @@ private:
     bool in_transfer_ = false;
     bool in_read_queue_ = false;
     bool in_write_queue_ = false;
-    bool adopted_ = false;    // no listener of ours has accepted it
+    bool adopted_ = false;    // came from ClientServer::adopt(), not from a listener
     bool had_frame_ = false;  // the first frame was complete
     std::string start_;       // received part of the first four bytes, or of a word and its argument
     wire::FrameSplitter splitter_;
@@ -241,7 +241,7 @@ private:
     ConnectionClock::time_point deadline_;
     ConnectionClock::time_point stalled_since_ = kNever;  // the socket has taken no byte since that sweep
     std::size_t sent_bytes_ = 0;                          // not reported yet
-    std::size_t reserved_bytes_ = 0;                      // taken for the current frame
+    std::size_t reserved_bytes_ = 0;                      // of the FrameBudget, for the current frame
 };
 
 }  // namespace zabd::net

@@ -140,13 +140,13 @@ void Connections::end_turn() {
     grant_reservations();
     flush();
     in_turn = false;
-    if (scheduler.has_batches_in_flight()) return;  // each returns with new events
+    if (scheduler.has_batches_in_flight()) return;  // each batch brings new epoll events when it returns
     if (scheduler.has_readers()) schedule_turn();
     wait_for_sockets();
     if (done && limiter.total() == 0 && retired.empty()) std::exchange(done, {})();
 }
 
-/// A server that pauses or stops gets all sockets back from the threads.
+/// A paused or stopping server offloads nothing more, so that all sockets return from the I/O threads.
 void Connections::offload() {
     if (accepting) scheduler.offload();
 }
@@ -257,7 +257,7 @@ Result<void> ClientServer::listen_secure(const std::string& address, std::uint16
 
 Result<void> ClientServer::replace_listener(const std::string& address, std::uint16_t port, bool secure) {
     auto& current = secure ? connections_->secure_listener : connections_->listener;
-    if (current && current->port() == port) {  // it has to make way
+    if (current && current->port() == port) {  // the old listener must be closed first
         if (auto trial = open_listener(address, 0, secure); !trial) return std::unexpected(trial.error());
         current.reset();
     }

@@ -5,17 +5,18 @@
 //           loop. A turn delivers the input of 128 sockets at most.
 // Threads   I/O threads may read, write, encrypt and decrypt (io_scheduler.hpp). Everything else runs on the thread of
 //           the io_context.
-// Ids       ascend in the order of connecting, and lead to their connection without a search.
+// Ids       Connection ids increase in the order of connecting, and contain a slot index for O(1) lookup.
 // Closing   First all queued bytes are sent, then FIN. What the peer still sends is read and discarded for
 //           linger_timeout: closing with unread input would cause a reset, and the peer could lose the last reply. A
 //           FIN of the peer starts the same sequence.
-// Bounds    A frame has at most frame_bytes_max bytes. The owner bounds what it sends: await_sent() tells it how fast a
-//           peer reads, and on_buffers_full() when half of write_bytes_total_max is queued for all together.
-// Uploads   Large frames share read_bytes_total_max while they arrive (frame_budget.hpp). While another one waits for
-//           room, they must be complete within a fifth of write_grace.
-// Unread    A connection is closed if more than write_bytes_high are queued and its peer accepts no byte for
-//           write_grace, or for a fifth of that while the buffers are full. Beyond write_bytes_total_max, those with
-//           the longest queues are closed, but never the last one: a single reply of any size gets through.
+// Bounds    A frame has at most frame_bytes_max bytes. The owner applies backpressure to its own output: await_sent()
+//           reports how fast a peer reads, and on_buffers_full() reports when half of write_bytes_total_max is queued
+//           in total.
+// Uploads   Partly received large frames share the memory budget read_bytes_total_max (frame_budget.hpp). While another
+//           connection waits for a reservation, they must be complete within a fifth of write_grace.
+// Stalls    A slow consumer is closed if more than write_bytes_high are queued and it accepts no byte for write_grace,
+//           or for a fifth of that while the buffers are full. Above write_bytes_total_max, the connections with the
+//           longest queues are closed, but never the last one, so a single reply of any size gets through.
 // Deadlines A connection is closed if its first frame is not complete after first_frame_timeout, or if any later frame
 //           takes longer than frame_timeout from its first byte. Deadlines are checked a few times per second, so a
 //           close may come that much later.
@@ -76,11 +77,11 @@ class ConnectionEvents {
 public:
     /// `address` is text; an IPv4-mapped IPv6 address is given as IPv4.
     virtual void on_open(ConnectionId connection, std::string_view address, std::uint16_t port) = 0;
-    /// The client has shown a certificate that is trusted; comes before its first frame. `subject` is its name, as in
-    /// "CN=app,O=Example".
+    /// The client has presented a trusted certificate with this subject, such as "CN=app,O=Example". Called before its
+    /// first frame.
     virtual void on_certificate(ConnectionId /*connection*/, std::string_view /*subject*/) {}
-    /// A hint, every few frames: the bytes from which the next calls of on_frame will come, not checked yet, and
-    /// the further connections that have sent them.
+    /// A prefetch hint, given every few frames: the unvalidated bytes of the next calls of on_frame, and the other
+    /// connections that sent them.
     virtual void on_frames_ahead(std::string_view /*bytes*/, std::span<const ConnectionId> /*senders*/) {}
     /// The view is valid during the call.
     virtual void on_frame(ConnectionId connection, std::string_view frame) = 0;
@@ -89,11 +90,12 @@ public:
     virtual void on_word(ConnectionId connection, Word word, std::string_view argument) = 0;
     /// May be called as often as clients connect. For a connection over a limit this is the only event.
     virtual void on_refused(const Refusal& /*refusal*/) {}
-    /// Answers await_sent(): the socket has taken so many bytes since the last such call.
+    /// Answers await_sent() with the number of bytes written to the socket since the previous call.
     virtual void on_sent(ConnectionId /*connection*/, std::size_t /*bytes*/) {}
-    /// Its frame is not read, because read_bytes_total_max is used up. Comes at least four times a second.
+    /// The server does not read this connection, because read_bytes_total_max is exhausted. Repeated at least four
+    /// times a second.
     virtual void on_unread(ConnectionId /*connection*/) {}
-    /// Of frames that the owner has got and still keeps. They count against read_bytes_total_max.
+    /// The bytes of delivered frames that the owner still holds. They count against read_bytes_total_max.
     [[nodiscard]] virtual std::size_t frame_bytes_held() const { return 0; }
     virtual void on_buffers_full(bool /*full*/) {}
     /// Called once for every on_open. The id is invalid from now on.
@@ -107,8 +109,8 @@ protected:
     ~ConnectionEvents() = default;
 };
 
-/// A client's socket and what this process has read and not delivered, or not written yet. Another process, or this one
-/// later, goes on with it.
+/// The state of a connection for a hot restart: its socket, undelivered input and unsent output. Another process, or
+/// this one later, resumes it with adopt().
 struct ConnectionImage {
     Descriptor socket;
     bool ipv6 = false;
@@ -118,13 +120,13 @@ struct ConnectionImage {
 };
 
 struct ConnectionStats {
-    // Since the start.
+    // Counters since the start.
     std::uint64_t rejected = 0;         // because of a limit
     std::uint64_t expired = 0;          // closed because the first frame did not come in time
-    std::uint64_t plaintext_local = 0;  // from loopback: sent something without TLS, or were taken over
+    std::uint64_t plaintext_local = 0;  // from loopback: sent data without TLS, or were adopted
     std::uint64_t plaintext_remote = 0;
     std::uint64_t transfers_offloaded = 0;  // to I/O threads
-    // Now.
+    // Gauges.
     std::size_t io_threads = 0;
     std::size_t handshakes = 0;
     bool full = false;  // a connection from any address would be refused
@@ -149,8 +151,8 @@ struct ServerOptions {
     std::size_t io_threads = 0;
     std::size_t io_batch_min = 32;   // fewer ready sockets are served inline; 1 to 128
     bool waits_for_name = false;     // see Listener::open_when_resolved
-    tls::Endpoint* tls = nullptr;    // must outlive the server; needed for what follows
-    bool tls_on_plain_port = false;  // the client's first byte decides
+    tls::Endpoint* tls = nullptr;    // must outlive the server; required for TLS on either port
+    bool tls_on_plain_port = false;  // port unification: TLS is detected by the first byte
 };
 
 /// A listening port and the connections that it accepted.
@@ -165,13 +167,13 @@ public:
     Result<void> listen(const std::string& address, std::uint16_t port);
     /// The plain port, or else the secure one. 0: neither is open.
     [[nodiscard]] std::uint16_t port() const;
-    /// None of the ports waits for its name.
+    /// False while a port waits for its host name to resolve.
     [[nodiscard]] bool listens() const;
-    /// Why one of the ports is not open yet, although listen() has succeeded; empty: there is no such port.
+    /// Why a port is not open yet although listen() has succeeded. Empty if there is no such port.
     [[nodiscard]] std::string listen_error() const;
-    /// The same for a port on which clients speak TLS.
+    /// Like listen(), for the TLS port.
     Result<void> listen_secure(const std::string& address, std::uint16_t port);
-    /// Also disconnects the clients that have come through a port without TLS.
+    /// Also disconnects all plaintext TCP clients.
     void close_plain_port();
     void close_secure_port();
 
@@ -187,7 +189,7 @@ public:
     /// already read are still delivered, and a reset still closes the connection.
     void set_reading(ConnectionId connection, bool reading);
     struct BufferLimits {
-        std::size_t read_each = 0;    // at once from a connection. A frame above half of it is large
+        std::size_t read_each = 0;    // per read of a connection; a frame above half of this is large
         std::size_t read_total = 0;   // replaces read_bytes_total_max
         std::size_t write_total = 0;  // replaces write_bytes_total_max
     };
@@ -199,23 +201,24 @@ public:
 
     /// Accepts no more connections, and reads no more input from the existing ones.
     void stop_accepting();
-    /// The same, but new connections wait until resume(), here or in another process, with what this returns. The
-    /// secure port is closed: the keys of its connections stay in this process. Empty: no descriptor is left, and
-    /// nothing has changed. Without a plain port it returns no_port().
+    /// Like stop_accepting(), but returns the listening sockets. New connections wait in their backlog until this or
+    /// another process passes them to resume(). The secure port is closed, because TLS state cannot leave this process.
+    /// Without a plain port the result is no_port(). If no descriptor is left, the result is empty and nothing has
+    /// changed.
     [[nodiscard]] ListeningSockets pause();
-    /// I/O threads have sockets, so frames may still come after stop_accepting() or pause(). They get no more then, and
-    /// on_turn_end follows their last batch.
+    /// Whether I/O threads still run batches, whose frames may arrive after stop_accepting() or pause(). No new batch
+    /// starts after these calls, and on_turn_end follows the last one.
     [[nodiscard]] bool has_io_in_flight() const;
-    /// Until resume(), neither reads nor writes: another process may still go on with the same connections. A
-    /// connection that is closed meanwhile loses its queued bytes.
+    /// Neither reads nor writes until resume(), because another process may still use the same sockets. A connection
+    /// that is closed meanwhile loses its queued bytes.
     void hold();
     void resume(ListeningSockets listening);
     [[nodiscard]] std::vector<ConnectionId> connections() const;
-    /// While paused, with no I/O in flight. nullopt: it speaks TLS, is being closed, or is answered a four-letter word.
-    /// The image gets the socket itself, so no further descriptor is needed. After this, the object must only be
-    /// destroyed.
+    /// Call it while paused, with no I/O in flight. Returns nullopt if the connection uses TLS, is closing, or has sent
+    /// a four-letter word. The image takes ownership of the socket, so no further descriptor is needed. Afterwards the
+    /// server may only be destroyed.
     [[nodiscard]] std::optional<ConnectionImage> release_image(ConnectionId connection);
-    /// Goes on with a connection. There is no on_open for it.
+    /// Resumes a connection from its image. on_open is not called for it.
     ConnectionId adopt(ConnectionImage image, const std::string& address);
     /// False while it is paused, held or stopping.
     [[nodiscard]] bool accepts() const;
@@ -223,7 +226,7 @@ public:
     /// the last one is closed.
     void shut_down(std::function<void()> done);
 
-    /// It exists, and is not being closed.
+    /// Whether the connection exists and is not closing.
     [[nodiscard]] bool is_open(ConnectionId connection) const;
     /// Bytes queued for this connection.
     [[nodiscard]] std::size_t queued_bytes(ConnectionId connection) const;

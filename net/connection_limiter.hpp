@@ -16,15 +16,15 @@ public:
     };
     explicit ConnectionLimiter(const Limits& limits) : limits_(limits) {}
 
-    /// Counts a new connection and returns true. False, and not counted: a limit is reached.
+    /// Counts a new connection. If a limit is reached, returns false and does not count it.
     [[nodiscard]] bool try_admit(const std::string& address);
-    /// Counts a connection that was let in before, whatever the limits are now.
+    /// Counts a connection that is already established, regardless of the current limits.
     void force_admit(const std::string& address);
-    /// The total limit is reached, or that of descriptors.
+    /// Whether the limit on all connections or on descriptors is reached.
     [[nodiscard]] bool full() const {
         return (limits_.total_max != 0 && total_ >= limits_.total_max) || !has_descriptor();
     }
-    /// A TLS handshake takes a second descriptor. False, and not counted: none is left.
+    /// Counts the second descriptor that a TLS handshake needs. Returns false if none is left.
     [[nodiscard]] bool try_admit_handshake() { return has_descriptor() && ++handshakes_ != 0; }
     void release_handshake() { --handshakes_; }
     /// Call once for every successful try_admit() and every force_admit(), when that connection is closed.

@@ -1,4 +1,4 @@
-// A file descriptor that is closed when its owner ends.
+// Owns a file descriptor, and closes it on destruction.
 #pragma once
 
 #include <fcntl.h>
@@ -21,7 +21,7 @@ public:
         if (descriptor_ >= 0) ::close(descriptor_);
     }
 
-    /// Another one for the same file or socket. Not valid: the process has no descriptor left.
+    /// Duplicates the descriptor. The result is invalid if the process has none left.
     [[nodiscard]] static Descriptor duplicate_of(int descriptor) {
         return Descriptor(::fcntl(descriptor, F_DUPFD_CLOEXEC, 0));
     }

@@ -1,8 +1,8 @@
-// Memory for large frames that are still arriving, so that many uploads at once cannot exhaust the process.
+// The memory budget for partly received large frames, so that many concurrent uploads cannot exhaust memory.
 //
-// Rule      a connection takes room for the whole of such a frame before it reads on, and gives it back when the frame
-//           is complete. Those that find none are not read, and get theirs in the order in which they have asked.
-// Progress  a frame that is larger than all the room gets it when nobody else has any.
+// Rule      A connection reserves the full size of such a frame before it reads more, and releases it when the frame is
+//           complete. Connections that must wait are not read, and get their reservations in FIFO order.
+// Progress  A frame that exceeds the whole budget is admitted when there is no other reservation.
 #pragma once
 
 #include "base/assert.hpp"
@@ -24,7 +24,7 @@ public:
         std::size_t bytes;
     };
     void request(Reservation reservation) { waiting_.push_back(reservation); }
-    /// The next share that fits, which counts as taken. `used`: by complete frames that the owner still holds.
+    /// Grants the oldest request, if it fits. `used`: the bytes of complete frames that the owner still holds.
     [[nodiscard]] std::optional<Reservation> grant(std::size_t used) {
         if (waiting_.empty() || used > bytes_max_) return std::nullopt;
         const auto reservation = waiting_.front();

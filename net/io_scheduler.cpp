@@ -152,7 +152,8 @@ void IoScheduler::offload() {
     while (!idle_.empty() && waiting() >= batch_min_) {
         const auto size = std::min(waiting() / std::min(idle_.size(), waiting() / batch_min_), TransferBatch::kMax);
         auto& batch = *idle_.back();
-        // Neither queue can starve the other. A writer is also read, because it may never be free in its other turn.
+        // Neither queue can starve the other. A writer is also read: otherwise it could be in a batch every time that
+        // it reaches the front of the read queue.
         fill(batch, Direction::kWrite, size - std::min(readers_.size(), size / 2), true);
         fill(batch, Direction::kRead, size, true);
         if (batch.connections.empty()) continue;
@@ -205,7 +206,7 @@ void IoScheduler::fill(Batch& batch, Direction direction, std::size_t size, bool
     }
 }
 
-/// With thousands of clients, nothing of one is in the cache when its next request comes.
+/// Prefetches. With thousands of clients, a client's state has left the CPU cache before its next request arrives.
 void IoScheduler::look_ahead(const Batch& batch, std::size_t first) {
     const auto end = std::min(first + kFramesPerHint, batch.connections.size());
     boost::container::static_vector<ConnectionId, kFramesPerHint> senders;

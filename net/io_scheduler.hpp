@@ -1,6 +1,6 @@
 // Decides when, and on which thread, the sockets of clients are read and written.
 //
-// Queues    Connections that can be read, and those that can be written, wait in the order in which they have asked.
+// Queues    Readable and writable connections wait in two FIFO queues.
 // Batches   Their transfers run in batches, on an I/O thread or inline on the calling thread, with the same code. A
 //           connection is in one batch at a time, which keeps its bytes in order. All its other state, and every
 //           decision about it, stays on the thread of the io_context.
@@ -33,10 +33,10 @@ class Connection;
 class ConnectionEvents;
 struct ServerOptions;
 
-/// Events of the set. Any thread may fetch them, so a connection may be gone by the time that they are looked at.
+/// Events of the clients' epoll set. Any thread may fetch them, so a connection may be gone before they are handled.
 class SocketEvents {
 public:
-    /// Does not wait.
+    /// Does not block.
     void fetch(int epoll);
     /// `data.u64` is the id of the connection.
     [[nodiscard]] std::span<const epoll_event> all() const { return {events_.data(), count_}; }
@@ -50,8 +50,8 @@ private:
 struct Transfer {
     enum class Outcome : std::uint8_t {
         kNotRequested,
-        kReady,    // the socket may have more input, or room for more output
-        kBlocked,  // it has not, and epoll will report when that changes
+        kReady,    // the socket may have more input, or accept more output
+        kBlocked,  // it would block; epoll reports when that changes
         kEnd,      // of the input
         kBroken,
     };
@@ -75,12 +75,13 @@ public:
 
     explicit TransferBatch(SocketBatch::Backend backend) : sockets_(backend) {}
 
-    /// At most kMax, each on another socket.
+    /// A batch holds at most kMax transfers, each on a different socket.
     void add(const Transfer& transfer);
-    /// Sets their outcomes. The reads share 1 MiB, so each may take less than it is allowed to.
+    /// Runs the transfers and sets their outcomes. All reads share 1 MiB, so a read may get less than its
+    /// read_bytes_max.
     void run();
     [[nodiscard]] std::span<const Transfer> all() const { return transfers_; }
-    /// The inputs lie next to each other. These are all from that of one transfer on.
+    /// The input of transfer `index` and of all later ones, which is contiguous.
     [[nodiscard]] std::string_view input_from(std::size_t index) const {
         return {transfers_[index].input.begin(), transfers_.back().input.end()};
     }
@@ -113,13 +114,13 @@ public:
                 OnReturned on_returned);
 
     void enqueue(Direction direction, std::shared_ptr<Connection> connection);
-    /// Gives the threads what they can take.
+    /// Submits queued transfers to the I/O threads, as long as a batch is idle and enough transfers wait.
     void offload();
-    /// One batch, unless batches are in flight.
+    /// Runs one batch of reads on this thread, unless batches are in flight.
     void read_inline();
-    /// All that waits, unless batches are in flight. Delivers no input.
+    /// Runs all queued writes on this thread, unless batches are in flight. Delivers no input.
     void write_inline();
-    /// Joins the threads. No call follows, in either direction.
+    /// Joins the threads. No callback follows, and the scheduler must not be used again.
     void stop();
 
     [[nodiscard]] bool has_readers() const { return !readers_.empty(); }
@@ -136,7 +137,7 @@ private:
         std::vector<std::shared_ptr<Connection>> connections;  // one for each transfer
     };
 
-    /// From the queue of `direction`, until the batch has `size` transfers.
+    /// Moves connections from the queue of `direction` into the batch, until it has `size` transfers.
     void fill(Batch& batch, Direction direction, std::size_t size, bool may_read);
     void run_inline(Direction direction);
     void submit(Batch& batch);
@@ -147,7 +148,7 @@ private:
     ConnectionEvents& events_;
     const int epoll_;
     const std::size_t batch_min_;
-    std::shared_ptr<OnReturned> on_returned_;  // null after stop(), which handlers outlive
+    std::shared_ptr<OnReturned> on_returned_;  // reset by stop(), so that late handlers do nothing
     std::deque<std::shared_ptr<Connection>> readers_;
     std::deque<std::shared_ptr<Connection>> writers_;
     Batch inline_;

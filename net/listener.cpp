@@ -28,7 +28,7 @@ using boost::system::error_code;
 
 constexpr std::chrono::milliseconds kExhaustedPause{100};  // pause after running out of file descriptors
 constexpr std::chrono::seconds kLookupRetryDelay{1};       // between two look-ups of our own name
-constexpr std::chrono::seconds kLookupTimeout{4};          // of the name server, until that is the obstacle
+constexpr std::chrono::seconds kLookupTimeout{4};          // a lookup that takes longer sets listen_error()
 constexpr int kAcceptsPerTurnMax = 64;                     // so that other sockets are served in between
 
 int open_spare() { return ::open("/dev/null", O_RDONLY | O_CLOEXEC); }

@@ -1,8 +1,8 @@
 // A listening TCP port, with a socket for each address. Accepted connections are passed on as file descriptors.
 //
 // Threads   Everything runs on the thread of the io_context.
-// Names     A host name may begin to resolve, or to lead to this machine, after the process has started, as the names of
-//           containers do. open_when_resolved() waits for it.
+// Names     In containers, a host name may resolve to this machine only after the process has started.
+//           open_when_resolved() waits for that.
 // Bounds    When the process has no file descriptor left, the listener closes a spare one, accepts the waiting
 //           connection with it, closes that connection and pauses for 100 ms. So the peer sees a close instead of a
 //           hang, and the loop does not spin.
@@ -34,7 +34,7 @@ struct Accepted {
     std::string address;  // text; an IPv4-mapped IPv6 address is given as IPv4
     std::uint16_t port = 0;
     std::shared_ptr<tls::Stream> tls{};  // null: plain TCP
-    std::string unread{};                // bytes that were taken from the socket, but are for its next owner
+    std::string unread{};                // already read from the socket, for its next owner
     bool stranger = false;               // see peer_links.hpp
 };
 
@@ -54,20 +54,20 @@ public:
     /// Binds and listens: see listen_on().
     static Result<std::unique_ptr<Listener>> open(boost::asio::io_context& io, const std::string& address,
                                                   std::uint16_t port, int backlog, OnAccept on_accept);
-    /// The same, but a host name is looked up while the loop runs, again and again, until it leads to this machine.
+    /// Like open(), but resolves a host name asynchronously, and retries until it resolves to this machine.
     static Result<std::unique_ptr<Listener>> open_when_resolved(boost::asio::io_context& io, const std::string& address,
                                                                 std::uint16_t port, int backlog, OnAccept on_accept);
-    /// With sockets that listen already, or did until somebody shut them down.
+    /// Takes ownership of sockets that are listening, or were until shutdown(2).
     static std::unique_ptr<Listener> adopt(boost::asio::io_context& io, ListeningSockets listening, int backlog,
                                            OnAccept on_accept);
     ~Listener();
 
     [[nodiscard]] bool listens() const;
-    /// Why it does not listen yet, with address and port; empty: it does, or begins to just now.
+    /// Why the port is not open yet, with address and port. Empty if it is open or being opened.
     [[nodiscard]] const std::string& listen_error() const;
     [[nodiscard]] std::uint16_t port() const;
-    /// A socket listens as long as anybody has a descriptor of it, and connections wait until somebody accepts them.
-    /// Empty: no descriptor is left.
+    /// Duplicates the descriptors. They keep the port open, and new connections wait in the backlog. Empty if no
+    /// descriptor is left.
     [[nodiscard]] ListeningSockets duplicate() const;
 
 private:

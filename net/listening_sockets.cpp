@@ -41,7 +41,7 @@ tcp::endpoint bound_endpoint(const Descriptor& socket) {
 
 /// The error is an errno, here and below.
 std::expected<Descriptor, int> bind_one(const tcp::endpoint& endpoint) {
-    // Not by Asio: every program that this process begins would inherit the socket, and keep the port.
+    // Asio does not set close-on-exec, so child processes would inherit its socket and keep the port open.
     Descriptor socket(::socket(endpoint.protocol().family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     const auto set = [&](int level, int option, int value) {
         return ::setsockopt(socket.get(), level, option, &value, sizeof value) == 0;

@@ -23,20 +23,20 @@ using ListeningSockets = std::vector<Descriptor>;
 
 /// Blocks for the lookup of a name, 30 s at most.
 Result<ListeningSockets> listen_on(const std::string& host, std::uint16_t port, int backlog);
-/// For a name that has been looked up.
+/// For a host name that is already resolved.
 Result<ListeningSockets> listen_on(const std::string& host, const dns::Answer& answer, std::uint16_t port, int backlog);
-/// On the address of the socket `model`.
+/// Listens on the same address as the socket `model`.
 Result<Descriptor> listen_like(const Descriptor& model, std::uint16_t port, int backlog);
-/// Also for a socket that listens already, or did until somebody shut it down. False: see errno.
+/// Calls listen(2). The socket may be listening already, or shut down. On failure, returns false and sets errno.
 bool start_listening(const Descriptor& socket, int backlog);
 
-/// A hot restart always passes a socket for the plain port. If there is no such port, it passes this one, which has port
-/// 0 and on which no release can listen. Empty: no descriptor is left.
+/// A hot restart always passes a socket for the plain port. This is the placeholder if there is no such port: it has
+/// port 0, and no release can listen on it. Empty if no descriptor is left.
 [[nodiscard]] ListeningSockets no_port();
 
 struct ListenCheck {
     bool in_use = false;      // another process listens there
-    bool name_fails = false;  // the host name does not lead to an address of this machine
+    bool name_fails = false;  // the host name does not resolve to this machine
     std::string error{};      // the text of listen_on(); empty: it would succeed
 };
 

@@ -1,11 +1,12 @@
-// Passes the links of ZooKeeper's observers on to the leader.
+// Proxies the connections of ZooKeeper observers to the leader.
 //
-// Purpose   With observerMasterPort such an observer dials only that port of the voters, and a ZooKeeper leader does not
-//           open it. The observer says there what it would say to a leader, so a follower only has to pass bytes on.
-// Security  TLS and the login end here, and the leader is dialled with this server's own. So only a link that begins
-//           as a ZooKeeper observer's is passed on: no leader counts it, or sends it the key of session passwords.
-// Bounds    One side is not read while congested_bytes wait for the other. There are as many relays as links on the
-//           quorum port, and an observer has hello_timeout for its first packet.
+// Purpose   With observerMasterPort, a ZooKeeper observer connects only to that port of the voters, and a ZooKeeper
+//           leader does not open it. The protocol is that of the quorum port, so a follower only has to forward bytes.
+// Security  TLS and SASL terminate here, and the relay connects to the leader with this server's credentials. So it
+//           forwards only connections that begin like a ZooKeeper observer's: a leader never counts those in a quorum,
+//           or sends them the key of session passwords.
+// Bounds    Backpressure: one side is not read while congested_bytes are queued for the other. The connection limit is
+//           the same as on the quorum port. An observer must send its first packet within hello_timeout.
 // Threads   Everything runs on the thread of the io_context.
 #pragma once
 

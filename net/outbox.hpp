@@ -23,7 +23,7 @@ public:
     [[nodiscard]] std::size_t size() const { return content_.size() - consumed_; }
     [[nodiscard]] std::size_t capacity() const { return content_.capacity(); }
     [[nodiscard]] bool empty() const { return size() == 0; }
-    /// Invalidates waiting(). Limits go by size(), so a small rest must not keep a large buffer.
+    /// Invalidates waiting(). Memory limits count only size(), so a small remainder must not keep a large buffer alive.
     void consume(std::size_t bytes) {
         consumed_ += bytes;
         if (empty() || consumed_ < std::max(size(), kSentBytesKept) || size() > kCopiedBytesMax) return;
@@ -40,7 +40,7 @@ public:
 
 private:
     static constexpr std::size_t kSentBytesKept = 8 << 10;
-    static constexpr std::size_t kCopiedBytesMax = 8 << 20;  // more would hold up other connections
+    static constexpr std::size_t kCopiedBytesMax = 8 << 20;  // a larger copy would delay other connections
 
     std::string content_;
     std::size_t consumed_ = 0;

@@ -25,7 +25,7 @@ namespace {
 namespace asio = boost::asio;
 using asio::ip::tcp;
 using boost::system::error_code;
-constexpr int kResolveShare = 4;  // 1/n of the timeout is for the name lookup if there is another way to the server
+constexpr int kResolveShare = 4;                      // with a fallback address, DNS gets only 1/n of the timeout
 constexpr std::chrono::milliseconds kHeadStart{100};  // of each address over the next one
 constexpr std::chrono::milliseconds kResolveRetryDelay{
     1000};  // without an answer from any address, the name may have changed
@@ -54,7 +54,7 @@ PeerWarning unreachable(ServerId server, const DialOutcome& outcome) {
 struct PeerDial::Impl : std::enable_shared_from_this<Impl> {
     struct Candidate {
         tcp::endpoint endpoint;
-        std::string host;  // that has led to it
+        std::string host;  // the name that resolved to it
     };
 
     Impl(asio::io_context& io_context, KnownAddresses& known_addresses, std::vector<wire::Endpoint> dialled,
@@ -105,7 +105,7 @@ struct PeerDial::Impl : std::enable_shared_from_this<Impl> {
             candidates.push_back({endpoint, target.host});
     }
 
-    /// The attempts that run go on.
+    /// Starts connecting to the next candidate. Earlier attempts continue.
     void try_next() {
         if (!done || connected) return;
         if (failed == candidates.size() && lookups.empty()) return fail();
@@ -159,7 +159,7 @@ struct PeerDial::Impl : std::enable_shared_from_this<Impl> {
 
     void log_in(const Accepted& made) {
         if (login_options == nullptr) return finish({.socket = made});
-        deadline.stop();  // the login has its own
+        deadline.stop();  // authentication has its own deadline
         const auto server = host_port_text(made.address, made.port);
         login = std::make_unique<PeerLogin>(io, *login_options, made, [this, server](const Result<Accepted>& admitted) {
             if (admitted) return finish({.socket = *admitted});
@@ -202,13 +202,13 @@ struct PeerDial::Impl : std::enable_shared_from_this<Impl> {
     std::string hello;
     std::unique_ptr<PeerLogin> login;
     std::vector<Candidate> candidates;
-    std::list<tcp::socket> sockets;                 // one for each way that was tried
-    std::map<wire::Endpoint, AsyncLookup> lookups;  // that run
+    std::list<tcp::socket> sockets;                 // one for each candidate that was tried
+    std::map<wire::Endpoint, AsyncLookup> lookups;  // in progress
     std::size_t tried = 0;
     std::size_t failed = 0;
     bool refused = false;
     bool connected = false;  // and perhaps in the TLS handshake
-    std::string host;        // at which it is connected
+    std::string host;        // of the candidate that has connected
     std::string name_error = "the name " + targets.front().host + " does not resolve: no answer";
     std::string last_error;
 };

@@ -39,14 +39,15 @@ class PeerDial {
 public:
     using OnDone = std::function<void(const DialOutcome& outcome)>;
 
-    /// `done` is called once, never from within the constructor. Destroying the object cancels the attempt, and `done`
-    /// is then not called. `known` must outlive the object. With `tls` the connection is encrypted, and the server must
-    /// show a certificate for the host at which it has answered. There is at least one target.
+    /// `done` is called once, never from within the constructor. Destroying the object cancels the attempt without a
+    /// call. `known` must outlive the object. With `tls`, the server must present a certificate for the host that was
+    /// connected to. `targets` must not be empty.
     PeerDial(boost::asio::io_context& io, KnownAddresses& known, std::vector<wire::Endpoint> targets,
              std::chrono::milliseconds timeout, const PeerTls& tls, OnDone done);
     ~PeerDial();
 
-    /// Call it at once to end the attempt with `hello` and a SASL login. `options` must outlive the object.
+    /// Makes the attempt also send `hello` and authenticate with SASL. Call it right after construction. `options` must
+    /// outlive the object.
     void log_in(const PeerLinksOptions& options, std::string hello);
 
 private:

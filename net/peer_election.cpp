@@ -32,7 +32,7 @@ namespace asio = boost::asio;
 using std::chrono::milliseconds;
 using Clock = std::chrono::steady_clock;
 
-/// Where the sender of a hello listens for elections. `anywhere` stands for a wildcard; empty: that is left out.
+/// The election addresses in a hello. A wildcard address is replaced by `anywhere`, or skipped if that is empty.
 std::vector<wire::Endpoint> endpoints_in(const wire::Hello& hello, const std::string& anywhere) {
     std::vector<wire::Endpoint> endpoints;
     for (const auto& address : hello.addresses) {
@@ -67,7 +67,7 @@ struct PeerElection::Impl {
     void accept(const Accepted& accepted);
     void on_hello(Incoming& incoming, const wire::Hello& hello, const std::string& rest);
     void drop(Incoming& incoming);
-    /// Then the hello is sent with the login.
+    /// If true, PeerLogin sends the hello before it authenticates.
     [[nodiscard]] bool logs_in() const { return options.sasl.login != nullptr; }
 
     asio::io_context& io;
@@ -124,7 +124,7 @@ public:
     bool post(std::string_view payload);
     void adopt(std::unique_ptr<PeerSocket> link, bool verified, std::string_view bytes_after_hello);
     void call_back();
-    /// The peer has dialled us from there, so that is where it is, whatever DNS says.
+    /// Records the peer's source address as a fallback, because DNS may be stale.
     void note_address(const std::string& address);
     void flush();
     void move_to(const PeerAddress& address);
@@ -153,7 +153,7 @@ private:
     const bool we_have_larger_id_;
     std::unique_ptr<CallbackRequest> callback_request_;
     std::unique_ptr<PeerSocket> link_;
-    bool verified_ = false;  // the peer has shown a certificate on link_
+    bool verified_ = false;  // the peer has presented a certificate on link_
     Clock::time_point connected_at_;
     wire::FrameSplitter splitter_;
     std::unique_ptr<PeerDial> dial_;
@@ -231,7 +231,7 @@ void PeerElection::Impl::Peer::connect() {
 
 void PeerElection::Impl::Peer::on_dialled(const DialOutcome& outcome) {
     dial_.reset();
-    // For a member, the address in a hello holds for one call.
+    // A member's address from a hello is used for one attempt only. Revert to the configured one.
     for (const auto& member : mesh_.options.peers)
         if (member.server == address_.server) address_ = member;
     const auto& accepted = outcome.socket;
@@ -374,7 +374,7 @@ PeerElection::Impl::Impl(asio::io_context& io_context, const PeerLinksOptions& m
 
 /// Servers that have left stay as guests.
 void PeerElection::Impl::apply_options() {
-    if (options.peers.size() > 1) strangers.clear();  // one that has become a member calls again
+    if (options.peers.size() > 1) strangers.clear();  // a stranger that has become a member reconnects
     for (const auto& address : options.peers) {
         const auto id = static_cast<std::int64_t>(address.server);
         if (address.server == options.self) {
@@ -394,7 +394,7 @@ PeerElection::Impl::Peer& PeerElection::Impl::peer_at(const PeerAddress& address
     return *peer;
 }
 
-/// The sender may be a member, or have moved, by a change that we have missed.
+/// The sender may have joined or moved in a reconfiguration that this server has missed.
 void PeerElection::Impl::admit(const wire::Hello& received, const std::string& from) {
     const auto server = server_id(received.server);
     if (!server) return;
@@ -413,7 +413,7 @@ PeerElection::Impl::Peer* PeerElection::Impl::peer_for(const wire::Hello& receiv
     return found == peers.end() ? nullptr : found->second.get();
 }
 
-/// Its certificate must be for the host at which it says that it listens.
+/// A stranger's certificate must match the host that its hello advertises.
 PeerElection::Impl::Peer* PeerElection::Impl::stranger_for(const wire::Hello& received, const Incoming& one) {
     const auto server = server_id(received.server);
     auto endpoints = endpoints_in(received, one.address());

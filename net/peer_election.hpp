@@ -13,7 +13,7 @@ namespace zabd::net {
 
 class PeerElection {
 public:
-    /// `schedule_turn` requests a call to flush() soon. No other server is called before this one is `reachable`. All
+    /// `schedule_turn` requests a call to flush() soon. No peer is dialled until `reachable` returns true. All
     /// references must outlive this object.
     PeerElection(boost::asio::io_context& io, const PeerLinksOptions& options, KnownAddresses& known,
                  PeerEvents& events, std::function<void()> schedule_turn, std::function<bool()> reachable);
@@ -21,7 +21,7 @@ public:
 
     /// Handles a connection that was accepted on the election port.
     void accept(const Accepted& accepted);
-    /// The peers in the options have changed.
+    /// Call it after the peers in the options have changed.
     void apply_options();
     void send(ServerId to, std::string_view payload);
     void flush();

@@ -1,18 +1,20 @@
 // Connections between the servers of an ensemble, on the election port and on the quorum port.
 //
-// Election  There is one connection for each pair of servers, dialled by the server with the larger id. The server with
-//           the smaller id asks for it: it dials, sends its hello and closes, and the other one dials back. At most one
-//           message is queued per peer, and a newer message replaces it. A message that the old connection has taken is
-//           not repeated on a new one, because it may be out of date: on on_election_link(peer, true), send the current
-//           vote. Only servers of the configuration are accepted and dialled. Frames that are posted wait behind these
-//           messages, in order, and are lost with their connection.
-// Guests    With admits_guests, or without peers, up to incoming_max other servers get a connection when they ask.
-// Strangers have a trusted certificate for none of our hosts, and are refused. But a server without peers must hear of
-//           an ensemble that has it as a member. It reads a stranger's election frames, and sends it none.
+// Election  Each pair of servers has one connection, dialled by the server with the larger id. The other server
+//           requests it by dialling, sending its hello and closing. At most one message is queued per peer, and a newer
+//           one replaces it. A message that was written to an old connection is not resent, because it may be stale:
+//           send the current vote in on_election_link(peer, true). Only configured servers are accepted and dialled.
+//           Posted frames are sent after these messages, in order, and are lost with their connection.
+// Guests    A guest is a server outside the configuration. With admits_guests, or if this server has no peers, up to
+//           incoming_max guests may connect.
+// Strangers A stranger has a trusted certificate that matches no member's host, and is normally refused. But a server
+//           without peers must learn of an ensemble that lists it as a member, so it reads a stranger's election
+//           frames. It sends none back.
 // Quorum    A learner dials the quorum port of its leader. Bytes are passed on uninterpreted.
-// Observers ZooKeeper's dial observer_port of any voter. A learner relays them to its leader (observer_relays.hpp). For
-//           every other server that port is a second quorum port.
-// Addresses A server may have several. It listens on all that it can, and is dialled at the first that answers.
+// Observers ZooKeeper observers connect to observer_port of any voter. A learner relays them to its leader
+//           (observer_relays.hpp). On any other server that port acts as a second quorum port.
+// Addresses A server may have several addresses. It listens on all that it can bind, and peers use the first that
+//           answers.
 // Turns     Sent bytes are collected and written once per turn of the event loop.
 // Threads   Everything runs on the thread of the io_context, except name lookups, which are repeated for each
 //           connection.
@@ -57,21 +59,21 @@ struct PeerAddress {
     std::vector<wire::Endpoint> election{};
 };
 
-/// TLS between servers. Both sides show certificates.
+/// Mutual TLS (mTLS) between servers.
 struct PeerTls {
     tls::Endpoint* endpoint = nullptr;  // must outlive the links. Null: no TLS at all
     bool dials = false;                 // false: only incoming connections may speak TLS
-    bool accepts_plain = true;          // the peer's first byte decides
+    bool accepts_plain = true;          // port unification: TLS is detected by the first byte
 };
 
 class SaslWorker;
 
-/// SASL between servers. All that is pointed to must outlive the links.
+/// SASL authentication between servers. The objects pointed to must outlive the links.
 struct PeerSasl {
-    const sasl::ClientOptions* login = nullptr;  // null: this server dials without a login
-    const sasl::ServerOptions* check = nullptr;  // null: it does not know logins of others
-    bool required = false;                       // it refuses servers that do not log in
-    SaslWorker* login_worker = nullptr;          // may wait for a KDC, so it is not the next one
+    const sasl::ClientOptions* login = nullptr;  // null: outgoing connections do not authenticate
+    const sasl::ServerOptions* check = nullptr;  // null: incoming connections are not authenticated
+    bool required = false;                       // reject servers that do not authenticate
+    SaslWorker* login_worker = nullptr;          // separate from check_worker, as it may block on a KDC
     SaslWorker* check_worker = nullptr;
 };
 
@@ -96,9 +98,9 @@ struct PeerLinksOptions {
     int leader_attempts = 5;
     PeerTls tls{};
     PeerSasl sasl{};
-    bool admits_guests = false;  // servers that shall join, or that know newer members
+    bool admits_guests = false;  // joining servers, or those with a newer configuration
 
-    /// Of all peers.
+    /// The quorum hosts of all peers.
     [[nodiscard]] std::vector<std::string> hosts() const;
 };
 
@@ -110,7 +112,7 @@ struct PeerWarning {
         kNotConfigured,  // a server that is not in the configuration; `about` is its address
         kOurId,          // another server has this server's id; `about` is its address
         kHandshake,      // TLS or SASL failed on an incoming connection; `about` is its address
-        kCannotListen,   // on a port that this server can do without; `about` is the port's address
+        kCannotListen,   // on an optional port; `about` is the port's address
     } kind;
     std::string about;
     std::string text;  // text received from the network is escaped
@@ -155,15 +157,15 @@ public:
     PeerLinks(boost::asio::io_context& io, PeerLinksOptions options, PeerEvents& events);
     ~PeerLinks();
 
-    /// Listens on its ports. ErrorKind::kIo names the address and the cause. If this server's own name does not lead
-    /// to this machine yet, it is no error: the server listens as soon as it does, and calls no other server before,
-    /// because one that the others cannot reach must not take part in an election.
+    /// Opens the ports. ErrorKind::kIo names the address and the cause. It is no error if this server's host name does
+    /// not resolve to this machine yet. The server then listens as soon as it does, and dials no peer until then,
+    /// because an unreachable server must not take part in an election.
     Result<void> listen();
-    /// Why it does not listen yet; empty: it does.
+    /// Why a required port is not open yet. Empty if all are.
     [[nodiscard]] std::string listen_error() const;
 
-    /// The configuration has changed; this server is among `peers`. Connections stay. If our own address is another
-    /// one, the server listens there, and tries again every second while that fails.
+    /// Applies a reconfiguration. `peers` includes this server. Existing connections stay open. If this server's
+    /// address has changed, it listens on the new one, and retries every second on failure.
     void set_peers(std::vector<PeerAddress> peers);
 
     /// Queues a message for a server of the configuration. Without a connection it dials until one is up.
@@ -172,7 +174,7 @@ public:
     void offer_election(ServerId to, std::string_view payload);
     /// Queues a frame that is not urgent. False: there is no connection, or posted_bytes_max would be exceeded.
     [[nodiscard]] bool post_election(ServerId to, std::string_view payload);
-    /// Whether the peer is in the configuration, and has shown a trusted certificate on its election connection.
+    /// Whether the peer is in the configuration, and has presented a trusted certificate on its election connection.
     [[nodiscard]] bool is_verified_member(ServerId peer) const;
 
     /// Ends in on_peer_opened or on_peer_unreachable. Cancels an earlier attempt that is still running.
@@ -183,7 +185,7 @@ public:
     [[nodiscard]] bool exposed(LinkId link) const;
     /// Closes at once. Queued bytes are sent only as far as the system accepts them without blocking.
     void close(LinkId link);
-    /// While held, nothing is read from the link, so that its peer has to wait.
+    /// Backpressure: while held, the link is not read.
     void hold_input(LinkId link, bool held);
 
     /// Sends the data that `pull` returns: after everything sent before this call, and before everything sent later.

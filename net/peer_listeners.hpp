@@ -1,8 +1,8 @@
 // The sockets on which this server listens for the others: each of its ports on each of its addresses.
 //
-// Needed    are the election port and the quorum port, each on one address at least, if there can be other
-//           servers. The server does without the rest, for example while one of its networks is down, and warns of it.
-// Retries   What cannot be opened is tried again every PeerLinksOptions::redial_max.
+// Required  If there can be other servers, the election port and the quorum port must each be open on at least one
+//           address. Any other socket that cannot be opened, as when one network is down, only causes a warning.
+// Retries   A failed bind is retried every PeerLinksOptions::redial_max.
 // Threads   Everything runs on the thread of the io_context.
 #pragma once
 
@@ -29,12 +29,12 @@ public:
     /// All references must outlive this object.
     PeerListeners(boost::asio::io_context& io, const PeerLinksOptions& options, PeerEvents& events, OnAccept on_accept);
 
-    /// Listens where the options say, and nowhere else. Fails if a needed port can be opened on no address, and waits
-    /// for no name either.
+    /// Opens and closes sockets to match the options. Fails if a required port cannot be bound on any address, unless
+    /// it waits for a host name to resolve.
     Result<void> apply_options();
-    /// The needed ports are open.
+    /// Whether the required ports are open.
     [[nodiscard]] bool reachable() const { return !lacks(PeerPort::kElection) && !lacks(PeerPort::kQuorum); }
-    /// Why they are not; empty: they are, or are being opened just now.
+    /// Why a required port is not open. Empty if all are open or being opened.
     [[nodiscard]] std::string listen_error() const;
 
 private:

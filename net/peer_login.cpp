@@ -10,7 +10,7 @@ namespace {
 
 using AuthStatus = wire::QuorumAuth::Status;
 constexpr std::size_t kLoginInputBytesMax = 1 << 20;
-/// A server that dials back without a login may have nothing to say before we have spoken.
+/// A server that dials back without SASL may send nothing after its hello until we have sent a message.
 constexpr std::chrono::milliseconds kLoginStartTimeout{500};
 
 }  // namespace

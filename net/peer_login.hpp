@@ -1,9 +1,9 @@
-// The SASL login on a new connection between servers (quorum.auth.*), before the connection is put to use.
+// SASL authentication (quorum.auth.*) of a new connection between servers, before any other traffic.
 //
-// Order     The dialling server speaks first, on the election port after its hello. The other one recognises a login by
-//           its magic, so it can accept servers with and without one while an ensemble changes over.
-// Bounds    A login must begin within PeerLinksOptions::hello_timeout, and end within as long again.
-// Threads   The io_context's. Destroying the object closes the connection, and `done` is not called.
+// Order     The dialling server sends first; on the election port it does so after its hello. The accepting server
+//           detects SASL by its magic number, so it can accept peers with and without SASL during a rolling restart.
+// Bounds    Authentication must begin within PeerLinksOptions::hello_timeout, and finish within another hello_timeout.
+// Threads   Runs on the thread of the io_context. Destroying the object closes the connection without calling `done`.
 #pragma once
 
 #include "net/descriptor.hpp"
@@ -22,15 +22,16 @@ namespace zabd::net {
 
 class PeerLogin final : public PeerSocketEvents {
 public:
-    /// Gets the connection back, or why it was closed; without a text if the peer just left. May destroy this object.
+    /// Receives the connection, or the reason why it was closed, which is empty if the peer just disconnected. May
+    /// destroy this object.
     using OnDone = std::function<void(const Result<Accepted>& connection)>;
 
     /// Takes ownership of the descriptor. `options` must outlive the object.
     PeerLogin(boost::asio::io_context& io, const PeerLinksOptions& options, const Accepted& connection, OnDone done);
 
-    /// As the server that has dialled `host`. `hello` is sent first.
+    /// Client side: sends `hello`, then authenticates to `host`.
     void log_in(const std::string& host, std::string_view hello);
-    /// As the server that has accepted the connection. All that is not part of the login stays in Accepted::unread.
+    /// Server side: authenticates the peer. Bytes that are not part of the exchange are returned in Accepted::unread.
     void check(bool after_hello);
 
 private:
@@ -55,7 +56,7 @@ private:
     std::optional<PeerSocket> socket_;  // on a duplicate of it
     Timer deadline_;
     OnDone done_;
-    std::shared_ptr<sasl::Exchange> exchange_;  // null: no login has begun
+    std::shared_ptr<sasl::Exchange> exchange_;  // null: authentication has not begun
     std::string input_;
     bool dialled_ = false;
     bool awaits_hello_ = false;

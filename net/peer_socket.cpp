@@ -125,7 +125,8 @@ void PeerSocket::enable_keep_alive() {
     set(descriptor, SOL_SOCKET, SO_KEEPALIVE, 1);
     set(descriptor, IPPROTO_TCP, TCP_KEEPIDLE, 2);
     set(descriptor, IPPROTO_TCP, TCP_KEEPINTVL, 1);
-    // TCP doubles its pauses, so a link that lasted longer would stay silent for seconds after the network has healed.
+    // Retransmissions back off exponentially. Without this timeout, a link would stay silent for seconds after a
+    // partition has healed.
     set(descriptor, IPPROTO_TCP, TCP_USER_TIMEOUT, 2000);
 }
 

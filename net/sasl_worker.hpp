@@ -1,6 +1,6 @@
-// Does the steps of SASL logins on a thread of its own, because they read files and may wait for a KDC.
+// Runs the steps of SASL exchanges on a dedicated thread, because they read files and may block on a KDC.
 //
-// Bounds    Callers have at most one step of each exchange under way. Steps of exchanges that have gone are skipped.
+// Bounds    Each exchange has at most one step in progress. Steps of destroyed exchanges are skipped.
 // Threads   Used on the thread of the io_context. The destructor waits for the step that runs.
 #pragma once
 
@@ -29,7 +29,7 @@ public:
 
 private:
     boost::asio::io_context& io_;
-    std::unique_ptr<boost::asio::thread_pool> thread_;  // from the first step on
+    std::unique_ptr<boost::asio::thread_pool> thread_;  // created for the first step
 };
 
 }  // namespace zabd::net

@@ -1,10 +1,10 @@
 // Reads from many non-blocking sockets, or writes to them, in one system call.
 //
 // Purpose   Entering the kernel is a fifth of the cost of a small read or write.
-// Way       io_uring, on Linux 5.18 and later. Where it is forbidden, as in many containers, each transfer is a system
-//           call of its own, with the same results.
-// Waiting   never. The kernel keeps no request and no buffer after a call, so a socket may be closed or passed to
-//           another process at any time. Multishot receives would give that up.
+// Backend   io_uring, on Linux 5.18 and later. Where it is forbidden, as in many containers, each transfer is a
+//           separate system call, with the same results.
+// Blocking  No call blocks. The kernel keeps no request or buffer after a call, so a socket may be closed or passed to
+//           another process at any time. That rules out multishot receives.
 #pragma once
 
 #include <cstddef>
@@ -29,11 +29,11 @@ public:
     using Write = Transfer<const char>;
 
     enum class Backend { kIoUring, kSystemCalls };
-    /// Takes kSystemCalls if the kernel refuses io_uring.
+    /// Falls back to kSystemCalls if the kernel refuses io_uring.
     explicit SocketBatch(Backend wanted);
     [[nodiscard]] Backend backend() const { return ring_ ? Backend::kIoUring : Backend::kSystemCalls; }
 
-    /// At most kTransfersMax, each on another socket. Sets their results.
+    /// Runs at most kTransfersMax transfers, each on a different socket, and sets their results.
     void run(std::span<Read> reads);
     void run(std::span<Write> writes);
 

@@ -22,10 +22,10 @@ const char* server_name_of(Port port) { return port == Port::kClients ? "zk-sasl
 /// The library has global state, and its own locks can only be set for the whole program, which may not be ours.
 std::mutex cyrus_mutex;
 
-/// The library's way to look up a password has no argument for the connection. Guarded by cyrus_mutex.
+/// Cyrus SASL's password callback has no per-connection argument, so it uses this global. Guarded by cyrus_mutex.
 struct Lookup {
     const ServerOptions* options = nullptr;
-    std::string user{};  // that was asked for
+    std::string user{};  // the user that the library has looked up
 }* current_lookup = nullptr;
 
 int look_up_password(void*, sasl_server_params_t* parameters, unsigned flags, const char* user, unsigned size) {
@@ -47,7 +47,7 @@ int describe_plugin(const sasl_utils_t*, int, int* version, sasl_auxprop_plug_t*
     return SASL_OK;
 }
 
-/// Keeps the machine's own database of users out.
+/// Selects our password plugin, so that the system's user database is never used.
 int get_option(void*, const char*, const char* option, const char** value, unsigned* size) {
     constexpr std::string_view kOurs = "zabd";
     if (std::string_view(option) != "auxprop_plugin") return SASL_FAIL;
@@ -63,7 +63,7 @@ sasl_callback_t callback(unsigned long id, Function* function) {
     return {id, reinterpret_cast<int (*)()>(reinterpret_cast<void (*)()>(function)), nullptr};
 }
 
-/// The library would leak the memory of the first value, and anybody may send such a response.
+/// If a directive is repeated, Cyrus SASL leaks its first value. An unauthenticated client could exploit that.
 bool repeats_directive(std::string_view response) {
     constexpr std::string_view kCopied[] = {
         "username=", "authzid=", "nonce=", "realm=", "qop=", "digest-uri=", "response=", "cipher=", "charset="};
@@ -157,7 +157,7 @@ public:
 
 private:
     int begin() {
-        // Callbacks without a function come as questions.
+        // For a callback without a function, the library returns SASL_INTERACT.
         static const std::array kCallbacks{
             callback(SASL_CB_LOG, log_nothing), sasl_callback_t{SASL_CB_AUTHNAME, {}, {}},
             sasl_callback_t{SASL_CB_USER, {}, {}}, sasl_callback_t{SASL_CB_PASS, {}, {}}, sasl_callback_t{}};

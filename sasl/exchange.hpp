@@ -1,10 +1,10 @@
-// One side of one SASL login: tokens in, tokens out. The caller carries them.
+// One side of a SASL authentication exchange: tokens in, tokens out. The caller transports them.
 //
 // Mechanisms  DIGEST-MD5 by Cyrus SASL, and GSSAPI by MIT Kerberos. As in ZooKeeper, they authenticate and do not
 //             encrypt. The protocol does not name the mechanism: a client's first token is empty for DIGEST-MD5 alone.
-// Waiting     The first step may read files, and a client's may ask the KDC. Later steps only compute.
-// Threads     one at a time for each exchange.
-// Errors      say why the login failed, without any secret. An exchange ends with its first error.
+// Blocking    The first step may read files, and on a client it may contact the KDC. Later steps only compute.
+// Threads     An exchange is not thread-safe, but may move between threads.
+// Errors      An error says why authentication failed, contains no secret, and ends the exchange.
 #pragma once
 
 #include "base/result.hpp"
@@ -21,7 +21,7 @@ struct Step {
     bool done = false;    // this side needs no further token
     // When a server is done:
     std::string user{};              // a name, or a Kerberos principal
-    std::string server_principal{};  // to which the user has logged in; empty: not Kerberos
+    std::string server_principal{};  // that the user has authenticated to; empty: not Kerberos
     std::string default_realm{};     // of krb5.conf; empty: it has none, or not Kerberos
 };
 
@@ -36,9 +36,9 @@ public:
 /// `options` must outlive the exchange.
 [[nodiscard]] std::unique_ptr<Exchange> server_exchange(const ServerOptions& options);
 
-/// Whether a server has its keys and the libraries their mechanisms. ErrorKind::kBadConfig.
+/// Checks that the keytab has the server's keys and that the mechanisms are installed. ErrorKind::kBadConfig.
 [[nodiscard]] Result<void> check(const ServerOptions& options);
-/// Whether a client has a user, or the keys of its keytab. Asks no KDC. ErrorKind::kBadConfig.
+/// Checks that the client has a user name, or keys in its keytab. Does not contact the KDC. ErrorKind::kBadConfig.
 [[nodiscard]] Result<void> check(const ClientOptions& options);
 
 }  // namespace zabd::sasl

@@ -30,7 +30,7 @@ public:
         counted_ = read;
         return line_;
     }
-    /// Whether a list goes on that `sign` ends.
+    /// Whether another list element follows. If not, consumes the terminator `sign`.
     bool before(char sign) {
         if (!at_end() && rest_.front() != sign) return true;
         return expect(sign), false;
@@ -71,7 +71,7 @@ private:
         }
         return fail("a quote is not closed"), std::string();
     }
-    /// Of the escape that begins at `at`, after its backslash. Leaves `at` on its last character.
+    /// Decodes the escape sequence that begins at `at`, after its backslash. Leaves `at` on its last character.
     char unescaped(std::size_t& at) const {
         constexpr std::string_view kEscaped = "abfnrtv", kMeant = "\a\b\f\n\r\t\v";
         const auto digits = rest_.substr(at, rest_[at] <= '3' ? 3 : 2);
@@ -101,7 +101,7 @@ void read_module(JaasReader& in, const std::string& name, JaasSection& section) 
     }
 }
 
-/// nullopt: it is not set. Of the JVM's own properties, these are the ones that such files use.
+/// Returns nullopt if the property is not set. Also provides those built-in JVM properties that JAAS files use.
 std::optional<std::string> property_of(const std::string& name, const JavaProperties& properties) {
     if (const auto given = properties.find(name); given != properties.end()) return given->second;
     if (name == "/" || name == "file.separator") return "/";

@@ -1,4 +1,4 @@
-// Reads Java's file of login configurations, in which ZooKeeper's users have their passwords and keytabs:
+// Parses a JAAS configuration file, in which ZooKeeper deployments keep passwords and keytabs:
 //
 //   Server {
 //       org.apache.zookeeper.server.auth.DigestLoginModule required
@@ -26,18 +26,18 @@ struct JaasSection {
     std::map<std::string, std::string> options{};
     std::map<std::string, std::string> places{};  // of the options: "jaas.conf:3"
 
-    /// With each ${name} in a value replaced as in Java. Fails if the property is not set, or the value becomes empty.
+    /// Returns a copy with each ${name} expanded as in Java. Fails if a property is not set, or a value becomes empty.
     [[nodiscard]] Result<JaasSection> expanded(const JavaProperties& properties) const;
     [[nodiscard]] ServerOptions for_server() const;
     [[nodiscard]] ClientOptions for_client() const;
 };
 using Jaas = std::map<std::string, JaasSection>;
 
-/// `name` is the file's, for messages.
+/// `name` is the file name for error messages.
 [[nodiscard]] Result<Jaas> parse_jaas(std::string_view text, const std::string& name);
 [[nodiscard]] Result<Jaas> read_jaas(std::string file);
 
-/// The path in one of Java's flags java.security.*, where a second = and "file:" are usual before it.
+/// Extracts the path from the value of a java.security.* flag, which may begin with a second = or with "file:".
 [[nodiscard]] std::string file_named_by(std::string flag_value);
 
 }  // namespace zabd::sasl

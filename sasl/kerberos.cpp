@@ -113,7 +113,7 @@ Result<Step> name_no_layer(const SecurityContext& context, bool done) {
     return Step{.token = text_of(token), .done = done};
 }
 
-/// A client may add a name to act as. That is ignored: everybody acts as their own principal.
+/// A client may append an authorization ID. It is ignored, so every client acts as its own principal.
 Result<void> expect_no_layer(const SecurityContext& context, std::string_view token) {
     OM_uint32 minor = 0;
     auto in = buffer_of(token);
@@ -132,7 +132,7 @@ public:
     Result<Step> step(std::string_view token) override {
         if (context_.handle == GSS_C_NO_CONTEXT) {
             auto proof = accept_ticket(token);
-            if (!proof || !proof->token.empty()) return proof;  // the client has asked us to authenticate, too
+            if (!proof || !proof->token.empty()) return proof;  // the client has requested mutual authentication
         }
         if (!std::exchange(offered_, true)) return name_no_layer(context_, false);
         if (auto chosen = expect_no_layer(context_, token); !chosen) return std::unexpected(chosen.error());
@@ -148,8 +148,8 @@ public:
     }
 
 private:
-    /// Two caches notice a ticket that is played again: a file, also after a restart, and one in memory, also on a full
-    /// disk. The library takes one cache at a time, so the ticket is accepted twice.
+    /// Two replay caches detect a replayed ticket: a file, which survives restarts, and one in memory, which works on a
+    /// full disk. The library uses one cache at a time, so the ticket is accepted twice.
     Result<Step> accept_ticket(std::string_view token) {
         default_realm_ = default_realm();
         const auto& file = options_.replay_cache;
@@ -211,7 +211,7 @@ public:
     }
 
 private:
-    /// With a keytab the library gets tickets by itself, keeps them in memory, and gets new ones in time.
+    /// With a keytab, the library obtains tickets, caches them in memory and renews them automatically.
     Result<void> begin() {
         if (auto named = import_name(server_principal_, server_); !named) return named;
         const auto cache =

@@ -1,4 +1,4 @@
-// What the two sides of a SASL login know.
+// Credentials and options for the client and the server side of SASL authentication.
 #pragma once
 
 #include <map>
@@ -13,18 +13,18 @@ struct Kerberos {
     std::string ticket_cache{};  // of a client without a keytab; empty: the user's, as kinit fills it
 };
 
-/// What the login is for. The names of DIGEST-MD5 differ.
+/// The kind of connection. DIGEST-MD5 uses different service and server names for each.
 enum class Port { kClients, kQuorum };
 
-/// The side that checks logins.
+/// The side that verifies credentials.
 struct ServerOptions {
     Port port = Port::kClients;
     std::map<std::string, std::string> passwords{};  // by user, for DIGEST-MD5; secret
     std::optional<Kerberos> kerberos{};
-    std::string replay_cache{};  // file in which Kerberos notes the logins of the last minutes; empty: its default
+    std::string replay_cache{};  // file of the Kerberos replay cache; empty: the default
 };
 
-/// The side that logs in: with Kerberos if that is set, else with DIGEST-MD5.
+/// The side that authenticates: with Kerberos if that is set, otherwise with DIGEST-MD5.
 struct ClientOptions {
     Port port = Port::kClients;
     std::string user{};

@@ -1,4 +1,4 @@
-// What a finished login means: an id for ACLs, or the right to join an ensemble.
+// Authorization after SASL authentication: the user's id in ACLs, and whether it may join the ensemble.
 #pragma once
 
 #include "sasl/exchange.hpp"
@@ -16,7 +16,7 @@ struct Principal {
     std::string realm;
 };
 
-/// What stands in an id in place of the principal's name. nullopt: the id is the whole principal.
+/// Maps a principal to its short name (auth_to_local). nullopt: the id is the full principal.
 using ShortName = std::function<std::optional<std::string>(const Principal& principal, bool in_default_realm)>;
 
 struct IdOptions {
@@ -25,12 +25,12 @@ struct IdOptions {
     ShortName short_name{};  // none: the name itself, in the default realm alone
 };
 
-/// Principals without a short name stay whole, so that those of other realms cannot pass for our own users. If
-/// Kerberos has no default realm, the server's counts.
+/// A principal without a short name is used in full, so that users of other realms cannot impersonate local ones. If
+/// Kerberos has no default realm, the server's realm is used.
 [[nodiscard]] std::string id_of(const Step& login, const IdOptions& options);
 
-/// True for every user of DIGEST-MD5. A principal must be the server's own, or NAME/HOST in the server's realm with one
-/// of these hosts: everybody else in the realm can log in too (CVE-2023-44981).
+/// True for every DIGEST-MD5 user. Anyone in a Kerberos realm can authenticate, so a principal must be the server's
+/// own, or NAME/HOST in the server's realm with one of `hosts` (CVE-2023-44981).
 [[nodiscard]] bool is_member(const Step& login, const std::vector<std::string>& hosts);
 
 }  // namespace zabd::sasl

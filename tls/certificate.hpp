@@ -1,4 +1,4 @@
-// Questions about a single certificate. Only for this folder's .cpp files.
+// Properties of a single X.509 certificate. Internal to tls/.
 #pragma once
 
 #include "tls/openssl.hpp"
@@ -16,7 +16,7 @@ namespace zabd::tls {
 [[nodiscard]] bool is_for_any_host(X509* certificate, std::span<const std::string> hosts);
 /// Whether it names itself as its issuer.
 [[nodiscard]] bool is_root(X509* certificate);
-/// By name and signature: after a rotation, two authorities may have one name.
+/// Checks both name and signature, because two CAs may share a name after a rotation.
 [[nodiscard]] bool is_signed_by(X509* certificate, const X509* issuer);
 
 }  // namespace zabd::tls

@@ -25,8 +25,8 @@ constexpr std::size_t kReadBufferBytes = 32 << 10;
 
 std::unexpected<Error> refused(const std::string& why) { return failure(ErrorKind::kBadConfig, why); }
 
-/// A connection keeps one identity for each type of key, the last one, and shows what its peer can verify. False: OpenSSL
-/// takes none of them, such as a key that is too short.
+/// OpenSSL keeps the last identity of each key type, and presents one that the peer can verify. Returns false if it
+/// rejects all of them, for example because a key is too short.
 bool install_identities(SSL* connection, std::span<const Identity> identities, Use use) {
     bool any = false;
     for (const auto* identity : best_identities(identities, use)) {
@@ -39,7 +39,7 @@ bool install_identities(SSL* connection, std::span<const Identity> identities, U
     return any;
 }
 
-/// In each handshake, because certificates begin and end while the files stay the same.
+/// Runs in each handshake, because certificates become valid and expire without any change to the files.
 int choose_identity(SSL* connection, void* identities) {
     const auto use = ::SSL_is_server(connection) == 1 ? Use::kAsServer : Use::kAsClient;
     const bool shown = install_identities(connection, *static_cast<const std::vector<Identity>*>(identities), use);
@@ -47,8 +47,8 @@ int choose_identity(SSL* connection, void* identities) {
     return shown ? 1 : 0;
 }
 
-/// OpenSSL takes the first authority whose name fits, and tries no other. So if no key identifier tells them apart, the
-/// signature does. Not among the certificates that the peer has sent: it could make us verify thousands of pairs.
+/// OpenSSL takes the first CA whose name matches, and tries no other. So without key identifiers, select the issuer by
+/// its signature. Certificates from the peer are exempt, or it could make us verify thousands of pairs.
 int is_issuer(X509_STORE_CTX* check, X509* certificate, X509* issuer) {
     const int fit = ::X509_check_issued(issuer, certificate);
     if (fit != X509_V_OK && fit != X509_V_ERR_KEYUSAGE_NO_CERTSIGN) return 0;  // a later check refuses the latter
@@ -184,7 +184,7 @@ Result<std::shared_ptr<const Context>> Context::open(const Options& options, Res
     std::shared_ptr<Context> made(new Context(options));
     auto* context = made->context_.get();
     ::SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_CIPHER_SERVER_PREFERENCE |
-                                       SSL_OP_IGNORE_UNEXPECTED_EOF);  // frames have lengths, so nothing can be cut off
+                                       SSL_OP_IGNORE_UNEXPECTED_EOF);  // length prefixes reveal truncation
     ::SSL_CTX_set_mode(context,
                        SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
     ::SSL_CTX_set_read_ahead(context, 1);
@@ -219,7 +219,7 @@ bool Context::accepts(SSL* connection, X509* certificate, STACK_OF(X509) * chain
     ::X509_STORE_CTX_set_default(check.get(), ::SSL_is_server(connection) == 1 ? "ssl_client" : "ssl_server");
     ::X509_VERIFY_PARAM_set1(parameters, ::SSL_get0_param(connection));
     const auto checked = check_chain(check.get(), revocation_.get());
-    ::ERR_clear_error();  // the handshake goes on
+    ::ERR_clear_error();  // the handshake continues
     return checked.has_value();
 }
 

@@ -1,5 +1,5 @@
-// What one side of TLS connections shows and accepts: certificates, protocols, ciphers. Immutable: new certificates make
-// a new context, and connections keep theirs.
+// The TLS configuration of one side: certificates, trusted CAs, protocols and ciphers. It is immutable: a certificate
+// reload creates a new context, and open connections keep the old one.
 //
 // Defaults  TLS 1.2 and 1.3 with those of OpenSSL's ciphers that have forward secrecy, no renegotiation, no compression.
 // Errors    ErrorKind::kBadConfig names the file or the value.
@@ -44,10 +44,10 @@ public:
     /// A connection with a verify callback of its own gets no reason, and no check of revocation.
     [[nodiscard]] ssl_ctx_st* get() const { return context_.get(); }
     [[nodiscard]] const Options& options() const { return options_; }
-    /// Of the own certificate that is shown now, with its authorities; the farthest future without one.
+    /// The earliest expiry in the chain that is currently presented; the maximum time if there is no certificate.
     [[nodiscard]] ChainExpiry chain_expiry() const;
     [[nodiscard]] std::chrono::sys_seconds expires() const;
-    /// The subjects of authorities that the trust store has, but not as trusted entries.
+    /// The subjects of CAs that are in the trust store, but not as trusted entries.
     [[nodiscard]] const std::vector<std::string>& untrusted() const { return untrusted_; }
 
     /// Whether a full handshake of the connection would now accept this certificate, sent with `chain`, for some host.

@@ -33,10 +33,10 @@ void close_http(OSSL_HTTP_REQ_CTX* connection) { ::OSSL_HTTP_close(connection, 1
 
 struct HttpResponse {
     std::string body{};
-    std::string redirect{};  // where to ask instead
+    std::string redirect{};  // the target of a redirect
 };
 
-/// The library leaves it in the connection, which the server closes after it.
+/// OpenSSL leaves the body unread in the connection. It ends when the server closes the connection.
 std::string body_in(BIO* connection, std::time_t deadline) {
     std::string body;
     std::array<char, 16 << 10> part{};
@@ -105,7 +105,7 @@ Result<HttpResponse> request_once(const std::string& url, const std::string& ocs
     return HttpResponse{.body = body_in(answer.get(), deadline)};
 }
 
-/// A redirect may name a whole address, a path, or a name in the same folder.
+/// The target of a redirect may be a full URL, an absolute path or a relative path.
 std::string resolved(const std::string& url, const std::string& redirect) {
     if (redirect.contains("://")) return redirect;
     if (redirect.starts_with("//")) return "http:" + redirect;

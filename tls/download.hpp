@@ -1,7 +1,7 @@
-// Asks a web server for a CRL or an OCSP answer, by plain HTTP: both are signed.
+// Fetches a CRL or an OCSP response. Plain HTTP is enough, because both are signed.
 //
 // Waiting   Blocks for about two seconds in all. Only the lookup of a proxy's name has no deadline.
-// Redirects 301 and 302 are followed, five times at most. OpenSSL's client tells of no others.
+// Redirects 301 and 302 are followed, at most five times. OpenSSL's HTTP client reports no other redirects.
 #pragma once
 
 #include "base/result.hpp"
@@ -10,7 +10,7 @@
 
 namespace zabd::tls {
 
-/// GET, or with an `ocsp_request` POST. A body that is not whole in time, or has more than 32 MiB, is cut off.
+/// Sends a GET, or a POST if `ocsp_request` is not empty. The body is truncated at the deadline or beyond 32 MiB.
 [[nodiscard]] Result<std::string> download(std::string url, const std::string& ocsp_request);
 
 }  // namespace zabd::tls

@@ -62,7 +62,7 @@ private:
     std::thread thread_;
 };
 
-/// One handshake: waits for the socket, and ends by itself after a time.
+/// Drives one handshake on an event loop, with a timeout.
 class AsyncHandshake : public std::enable_shared_from_this<AsyncHandshake> {
 public:
     /// `socket` is a duplicate that this object closes. `original` is for the stream.
@@ -98,7 +98,7 @@ void AsyncHandshake::begin(std::shared_ptr<const Context> context, Stream::Side 
     side == Stream::Side::kServer ? await_hello(options.plain_too) : advance();
 }
 
-/// A client that says nothing takes no place in the queue.
+/// Waits for the first byte, so that a silent client occupies no slot of the queue.
 void AsyncHandshake::await_hello(bool plain_too) {
     socket_.async_wait(asio::posix::descriptor_base::wait_read,
                        [self = shared_from_this(), plain_too](const error_code& error) {
@@ -153,7 +153,7 @@ public:
     Impl(const Impl&) = delete;
     Impl& operator=(const Impl&) = delete;
     ~Impl() {
-        for (auto& worker : workers_) worker.stop();  // before anything that they use goes
+        for (auto& worker : workers_) worker.stop();  // before the members that they use are destroyed
     }
 
     void start(int socket, Stream::Side side, HandshakeOptions options, OnDone done) {
@@ -211,7 +211,7 @@ private:
         const auto fingerprint = fingerprint_of_files(options_.tls);
         if (fingerprint == fingerprint_) return;
         auto context = open_tested();
-        if (!context) {  // the files may be half written, or not valid yet: look again, but complain once
+        if (!context) {  // the files may be half written or not valid yet: retry, but warn only once
             if (std::exchange(fingerprint_refused_, fingerprint) != fingerprint)
                 options_.on_warning("new certificates are not used: " + context.error().where);
             return;
@@ -237,8 +237,9 @@ private:
     const std::shared_ptr<TicketKeys> ticket_keys_;
     std::atomic<std::uint64_t> handshakes_full_ = 0;
     std::atomic<std::uint64_t> handshakes_resumed_ = 0;
-    mutable std::mutex mutex_;                // guards context_ and next_
-    std::shared_ptr<const Context> context_;  // for new connections. The first worker sets it, and reads it freely
+    mutable std::mutex mutex_;  // guards context_ and next_
+    // For new connections; only the first worker writes it, and so may read it without the lock.
+    std::shared_ptr<const Context> context_;
     // Only for the first worker:
     Purpose purpose_;
     std::string fingerprint_;

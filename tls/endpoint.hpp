@@ -1,12 +1,13 @@
-// TLS for one kind of connections, such as those of clients: handshakes, always with the certificates that are in the
-// files now.
+// Runs the TLS handshakes for one kind of connection, such as client connections, and reloads certificates when their
+// files change.
 //
-// Threads   Handshakes run on threads of this object: the keys' arithmetic takes longer than a thousand requests, and
-//           whoever serves clients shall not wait for it. The functions may be called from any thread.
-// Reload    The files are looked at every few seconds. If they cannot be used, or have a flaw (self_test.hpp) that those
-//           in use have not, that is reported, and the old certificates stay. Open connections keep theirs.
-// Tickets   Each endpoint has ticket keys of its own, so its tickets are no good at another. They outlast a reload.
-// Sockets   stay the caller's. To break off a handshake, shut the socket down.
+// Threads   Thread-safe. Handshakes run on the endpoint's own threads, because their public-key operations take longer
+//           than a thousand requests and must not block the core thread.
+// Reload    The files are polled every few seconds. If new files are unusable, or fail a check of self_test.hpp that
+//           the current ones pass, the endpoint warns and keeps the old certificates. Open connections are not
+//           affected.
+// Tickets   Each endpoint has its own ticket keys, so other endpoints reject its tickets. The keys survive a reload.
+// Sockets   The caller keeps ownership of its sockets. To abort a handshake, shut the socket down.
 #pragma once
 
 #include "base/result.hpp"
@@ -28,16 +29,16 @@ class TicketKeys;
 struct Handshake {
     std::shared_ptr<Stream> stream{};  // null: it failed, or there was none
     std::string error{};               // why; empty also if the peer just closed the connection, as probes do
-    bool plain = false;                // the peer does not speak TLS, and may go on without
+    bool plain = false;                // the peer does not use TLS, and may continue in plaintext
 };
 
 struct HandshakeOptions {
     std::chrono::milliseconds timeout{10'000};
-    bool plain_too = false;            // a peer whose first byte is not of a handshake is left alone
+    bool plain_too = false;            // port unification: also accept a peer that does not begin with TLS
     std::vector<std::string> hosts{};  // names or addresses; see Options::checks_client_host
 };
 
-/// Of those that have succeeded.
+/// Counts successful handshakes.
 struct HandshakeCounts {
     std::uint64_t full = 0;
     std::uint64_t resumed = 0;
@@ -49,13 +50,13 @@ struct EndpointOptions {
     unsigned threads = 1;
     int niceness = 0;  // of the threads, as in nice(1)
     std::chrono::milliseconds reload_interval{5'000};
-    /// Something about the certificates that an operator must know. Called on a thread of the endpoint.
+    /// Receives warnings about certificates, for the log. Called on a thread of the endpoint.
     std::function<void(const std::string& text)> on_warning = [](const std::string&) {};
 };
 
-/// Whether open() would find all files in order.
+/// Checks that open() could load all files.
 [[nodiscard]] Result<void> check(const Options& options);
-/// The subjects of authorities that the trust store has and does not trust. None if check() fails.
+/// The subjects of CAs that are in the trust store but not trusted. Empty if check() fails.
 [[nodiscard]] std::vector<std::string> untrusted_authorities(const Options& options);
 
 class Endpoint {
@@ -63,18 +64,18 @@ public:
     using OnDone = std::function<void(Handshake)>;
 
     static Result<std::unique_ptr<Endpoint>> open(EndpointOptions options);
-    /// Handshakes under way end without a call of `done`.
+    /// Aborts the handshakes in progress without calling `done`.
     ~Endpoint();
 
-    /// As the server. The socket must be non-blocking. `done` is called once, on a thread of the endpoint.
+    /// Starts a server handshake on a non-blocking socket. `done` is called once, on a thread of the endpoint.
     void accept(int socket, HandshakeOptions options, OnDone done);
-    /// As the client of `host`.
+    /// Starts a client handshake with `host`.
     void connect(int socket, const std::string& host, std::chrono::milliseconds timeout, OnDone done);
 
-    /// For the test of new files. Without a call, they are tested as for clients.
+    /// Selects the self-test for reloaded files. The default is that of a client port.
     void set_purpose(Purpose purpose);
 
-    /// When the certificate in use expires, or one of its authorities if that is earlier.
+    /// The earliest expiry of the current certificate and its CAs.
     [[nodiscard]] std::chrono::sys_seconds expires() const;
     [[nodiscard]] HandshakeCounts counts() const;
     /// They live as long as the endpoint. Null: no session resumption.

@@ -1,4 +1,4 @@
-// Tells TLS from a plain protocol by the first byte, on ports that serve both.
+// Port unification: distinguishes TLS from a plaintext protocol by the first byte.
 #pragma once
 
 #include <sys/socket.h>

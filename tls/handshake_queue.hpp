@@ -1,9 +1,10 @@
-// Decides when the handshakes of one thread begin, so that a crowd of clients gets through.
+// Limits the concurrent handshakes of one thread, so that a reconnect storm makes progress.
 //
-// Why       If thousands begin at once, the first halves of their handshakes take longer than anybody waits. All time
-//           out and come again, and none ever finishes.
-// Places    Only kSlots handshakes are under way. One that stalls makes room after kSlotTimeout, and may still finish.
-// Order     Newest first. The oldest client is the one most likely to leave before its handshake is over.
+// Why       If thousands of handshakes begin at once, their first halves alone exceed the clients' timeout. All clients
+//           then retry, and none ever finishes.
+// Slots     At most kSlots handshakes are in progress. A stalled one loses its slot after kSlotTimeout, but may still
+//           finish.
+// Order     LIFO, because the oldest client is the most likely to disconnect before its handshake ends.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -24,9 +25,9 @@ public:
 
     explicit HandshakeQueue(boost::asio::io_context& io) : io_(io) {}
 
-    /// `begin` is called from the event loop when there is a place.
+    /// `begin` is called from the event loop when a slot is free.
     Ticket enter(std::function<void()> begin);
-    /// Frees the place, or ends the wait for one. Other tickets are ignored.
+    /// Frees the slot, or cancels the wait for one. Unknown tickets are ignored.
     void leave(Ticket ticket);
 
 private:

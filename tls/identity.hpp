@@ -1,7 +1,8 @@
-// What a side of a connection shows of itself, and which one it shows if its key store has several.
+// A private key with its certificate chain, and the choice of one to present if a key store has several.
 //
-// Choice    As in Java: one whose key usage allows this side, and of those one that is valid now. Then one that is no
-//           authority. Stores have several after a renewal, or one for accepting and one for dialling.
+// Choice    As in Java, prefer a certificate whose key usage fits this side, then one that is valid now. After that,
+//           prefer one that is not a CA. A store has several after a rotation, or separate ones for server and client
+//           use.
 #pragma once
 
 #include "tls/openssl.hpp"
@@ -16,24 +17,25 @@ namespace zabd::tls {
 struct Identity {
     Key key;
     Certificate certificate;
-    std::vector<Certificate> chain;  // the authorities between it and a root
+    std::vector<Certificate> chain;  // the intermediate CAs
 
     [[nodiscard]] std::chrono::sys_seconds expiry() const;
 };
 
-/// Of the certificate in a chain that expires first.
+/// The earliest expiry in a certificate chain.
 struct ChainExpiry {
     std::chrono::sys_seconds time = std::chrono::sys_seconds::max();
-    std::string authority{};  // its subject; empty: it is the identity's own certificate
+    std::string authority{};  // subject of the CA that expires then; empty: the leaf certificate
 };
 
-/// An issuer among the `trusted` wins over one in the identity's chain, as in a handshake. If an authority has several
-/// certificates, the chain that lasts longest counts.
+/// As in a handshake, a `trusted` issuer takes precedence over one in the identity's chain. If a CA has several
+/// certificates, the chain that is valid longest counts.
 [[nodiscard]] ChainExpiry expiry_of_chain(const Identity& identity, std::span<const Certificate> trusted);
 
 enum class Use { kAsServer, kAsClient };
 
-/// The best ones now, which may differ in their types of keys; the one that ends last comes last. `all` is not empty.
+/// The identities that currently rank highest, by ascending expiry. Their key types may differ. `all` must not be
+/// empty.
 [[nodiscard]] std::vector<const Identity*> best_identities(std::span<const Identity> all, Use use);
 
 }  // namespace zabd::tls

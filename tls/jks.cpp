@@ -67,7 +67,7 @@ std::string sha1_of(std::string first, std::string_view second) {
     return hash;
 }
 
-/// Null: the password does not open it.
+/// Returns null if the password is wrong.
 Key decrypted_key(std::string_view der, const std::string& password) {
     const auto info = from_der<X509_SIG, X509_SIG_free>(::d2i_X509_SIG, der);
     if (!info) return {};

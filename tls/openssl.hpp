@@ -1,4 +1,4 @@
-// Owners of OpenSSL's objects, and its errors as text. Only for this folder's .cpp files.
+// RAII wrappers for OpenSSL objects, and OpenSSL errors as text. Internal to tls/.
 #pragma once
 
 #include <openssl/bio.h>
@@ -27,13 +27,13 @@ using RevocationList = Owned<X509_CRL, X509_CRL_free>;
 inline void free_chain(STACK_OF(X509) * chain) { sk_X509_pop_free(chain, ::X509_free); }
 using Chain = Owned<STACK_OF(X509), free_chain>;
 
-/// Another owner of the same object.
+/// Returns a new reference to the same object.
 [[nodiscard]] inline Key shared(const Key& key) { return ::EVP_PKEY_up_ref(key.get()), Key(key.get()); }
 [[nodiscard]] inline Certificate shared(const Certificate& one) {
     return ::X509_up_ref(one.get()), Certificate(one.get());
 }
 
-/// By one of the functions d2i_*. Null: the bytes are no such object.
+/// Decodes DER with a d2i_* function. Returns null if the bytes are malformed.
 template <class Object, auto free>
 [[nodiscard]] Owned<Object, free> from_der(auto decode, std::string_view bytes) {
     const auto* at = reinterpret_cast<const unsigned char*>(bytes.data());

@@ -30,7 +30,7 @@ bool is_marked_trusted(const PKCS12_SAFEBAG* bag) {
     return ::X509at_get_attr_by_OBJ(::PKCS12_SAFEBAG_get0_attrs(bag), mark.get(), -1) >= 0;
 }
 
-/// Null: the password does not open it.
+/// Returns null if the password is wrong.
 Key key_in_bag(const PKCS12_SAFEBAG* bag, const Decryption& decryption) {
     if (const auto* plain = ::PKCS12_SAFEBAG_get0_p8inf(bag)) return Key(::EVP_PKCS82PKEY(plain));
     const Owned<PKCS8_PRIV_KEY_INFO, PKCS8_PRIV_KEY_INFO_free> opened(::PKCS12_decrypt_skey_ex(

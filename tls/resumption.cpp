@@ -25,7 +25,7 @@ const Context& context_of(const SSL_CTX* context) {
 }
 const Context& context_of(const SSL* connection) { return context_of(::SSL_get_SSL_CTX(connection)); }
 
-/// 1: the cipher and the MAC are ready. 0: go on without the ticket. -1: failure.
+/// Returns 1 if the cipher and the MAC are ready, 0 to continue without the ticket, and -1 on failure.
 int use_ticket_key(SSL* connection, unsigned char* name, unsigned char* iv, EVP_CIPHER_CTX* cipher, EVP_MAC_CTX* mac,
                    int encrypts) {
     auto& keys = *context_of(connection).ticket_keys();
@@ -112,7 +112,7 @@ void issue_tickets(SSL_CTX* context) {
     bind_tickets_to_settings(context);
 }
 
-/// After a quarter to a half of the lifetime, so that clients that came in a crowd are not refreshed in a crowd.
+/// After a quarter to a half of the lifetime. The jitter spreads the refreshes of clients that connected together.
 std::chrono::steady_clock::time_point next_ticket_time(const SSL* connection) {
     const auto* keys = context_of(connection).ticket_keys();
     if (keys == nullptr || ::SSL_is_server(connection) != 1 || ::SSL_version(connection) < TLS1_3_VERSION ||
@@ -124,7 +124,7 @@ std::chrono::steady_clock::time_point next_ticket_time(const SSL* connection) {
     return std::chrono::steady_clock::now() + quarter + std::chrono::milliseconds(jitter) % quarter;
 }
 
-/// Only if the socket has room, because OpenSSL reads nothing while a ticket is half sent.
+/// Only if the socket is writable, because OpenSSL reads nothing while a ticket is half sent.
 bool refresh_ticket(SSL* connection) {
     pollfd socket{.fd = ::SSL_get_fd(connection), .events = POLLOUT, .revents = 0};
     return !SSL_want_write(connection) && ::poll(&socket, 1, 0) == 1 && ::SSL_new_session_ticket(connection) == 1;
@@ -141,7 +141,7 @@ TicketCache::TicketCache(SSL_CTX* context) {
     });
 }
 
-/// Here and in offer() a copy, because OpenSSL invalidates the session of a connection that breaks.
+/// Copies the session, as does offer(), because OpenSSL invalidates the session of a connection that breaks.
 void TicketCache::keep(const SSL* connection, SSL_SESSION* session) {
     const auto* certificate = ::SSL_SESSION_get0_peer(session);
     if (certificate == nullptr || ::SSL_SESSION_has_ticket(session) != 1 || ::SSL_session_reused(connection) == 1)

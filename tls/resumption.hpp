@@ -1,11 +1,11 @@
-// Session resumption with tickets (RFC 5077, RFC 8446), on both sides. Only for this folder's .cpp files.
+// Session resumption with tickets (RFC 5077, RFC 8446), for servers and clients. Internal to tls/.
 //
-// Checks    A ticket stands in for the proof that the peer has its private key, and for nothing else. Each side verifies
-//           the certificates of the full handshake again. If they fail, there is a full handshake, which tells why.
+// Checks    A ticket only replaces the proof that the peer has its private key. Each side verifies the certificates of
+//           the original handshake again. If that fails, it falls back to a full handshake, which reports the reason.
 // Lifetime  Only a connection with a full handshake yields tickets. Otherwise a stolen or forged ticket could be traded
 //           for new ones for ever.
 // Refresh   Connections outlast tickets by weeks. With TLS 1.3 the server sends new ones while the connection is open.
-// Threads   any.
+// Threads   Thread-safe.
 #pragma once
 
 #include "tls/openssl.hpp"
@@ -18,12 +18,12 @@
 
 namespace zabd::tls {
 
-/// As a server, with the keys of the Context. Call it after the ciphers and the verify mode are set.
+/// Makes a server issue tickets with the keys of its Context. Call it after the ciphers and the verify mode are set.
 void issue_tickets(SSL_CTX* context);
 
 /// When the connection, which has just been sent a ticket, needs the next one; max(): never.
 [[nodiscard]] std::chrono::steady_clock::time_point next_ticket_time(const SSL* connection);
-/// Makes the next write begin with a new ticket. False: not now.
+/// Makes the next write begin with a new ticket. Returns false if the caller must retry later.
 [[nodiscard]] bool refresh_ticket(SSL* connection);
 
 /// A client's tickets: the newest one for each of the last few server certificates.

@@ -13,14 +13,14 @@ namespace zabd::tls {
 namespace {
 
 constexpr long kClockSkewSeconds = 300;
-constexpr long kUndatedAnswerSeconds = 900;  // how long an OCSP answer holds that does not say so itself
+constexpr long kUndatedAnswerSeconds = 900;  // validity of an OCSP response without nextUpdate
 constexpr std::size_t kCacheEntriesMax = 20'000;
 constexpr std::chrono::seconds kVerdictTtl{300};
 constexpr std::chrono::seconds kFetchedTtl{10};
 
 std::unexpected<Error> unknown(std::string why) { return failure(ErrorKind::kIo, std::move(why)); }
 
-/// The addresses for HTTP.
+/// The http:// URLs among the certificate's CRL distribution points.
 std::vector<std::string> distribution_points(const X509* certificate) {
     std::vector<std::string> urls;
     const Owned<CRL_DIST_POINTS, CRL_DIST_POINTS_free> points(
@@ -52,8 +52,8 @@ Owned<X509_STORE, X509_STORE_free> store_with(X509* issuer) {
     return store;
 }
 
-/// Of the lists that the issuer has signed, OpenSSL chooses one and checks its scope and dates. By itself it would also
-/// choose that of another authority with the same name.
+/// OpenSSL selects a CRL and checks its scope and dates. It gets only CRLs that the issuer has signed, or it could
+/// select that of another CA with the same name.
 Result<bool> is_listed(X509* certificate, X509* issuer, const std::vector<RevocationList>& lists) {
     const auto store = store_with(issuer);
     for (const auto& list : lists) {

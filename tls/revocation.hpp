@@ -1,11 +1,11 @@
-// Whether a certificate has been revoked.
+// Certificate revocation checks with OCSP and CRLs.
 //
-// Sources   With `ocsp`, the responder that the certificate names. With `crl`, if that gives no answer: a list of its
-//           issuer in the trust store, or else one at the certificate's distribution points. Both by plain HTTP, as
-//           usual: answers are signed. A certificate about which nothing can be learned is refused.
-// Waiting   A question blocks its thread for about two seconds. A verdict is kept for five minutes. What
-//           a server has sent, or that it is silent, is kept for ten seconds, so that a crowd of clients asks it once.
-// Threads   any.
+// Sources   With `ocsp`, the certificate's OCSP responder is asked first. With `crl`, the fallback is the issuer's CRL
+//           in the trust store, and then the certificate's distribution points. Both use plain HTTP, because responses
+//           are signed. The check fails closed: a certificate of unknown status is rejected.
+// Blocking  A request blocks its thread for up to about two seconds. A verdict is cached for five minutes. Downloads
+//           and their failures are cached for ten seconds, so that a reconnect storm causes only one request.
+// Threads   Thread-safe.
 #pragma once
 
 #include "base/result.hpp"
@@ -30,7 +30,7 @@ public:
     [[nodiscard]] Result<bool> is_revoked(X509* certificate, X509* issuer);
 
 private:
-    /// Values by key, each for a while.
+    /// A map whose entries expire.
     template <class Value>
     class Cache {
     public:

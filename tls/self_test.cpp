@@ -68,7 +68,7 @@ private:
         return false;
     }
 
-    /// Lets the handshake go on after an objection, so that one flaw does not hide another.
+    /// Continues the handshake after a verification error, so that one flaw does not hide another.
     static int on_verified(int passed, X509_STORE_CTX* check) {
         if (passed == 0) static_cast<SelfTest*>(SSL_get_app_data(connection_of(check)))->record_verify_error(check);
         return 1;

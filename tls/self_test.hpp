@@ -1,13 +1,14 @@
-// A server's TLS handshake with itself, in memory: what its peers will object to, as far as its own files tell.
+// Validates a server's TLS files by an in-memory handshake with itself, to predict what its peers would reject.
 //
-// Any port   The protocols and ciphers fit the key. The certificate is for servers (serverAuth). It is valid now, and
-//            so are its authorities. If peers must show certificates, some certificate of the trust store is valid.
-// Members    also dial, and are taken to have equal trust stores. So the certificate must be trusted, be for clients
-//            too (clientAuth), and name the hosts of the server line, unless the options turn such a check off.
-// Not known  What clients trust and which name they dial. Revocation, because the test uses no network.
-// Flaws      are no proof: a trust store may hold the other members' certificates and not the own one. So a start only
-//            warns of them, and a change is refused only for a flaw that is new.
-// Threads    any.
+// Any port   The protocols and ciphers must fit the key. The certificate must allow serverAuth, and it and its CAs must
+//            be valid now. With mTLS, the trust store must have at least one valid certificate.
+// Members    Members are also TLS clients, and are assumed to have equal trust stores. So the certificate must also be
+//            trusted, allow clientAuth, and name the hosts of the server line, unless the options disable that check.
+// Unchecked  The clients' trust stores and the host names that they use. Also revocation, because the test uses no
+//            network.
+// Flaws      A flaw may be a false positive: a trust store may hold only the other members' certificates. So at startup
+//            flaws are only warnings, and a change is rejected only if it adds a new kind of flaw.
+// Threads    Thread-safe.
 #pragma once
 
 #include "base/result.hpp"

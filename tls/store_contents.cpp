@@ -12,7 +12,7 @@ constexpr std::string_view kJksMagic = "\xfe\xed\xfe\xed";
 constexpr std::string_view kJceksMagic = "\xce\xce\xce\xce";
 constexpr char kDerSequence = 0x30;
 
-/// For OpenSSL, which would otherwise ask at the terminal.
+/// Without this callback, OpenSSL would prompt on the terminal.
 int password_callback(char* buffer, int size, int, void* password) {
     const std::string_view text = *static_cast<const std::string*>(password);
     return static_cast<int>(text.copy(buffer, static_cast<std::size_t>(size)));
@@ -29,7 +29,7 @@ bool read_all(std::string_view text, std::string password, auto read, std::vecto
 Result<StoreContents> parse_pem(std::string_view text, const std::string& password) {
     StoreContents contents;
     read_all(text, password, ::PEM_read_bio_PrivateKey, contents.keys);
-    // A list of revoked certificates that is cut off must not pass for none.
+    // A truncated CRL must not be mistaken for the absence of one.
     if (!read_all(text, password, ::PEM_read_bio_X509_AUX, contents.certificates) ||
         !read_all(text, password, ::PEM_read_bio_X509_CRL, contents.revocations))
         return failure(ErrorKind::kBadConfig, "has a PEM block that is corrupt or truncated");
@@ -50,7 +50,7 @@ Result<StoreContents> parse_any_format(std::string_view bytes, const std::string
 Result<StoreContents> parse_store(std::string_view bytes, const std::string& password) {
     ::ERR_clear_error();
     auto contents = parse_any_format(bytes, password);
-    ::ERR_clear_error();  // the end of a PEM text counts as one
+    ::ERR_clear_error();  // OpenSSL reports the end of PEM input as an error
     return contents;
 }
 

@@ -1,6 +1,6 @@
-// What a file of keys and certificates holds, in each of the forms that Java reads. Only for this folder and its tests.
+// Parses key stores and trust stores in the formats that Java reads: PEM, PKCS12 and JKS. Internal to tls/.
 //
-// Keys      A key that the password does not open is left out, because a trust store is of use without it.
+// Keys      A key that the password cannot decrypt is skipped, because a trust store is usable without it.
 // Errors    ErrorKind::kBadConfig, with a text that follows the file's name.
 #pragma once
 
@@ -20,7 +20,7 @@ struct StoreContents {
     std::vector<RevocationList> revocations{};
 };
 
-/// The content decides about the form.
+/// Detects the format from the content.
 [[nodiscard]] Result<StoreContents> parse_store(std::string_view bytes, const std::string& password);
 
 [[nodiscard]] Result<StoreContents> parse_pkcs12(std::string_view bytes, const std::string& password);

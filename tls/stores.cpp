@@ -59,7 +59,7 @@ bool has_certificate(const std::vector<Certificate>& list, const Certificate& wa
     return std::ranges::any_of(list, [&](const auto& one) { return ::X509_cmp(one.get(), wanted.get()) == 0; });
 }
 
-/// The issuers of `own`, their issuers, and so on. An authority may have several certificates.
+/// The issuers of `own`, transitively. A CA may have several certificates.
 std::vector<Certificate> issuers_of(X509* own, const StoreContents& contents) {
     std::vector<Certificate> chain;
     for (std::size_t next = 0; next <= chain.size(); ++next) {
@@ -89,7 +89,7 @@ std::vector<Identity> identities_in(const StoreContents& contents) {
 
 }  // namespace
 
-/// Of a file only the first line counts, as people end it with a line break.
+/// Uses only the first line of a password file, because such files usually end with a newline.
 Result<std::string> password_of(const Store& store) {
     if (store.password_file.empty()) return store.password;
     auto text = read(store.password_file);

@@ -1,9 +1,9 @@
 // Key and trust stores: the files from which a server or client takes its certificates.
 //
-// Forms     PEM, PKCS12 or JKS; or a folder as Kubernetes mounts a secret of the type kubernetes.io/tls (tls.crt,
-//           tls.key, ca.crt). The content decides, not the name.
-// Trust     As in Java: all certificates of a PEM file, and of the other forms only the trusted entries. So a file may
-//           be both stores, and does not trust the issuer of its own certificate.
+// Formats   PEM, PKCS12 or JKS, detected by content; or a directory with tls.crt, tls.key and ca.crt, as Kubernetes
+//           mounts a secret of the type kubernetes.io/tls.
+// Trust     As in Java, all certificates of a PEM file are trusted, but only the trusted entries of other formats. So
+//           one such file can serve as both stores without trusting the issuer of its own certificate.
 // Errors    ErrorKind::kBadConfig names the file, the cause and what to do.
 #pragma once
 
@@ -18,9 +18,9 @@
 namespace zabd::tls {
 
 struct Trusted {
-    std::vector<Certificate> certificates;    // of authorities, or of single peers. Never empty
+    std::vector<Certificate> certificates;    // of CAs or of individual peers; never empty
     std::vector<RevocationList> revocations;  // a PEM file may have some
-    std::vector<Certificate> left_out{};      // authorities that are in the file, but not as trusted entries
+    std::vector<Certificate> left_out{};      // CAs that are in the file, but not as trusted entries
 };
 
 [[nodiscard]] Result<std::string> password_of(const Store& store);

@@ -15,7 +15,7 @@
 namespace zabd::tls {
 namespace {
 
-/// Of the thread's last call of OpenSSL; empty if only the socket failed.
+/// The error of this thread's last OpenSSL call; empty if only the socket failed.
 std::string protocol_failure() {
     const auto code = ::ERR_peek_error();
     if (code == 0 || ERR_SYSTEM_ERROR(code)) return {};
@@ -28,7 +28,7 @@ std::string protocol_failure() {
     return openssl_error();
 }
 
-/// To look is much faster than to clear.
+/// Peeking at the error queue is much faster than clearing it.
 void clear_errors() {
     if (::ERR_peek_error() != 0) ::ERR_clear_error();
 }
@@ -121,7 +121,7 @@ std::size_t Stream::read_some(std::span<char> buffer, boost::system::error_code&
             break;
         }
         total += size;
-        // Saves the system call that would only say so.
+        // Saves a system call that would only return EAGAIN.
         if (::SSL_has_pending(connection_.get()) == 0 && test_and_clear_drained(socket))
             error = boost::asio::error::would_block;
     }
@@ -142,7 +142,7 @@ std::size_t Stream::write_some(std::string_view bytes, boost::system::error_code
 
 void Stream::finish() {
     ::ERR_clear_error();
-    ::SSL_shutdown(connection_.get());  // sends it if there is room; the peer's answer does not matter
+    ::SSL_shutdown(connection_.get());  // best effort; the peer's close_notify is not awaited
 }
 
 }  // namespace zabd::tls

@@ -1,6 +1,6 @@
 // An encrypted connection over a non-blocking socket. Does not own the socket.
 //
-// Threads   one at a time.
+// Threads   Not thread-safe, but a stream may move between threads.
 #pragma once
 
 #include <boost/system/error_code.hpp>
@@ -28,27 +28,27 @@ public:
     Stream(std::shared_ptr<const Context> context, int socket, Side side, std::vector<std::string> hosts);
     ~Stream();
 
-    /// Call it first, and again whenever the socket is ready for what it wants.
+    /// Advances the handshake. Call it first, and again when the socket is ready for the requested read or write.
     [[nodiscard]] Progress handshake();
     /// Whether the handshake has used a session ticket.
     [[nodiscard]] bool resumed() const;
-    /// Goes on with another descriptor of the same socket.
+    /// Switches to another descriptor of the same socket.
     void use_descriptor(int socket);
     /// Why the handshake or the last call failed. Empty: the peer just closed the connection.
     [[nodiscard]] const std::string& failure() const { return failure_; }
 
-    /// Reads until the buffer is full or nothing has arrived any more. Errors as of a socket: would_block, eof.
+    /// Reads until the buffer is full or no input is left. Errors are those of a socket: would_block, eof.
     std::size_t read_some(std::span<char> buffer, boost::system::error_code& error);
-    /// The last read_some() left something, so the socket need not become readable again for the next one.
+    /// Whether input may be left after the last read_some(). If so, read again without waiting for the socket.
     [[nodiscard]] bool more() const { return more_; }
     /// After would_block the next call must begin with the same bytes.
     std::size_t write_some(std::string_view bytes, boost::system::error_code& error);
-    /// Tells the peer that nothing more comes.
+    /// Sends close_notify.
     void finish();
 
-    /// The subject of the peer's certificate in all its spellings (subject.hpp). None: it has shown no certificate.
+    /// The subject of the peer's certificate in all its spellings (subject.hpp). Empty if the peer presented none.
     [[nodiscard]] const std::vector<std::string>& peer_subject() const { return peer_subject_; }
-    /// After the handshake: why it would have failed with these `hosts`. Empty: it would not.
+    /// Hostname verification against `hosts`, after the handshake. Returns the error, or an empty string.
     [[nodiscard]] std::string host_mismatch(const std::vector<std::string>& hosts) const;
 
 private:
@@ -61,7 +61,7 @@ private:
 
     std::shared_ptr<const Context> context_;
     std::unique_ptr<ssl_st, Free> connection_;
-    std::vector<std::string> hosts_;  // empty: the peer may be any
+    std::vector<std::string> hosts_;  // empty: no hostname verification
     std::string failure_;
     std::vector<std::string> peer_subject_;
     std::chrono::steady_clock::time_point ticket_due_ = std::chrono::steady_clock::time_point::max();

@@ -49,7 +49,7 @@ std::string decoded(const ASN1_STRING* value) {
     return text;
 }
 
-/// Java's reading of any bytes as UTF-8: it puts one U+FFFD for each character that begins and does not end well.
+/// Decodes UTF-8 as Java does: each malformed sequence becomes one U+FFFD.
 std::string lossy_utf8(std::string_view bytes) {
     std::string text;
     const auto byte = [&](std::size_t at) { return static_cast<unsigned char>(at < bytes.size() ? bytes[at] : 0); };

@@ -1,4 +1,4 @@
-// Names in certificates, as ZooKeeper's ACLs have them.
+// Formats a certificate's subject (distinguished name) as in ZooKeeper's x509 ACLs.
 #pragma once
 
 #include <string>
@@ -15,7 +15,7 @@ namespace zabd::tls {
 /// types T61 and BMP, and of zabd 0.2.0. Where Java 17 loses letters, so that two subjects look alike, it comes second.
 [[nodiscard]] std::vector<std::string> spellings_of_subject(const x509_st* certificate);
 
-/// The first of them.
+/// The first of spellings_of_subject().
 [[nodiscard]] std::string subject_of(const x509_st* certificate);
 
 }  // namespace zabd::tls

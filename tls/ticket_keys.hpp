@@ -1,10 +1,11 @@
-// The keys that encrypt the session tickets of one kind of port. Whoever has one can pose as any client, so they are
-// kept in memory only.
+// The keys that encrypt the session tickets of one kind of port. Anyone with such a key can impersonate any client, so
+// they are kept in memory only.
 //
-// Rotation  New tickets get a key that this object has made. It is replaced after a quarter of the tickets' lifetime.
+// Rotation  New tickets are encrypted with a locally generated key, which is rotated after a quarter of the ticket
+//           lifetime.
 // Sharing   Keys of other servers only decrypt. A key travels with its expiry, so passing it on never prolongs it.
 // Format    of each key: 16 bytes of name, 32 for AES, 32 for HMAC, and the expiry in ms since 1970 as a big-endian long.
-// Threads   any.
+// Threads   Thread-safe.
 #pragma once
 
 #include <array>
@@ -35,18 +36,18 @@ struct TicketKey {
 class TicketKeys {
 public:
     using Clock = std::chrono::system_clock;
-    static constexpr std::size_t kKeysMax = 256;  // a member has about five. Those that expire first make room
+    static constexpr std::size_t kKeysMax = 256;  // about five per member; the first to expire is evicted
 
     explicit TicketKeys(std::chrono::seconds ticket_lifetime);
     [[nodiscard]] std::chrono::seconds ticket_lifetime() const { return ticket_lifetime_; }
 
-    /// Drops expired keys, and replaces the own one if that is due. Returns the key for new tickets.
+    /// Drops expired keys, and rotates this server's key if that is due. Returns the key for new tickets.
     TicketKey rotate(Clock::time_point now = Clock::now());
     [[nodiscard]] std::optional<TicketKey> find(std::string_view name, Clock::time_point now = Clock::now()) const;
 
-    /// Of all keys, one after the other. They are not secret: each ticket begins with one.
+    /// The concatenated names of all keys. They are not secret: each ticket begins with one.
     [[nodiscard]] std::string names() const;
-    /// Secret: all keys that are not among the names.
+    /// Serialises all keys that are not in `known_names`. The result is secret.
     [[nodiscard]] std::string encoded(std::string_view known_names = {}) const;
     /// Adds another object's encoded() keys, except those that would last over twice the tickets' lifetime.
     void merge(std::string_view encoded_keys, Clock::time_point now = Clock::now());

@@ -96,7 +96,7 @@ CLI::Option* optional_path_argument(CLI::App& app, std::string& path);
 CLI::Option* version_option(CLI::App& app, std::int32_t& version);
 CLI::Option* stat_flag(CLI::App& app, bool& with_stat);
 CLI::Option* watch_flag(CLI::App& app, bool& watch);
-/// Checks of numbers that add nothing to the type in the help.
+/// Validators for numbers. Unlike those of CLI11, they add nothing to the type name in the help.
 CLI::Validator above_zero();
 CLI::Validator from_to(std::int64_t least, std::int64_t most);
 /// Converts "500ms", "10s", "2m", "12h", "7d" or a plain number of milliseconds to milliseconds, for an integer option.
@@ -104,8 +104,7 @@ CLI::AsNumberWithUnit time_in_ms();
 /// Converts the same forms to seconds, for a floating-point option. A plain number means seconds.
 CLI::AsNumberWithUnit time_in_seconds();
 
-/// An ACL on the command line: entries (wire/acl_text.hpp), separated by commas.
-/// Throws Failure (kUsage) that names the malformed entry.
+/// Parses ACL entries (wire/acl_text.hpp) separated by commas. Throws Failure (kUsage) that names a malformed entry.
 [[nodiscard]] client::AclList parse_acl(std::string_view text);
 
 }  // namespace zabd::zabctl

@@ -36,7 +36,7 @@ public:
 
     /// The parser of one command, for completion and help; nullptr if there is no such command.
     [[nodiscard]] CLI::App* find(std::string_view name);
-    /// That of the settings, which stand before the command.
+    /// The top-level parser, for the settings before the command.
     [[nodiscard]] const CLI::App& parser() const { return app_; }
     [[nodiscard]] std::string help() { return app_.help(); }
 

@@ -14,7 +14,8 @@ bool is_at(const wire::EnsembleServer& member, const client::Host& host) {
     return host == ops::client_host(member, true) || host == ops::client_host(member);
 }
 
-/// Only if neither the server's id nor the member's client port is known does the host alone decide.
+/// Matches by server ID, else by client address. The host name alone is used only if the member has no known client
+/// port.
 std::optional<ServerId> member_id(const ServerStatus& server, const wire::EnsembleLines& members) {
     if (server.probe.answer && server.probe.answer->id) return server.probe.answer->id;
     std::vector<ServerId> fitting;
@@ -25,7 +26,7 @@ std::optional<ServerId> member_id(const ServerStatus& server, const wire::Ensemb
     return fitting.size() == 1 ? std::optional(fitting.front()) : std::nullopt;
 }
 
-/// Whether the server at a member's address has proved to be another than the named one that has the member's id.
+/// Whether the server at a member's address is provably not the server from --server that claims the member's ID.
 bool is_another(const ops::Probe& member, const ops::Probe& named) {
     if (!member.answer || !named.answer) return false;
     const auto &one = *member.answer, &other = *named.answer;

@@ -16,20 +16,20 @@ struct ServerStatus {
     client::Host host;
     ops::Probe probe;
 
-    /// It answers at least reads.
+    /// Whether the server serves at least reads.
     [[nodiscard]] bool serves() const { return probe.answer && !probe.answer->looking(); }
 };
 
-/// So short that one unreachable server does not delay the output for long.
+/// A short timeout, so that one unreachable server does not delay the output for long.
 [[nodiscard]] client::Millis status_timeout(const Context& context);
 
 /// Asks the servers in --server.
 boost::asio::awaitable<std::vector<ServerStatus>> probe_named(Context& context);
-/// Adds the members that are not among `servers`, if their lines say where to ask.
+/// Probes and appends the members that are not in `servers`, if their server lines have a client address.
 boost::asio::awaitable<void> probe_others(Context& context, const wire::EnsembleLines& members,
                                           std::vector<ServerStatus>& servers);
 
-/// Of the members whose lines have a client port. With `tls`, a secure one comes first.
+/// The client addresses in the server lines. With `tls`, a member's secure port is preferred.
 [[nodiscard]] std::vector<client::Host> client_hosts(const wire::EnsembleLines& members, bool tls = false);
 
 [[nodiscard]] ops::Survey survey_of(const wire::EnsembleLines& members, const std::vector<ServerStatus>& servers);

@@ -51,8 +51,8 @@ Failure http_failure(ExitCode code, const HttpEndpoint& endpoint, std::string_vi
 }
 
 /// Finds the operator token of a server that this user runs without a configuration file (ops/local_token.hpp).
-/// `ip_address`: where the connection to the endpoint has led. Empty: it is no such server. Blocks for at most the
-/// endpoint's timeout.
+/// `ip_address` is the peer address of the HTTP connection. Returns an empty string for any other server. Blocks for at
+/// most the endpoint's timeout.
 std::string local_token(const HttpEndpoint& endpoint, const std::string& ip_address) {
     using Local = boost::asio::local::stream_protocol;
     Local::iostream link;
@@ -113,7 +113,7 @@ public:
             if (!encrypted) throw http_failure(kCannotConnect, endpoint_, "TLS: " + encrypted.error().where);
         }
         const auto request = request_for(endpoint_, address.address().to_string(), target);
-        channel_->write_some(request, error);  // a new connection has room for all that a server accepts
+        channel_->write_some(request, error);  // any valid request fits into the empty send buffer
         check(error);
     }
 
@@ -154,7 +154,7 @@ private:
     std::string buffer_ = std::string(kHttpPieceBytes, '\0');
 };
 
-/// Takes a response apart as it arrives. The body may have any length.
+/// Parses a response incrementally. The body may have any length.
 class ResponseReader {
 public:
     ResponseReader() {
@@ -209,7 +209,7 @@ HttpEndpoint given_endpoint(const Settings& settings, std::string given) {
     return endpoint;
 }
 
-/// The shell's server first.
+/// The servers of --server, beginning with the one that the shell is connected to.
 std::vector<client::Host> servers_to_ask(Context& context) {
     auto hosts = parse_server(context.settings.server).hosts;
     if (const auto* connected = context.connected_client())
@@ -310,7 +310,7 @@ asio::awaitable<HttpEndpoint> http_endpoint(Context& context, std::string given)
                 fmt::format("zabctl: {} does not answer; asking {}", text_of(servers.front()), text_of(server)));
         co_return advertised_endpoint(context, server, *answer);
     }
-    // A host that has failed to prove its name must not get the token in clear instead.
+    // Never fall back to plaintext: a host that has failed TLS verification must not get the token.
     if (context.client_options().tls) {
         throw Failure(kCannotConnect, fmt::format("{} does not answer with TLS and a trusted certificate. Set the "
                                                   "server's HTTP endpoint with --http",

@@ -1,7 +1,8 @@
-// Reads from the HTTP endpoint of a zabd server (docs/admin.md).
+// The client for the HTTP endpoint of a zabd server (docs/admin.md). It finds the endpoint from --http, or with the
+// four-letter word `admn` on the client port.
 //
-// Login     with a local server's own token (local_token.hpp), that in kTokenVariable, or as the user in kUserVariable.
-// TLS       for https://, with the authorities and the certificate of the settings.
+// Auth      The first of: a local server's operator token, the token in kTokenVariable, the user in kUserVariable.
+// TLS       https:// uses the CAs and the client certificate of the settings.
 // Errors    Failure: kCannotConnect, kNotAllowed, kFailed, or kUsage if the server refuses a parameter.
 #pragma once
 
@@ -24,20 +25,20 @@ struct HttpEndpoint {
     std::optional<client::Tls> tls{};
     client::Millis timeout{};                    // for each wait
     std::string_view method = "GET";             // requests have no body
-    bool loopback_only = false;                  // as its server has said
-    std::optional<std::uint16_t> client_port{};  // if the user has named that, and not the endpoint
+    bool loopback_only = false;                  // as reported by `admn`
+    std::optional<std::uint16_t> client_port{};  // set if the endpoint was found through this port
     std::string prefix{};                        // the sub-path of a proxy: "/zabd"
 };
 
 CLI::Option* http_option(CLI::App& app, std::string& given);
-/// `given`: the value of that option. If it is empty, the shell's server, or else the first one that can be reached, is
-/// asked for its port. The host is always one that the user has named, so no answer can lead credentials elsewhere.
+/// `given` is the value of --http. If it is empty, asks the shell's server, or else the first reachable one, for its
+/// HTTP port. The host is always one that the user has named, so no server can redirect credentials elsewhere.
 boost::asio::awaitable<HttpEndpoint> http_endpoint(Context& context, std::string given);
 
-/// Text as part of a URL. Slashes stay.
+/// Percent-encodes text, except for slashes.
 [[nodiscard]] std::string url_escaped(std::string_view text);
 
-/// `target`: path and query. Passes on the body as it comes. The caller must notice if its end is missing.
+/// `target` is the path and query. Streams the body to `on_body`. The caller must detect a truncated body.
 boost::asio::awaitable<void> http_read(HttpEndpoint endpoint, std::string target,
                                        std::function<void(std::string_view)> on_body);
 boost::asio::awaitable<Json> http_get(HttpEndpoint endpoint, std::string target);

@@ -1,4 +1,4 @@
-// Lists of JSON objects, as the HTTP endpoint gives them: asks for those of all members, and shows them as tables.
+// Fetches lists of JSON objects for all members from the HTTP endpoint, and formats them as tables.
 #pragma once
 
 #include "zabctl/http_client.hpp"
@@ -11,13 +11,13 @@
 
 namespace zabd::zabctl {
 
-/// http_get() with servers=all, or without it if the server refuses that.
-/// `more`: further parameters, each after &, which such an older server does not get either.
+/// Calls http_get() with servers=all and the parameters in `more`, each of which begins with &. If an older server
+/// rejects them, retries without.
 boost::asio::awaitable<Json> get_from_all_members(HttpEndpoint endpoint, std::string target, std::string more = {});
 
 /// Names the members that have not contributed to the answer.
 void report_missing(const Output& output, const Json& answer);
-/// Says so if the answer's "total" exceeds the size of its member `list`.
+/// Prints a notice if the response's "total" exceeds the size of its array `list`.
 void report_truncated(const Output& output, const Json& answer, const char* list, std::string_view hint);
 
 enum class Cell : std::uint8_t { kPlain, kTime, kTimeWithoutZone };  // times are ms since 1970

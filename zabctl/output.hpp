@@ -39,7 +39,7 @@ private:
     bool json_;
 };
 
-/// What standard output gets of a text that must stay within its line, and of a JSON value.
+/// Format a one-line text or a JSON value for standard output, with escapes if that is a terminal.
 [[nodiscard]] std::string one_line(std::string_view text);
 [[nodiscard]] std::string printed_json(const Json& value);
 

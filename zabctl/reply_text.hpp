@@ -24,7 +24,7 @@ using Json = nlohmann::ordered_json;  // keeps the order of members
 /// Adds "data" or "data_base64".
 void put_data(Json& object, std::string_view data);
 
-/// Of milliseconds since 1970.
+/// Converts milliseconds since 1970.
 [[nodiscard]] std::tm local_time(std::int64_t ms);
 /// "2026-11-23 15:00:30 CET".
 [[nodiscard]] std::string clock_text(std::int64_t ms);

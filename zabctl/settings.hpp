@@ -18,7 +18,7 @@ struct AuthArguments {
     std::string credentials;
 };
 
-/// Of "scheme:credentials". Throws Failure (kUsage).
+/// Parses "scheme:credentials". Throws Failure (kUsage).
 [[nodiscard]] AuthArguments parse_identity(const std::string& word);
 
 struct Settings {
@@ -32,8 +32,8 @@ struct Settings {
     std::optional<client::Sasl> sasl;
 };
 
-/// The settings of ZooKeeper's variable CLIENT_JVMFLAGS; over them those of `file`, or if that is empty, of
-/// ~/.config/zabctl.conf; over them the `given` keys that have a value. Throws Failure (kUsage).
+/// Merges, in ascending precedence: ZooKeeper's CLIENT_JVMFLAGS; `file`, or ~/.config/zabctl.conf if that is empty; and
+/// the non-empty `given` keys. Throws Failure (kUsage).
 [[nodiscard]] Settings stored_settings(const std::string& file, const std::map<std::string, std::string>& given);
 
 }  // namespace zabd::zabctl

@@ -1,4 +1,5 @@
-// Makes text that others have stored harmless for a terminal. Output applies this to all that it prints there.
+// Escapes untrusted text, so that it cannot inject terminal control sequences. Output applies this to everything that
+// it prints to a terminal.
 //
 // Escaped   control characters (C0, DEL) as \xNN; those of C1, direction marks and Unicode's line separators as \uNNNN.
 //           If the text is not UTF-8, every byte above 0x7f as \xNN. Escaping twice changes nothing more.
@@ -18,7 +19,7 @@ namespace zabd::zabctl {
 /// Escapes with \uNNNN only, so that the JSON means the same.
 [[nodiscard]] std::string json_for_terminal(std::string_view json);
 
-/// The whole characters up to the first that line_for_terminal() escapes.
+/// The longest prefix of complete characters that line_for_terminal() would not escape.
 [[nodiscard]] std::string_view printable_prefix(std::string_view text);
 
 /// The words, escaped, down the columns of as few lines as fit into `width`. No newline at the end.

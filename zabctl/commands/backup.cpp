@@ -1,5 +1,5 @@
-// `backup`: saves a server's whole state as one more file in a directory. `archive now` brings its archive up to date
-// (docs/backup.md).
+// `backup` saves a full backup of a server as a new file in a directory. `archive now` brings the server's WAL archive
+// up to date (docs/backup.md).
 #include "backup/new_file.hpp"
 #include "base/text.hpp"
 #include "zabctl/command.hpp"
@@ -65,7 +65,7 @@ class Archive : public Command {
     }
 
     boost::asio::awaitable<void> run(Context& context) override {
-        constexpr client::Millis kArchiveTimeMax = std::chrono::minutes(10);  // it may need a base first
+        constexpr client::Millis kArchiveTimeMax = std::chrono::minutes(10);  // a base backup may come first
         auto endpoint = co_await http_endpoint(context, http_);
         endpoint.timeout = std::max(endpoint.timeout, kArchiveTimeMax);
         endpoint.method = "POST";

@@ -1,5 +1,5 @@
-// `edit`: changes a node's data in the user's editor. It writes only over the data that the editor was given, and
-// deletes the editor's file only if that holds nothing that the node lacks.
+// `edit`: edits a node's data in the user's editor. The write fails if the data has changed meanwhile. The temporary
+// file is kept if it has changes that were not written.
 #include "base/arguments.hpp"
 #include "base/utf8.hpp"
 #include "zabctl/command.hpp"
@@ -88,7 +88,7 @@ std::string write_draft(const std::string& data) {
     return name;
 }
 
-/// The event loop goes on meanwhile, so that the session lives.
+/// The event loop keeps running, so that the session stays alive.
 asio::awaitable<void> run_editor(const Context& context, std::string file) {
     ChildProcess editor(context.executor(),
                         {"/bin/sh", "-c", R"(eval "exec ${VISUAL:-${EDITOR:-vi}}" '"$1"')", "sh", file});
@@ -139,7 +139,7 @@ class Edit : public Command {
         co_return co_await at(path_, client->get(path_, latest));
     }
 
-    /// Editors end the last line, which would turn "5" into "5\n".
+    /// Editors append a final newline, which would turn "5" into "5\n".
     [[nodiscard]] std::string edited() const {
         auto text = read_file(file_);
         if (text.ends_with('\n') && !original_.ends_with('\n')) text.pop_back();

@@ -23,7 +23,7 @@ struct StatusTexts {
     std::string role, zxid, epoch, latency, connections, nodes, outstanding, version;
 };
 
-/// Why it takes no writes; empty: it does.
+/// Why the server rejects writes; empty if it accepts them.
 std::string problem_of(const ops::Probe& probe) {
     if (probe.answer) return probe.answer->refusal();
     return probe.error.empty() ? "not serving requests" : probe.error;
@@ -69,7 +69,8 @@ class Status : public Command {
         if (!survey.is_healthy(members)) context.exit_code = serving ? kFailed : kCannotConnect;
     }
 
-    /// Reading it takes a session, which would wait for a stalled disk, or use up the reserve of a full one.
+    /// Reading the configuration needs a session. Opening one would block on a stalled disk, or use up the reserved
+    /// space of a full one.
     static bool needs_configuration(const std::vector<ServerStatus>& servers) {
         bool in_ensemble = false;
         for (const auto& server : servers) {
@@ -82,7 +83,7 @@ class Status : public Command {
         return in_ensemble;
     }
 
-    /// Without members if it cannot be read.
+    /// Returns no members if the configuration cannot be read.
     static asio::awaitable<wire::EnsembleLines> read_configuration(Context& context) {
         auto options = context.client_options();
         options.operation_timeout = status_timeout(context);

@@ -230,7 +230,7 @@ class Import : public Command {
         }
     }
 
-    /// More than a transaction holds, or all that are left.
+    /// Reads more nodes than fit into one transaction, or all remaining nodes.
     std::vector<ops::subtree::ExportedNode> next_nodes(CheckedExport& in) {
         constexpr std::size_t kHeldBytes = 4 << 20;
         std::vector<ops::subtree::ExportedNode> nodes;

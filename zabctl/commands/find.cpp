@@ -58,7 +58,7 @@ class Find : public Command {
         return ::fnmatch(glob.c_str(), text.c_str(), FNM_CASEFOLD) == 0;
     }
 
-    /// The path, or an empty text.
+    /// Returns the path if the node matches --data and --ephemeral, otherwise an empty string.
     asio::awaitable<std::string> if_content_matches(client::Client& client, std::string path) const {
         if (data_.empty() && !ephemeral_) co_return path;
         const client::ReadOptions options;

@@ -33,8 +33,8 @@ JobLease lease_of(const client::Client& client) {
     return JobLease::confirmed(instant_of(client.session_deadline()) - timeout, timeout);
 }
 
-/// Makes one request, after a pause. By itself the client pings too seldom for a lease, and would leave a silent server
-/// only after the lease has run out.
+/// Sends one request, after a pause. The client's own pings are too infrequent to renew the lease, and it would leave
+/// an unresponsive server only after the lease has expired.
 asio::awaitable<void> probe_session(const client::Client& client, const Grant& grant) {
     asio::steady_timer pause(client.get_executor(), client.session_timeout() / 10);
     co_await pause.async_wait(asio::use_awaitable);
@@ -97,7 +97,7 @@ asio::awaitable<void> release_in_time(const client::Client& client, Grant& grant
     context.output.message("zabctl: " + cause + "; the lock ends with the session");
 }
 
-/// Contest is recipes::Lock for `lock` and recipes::LeaderLatch for `elect`.
+/// Recipe is recipes::Lock for `lock` and recipes::LeaderLatch for `elect`.
 template <class Recipe>
 class RunUnderLock : public Command {
     std::string path_;

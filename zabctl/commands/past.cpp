@@ -1,4 +1,4 @@
-// `at` and `undo`: look at a subtree as it was, and bring it back (docs/backup.md). Paths are shown with the chroot.
+// `at` shows a subtree at an earlier point in time, and `undo` restores it (docs/backup.md). Paths include the chroot.
 #include "backup/catalog.hpp"
 #include "base/text.hpp"
 #include "ops/past/undo.hpp"
@@ -61,7 +61,8 @@ struct PastArguments {
         co_return past;
     }
 
-    /// The server that has told the past must know our session. It may lag a little behind the one that opened it.
+    /// The server that supplied the earlier state must know our session. Retries, because it may lag behind the server
+    /// that opened the session.
     asio::awaitable<void> check_same_ensemble(Context& context, SessionId session) const {
         const auto endpoint = co_await http_endpoint(context, http);
         constexpr int kTries = 20;
@@ -232,7 +233,7 @@ class Undo : public Command {
             fmt::format("{} is as it was at {}, after {} writes", query.path, hex(past.zxid), steps.size()));
     }
 
-    /// For a past that may end before the present.
+    /// An archive may end before the present, so its sequence counters may be stale.
     void check_counters(ops::past::UndoPlan& plan, const ops::past::Past& past) const {
         const auto doubt = "sequence numbers that were assigned after zxid=" + hex(past.zxid_end) + " may be reused";
         if (const auto path = ops::past::first_with_unknown_counter(plan, past); path && !resets_counters_)
@@ -257,7 +258,7 @@ class Undo : public Command {
         return steps;
     }
 
-    /// The event loop goes on meanwhile, so that the session lives.
+    /// The event loop keeps running, so that the session stays alive.
     static asio::awaitable<void> ask(const Context& context) {
         if (::isatty(STDIN_FILENO) == 0) throw Failure(kFailed, "nothing was changed: add --yes to write this");
         context.output.message("Type yes to write this:");

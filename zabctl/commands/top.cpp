@@ -29,7 +29,7 @@ class Top : public Command {
         const auto endpoint = co_await http_endpoint(context, http_);
         const auto moment = at_.empty() ? std::string() : "&at=" + url_escaped(at_);
         const auto read = [&](std::string target) { return http_get(endpoint, std::move(target)); };
-        // The seconds of the last hour, or else the minutes of the last month.
+        // The metrics history has a row per second for the last hour, and a row per minute for the last month.
         auto history = co_await read(fmt::format("/api/v1/history?seconds={}{}", kRows, moment));
         if (history["rows"].empty())
             history = co_await read(fmt::format("/api/v1/history?minutes={}{}", kRows, moment));
@@ -45,7 +45,7 @@ class Top : public Command {
                                   history["interval_ms"].get<std::int64_t>() * std::ssize(history["rows"]);
             context.output.message("zabctl: the metrics end at " + clock_text(until_ms));
         }
-        // The busiest paths are known of the present only.
+        // There is no history of the busiest paths.
         auto busiest = Json::object();
         if (at_.empty()) {
             auto asking = get_from_all_members(endpoint, fmt::format("/api/v1/top?by=bytes&limit={}", kRows));
@@ -62,7 +62,7 @@ class Top : public Command {
         report_missing(context.output, value);
     }
 
-    /// An object for each row that has figures.
+    /// Returns an object for each row that has values.
     static Json samples(const Json& history) {
         auto samples = Json::array();
         auto at = history["from_ms"].get<std::int64_t>();

@@ -1,9 +1,9 @@
-// The processes that this process starts from now on, and all that those start, as /proc shows them.
+// Tracks, through /proc, all descendants that this process starts from now on.
 //
 // Orphans   This process adopts them (PR_SET_CHILD_SUBREAPER). So they stay its descendants, and no init has to reap
 //           them.
-// Daemons   are orphans in another session (setsid) that has got no signal from here. The supervisor of a nested
-//           zabctl is never one.
+// Daemons   A daemon is an orphan in another session (setsid) that this object has not signalled. The supervisor of a
+//           nested zabctl never counts as one.
 #pragma once
 
 #include <sys/types.h>

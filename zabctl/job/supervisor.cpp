@@ -21,7 +21,7 @@
 namespace zabd::zabctl {
 namespace {
 
-/// Between two searches for what is left of a job: no event says that a daemon has detached.
+/// Polling interval for a job's remaining processes, because no event reports that a daemon has detached.
 constexpr Millis kSearchPause{100};
 
 Instant monotonic_now() { return instant_of(std::chrono::steady_clock::now()); }
@@ -89,7 +89,7 @@ public:
     }
 
 private:
-    /// The command begins only when all that can end it is in place.
+    /// The command starts only after every mechanism that can kill it is in place.
     void start(std::vector<std::string>& words) {
         std::signal(SIGCHLD, SIG_DFL);
         const pid_t group = has_terminal() ? 0 : new_process_group();
@@ -181,7 +181,7 @@ private:
 void JobMessage::send(int socket) const { ::send(socket, this, sizeof *this, MSG_DONTWAIT | MSG_NOSIGNAL); }
 
 void supervise(int socket, JobOptions options) noexcept {
-    ::prctl(PR_SET_NAME, kSupervisorName);  // so that `killall zabctl` leaves it to its work
+    ::prctl(PR_SET_NAME, kSupervisorName);  // so that `killall zabctl` does not kill the supervisor
     ::prctl(PR_SET_PDEATHSIG, SIGCONT);     // in case it is stopped then
     JobReport report;
     try {

@@ -1,6 +1,6 @@
 // Line editing, history and tab completion on the terminal, with libedit, which reads the user's ~/.editrc.
 //
-// Slash     a slash that the tab key has added goes again if the word ends there, because no path ends with one.
+// Slash     A slash added by tab completion is removed if the word ends there, because no path ends with a slash.
 // History   stored in $XDG_STATE_HOME/zabctl/history (default: ~/.local/state/zabctl/history), readable only by the
 //           user.
 #pragma once

@@ -122,7 +122,7 @@ bool awaits_value(const CLI::App& parser, const std::string& flag) {
     return option && option->get_items_expected_max() > 0;
 }
 
-/// In no order, and also those that do not begin with `typed`.
+/// The candidates are unsorted, and not yet filtered by the prefix `typed`.
 std::optional<std::vector<std::string>> candidates_after(EventLoop& loop, const std::vector<std::string>& words,
                                                          std::string_view typed) {
     CommandLine parsers(CommandLine::Place::kProcess, Settings{});

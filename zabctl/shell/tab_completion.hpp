@@ -15,8 +15,8 @@ namespace zabd::zabctl {
 /// For a path, lists the siblings on the server; returns no candidates if that takes longer than a second.
 [[nodiscard]] Candidates complete(EventLoop& loop, Context& context, std::string_view line);
 
-/// `words`: the arguments of zabctl up to the cursor, the last of which is being typed. The same for paths, after a second
-/// at most to connect. nullopt where something else is expected, such as a file.
+/// For bash. `words` are zabctl's arguments up to the cursor, including the incomplete one. For a path it connects to a
+/// server, for a second at most. Returns nullopt where something else is expected, such as a file.
 [[nodiscard]] std::optional<std::vector<std::string>> complete(EventLoop& loop, std::vector<std::string> words);
 
 }  // namespace zabd::zabctl
