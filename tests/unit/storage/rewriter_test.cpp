@@ -369,7 +369,8 @@ TEST_CASE("corruption ends a rewrite for good, and the file stays as it is", "[s
     std::fstream(sparse.path / "data.mdb", std::ios::binary | std::ios::in | std::ios::out) << damaged;
 
     CHECK(run.settle() == Rewriter::Next::kAfterBatch);
-    CHECK_THAT(run.last_error(), ContainsSubstring(checksum_is_right ? "the sum" : "fails its checksum"));
+    CHECK_THAT(run.last_error(),
+               ContainsSubstring(checksum_is_right ? "counts or checksum differ" : "fails its checksum"));
     run.now += 24h;
     CHECK(run.step() == Rewriter::Next::kAfterBatch);
     CHECK_FALSE(fs::exists(sparse.spare));
