@@ -97,12 +97,12 @@ private:
             cut_power(disk, random_, ignored);
         }
         promise.check(recover_state(disk, checkpoint), when);
-        go_on_and_crash(disk, checkpoint, when);
+        continue_and_crash(disk, checkpoint, when);
     }
 
     /// What a crash left must not stand in the way of what comes after it.
-    void go_on_and_crash(Disk& disk, const Images& checkpoint, const std::string& when) {
-        const auto before = recover_and_go_on(disk, checkpoint, 1 + random_.below(3));
+    void continue_and_crash(Disk& disk, const Images& checkpoint, const std::string& when) {
+        const auto before = recover_and_continue(disk, checkpoint, 1 + random_.below(3));
         FaultCounts ignored;
         cut_power(disk, random_, ignored);
         const auto after = recover_state(disk, checkpoint);

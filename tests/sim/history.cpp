@@ -95,7 +95,7 @@ bool History::commit(ServerId server, Zxid before, Zxid zxid) {
     return true;
 }
 
-Outcome History::carry_out(const Record& record, Model& model) {
+Outcome History::execute(const Record& record, Model& model) {
     const auto& header = record.header;
     const Model::Place place{header.zxid, header.time_ms, header.session};
     if (header.type == OpCode::kCreateSession) {
@@ -142,7 +142,7 @@ Model History::model_at(Zxid zxid) const {
     const bool kept = later != models_.begin();
     auto model = kept ? std::prev(later)->second : Model();
     auto next = committed_.upper_bound(kept ? std::prev(later)->first : Zxid{});
-    for (; next != committed_.end() && next->first <= zxid; ++next) (void)carry_out(records_.at(next->first), model);
+    for (; next != committed_.end() && next->first <= zxid; ++next) (void)execute(records_.at(next->first), model);
     return model;
 }
 
@@ -163,7 +163,7 @@ void History::compare_digest(ServerId server, Zxid zxid, std::uint64_t digest) {
                                       number(server), digest, number(told_by), *known));
 }
 
-bool History::any_room_limited() const {
+bool History::any_disk_full() const {
     return std::ranges::any_of(room_limited, [](const auto& one) { return one.second; });
 }
 

@@ -57,7 +57,7 @@ public:
 
     /// For a standalone server that has lost the end of its log: forgets the transactions after `zxid`, because their
     /// zxids are used again.
-    void forget_behind(Zxid zxid) { records_.erase(records_.upper_bound(zxid), records_.end()); }
+    void forget_after(Zxid zxid) { records_.erase(records_.upper_bound(zxid), records_.end()); }
 
     /// A server applies a transaction of its log, directly after the one at `before`. Returns true if it is the first
     /// server to do so.
@@ -75,7 +75,7 @@ public:
     [[nodiscard]] std::optional<Zxid> behind(Zxid zxid) const;
 
     /// Applies the transaction to the model.
-    static Outcome carry_out(const Record& record, Model& model);
+    static Outcome execute(const Record& record, Model& model);
     /// The state after a committed zxid.
     [[nodiscard]] Model model_at(Zxid zxid) const;
     /// Keeps a copy of the model, to make model_at() faster. Called from time to time.
@@ -102,7 +102,7 @@ public:
     /// How often a core was told that its disk is full, and for which servers this is true now.
     std::uint64_t room_limits = 0;
     std::map<ServerId, bool> room_limited;
-    [[nodiscard]] bool any_room_limited() const;
+    [[nodiscard]] bool any_disk_full() const;
 
 private:
     struct Committed {

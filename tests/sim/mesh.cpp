@@ -188,7 +188,7 @@ void Mesh::push(LinkNumber number, std::size_t from, std::string bytes, bool las
     const bool held = !link.election && !last && path(end.server, link.ends[1 - from].server).held;
     stream.pieces.push_back({std::move(bytes), stream.arrival, last, held});
     if (stream.pieces.size() == 1) pump(number, from);
-    tell_congestion(link, from);
+    report_congestion(link, from);
 }
 
 /// Delivers what is due, and comes back when the next piece is; or is woken when the path passes again.
@@ -219,7 +219,7 @@ void Mesh::pump(LinkNumber number, std::size_t from) {
         auto piece = std::move(stream.pieces.front());
         stream.pieces.pop_front();
         stream.bytes -= piece.bytes.size();
-        tell_congestion(link, from);
+        report_congestion(link, from);
         deliver(number, from, std::move(piece));
     }
 }
@@ -234,7 +234,7 @@ void Mesh::pace(Path& way, Piece& piece) {
 void Mesh::deliver(LinkNumber number, std::size_t from, Piece piece) {
     auto& link = links_.at(number);
     auto& receiver = link.ends[1 - from];
-    if (piece.last) return tell_closed(number, 1 - from);
+    if (piece.last) return notify_closed(number, 1 - from);
     if (!receiver.open) {
         // Nobody knows of it there any more.
         if (link.ends[from].open) push(number, 1 - from, {}, true);
@@ -245,7 +245,7 @@ void Mesh::deliver(LinkNumber number, std::size_t from, Piece piece) {
     end.on_election(link.ends[from].server, std::move(piece.bytes));
 }
 
-void Mesh::tell_closed(LinkNumber number, std::size_t at) {
+void Mesh::notify_closed(LinkNumber number, std::size_t at) {
     auto& link = links_.at(number);
     auto& end = link.ends[at];
     const bool was_open = std::exchange(end.open, false);
@@ -259,7 +259,7 @@ void Mesh::tell_closed(LinkNumber number, std::size_t at) {
     election ? told.on_election_link(peer, false) : told.on_peer_closed(id);
 }
 
-void Mesh::tell_congestion(Link& link, std::size_t from) {
+void Mesh::report_congestion(Link& link, std::size_t from) {
     auto& end = link.ends[from];
     if (link.election || !end.open) return;
     const auto limit = end.sent.congested ? buffers_.relieved_bytes : buffers_.congested_bytes;

@@ -176,8 +176,8 @@ private:
     void pump(LinkNumber number, std::size_t from);
     void pace(Path& way, Piece& piece);
     void deliver(LinkNumber number, std::size_t from, Piece piece);
-    void tell_closed(LinkNumber number, std::size_t at);
-    void tell_congestion(Link& link, std::size_t from);
+    void notify_closed(LinkNumber number, std::size_t at);
+    void report_congestion(Link& link, std::size_t from);
     void drop_if_over(LinkNumber number);
     void forget(LinkNumber number);
     void say_again(const Pair& pair, ServerId from);

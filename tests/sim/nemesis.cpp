@@ -40,7 +40,7 @@ void Nemesis::start() { wait(); }
 
 void Nemesis::wait() {
     stage_.queue.after(stage_.random.between(interval_ / 8, interval_ * 2), [this] {
-        if (healed_ || damaged_) return;
+        if (healed_ || corrupt_) return;
         if (!calm()) act();
         wait();
     });
@@ -48,7 +48,7 @@ void Nemesis::wait() {
 
 void Nemesis::act_after(Duration wait) {
     stage_.queue.after(wait, [this] {
-        if (!healed_ && !damaged_ && !calm()) act();
+        if (!healed_ && !corrupt_ && !calm()) act();
     });
 }
 
@@ -392,8 +392,8 @@ void Nemesis::damage(Server& server) {
         server.kill();
     }
     const auto log = Store::log_directory(server.store().generation());
-    const bool damaged = damage_at_rest(server.disk(), log, stage_.random, stage_.faults);
-    damaged_ = damaged && !world_.ensemble();
+    const bool corrupt = corrupt_at_rest(server.disk(), log, stage_.random, stage_.faults);
+    corrupt_ = corrupt && !world_.ensemble();
     world_.restart(server, seconds(1));
 }
 
@@ -413,7 +413,7 @@ std::optional<ErrorKind> Nemesis::judge(DiskCall call) {
 }
 
 void Nemesis::before_start(Server& server) {
-    if (healed_ || damaged_) return;
+    if (healed_ || corrupt_) return;
     auto& random = stage_.random;
     if (random.per_mille(100)) reads_to_fail_ = 1;
     if (random.per_mille(100)) server.disk().cut_after(random.below(10));

@@ -31,7 +31,7 @@ public:
     /// Called before a server restarts. Its disk or its power may fail during the recovery.
     void before_start(Server& server);
     /// The log on the server's disk was damaged, so the server may refuse to start.
-    [[nodiscard]] bool damaged() const { return damaged_; }
+    [[nodiscard]] bool corrupt() const { return corrupt_; }
 
 private:
     enum class Action : std::uint8_t {
@@ -111,7 +111,7 @@ private:
     std::vector<Action> actions_;  // an action that is listed twice is twice as likely
     Duration interval_;
     bool healed_ = false;
-    bool damaged_ = false;
+    bool corrupt_ = false;
     std::set<ServerId> disks_lost_;
     bool catching_up_ = false;
     std::uint64_t syncs_to_fail_ = 0;

@@ -50,7 +50,7 @@ void Oracle::frame_in(ConnectionId id, std::string_view frame) {
     connection.asked.push_back({.xid = header.xid,
                                 .op = header.op,
                                 .body = std::string(in.rest()),
-                                .may_be_refused = history_.any_room_limited(),
+                                .may_be_refused = history_.any_disk_full(),
                                 .room_limits = history_.room_limits});
     const auto& asked = connection.asked.back();
     if (is_write(asked.op))
@@ -102,7 +102,7 @@ void Oracle::stepped(Zxid applied) {
     model_ = history_.model_at(zxid_);
 }
 
-void Oracle::room_told(bool limited) {
+void Oracle::note_disk_full(bool limited) {
     history_.room_limited[server_] = limited;
     if (limited) ++history_.room_limits;
 }
@@ -131,7 +131,7 @@ void Oracle::commit(Zxid zxid) {
     const bool first = history_.commit(server_, zxid_, zxid);
     const auto& record = history_.record(zxid);
     zxid_ = zxid;
-    auto outcome = History::carry_out(record, model_);
+    auto outcome = History::execute(record, model_);
     if (first) {
         history_.keep(zxid, model_);
         history_.events[zxid] = outcome.events;
@@ -296,7 +296,7 @@ void Oracle::recovered(const Recovery& recovery, std::set<Zxid> log, bool alone)
             violated("I-DUR", fmt::format("recovered up to zxid {:#x}, but {:#x} had been told of", recovery.zxid.value,
                                           zxid_.value));
         advance_to(recovery.zxid);
-        history_.forget_behind(recovery.zxid);
+        history_.forget_after(recovery.zxid);
     } else {
         if (!history_.committed(recovery.zxid))
             violated("I-DUR", fmt::format("server {} starts with a state of {:#x}, which was never committed",

@@ -36,7 +36,7 @@ public:
     /// A state from another server replaces log and state.
     void replaced(Zxid zxid);
     /// The core is told that space for the log is limited, or no longer limited.
-    void room_told(bool limited);
+    void note_disk_full(bool limited);
     /// The core has handled an input. Its outputs now describe a state up to `applied`.
     void stepped(Zxid applied);
     /// A frame from the core, without its length prefix.

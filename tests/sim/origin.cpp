@@ -20,7 +20,7 @@ Origin::Origin(Way way, Server& survivor, const History& history) : way_(way) {
         }
     }
     model_ = history.model_at(checkpoint_.summary.zxid);
-    for (const auto& record : records_) (void)History::carry_out(history.record(record.zxid), model_);
+    for (const auto& record : records_) (void)History::execute(history.record(record.zxid), model_);
 }
 
 Origin::Origin(Random& random) : way_(Way::kRestoredWithId) {

@@ -109,7 +109,7 @@ void cut_power(Disk& disk, Random& random, FaultCounts& faults) {
     disk.crash(kept);
 }
 
-bool damage_at_rest(Disk& disk, const Disk::Path& directory, Random& random, FaultCounts& faults) {
+bool corrupt_at_rest(Disk& disk, const Disk::Path& directory, Random& random, FaultCounts& faults) {
     auto segments = damageable(disk, directory);
     if (segments.empty()) return false;
     auto& [path, content, end] = segments[random.below(segments.size())];

@@ -70,10 +70,10 @@ StateDigest digest_of(const core::Core& core) {
 }  // namespace
 
 Result<RecoveredState> recover_state(Disk& disk, const Images& checkpoint) {
-    return recover_and_go_on(disk, checkpoint, 0);
+    return recover_and_continue(disk, checkpoint, 0);
 }
 
-Result<RecoveredState> recover_and_go_on(Disk& disk, const Images& checkpoint, std::size_t sessions) {
+Result<RecoveredState> recover_and_continue(Disk& disk, const Images& checkpoint, std::size_t sessions) {
     auto begin = restored(checkpoint);
     if (!begin) return std::unexpected(begin.error());
     core::Core core(core_options(), std::move(*begin));

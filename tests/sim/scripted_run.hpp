@@ -37,7 +37,7 @@ struct RecoveredState {
 
 /// The same, and then the server opens so many sessions, one after the other, each of them durably. Returns the state
 /// after that.
-[[nodiscard]] Result<RecoveredState> recover_and_go_on(Disk& disk, const Images& checkpoint, std::size_t sessions);
+[[nodiscard]] Result<RecoveredState> recover_and_continue(Disk& disk, const Images& checkpoint, std::size_t sessions);
 
 class ScriptedRun {
 public:

@@ -174,8 +174,8 @@ Start Server::start() {
     unbatched_.clear();
     hard_states_.clear();
     cuts_.clear();
-    cuts_told_ = cuts_asked_ = 0;
-    log_begin_told_ = {};
+    truncations_reported_ = cuts_asked_ = 0;
+    log_begin_reported_ = {};
     install_.reset();
     after_install_.clear();
     snapshots_wanted_.clear();

@@ -230,8 +230,8 @@ private:
     }
     /// Planted bug: pretends that the leader has sent something.
     void hear_of_leader();
-    void tell_progress();
-    void tell_disk_space();
+    void report_progress();
+    void report_disk_space();
     void note_wait(Job job, bool waits);
     void write_in_place();
 
@@ -289,8 +289,8 @@ private:
     std::deque<HardState> hard_states_;          // to be saved
     std::deque<Zxid> cuts_;                      // truncations of the log under way
     std::uint64_t cuts_asked_ = 0;
-    std::uint64_t cuts_told_ = 0;
-    Zxid log_begin_told_;
+    std::uint64_t truncations_reported_ = 0;
+    Zxid log_begin_reported_;
     std::optional<Zxid> install_;                       // requested
     std::vector<std::function<void()>> after_install_;  // actions that belong to the new log and checkpoint
     std::vector<LinkId> snapshots_wanted_;              // requested before there is a checkpoint

@@ -96,7 +96,7 @@ void Server::begin_jobs() {
         segment_job_ = store_.log().next_segment_job(now().monotonic);
         if (segment_job_) begin(Job::kSegmentJob);
         // It may have let go of segments, to be used again.
-        if (store_.log().progress().zxid_begin != log_begin_told_)
+        if (store_.log().progress().zxid_begin != log_begin_reported_)
             after(Duration(0), [this] { input([this] { hear_of_log(); }); });
     }
     const auto due = store_.checkpoint().due();
@@ -152,7 +152,7 @@ void Server::finish(Job job, std::uint64_t storage) {
             segment_job_.reset();
             images_meanwhile_.clear();
             cuts_.clear();
-            cuts_told_ = cuts_asked_ = 0;
+            truncations_reported_ = cuts_asked_ = 0;
             for (const auto& action : std::exchange(after_install_, {})) action();
             hear_of_install(zxid);
             break;
@@ -167,7 +167,7 @@ void Server::note_wait(Job job, bool waits) {
     const bool before = full_disk_.full();
     if (full_disk_.set(job == Job::kInstall ? Part::kInstall : Part::kHardState, waits))
         stage_.trace.event("server {} waits for space", number(id()));
-    if (full_disk_.full() != before) after(Duration(0), [this] { input([this] { tell_disk_space(); }); });
+    if (full_disk_.full() != before) after(Duration(0), [this] { input([this] { report_disk_space(); }); });
 }
 
 Result<void> Server::execute(Job job) {
@@ -201,8 +201,8 @@ void Server::interrupt_jobs() {
 
 void Server::hear_of_log() {
     const auto progress = store_.log().progress();
-    while (cuts_told_ < progress.truncations) {
-        ++cuts_told_;
+    while (truncations_reported_ < progress.truncations) {
+        ++truncations_reported_;
         const auto up_to = cuts_.front();
         cuts_.pop_front();
         learn_disk_facts();
@@ -213,7 +213,7 @@ void Server::hear_of_log() {
         step(core::LogTruncated{up_to});
     }
     progress_.update(store_.log().progress());
-    tell_progress();
+    report_progress();
 }
 
 void Server::hear_of_checkpoint() {
@@ -221,22 +221,22 @@ void Server::hear_of_checkpoint() {
     progress_.update(store_.checkpoint().progress());
     const auto durable = progress_.checkpoint().zxid_durable;
     if (durable != before) store_.log().release_through(std::min(durable, core_->inspect().log_needed()));
-    tell_progress();
+    report_progress();
 }
 
-void Server::tell_progress() {
+void Server::report_progress() {
     learn_disk_facts();
-    if (const auto begin = store_.log().progress().zxid_begin; std::exchange(log_begin_told_, begin) != begin)
+    if (const auto begin = store_.log().progress().zxid_begin; std::exchange(log_begin_reported_, begin) != begin)
         step(core::LogBegins{begin});
-    tell_disk_space();
+    report_disk_space();
     const auto report = progress_.report();
     if (!report) return step(core::LogReportsDelayed{});
-    oracle_.room_told(report->room.bytes != core::kUnlimitedSpace);
+    oracle_.note_disk_full(report->room.bytes != core::kUnlimitedSpace);
     step(report->room);
     if (!answers_before_sync()) step(report->durable);
 }
 
-void Server::tell_disk_space() {
+void Server::report_disk_space() {
     full_disk_.set(server::FullDisk::Part::kLogOrCheckpoint, progress_.out_of_space());
     if (const auto full = full_disk_.take_change()) step(core::DiskFull{*full});
 }
@@ -253,7 +253,7 @@ void Server::hear_of_install(Zxid zxid) {
     learn_disk_facts();
     input([this, zxid] {
         step(core::SnapshotInstalled{zxid});
-        tell_disk_space();
+        report_disk_space();
     });
 }
 

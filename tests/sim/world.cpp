@@ -190,12 +190,12 @@ Origin World::run_to_disaster(Origin::Way way) {
 
 void World::run() {
     run_course();
-    if (!damaged_) heal();
-    if (!damaged_) demand_convergence();
-    if (!damaged_) demand_progress();
-    if (!damaged_) demand_quiet();
-    if (!damaged_) end_sessions();
-    if (!damaged_) cut_power_at_last();
+    if (!corrupt_) heal();
+    if (!corrupt_) demand_convergence();
+    if (!corrupt_) demand_progress();
+    if (!corrupt_) demand_quiet();
+    if (!corrupt_) end_sessions();
+    if (!corrupt_) cut_power_at_last();
     const auto& oracle = servers_.front()->oracle();
     stage_.trace.event("the end at zxid {:#x} nodes {}", oracle.zxid().value, oracle.model().nodes().size());
 }
@@ -241,12 +241,12 @@ void World::run_for(Duration time) {
 
 bool World::run_until(Duration time, const std::function<bool()>& done) {
     const auto end = stage_.queue.now() + time;
-    while (!damaged_ && !stage_.queue.empty() && stage_.queue.next_at() <= end) {
+    while (!corrupt_ && !stage_.queue.empty() && stage_.queue.next_at() <= end) {
         stage_.trace.at(stage_.queue.next_at());
         stage_.queue.run_next();
         if (done()) return true;
     }
-    return damaged_;
+    return corrupt_;
 }
 
 void World::look_now_and_then() {
@@ -258,13 +258,13 @@ void World::look_now_and_then() {
 void World::start(Server& server) {
     nemesis_->before_start(server);
     const auto started = server.start();
-    if (started == Start::kServing) return void(damaged_ = nemesis_->damaged());
+    if (started == Start::kServing) return void(corrupt_ = nemesis_->corrupt());
     if (started == Start::kDied) return restart(server, stage_.random.mostly_short(milliseconds(20), seconds(10)));
     const auto& reason = server.reason().where;
-    if (!nemesis_->damaged()) violated("I-DUR", "the server refuses to start: " + reason);
+    if (!nemesis_->corrupt()) violated("I-DUR", "the server refuses to start: " + reason);
     if (!reason.starts_with(Store::log_directory(server.store().generation()).string()))
         violated("I-DUR", "corruption is not told where: " + reason);
-    damaged_ = true;
+    corrupt_ = true;
 }
 
 void World::restart(Server& server, Duration wait) {

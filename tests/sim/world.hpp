@@ -105,7 +105,7 @@ private:
     std::unique_ptr<Nemesis> nemesis_;
     std::unique_ptr<Operator> operator_;
     Duration course_{0};
-    bool damaged_ = false;  // a server has rightly refused a damaged disk, so the run ends there
+    bool corrupt_ = false;  // a server has rightly refused a damaged disk, so the run ends there
 };
 
 }  // namespace zabd::sim

@@ -20,7 +20,7 @@ void WorkChecker::on_committed(const Committed& committed, const Model&) {
 
 void WorkChecker::on_batch_end(const BatchEnd& end, const Model&) {
     auto batch = std::exchange(batch_, {});
-    const bool was_whole = std::exchange(was_whole_, end.core.inspect().is_consistent());
+    const bool was_consistent = std::exchange(was_consistent_, end.core.inspect().is_consistent());
     if (!std::exchange(judged_, has_role(end.status)) || !has_role(end.status)) return;
     const auto check = [&](std::size_t count, std::uint64_t cost, std::string_view what) {
         constexpr std::size_t kBegunAnyway = 3;  // each grant allows one piece
@@ -30,7 +30,7 @@ void WorkChecker::on_batch_end(const BatchEnd& end, const Model&) {
     for (const auto connection : batch.excused) batch.told.erase(connection);
     check(batch.transactions, 2 * core::Work::kItem, "transactions");
     check(batch.told.size(), core::Work::kSocket, "clients that get events");
-    if (was_whole) check(batch.ephemerals, 2 * core::Work::kItem, "ephemerals of a session that ends");
+    if (was_consistent) check(batch.ephemerals, 2 * core::Work::kItem, "ephemerals of a session that ends");
 }
 
 }  // namespace zabd::sim

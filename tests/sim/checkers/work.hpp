@@ -33,7 +33,7 @@ private:
     } batch_;
     bool judged_ =
         false;  // the server has served before this batch. A snapshot or a recovery takes as long as it takes
-    bool was_whole_ = true;
+    bool was_consistent_ = true;
 };
 
 }  // namespace zabd::sim

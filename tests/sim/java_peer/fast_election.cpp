@@ -140,14 +140,14 @@ void FastElection::take(ServerId from, const wire::Notification& notification) {
         final_ = false;
     }
     if (is_voter(notification.leader)) {
-        if (notification.state == PeerState::kLooking) take_looking(from, vote, notification.zxid);
+        if (notification.state == PeerState::kLooking) handle_looking(from, vote, notification.zxid);
         if (notification.state == PeerState::kFollowing || notification.state == PeerState::kLeading)
-            take_decided(from, vote);
+            handle_decided(from, vote);
     }
     if (looking_) wait(final_ ? kFinalize : patience_);
 }
 
-void FastElection::take_looking(ServerId from, const Vote& vote, std::int64_t zxid) {
+void FastElection::handle_looking(ServerId from, const Vote& vote, std::int64_t zxid) {
     if (zxid == -1 || initial_.zxid == -1) return;
     if (vote.round > round_) {
         round_ = vote.round;
@@ -167,7 +167,7 @@ void FastElection::take_looking(ServerId from, const Vote& vote, std::int64_t zx
     final_ = quorum_for(received_, mine);
 }
 
-void FastElection::take_decided(ServerId from, Vote vote) {
+void FastElection::handle_decided(ServerId from, Vote vote) {
     if (vote.round == round_) {
         auto in_round = vote;
         in_round.version = 0;

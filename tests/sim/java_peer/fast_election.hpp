@@ -59,8 +59,8 @@ private:
     [[nodiscard]] bool is_voter(std::int64_t server) const;
 
     void take(ServerId from, const wire::Notification& notification);
-    void take_looking(ServerId from, const Vote& vote, std::int64_t zxid);
-    void take_decided(ServerId from, Vote vote);
+    void handle_looking(ServerId from, const Vote& vote, std::int64_t zxid);
+    void handle_decided(ServerId from, Vote vote);
     void answer(ServerId to, const Vote& vote);
     void send_all();
     void wait(Duration time);

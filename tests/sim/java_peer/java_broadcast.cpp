@@ -146,7 +146,7 @@ void JavaLeader::send_new_leader(Learner& learner) {
 
 // --- requests --------------------------------------------------------------------------------------------------------
 
-void JavaLeader::take_request(Learner& learner, const wire::QuorumPacket& packet) {
+void JavaLeader::handle_request(Learner& learner, const wire::QuorumPacket& packet) {
     const auto request = wire::decode_request(packet.data.view());
     if (!request) return drop(learner.link, "a broken REQUEST");
     if (request->op == OpCode::kSync) return answer_sync(learner);
@@ -228,14 +228,14 @@ void JavaLeader::commit(Zxid zxid) {
     }
     for (const auto link : proposal.syncs)
         if (auto* learner = find(link)) queue(*learner, PacketType::kSync, Zxid{});
-    peer_.after(kCarryOut, [this] { carry_out_next(); });
+    peer_.after(kCarryOut, [this] { execute_next(); });
 }
 
-void JavaLeader::carry_out_next() {
+void JavaLeader::execute_next() {
     const auto record = std::move(to_be_applied_.front());
     to_be_applied_.pop_front();
     peer_.apply(record);
-    peer_.tell_committed();
+    peer_.notify_committed();
     const auto header = wire::decoded<wire::TxnHeader>(record.txn.view());
     if (header->type == OpCode::kCloseSession) sessions_.forget(header->session);
 }

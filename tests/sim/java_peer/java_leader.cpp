@@ -102,8 +102,8 @@ void JavaLeader::queue(Learner& learner, PacketType type, Zxid zxid, Bytes data)
 void JavaLeader::take(Learner& learner, const wire::QuorumPacket& packet) {
     const auto link = learner.link;
     switch (learner.phase) {
-        case LearnerPhase::kInfo: return take_info(learner, packet);
-        case LearnerPhase::kAckEpoch: return take_ack_epoch(learner, packet);
+        case LearnerPhase::kInfo: return handle_info(learner, packet);
+        case LearnerPhase::kAckEpoch: return handle_ack_epoch(learner, packet);
         case LearnerPhase::kAckNewLeader:
             if (packet.type != PacketType::kAck) return drop(link, "the packet behind NEWLEADER is no ACK");
             learner.phase = LearnerPhase::kWaitsForStart;
@@ -132,14 +132,14 @@ void JavaLeader::take(Learner& learner, const wire::QuorumPacket& packet) {
             const auto answer = wire::encoded(wire::SessionValidity{touch->session, valid});
             return queue(learner, PacketType::kRevalidate, packet.zxid, Bytes::copy_of(answer));
         }
-        case PacketType::kRequest: return take_request(learner, packet);
+        case PacketType::kRequest: return handle_request(learner, packet);
         default: return;
     }
 }
 
 // --- discovery -------------------------------------------------------------------------------------------------------
 
-void JavaLeader::take_info(Learner& learner, const wire::QuorumPacket& packet) {
+void JavaLeader::handle_info(Learner& learner, const wire::QuorumPacket& packet) {
     const bool follows = packet.type == PacketType::kFollowerInfo;
     if (!follows && packet.type != PacketType::kObserverInfo)
         return drop(learner.link, "the first packet is no FOLLOWERINFO");
@@ -187,7 +187,7 @@ void JavaLeader::go_on(Learner& learner) {
     }
 }
 
-void JavaLeader::take_ack_epoch(Learner& learner, const wire::QuorumPacket& packet) {
+void JavaLeader::handle_ack_epoch(Learner& learner, const wire::QuorumPacket& packet) {
     if (packet.type != PacketType::kAckEpoch) return drop(learner.link, "the packet behind LEADERINFO is no ACKEPOCH");
     const auto current = wire::Decoder(packet.data.view()).get_int();
     learner.last = packet.zxid;
@@ -220,7 +220,7 @@ void JavaLeader::count_new_leader(ServerId server) {
 void JavaLeader::serve() {
     phase_ = Phase::kServing;
     peer_.established(epoch_);
-    peer_.tell_committed();
+    peer_.notify_committed();
     peer_.set_last(Zxid::of(epoch_, 0));
     last_committed_ = Zxid::of(epoch_, 0);
     ahead_ = peer_.tree().state();

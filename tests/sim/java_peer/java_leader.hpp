@@ -86,9 +86,9 @@ private:
 
     void take_all(LinkId link);
     void take(Learner& learner, const wire::QuorumPacket& packet);
-    void take_info(Learner& learner, const wire::QuorumPacket& packet);
-    void take_ack_epoch(Learner& learner, const wire::QuorumPacket& packet);
-    void take_request(Learner& learner, const wire::QuorumPacket& packet);
+    void handle_info(Learner& learner, const wire::QuorumPacket& packet);
+    void handle_ack_epoch(Learner& learner, const wire::QuorumPacket& packet);
+    void handle_request(Learner& learner, const wire::QuorumPacket& packet);
     void collect(ServerId server, Epoch accepted);
     void promise(ServerId server);
     void let_go_on(LearnerPhase from);
@@ -109,7 +109,7 @@ private:
     void answer_sync(Learner& learner);
     void count_ack(ServerId server, Zxid zxid);
     void commit(Zxid zxid);
-    void carry_out_next();
+    void execute_next();
 
     void tick();
     void ping_all();

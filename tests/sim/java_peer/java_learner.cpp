@@ -90,19 +90,19 @@ void JavaLearner::take_all() {
 }
 
 void JavaLearner::take(const wire::QuorumPacket& packet) {
-    if (phase_ == Phase::kInfoSent) return take_leader_info(packet);
+    if (phase_ == Phase::kInfoSent) return handle_leader_info(packet);
     if (phase_ == Phase::kEpochAcked) return take_opening(packet);
     const bool synchronising = phase_ != Phase::kFollowing;
     switch (packet.type) {
         case PacketType::kProposal:
             if (synchronising) return not_logged_.push_back({packet.zxid, packet.data});
             return log({packet.zxid, packet.data});
-        case PacketType::kCommit: return synchronising ? take_commit_in_sync(packet.zxid) : commit(packet.zxid);
+        case PacketType::kCommit: return synchronising ? handle_commit_in_sync(packet.zxid) : commit(packet.zxid);
         case PacketType::kNewLeader:
-            if (synchronising) take_new_leader();
+            if (synchronising) handle_new_leader();
             return;
         case PacketType::kUpToDate:
-            if (synchronising) take_up_to_date();
+            if (synchronising) handle_up_to_date();
             return;
         case PacketType::kPing:
             if (!synchronising) answer_ping(packet.zxid);
@@ -113,7 +113,7 @@ void JavaLearner::take(const wire::QuorumPacket& packet) {
 
 // --- discovery -------------------------------------------------------------------------------------------------------
 
-void JavaLearner::take_leader_info(const wire::QuorumPacket& packet) {
+void JavaLearner::handle_leader_info(const wire::QuorumPacket& packet) {
     if (packet.type != PacketType::kLeaderInfo) return break_off("the first packet is no LEADERINFO");
     epoch_ = packet.zxid.epoch();
     if (epoch_ < peer_.accepted_epoch()) return fail("the leader's epoch is an old one");
@@ -154,7 +154,7 @@ void JavaLearner::take_snapshot() {
     phase_ = Phase::kSyncing;
 }
 
-void JavaLearner::take_commit_in_sync(Zxid zxid) {
+void JavaLearner::handle_commit_in_sync(Zxid zxid) {
     if (not_logged_.empty()) return break_off(fmt::format("COMMIT {:#x} with no proposal to commit", zxid.value));
     if (to_log_) return committed_.push_back(zxid);
     if (not_logged_.front().zxid != zxid) return;
@@ -162,7 +162,7 @@ void JavaLearner::take_commit_in_sync(Zxid zxid) {
     not_logged_.pop_front();
 }
 
-void JavaLearner::take_new_leader() {
+void JavaLearner::handle_new_leader() {
     if (!to_log_) peer_.write_snapshot(installs_);
     to_log_ = true;
     for (const auto& record : std::exchange(not_logged_, {})) log(record);
@@ -182,14 +182,14 @@ void JavaLearner::ack_new_leader() {
     send(PacketType::kAck, Zxid::of(epoch_, 0));
 }
 
-void JavaLearner::take_up_to_date() {
+void JavaLearner::handle_up_to_date() {
     if (phase_ != Phase::kAcked) return break_off("UPTODATE before NEWLEADER was acknowledged");
     phase_ = Phase::kFollowing;
     send(PacketType::kAck, Zxid::of(epoch_, 0));
     for (const auto zxid : std::exchange(acks_held_, {})) send(PacketType::kAck, zxid);
     peer_.established(epoch_);
     for (const auto& record : std::exchange(not_logged_, {})) log(record);
-    peer_.tell_committed();
+    peer_.notify_committed();
     for (const auto zxid : std::exchange(committed_, {})) commit(zxid);
 }
 
@@ -217,7 +217,7 @@ void JavaLearner::commit(Zxid zxid) {
     const auto header = wire::decoded<wire::TxnHeader>(record.txn.view());
     if (header->type == wire::OpCode::kCreateSession)
         touched_[header->session] = peer_.tree().sessions().at(header->session);
-    peer_.tell_committed();
+    peer_.notify_committed();
 }
 
 void JavaLearner::answer_ping(Zxid zxid) {

@@ -50,13 +50,13 @@ private:
     void send(wire::PacketType type, Zxid zxid, Bytes data = {});
     void take_all();
     void take(const wire::QuorumPacket& packet);
-    void take_leader_info(const wire::QuorumPacket& packet);
+    void handle_leader_info(const wire::QuorumPacket& packet);
     void take_opening(const wire::QuorumPacket& packet);
     void take_snapshot();
-    void take_commit_in_sync(Zxid zxid);
-    void take_new_leader();
+    void handle_commit_in_sync(Zxid zxid);
+    void handle_new_leader();
     void ack_new_leader();
-    void take_up_to_date();
+    void handle_up_to_date();
     void log(const LogRecord& record);
     void commit(Zxid zxid);
     void answer_ping(Zxid zxid);

@@ -235,7 +235,7 @@ void JavaPeer::write_snapshot(bool installed) {
     forget_syncs();
 }
 
-void JavaPeer::tell_committed() { oracle_.carried_out(tree_.last, tree_.state()->tree.digest()); }
+void JavaPeer::notify_committed() { oracle_.carried_out(tree_.last, tree_.state()->tree.digest()); }
 
 DiskFacts JavaPeer::disk_facts() const {
     DiskFacts facts;

@@ -112,7 +112,7 @@ public:
     /// are discarded.
     void write_snapshot(bool installed);
     /// Reports to the checkers that everything up to the tree's zxid is committed.
-    void tell_committed();
+    void notify_committed();
     void set_last(Zxid zxid) { tree_.last = zxid; }
     void established(Epoch epoch);
     /// Ends the role and looks for a leader again. `spoiled`: the state in memory is not on the disk.

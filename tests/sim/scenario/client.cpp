@@ -39,7 +39,7 @@ void Client::connect(Server& server) {
 
 void Client::leave() {
     if (connected()) {
-        tell_checkers([&](Checker& checker) { checker.on_client_disconnected(id_); });
+        notify_checkers([&](Checker& checker) { checker.on_client_disconnected(id_); });
         if (!silent_)
             around_.stage.queue.after(
                 kToServer, [server = server_, connection = connection_] { server->peer_closed(connection); });
@@ -57,7 +57,7 @@ void Client::greeted(std::string_view frame) {
         session_ = SessionId::kNone;
         zxid_seen_ = {};
         watches_.clear();
-        tell_checkers([&](Checker& checker) { checker.on_client_lost_session(id_); });
+        notify_checkers([&](Checker& checker) { checker.on_client_lost_session(id_); });
         return;
     }
     tell(session_ == reply->session ? fmt::format("goes on with its session at {}", number(server_->id()))
@@ -65,7 +65,7 @@ void Client::greeted(std::string_view frame) {
     session_ = reply->session;
     password_ = reply->password;
     around_.names[session_] = name_;
-    tell_checkers([&](Checker& checker) { checker.on_client_connected(id_, session_); });
+    notify_checkers([&](Checker& checker) { checker.on_client_connected(id_, session_); });
     rearm_watches();
 }
 
@@ -79,7 +79,7 @@ void Client::rearm_watches() {
 void Client::hear_close() {
     if (silent_) return;
     tell("its connection is closed");
-    tell_checkers([&](Checker& checker) { checker.on_client_disconnected(id_); });
+    notify_checkers([&](Checker& checker) { checker.on_client_disconnected(id_); });
     connection_ = ConnectionId::kNone;
     asked_.clear();
 }
@@ -107,7 +107,7 @@ void Client::ask(ClientRequest request, std::string words) {
 }
 
 void Client::send_request(Xid xid, ClientRequest request, std::string words) {
-    tell_checkers([&](Checker& checker) {
+    notify_checkers([&](Checker& checker) {
         checker.on_client_sent(id_, {xid, request.op, request.path, request.watches, request.body});
     });
     send(framed(wire::encoded(wire::RequestHeader{xid, request.op}) + request.body));
@@ -137,7 +137,7 @@ void Client::take(std::string_view frame) {
 
 void Client::take_event(const wire::WatcherEvent& event, bool catching_up) {
     tell("event: " + text_of(event));
-    tell_checkers([&](Checker& checker) { checker.on_client_event(id_, event, catching_up); });
+    notify_checkers([&](Checker& checker) { checker.on_client_event(id_, event, catching_up); });
     watches_.spend(event);
 }
 
@@ -150,7 +150,7 @@ void Client::take_reply(const wire::ReplyHeader& header, std::string_view body) 
     const auto answer = header.error == ErrorCode::kOk ? text_of_reply(request, body) : text_of(header.error);
     const auto other = header.xid == xid ? "" : "  (the answer to another request)";
     tell(fmt::format("{} -> {}, at {}{}", words, answer, text_of(header.zxid), other));
-    tell_checkers([&](Checker& checker) { checker.on_client_reply(id_, sent, header, body); });
+    notify_checkers([&](Checker& checker) { checker.on_client_reply(id_, sent, header, body); });
     zxid_seen_ = std::max(zxid_seen_, header.zxid);
     watches_.learn(request, header.error);
 }

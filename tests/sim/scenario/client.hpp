@@ -65,7 +65,7 @@ private:
     void leave();
     void tell(const std::string& what) { around_.tell(name_ + ": " + what); }
     template <class Tell>
-    void tell_checkers(const Tell& tell) {
+    void notify_checkers(const Tell& tell) {
         for (const auto& checker : around_.checkers) tell(*checker);
     }
 

@@ -85,12 +85,12 @@ TEST_CASE("a reconnect that the leader has no room to record is closed, not expi
     auto& leader = ensemble[ensemble.leader()];
     auto& follower = ensemble[ensemble.follower()];
     const auto first = leader.connect();
-    leader.set_log_room(0);
+    leader.set_log_space(0);
     const auto refused = follower.reattach(first);
     CHECK(follower.closed(refused));
     CHECK(follower.pending(refused) == 0);
     CHECK_FALSE(leader.closed(first));
-    leader.set_log_room(kUnlimitedSpace);
+    leader.set_log_space(kUnlimitedSpace);
     CHECK(follower.reattach(first).id == first.id);
 }
 
@@ -104,13 +104,13 @@ TEST_CASE("Z-66: on full disks reconnects take no space, and old writes still st
     REQUIRE(ensemble.elect());
     auto session = ensemble[ensemble.leader()].connect(40'000);
     REQUIRE(ensemble[ensemble.leader()].create(session, "/x", {}, "first") == ErrorCode::kOk);
-    const auto set_room = [&](std::uint64_t bytes) {
+    const auto set_space = [&](std::uint64_t bytes) {
         for (const auto id : {1, 2, 3}) {
             ensemble[id].step(DiskFull{bytes != kUnlimitedSpace});
-            ensemble[id].set_log_room(bytes);
+            ensemble[id].set_log_space(bytes);
         }
     };
-    set_room(options.log_reserve_bytes / 8);
+    set_space(options.log_reserve_bytes / 8);
     ensemble.pass(1s);
     REQUIRE(ensemble.elect());
     const auto lead = ensemble.leader();
@@ -124,7 +124,7 @@ TEST_CASE("Z-66: on full disks reconnects take no space, and old writes still st
     }
     CHECK(ensemble[lead].core().inspect().status().zxid_proposed == zxid);
 
-    set_room(kUnlimitedSpace);
+    set_space(kUnlimitedSpace);
     auto& other = ensemble[ensemble.follower(at)];
     ensemble.delay(at, lead, true);
     ask_set(ensemble[at], session, 2, "old");

@@ -195,9 +195,9 @@ TEST_CASE("on a full disk a leader refuses forwarded writes too", "[core][ensemb
     REQUIRE(ensemble.elect());
     auto& follower = ensemble[ensemble.follower()];
     const auto session = follower.connect();
-    follower.set_log_room(0);  // its leader decides
+    follower.set_log_space(0);  // its leader decides
     CHECK(follower.create(session, "/a") == ErrorCode::kOk);
-    ensemble[ensemble.leader()].set_log_room(default_options().log_reserve_bytes);
+    ensemble[ensemble.leader()].set_log_space(default_options().log_reserve_bytes);
     CHECK(follower.create(session, "/b") == ErrorCode::kSystemError);
     CHECK(follower.data_of(session, "/b") == std::nullopt);
 
@@ -205,8 +205,8 @@ TEST_CASE("on a full disk a leader refuses forwarded writes too", "[core][ensemb
     CHECK(follower.create(session, "/b") == ErrorCode::kSystemError);
     CHECK(follower.core().inspect().status().zxid_applied ==
           refusal);  // both disks are full, so it has not asked again
-    follower.set_log_room(kUnlimitedSpace);
-    ensemble[ensemble.leader()].set_log_room(kUnlimitedSpace);
+    follower.set_log_space(kUnlimitedSpace);
+    ensemble[ensemble.leader()].set_log_space(kUnlimitedSpace);
     CHECK(follower.create(session, "/b") == ErrorCode::kOk);
 }
 

@@ -15,10 +15,10 @@ std::string refusal_name(Server& server) {
 TEST_CASE("the health record follows the room in the log", "[core][health]") {
     Server server;
     const auto session = server.connect();
-    server.set_log_room(200 << 10);
+    server.set_log_space(200 << 10);
     CHECK(refusal_name(server) == "disk");
     CHECK(server.create(session, "/a") == wire::ErrorCode::kSystemError);
-    server.set_log_room(20 << 20);
+    server.set_log_space(20 << 20);
     CHECK(refusal_name(server) == "none");
     CHECK(server.create(session, "/a") == wire::ErrorCode::kOk);
 }

@@ -129,12 +129,12 @@ TEST_CASE("a small lookup passes the slices that wait for the processor", "[core
     auto options = default_options();
     options.work_per_step = 200;
     Server server(options);
-    server.set_goes_on(false);
+    server.set_runs_deferred(false);
     for (int n = 0; n < 50; ++n) server.look_up(WalkQuery{.below = "/", .deep = true});
     const auto answered = server.lookups().size();
     REQUIRE(answered < 10);
     server.look_up(NodeQuery{"/"}, "10.0.0.1");
-    server.set_goes_on(true);
+    server.set_runs_deferred(true);
     REQUIRE(server.lookups().size() == 51);
     CHECK(std::holds_alternative<NodeAnswer>(server.lookups()[answered]));
     CHECK(server.core().inspect().client_loads()[1].clients.size() == 2);

@@ -44,7 +44,7 @@ TEST_CASE("nobody sees half of the end of a large session, and pings are answere
     const auto large = server.connect(), other = server.connect();
     create_many(server, large, CreateMode::kEphemeral);
     const auto before = server.core().inspect().status();
-    server.set_goes_on(false);
+    server.set_runs_deferred(false);
     server.ask(large, 9, OpCode::kCloseSession);
     REQUIRE_FALSE(server.core().inspect().is_consistent());
     const auto checkpoints = server.checkpoints().size();
@@ -60,7 +60,7 @@ TEST_CASE("nobody sees half of the end of a large session, and pings are answere
         REQUIRE(server.checkpoints().size() == checkpoints);
     }
     CHECK(steps >= 5);
-    server.set_goes_on(true);
+    server.set_runs_deferred(true);
     const auto listed = server.next(other);
     CHECK(listed.header.zxid.value == before.zxid_applied.value + 1);
     CHECK(listed.as<wire::NamesReply>().names.empty());
@@ -105,7 +105,7 @@ TEST_CASE("a small request passes any number of large ones", "[core][neighbours]
     create_many(server, small, CreateMode::kPersistent);
     std::vector<Server::Session> listers;
     for (int i = 0; i < 50; ++i) listers.push_back(server.connect());
-    server.set_goes_on(false);
+    server.set_runs_deferred(false);
     for (const auto& lister : listers) ask_read(server, lister, 1, OpCode::kGetChildren, "/many");
     const auto answered = [&] {
         return std::ranges::count_if(listers, [&](auto& one) { return server.pending(one) != 0; });
@@ -116,7 +116,7 @@ TEST_CASE("a small request passes any number of large ones", "[core][neighbours]
         CHECK(server.next(small).header.error == ErrorCode::kOk);
     }
     CHECK(answered() <= 10);
-    server.set_goes_on(true);
+    server.set_runs_deferred(true);
     CHECK(answered() == 50);
 }
 
@@ -124,7 +124,7 @@ TEST_CASE("a request that only the clock shows as slow ends its batch, and its c
     Server server;
     const auto slow = server.connect(), quick = server.connect();
     server.make_slow(slow, 100us);
-    server.set_goes_on(false);
+    server.set_runs_deferred(false);
     for (int i = 0; i < 20; ++i) ask_read(server, slow, i, OpCode::kExists, "/");
     CHECK(server.pending(slow) == 1);
     for (int i = 0; i < 5000; ++i) ask_read(server, quick, i, OpCode::kExists, "/");
@@ -295,12 +295,12 @@ TEST_CASE("the watches of a connection that has gone are removed in slices, and 
     const auto gone = server.connect(), other = server.connect();
     for (int i = 0; i < kMany; ++i)
         server.ask(gone, 1, OpCode::kExists, wire::ReadRequest{"/" + std::to_string(i), true});
-    server.set_goes_on(false);
+    server.set_runs_deferred(false);
     server.disconnect(gone.connection);
     CHECK(server.core().inspect().status().watches > kMany / 2);
     server.advance(0ms);
     CHECK(server.create(other, "/0") == ErrorCode::kOk);
-    server.set_goes_on(true);
+    server.set_runs_deferred(true);
     CHECK(server.core().inspect().status().watches == 0);
     CHECK(server.core().inspect().status().watch_bytes == 0);
     CHECK(server.pending(gone) == kMany);

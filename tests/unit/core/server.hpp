@@ -113,7 +113,7 @@ public:
         log_begin_ = after;
         step(LogBegins{after});
     }
-    void set_log_room(std::uint64_t bytes) { step(LogSpaceLeft{bytes}); }
+    void set_log_space(std::uint64_t bytes) { step(LogSpaceLeft{bytes}); }
     /// While off, nothing becomes durable by itself.
     void set_disk_syncs(bool on) {
         disk_syncs_ = on;
@@ -244,7 +244,7 @@ public:
         if (std::exchange(catching_up_, true)) return;
         for (bool more = true; more;) {
             more = report_sent();
-            if (goes_on_ && core_.has_work()) run_deferred(), more = true;
+            if (runs_deferred_ && core_.has_work()) run_deferred(), more = true;
         }
         catching_up_ = false;
     }
@@ -258,8 +258,8 @@ public:
         advance(Millis(0));
     }
     /// While off, what the core has put off waits for run_deferred().
-    void set_goes_on(bool on) {
-        goes_on_ = on;
+    void set_runs_deferred(bool on) {
+        runs_deferred_ = on;
         advance(Millis(0));
     }
     void run_deferred() {
@@ -381,7 +381,7 @@ private:
     Core core_;
     Now now_{Instant(Millis(1'000'000)), WallTime{1'700'000'000'000}};
     bool disk_syncs_ = true;
-    bool goes_on_ = true;
+    bool runs_deferred_ = true;
     bool catching_up_ = false;
     ConnectionId slow_ = ConnectionId::kNone;
     std::chrono::nanoseconds time_per_byte_{};

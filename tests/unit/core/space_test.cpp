@@ -61,7 +61,7 @@ TEST_CASE("S-14: on a full disk writes are refused, in their turn, and nothing o
 
     server.set_disk_syncs(false);
     ask_create(server, session, 1, "/b");
-    server.set_log_room(0);
+    server.set_log_space(0);
     const auto logged = server.log().size();
     ask_create(server, session, 2, "/c");
     server.ask(session, 3, OpCode::kExists, wire::ReadRequest{"/b", false});
@@ -83,7 +83,7 @@ TEST_CASE("S-14: on a full disk reads are answered and sessions live on, close a
     const auto idle = server.connect(4000);
     REQUIRE(server.create(session, "/a", {}, "0") == ErrorCode::kOk);
     REQUIRE(server.create(idle, "/e", wire::CreateMode::kEphemeral) == ErrorCode::kOk);
-    server.set_log_room(kReserve);
+    server.set_log_space(kReserve);
 
     CHECK(server.create(session, "/b") == ErrorCode::kSystemError);
     CHECK(server.data_of(session, "/a") == "0");
@@ -103,7 +103,7 @@ TEST_CASE("S-14: what is in flight counts against the room, so nothing is taken 
     Server server(options_with_reserve());
     const auto session = server.connect();
     server.set_disk_syncs(false);
-    server.set_log_room(kReserve + 3 * 5200);
+    server.set_log_space(kReserve + 3 * 5200);
     for (Xid xid = 1; xid <= 5; ++xid) ask_create(server, session, xid, "/n" + std::to_string(xid));
     server.sync_disk();
     int granted = 0;
@@ -114,15 +114,15 @@ TEST_CASE("S-14: what is in flight counts against the room, so nothing is taken 
 TEST_CASE("S-14: writes go on by themselves when space returns", "[core][space]") {
     Server server(options_with_reserve());
     const auto session = server.connect();
-    server.set_log_room(0);
+    server.set_log_space(0);
     CHECK(server.create(session, "/a") == ErrorCode::kSystemError);
-    server.set_log_room(core::kUnlimitedSpace);
+    server.set_log_space(core::kUnlimitedSpace);
     CHECK(server.create(session, "/a") == ErrorCode::kOk);
 }
 
 TEST_CASE("S-14: without room for a session's end no new one is opened", "[core][space]") {
     Server server(options_with_reserve());
-    server.set_log_room(kReserve / 8);
+    server.set_log_space(kReserve / 8);
     const auto session = server.connect();
     CHECK(session.id == SessionId::kNone);
     CHECK(server.closed(session));
