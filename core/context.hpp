@@ -1,4 +1,5 @@
-// What the parts of the core share.
+// The environment of every part of the core: options, time, metrics, the work budget, and the Pipeline below them. It
+// gives no access to the state of clients or of the member: a part that needs those takes them as arguments.
 #pragma once
 
 #include "base/ids.hpp"
@@ -37,8 +38,7 @@ struct CoreContext {
     }
 };
 
-/// What a member must know of its clients, and tell them. Everything else goes the other way: the clients' side calls
-/// the member.
+/// The only calls from Member up to ClientSessions. All other calls go the other way.
 struct ClientCallbacks {
     /// kNone: the connection has gone.
     std::function<SessionId(ConnectionId)> session_of;

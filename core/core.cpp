@@ -86,7 +86,7 @@ Core::Impl::Impl(const Options& options, Recovered recovered)
 void Core::Impl::on(const TimeIs& time, Outputs& out) {
     ZABD_ASSERT(time.now.monotonic >= now_.monotonic);
     // A small correction does not make ctime and mtime go back. After a larger one they would stand still for as long
-    // as the clock was ahead, and nobody could find a moment of that time in the log.
+    // as the clock was ahead, and point-in-time recovery could not find a timestamp of that period in the log.
     constexpr std::int64_t kWaitedOutMs = 1000;
     const auto back_ms = std::to_underlying(now_.wall) - std::to_underlying(time.now.wall);
     const auto passed = started_ ? time.now.monotonic - now_.monotonic : Reaper::kUnknownTime;
@@ -101,7 +101,7 @@ void Core::Impl::on(const TimeIs& time, Outputs& out) {
     reaper_.time_passed(pipeline_.state().tree, now_.wall, {.all = passed, .served = member_.time_passed(out)});
     clients_.time_passed(out);
     if (may_expire()) {
-        const bool deferred = member_.sessions().has_expired();  // these wait for RunDeferredWork, behind the clients
+        const bool deferred = member_.sessions().has_expired();  // these wait for RunDeferredWork, after the clients
         member_.sessions().find_expired();
         if (!deferred) expire_sessions(out);
     }
@@ -255,7 +255,7 @@ void Core::Impl::execute(zab::Output&& output, Outputs& out) {
             } else if constexpr (std::is_same_v<std::decay_t<decltype(asked)>, zab::RoleChanged>) {
                 change_role(asked, out);
             } else {
-                fatal("the pipeline carries this out itself");
+                fatal("the pipeline executes this output itself");
             }
         },
         output);
@@ -289,7 +289,7 @@ void Core::Impl::applied(const Applied& applied, Outputs& out) {
         expired_here_.erase(header.session);
         clients_.disconnect(header.session, out);
     }
-    if (pipeline_.alone()) clients_.release_syncs(out);  // a write behind a sync may be the next to be applied
+    if (pipeline_.alone()) clients_.release_syncs(out);  // a write after a sync may be the next to be applied
 }
 
 void Core::Impl::assert_step_complete() {

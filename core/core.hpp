@@ -10,8 +10,8 @@
 //            RunDeferredWork whenever no other input waits.
 // Order      The caller keeps outputs first in, first out for each connection, for the log and for the checkpoint.
 // Errors     none returned. A bad frame causes an error reply or CloseClient; a broken invariant stops the process.
-// Bounds     Writes wait for credit (write_window.hpp). If a client's queue grows long, PauseClient applies backpressure.
-// Invariants after each complete step:
+// Bounds     Writes wait for credit (write_window.hpp). If a client's queue grows long, PauseClient applies
+// backpressure. Invariants after each complete step:
 //            - The applied zxid has not decreased, unless a leader's snapshot has replaced the state.
 //            - A half-applied transaction is still queued, so deferred work will finish it.
 //            - A server is never both read-only and serving with a leader.
@@ -37,14 +37,14 @@
 
 namespace zabd::core {
 
-/// What a checkpoint held. Default: nothing, a new server, whose built-in nodes are then to be put.
+/// The state that was loaded from disk. The default is a new server, whose built-in nodes the checkpoint lacks.
 struct Recovered {
     znode::State state;
     session::Table sessions;
     Zxid zxid;
     bool fresh = true;
     HardState hard_state{};
-    Zxid log_begin{};                // records behind it can be read from the log
+    Zxid log_begin{};                // records after it can be read from the log
     std::vector<Zxid> epoch_ends{};  // between log_begin and zxid: the last zxid of each epoch that is over
 };
 

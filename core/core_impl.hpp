@@ -4,9 +4,9 @@
 //          │ submits, asks
 //          ▼
 //   member.hpp            other servers: the role, links, what learners ask their leader
-//          │ proposes, tells zab
+//          │ proposes, steps zab
 //          ▼
-//   pipeline.hpp          a transaction's way: prepared, proposed, logged, committed, applied
+//   pipeline.hpp          a transaction's path: prepared, proposed, logged, committed, applied
 //          │ what was applied, and what zab asks for
 //          ▼
 //   Impl                  hands it back to the parts above

@@ -1,4 +1,4 @@
-// A whole state as images, from which a new checkpoint is made.
+// Converts a complete state to images, from which a new checkpoint is made.
 #pragma once
 
 #include "base/state_images.hpp"

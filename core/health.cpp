@@ -1,4 +1,4 @@
-// The core's part of the health record. Whether the server takes writes is asked of the checks that admit them.
+// The core's part of the health record. It finds out whether writes are accepted by running their admission checks.
 #include "base/text.hpp"
 #include "core/core_impl.hpp"
 #include "core/inspect/inspect.hpp"
@@ -18,7 +18,7 @@ using wire::HealthRecord;
 /// A server takes writes if it would admit one of this size.
 constexpr std::size_t kSmallWriteBytes = 1024;
 constexpr std::size_t kSmallNameBytes = 64;
-/// Longer than the slowest syncs with which an ensemble still works.
+/// Longer than the slowest fsyncs with which an ensemble still works.
 constexpr Millis kWriteStallMax{5000};
 /// The same if a full disk explains it.
 constexpr Millis kFullDiskStallMax{300};
@@ -35,7 +35,8 @@ std::string unserved_text(const Status& status, const zab::Participant& zab) {
     return why.starts_with("no leader") ? "there is " + why : "there is no leader: " + why;
 }
 
-/// A learner takes proposals without asking for room, so its full disk stalls writes instead of refusing them.
+/// A learner accepts proposals without checking for disk space, so its full disk stalls writes instead of refusing
+/// them.
 bool depends_on_full_disk(const zab::Participant& zab) {
     if (zab.role() != zab::Role::kLeading) return zab.disk_full();
     const auto learners = zab.learners();

@@ -1,7 +1,7 @@
 // Collects what has changed in the state since the checkpoint last got images of it.
 //
-// Contract  It is told of every change of one state. So the images that take() returns turn the state of the previous
-//           take() into the present one, and their zxids never fall. clear() begins anew, for another state.
+// Contract  The caller reports every change of one state. So the images that take() returns turn the state of the
+//           previous take() into the present one, and their zxids never fall. clear() begins anew, for another state.
 // Nodes     are only marked when they change, and imaged when they are taken (znode/changed_nodes.hpp). While one is
 //           marked, no node may move in memory.
 // Start     The first take() returns images even if nothing has changed: they record that a state exists.

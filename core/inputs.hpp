@@ -37,13 +37,13 @@ struct TimeIs {
     SendBufferUse send_buffers{};
 };
 
-/// How long the core has worked since the last TimeIs or TimeSpent. Core::step() says when to give it. Give it also when
-/// the frames of one client end, so that no other client is charged for them.
+/// How long the core has worked since the last TimeIs or TimeSpent. Core::step() says when to give it. Give it also
+/// when the frames of one client end, so that no other client is charged for them.
 struct TimeSpent {
     std::chrono::nanoseconds time{};
 };
 
-/// Does a part of what has been put off. Give it while Core::has_work(), but only after all other inputs that wait.
+/// Does a slice of the deferred work. Pass it while Core::has_work(), but only after all other inputs that wait.
 struct RunDeferredWork {};
 
 using TimeInputs = TypeGroup<TimeIs, TimeSpent, RunDeferredWork>;
@@ -62,10 +62,10 @@ struct ClientOpened {
 struct Lookup {
     ClientOpened client;
     TreeQuery query;
-    bool continues = false;  // work that an earlier lookup has begun, and so it is never refused
+    bool continues = false;  // it continues an earlier lookup, so it is never refused
 };
-/// The client has shown a certificate that this server trusts. Before the client's first frame, once for each spelling
-/// of the subject. The first spelling is its name, and the others only match ACLs.
+/// The client has presented a certificate that this server trusts. Before the client's first frame, once for each
+/// spelling of the subject. The first spelling is its name, and the others only match ACLs.
 struct ClientCertificate {
     ConnectionId connection;
     std::string_view subject;  // "CN=app,O=Example"
@@ -86,12 +86,13 @@ struct SentToClient {
     ConnectionId connection;
     std::size_t bytes = 0;
 };
-/// Much output waits for all clients together, or no longer. Meanwhile each gets less room, and large answers wait.
+/// The send buffers of all clients together are full, or no longer. Meanwhile each client has a smaller buffer, and
+/// large replies wait.
 struct SendBuffersFull {
     bool full = false;
 };
-/// Another process is about to get the clients, or no longer. Only those can be handed over for whom nothing waits in
-/// the core. So meanwhile neither rate nor credit holds a client back, and each may have much more unsent output.
+/// A hot restart begins, or is called off. The new process can inherit only clients that have nothing queued in the
+/// core. So rate limits and flow control are suspended meanwhile, and each client has a much larger send buffer.
 struct HotRestarting {
     bool now = true;
 };
@@ -102,8 +103,8 @@ struct ClientUnread {
 struct ClientClosed {
     ConnectionId connection;
 };
-/// Before the first TimeIs: the client was connected to the process whose place this one takes. That process had applied
-/// the same transactions as this one now.
+/// A client from before a hot restart. It comes before the first TimeIs. The old process had applied the same
+/// transactions as this one has now.
 struct ClientInherited {
     ConnectionId connection;
     ClientImage image;
@@ -114,20 +115,20 @@ using ClientInputs = TypeGroup<ClientOpened, Lookup, ClientCertificate, ClientFr
 
 // --- storage: disk and memory ----------------------------------------------------------------------------------------
 
-/// A record of the log behind the checkpoint. At start, in log order, before any other input.
+/// A record of the transaction log after the checkpoint. At start, in log order, before any other input.
 struct LogRecovered {
     Zxid zxid;
     Bytes txn;
 };
 
 inline constexpr std::uint64_t kUnlimitedSpace = std::numeric_limits<std::uint64_t>::max();
-/// The log's disk is full: it has room for this many bytes of records behind the durable ones, each record with
+/// The log's disk is full: it has space for this many bytes of records after the durable ones, each record with
 /// Options::log_overhead_bytes_max. The core refuses writes beyond that with SystemError, but keeps sessions going.
 /// kUnlimitedSpace, which holds from the start: the disk is not full.
 struct LogSpaceLeft {
     std::uint64_t bytes = kUnlimitedSpace;
-    std::uint64_t segment_bytes = kUnlimitedSpace;  // of the file that this room is in
-    /// While the disk is not full: the room in files that exist already. Writes beyond it wait (log_space.hpp).
+    std::uint64_t segment_bytes = kUnlimitedSpace;  // of the file that has this space
+    /// While the disk is not full: the space in files that exist already. Writes beyond it wait (log_space.hpp).
     std::uint64_t allocated_bytes = kUnlimitedSpace;
     bool has_next_segment = false;  // so the log cannot allocate more
 };
@@ -139,12 +140,12 @@ struct Backpressure {
 /// Asks for the PutCheckpoint of all that is applied.
 struct FlushImages {};
 
-/// Whether a reading of all of this server's files has found damage.
+/// Whether a scrub of this server's files has found corruption.
 struct FilesChecked {
     bool corrupt = false;
 };
 
-/// What the shell has measured. The defaults hold until the first one comes.
+/// Free memory, as the shell has measured it. The defaults hold until the first one comes.
 struct MemoryLeft {
     static constexpr std::uint64_t kUnlimited = std::uint64_t{1} << 62;
     std::uint64_t free_bytes = kUnlimited;

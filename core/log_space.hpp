@@ -1,13 +1,14 @@
-// What the room in the log may be used for.
+// Decides which transactions may use the free disk space of the transaction log.
 //
 // Admission A write waits until the log has allocated space for it, for those in flight and for the reserve. If the
 //           disk turns out to be full, the write is refused. So it never blocks the log.
-// Large     All writes need space for the largest one so far, so that small ones cannot starve it. Once the next segment
-//           exists, a write counts as half of it at most, because no more space would come.
+// Large     All writes need space for the largest one so far, so that small ones cannot starve it. Once the next
+//           segment exists, a write counts as half of it at most, because no more space would come.
 // Reserve   Options::log_reserve_bytes, or a quarter of the log's segment if that is less. Writes leave all of it,
-//           refusals of forwarded writes a half, and sessions that open or move a quarter. Those that close may use it up.
+//           refusals of forwarded writes a half, and sessions that open or move a quarter. Those that close may use it
+//           up.
 // Short     a quarter of the reserve is gone. A leader then stops spending it on reconnects (zab::LogSpaceLow). A disk
-//           without any room does not count: it might not take a new epoch either.
+//           without any free space does not count: it might not take a new epoch either.
 #pragma once
 
 #include "core/inputs.hpp"

@@ -1,6 +1,6 @@
 // When each transaction was given to this server's log, and when it became durable there.
 //
-// Contract  It is told of every record in log order, and of every truncation. It keeps a record's times until the
+// Contract  The caller reports every record in log order, and every truncation. It keeps a record's times until the
 //           record is applied.
 // Unknown   Records that were in the log at the start have no times. Applying one leaves of_applied() as it was.
 // Precision The time of the batch of inputs, in ms.

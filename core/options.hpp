@@ -37,7 +37,7 @@ struct Options {
     bool digest_auth_enabled = true;
     std::string digest_algorithm = "SHA1";
     bool sasl = false;                     // a shell answers CheckSaslToken
-    bool sasl_may_fail = false;            // a client whose login fails goes on without it
+    bool sasl_may_fail = false;            // a client whose SASL authentication fails stays connected
     std::vector<std::string> super_users;  // SASL ids
     /// Names that clients may expect of this ensemble, by the scheme "ensemble". Empty: any. nullopt: no such scheme.
     std::optional<std::vector<std::string>> ensemble_names;
@@ -57,7 +57,7 @@ struct Options {
     znode::PrepareOptions prepare;
     Counter counter_max = zab::kCounterMax;
 
-    // What keeps one client from hurting the others.
+    // Protection against noisy neighbours.
     std::uint64_t work_per_step = 200'000;       // about 2 ms; see work.hpp
     std::uint64_t work_per_lap = 0;              // 0: the shell gives no TimeSpent
     std::size_t send_buffer_bytes = 1 << 20;     // per client: at so much unsent output, its requests and events wait
@@ -74,7 +74,8 @@ struct Options {
     std::size_t voters_min = 2;      // after a reconfig
     bool standalone_enabled = true;  // false: a single voter is an ensemble
     bool multi_address = false;      // a reconfig may give a server several addresses
-    /// False: sessions that began on this server cannot create ephemerals, like ZooKeeper's local ones without upgrades.
+    /// False: sessions that began on this server cannot create ephemerals, like ZooKeeper's local ones without
+    /// upgrades.
     bool own_sessions_make_ephemerals = true;
     wire::ZookeeperDialect zookeeper;  // holds while a ZooKeeper server is a member
     std::uint8_t leader_priority = 0;
@@ -103,7 +104,7 @@ struct Options {
 };
 
 /// When the first ZooKeeper server joins, clients need this time to get passwords that it accepts
-/// (password_rotation.hpp). 0: they do not get any. The server that joins would give up after init_limit.
+/// (password_rotation.hpp). 0: they do not get any. The server that joins would time out after init_limit.
 [[nodiscard]] inline Millis renewal_time(const Options& options) {
     return options.zookeeper_passwords ? std::min(options.renewal_max, options.tick * options.init_limit / 2)
                                        : Millis(0);

@@ -36,11 +36,11 @@ struct SendToClient {
     std::size_t begin = 0;
     std::size_t size = 0;
 };
-/// Once all that was sent before has left. ClientClosed follows.
+/// Closes the connection once its earlier output is written. ClientClosed follows.
 struct CloseClient {
     ConnectionId connection;
 };
-/// Stop reading from the client, or go on.
+/// Backpressure: stops or resumes reading from the client.
 struct PauseClient {
     ConnectionId connection;
     bool paused = true;
@@ -73,7 +73,7 @@ struct PutInstall {
     StateImages images;
 };
 /// The new checkpoint is complete up to `zxid`: it takes the place of checkpoint and log, atomically and durably.
-/// Answered by SnapshotInstalled. Records appended from here on go behind it.
+/// Answered by SnapshotInstalled. Records appended from here on follow it.
 struct FinishInstall {
     Zxid zxid;
 };

@@ -1,4 +1,4 @@
-// The way of a transaction on this server: prepared and proposed (if this server leads), logged, committed, applied,
+// The path of a transaction on this server: prepared and proposed (if this server leads), logged, committed, applied,
 // and put into the checkpoint.
 //
 // Parts     the Proposer makes transactions, zab orders them, and the StateMachine applies them. This class passes each
@@ -10,8 +10,8 @@
 //           each transaction is prepared against exactly the history that it will follow.
 // Order     transactions are applied in zxid order, one at a time. After each one on_applied is called, before the next
 //           one is applied, so the callback sees exactly the state at its zxid.
-// Work      transactions wait while the step has none left (Unapplied).
-// Nesting   outputs of zab are carried out first in, first out. If carrying one out submits a transaction, the outputs
+// Work      transactions wait while the step's work budget is used up (Unapplied).
+// Nesting   outputs of zab are executed first in, first out. If executing one submits a transaction, the outputs
 //           of that come after those that are already waiting, as they do on each link.
 // Errors    none. A log that does not fit its own history is a broken invariant and stops the process.
 #pragma once
@@ -104,7 +104,7 @@ private:
     std::deque<StateImages> images_;
 };
 
-/// How fast transactions are applied while clients cannot be sent their events as fast as these come about.
+/// Backpressure: how fast transactions are applied while watch notifications fall behind.
 enum class Pace : std::uint8_t { kFull, kOnePerStep, kNone };
 
 class Pipeline {
@@ -118,8 +118,8 @@ public:
 
     /// The time that zab gets with its inputs from now on.
     void set_time(Instant now) { now_ = now; }
-    /// Gives zab an input and carries out its outputs before it returns. A call from within a callback only queues
-    /// them: the outer call carries them out.
+    /// Gives zab an input and executes its outputs before it returns. A call from within a callback only queues
+    /// them: the outer call executes them.
     void step_zab(const zab::Input& input, Outputs& out);
     [[nodiscard]] bool has_pending_outputs() const { return executing_ || !zab_outputs_.empty(); }
     [[nodiscard]] const zab::Participant& zab() const { return zab_; }
@@ -149,12 +149,13 @@ public:
     // --- the state ---
     /// Transactions wait to be applied.
     [[nodiscard]] bool is_behind() const { return !unapplied_.empty(); }
-    /// They need not wait for the checkpoint. Those of a learner may, because no window bounds its backlog.
+    /// Transactions wait, and the checkpoint does not block them. It may block those of a learner, because no window
+    /// bounds its backlog.
     [[nodiscard]] bool can_apply() const;
     void set_pace(Pace pace) { pace_ = pace; }
     /// Applies some of them.
     void run_deferred(Outputs& out);
-    /// The end of a lap has interrupted that.
+    /// Continues applying after the end of a lap has interrupted it.
     void resume(Outputs& out) { execute_all(true, out); }
     /// Finishes a transaction that is half applied, however long that takes.
     void make_consistent(Outputs& out);
@@ -231,11 +232,11 @@ private:
     LogTimes log_times_;
     QueueMeter meter_;
     Unlogged unlogged_;
-    std::vector<zab::Output> zab_outputs_;  // outputs of zab that are being carried out
+    std::vector<zab::Output> zab_outputs_;  // outputs of zab that are being executed
     bool executing_ = false;
     bool abandoned_ = false;
     bool proposals_paused_ = false;
-    Unapplied unapplied_;           // while the state is not whole, the first one is half applied
+    Unapplied unapplied_;           // while the state is inconsistent, the first one is half applied
     std::size_t prefetched_ = 0;    // so many of them have their nodes in the cache
     bool deliveries_held_ = false;  // as zab was last told
     Pace pace_ = Pace::kFull;

@@ -105,7 +105,7 @@ bool Proposer::knows(SessionId session) const {
     return machine_.sessions().is_open(session) || in_flight_.opening.contains(session);
 }
 
-// --- room ------------------------------------------------------------------------------------------------------------
+// --- disk space and memory -------------------------------------------------------------------------------------------
 
 bool Proposer::has_log_space(LogUse use, std::uint64_t txn_bytes) const {
     return log_space_.fits(in_flight_.log_bytes() + txn_bytes + options_.log_overhead_bytes_max, use);

@@ -4,7 +4,7 @@
 //           flight, up to zxid_prepared(). That history is the ensemble's only as far as it gets committed.
 // Contract  The caller proposes each transaction that prepare() returns, and reports every transaction that is applied.
 //           When the leadership ends it calls discard(). The proposals may then still be committed, or not.
-// Room      Proposals in flight count against the room in the log and in memory, as if they were applied.
+// Budgets   Proposals in flight count against free disk space and the memory budget, as if they were applied.
 // Errors    by value, in the transaction: an operation that fails becomes an error transaction.
 #pragma once
 
@@ -142,7 +142,7 @@ public:
 
     void on(const LogSpaceLeft& space) { log_space_.on(space); }
     [[nodiscard]] const LogSpace& log_space() const { return log_space_; }
-    /// Whether the log has room for all proposals in flight and one more transaction of `txn_bytes`.
+    /// Whether the log has space for all proposals in flight and one more transaction of `txn_bytes`.
     [[nodiscard]] bool has_log_space(LogUse use, std::uint64_t txn_bytes) const;
     /// False: a write of so many bytes must wait until awaits_log_space() is false.
     [[nodiscard]] bool ask_for_log_space(std::uint64_t bytes) {

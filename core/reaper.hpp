@@ -7,7 +7,7 @@
 //           Options can subject them to the containers' interval and rate, as in ZooKeeper.
 // Grace     nobody can refresh a TTL node during an outage. So those from before its end are spared for as long as it
 //           has lasted, and one interval at most.
-// Cost      one call looks at a few thousand nodes at most. The next one goes on from there.
+// Cost      one call looks at a few thousand nodes at most. The next one resumes from there.
 // Time      ages are measured by the wall clock, like ctime and mtime; the interval by the monotonic clock.
 #pragma once
 

@@ -183,7 +183,7 @@ void StateMachine::finish_replacement() {
     digests_.forget_samples();
 }
 
-// --- figures ---------------------------------------------------------------------------------------------------------
+// --- metrics ---------------------------------------------------------------------------------------------------------
 
 TreeStats StateMachine::stats() const {
     const auto& tree = state_.tree;

@@ -4,11 +4,11 @@
 //           zxid_applied(), in order and without a gap. Proposals never touch it (proposer.hpp), so losing a leader or
 //           cutting the log undoes nothing here. A ZooKeeper leader's snapshot is the exception: it may hold later
 //           transactions too, until those are applied again (znode::ApplyMode).
-// Slices    The end of a session with many ephemerals takes several calls of apply(). Meanwhile the state is not whole:
-//           nothing may be read from it, prepared against it, or put into the checkpoint.
+// Slices    The end of a session with many ephemerals takes several calls of apply(). Meanwhile the state is
+//           inconsistent: nothing may be read from it, prepared against it, or put into the checkpoint.
 // Snapshot  A leader's snapshot replaces the state once it is durable on disk, and zxid_applied() may then go back.
 //           While it waits for that, no transaction is applied and the checkpoint gets no images.
-// Eviction  frees the tree to make room for a snapshot. Sessions, zxid_applied() and stats() stay as they were.
+// Eviction  frees the tree to get memory for a snapshot. Sessions, zxid_applied() and stats() stay as they were.
 // Errors    none. A transaction that does not fit the history is a broken invariant and stops the process.
 #pragma once
 
@@ -51,7 +51,7 @@ struct Applied {
     bool complete = true;  // false: more slices follow
 };
 
-/// Of the tree, when it was last whole.
+/// The metrics of the tree when it was last consistent.
 struct TreeStats {
     std::size_t nodes = 0;
     std::size_t ephemerals = 0;
@@ -91,7 +91,7 @@ public:
     StateMachine(const Options& options, Work& work, Replacement first, bool fresh);
 
     /// Applies the transaction after zxid_applied(), or a slice of it. Call it with the same transaction until the
-    /// result is whole.
+    /// result is complete.
     [[nodiscard]] Applied apply(const Committed& committed, const HardState& hard_state, Outputs& out);
     /// The changes of the last apply(). They point into the transaction's bytes.
     [[nodiscard]] const znode::Changes& changes() const { return changes_; }
@@ -105,7 +105,7 @@ public:
     void accept_zookeeper_passwords();
     /// Sets /zookeeper/config, if it exists and has another text.
     void set_config(std::string_view text, WallTime time);
-    /// See Compact. Does nothing while the state is not whole.
+    /// See Compact. Does nothing while the state is inconsistent.
     void compact(std::size_t nodes, Outputs& out);
 
     // --- the checkpoint ---
@@ -122,7 +122,7 @@ public:
     /// How often a snapshot has replaced the state. Node ids from before a replacement are meaningless after it.
     [[nodiscard]] std::uint64_t replacements() const { return replacements_; }
 
-    /// For another machine to go on with. Take the images first.
+    /// Moves the state out, for another StateMachine. Take the images first.
     [[nodiscard]] Replacement release() && { return {std::move(state_), std::move(sessions_), zxid_applied_}; }
 
     [[nodiscard]] Zxid zxid_applied() const { return zxid_applied_; }

@@ -1,12 +1,13 @@
-// How far the replicated state may grow in memory.
+// The memory budget of the replicated state.
 //
 // Rule      the state must fit into the smallest voter, which has to apply whatever is committed. So the leader refuses
-//           writes that would take it beyond that. Sessions open and nodes go regardless, and then there is room again.
-// Voters    tell each other what they have memory for (zab/peer_reports.hpp). ZooKeeper and zabd 0.2.0 do not, and do
+//           writes that would take it beyond that. Opening sessions and deleting nodes is always allowed, so that
+//           clients can free memory.
+// Voters    report their budgets to each other (zab/peer_reports.hpp). ZooKeeper and zabd 0.2.0 do not, and do
 //           not count. Nor do observers, because the ensemble can do without them.
 // Reach     A share is fixed. A voter's reach is measured: the size of its state plus its free memory. It is the lower
 //           bound only if something else has taken the share's memory, and counts only while the voter serves.
-// Warning   once when 80% of the room are in use, on every member; again only after that has fallen below 70%.
+// Warning   once when 80% of the budget is in use, on every member; again only after that has fallen below 70%.
 #pragma once
 
 #include "base/ids.hpp"

@@ -91,7 +91,7 @@ bool Inspector::is_connected(ConnectionId connection) const {
 }
 std::string Inspector::why_cannot_rotate_key() const {
     if (core_.impl_->clients_.passwords().accepts_former_key())
-        return "the key was just renewed, and clients may still need the former one";
+        return "the key was just rotated, and clients may still need the former one";
     return core_.impl_->pipeline_.zab().why_cannot_rotate_key();
 }
 

@@ -1,4 +1,4 @@
-// The core's figures as plain values, for the four-letter words, the admin server and metrics.
+// The core's metrics as plain values, for the four-letter words, the admin server and Prometheus.
 #pragma once
 
 #include "base/ids.hpp"
@@ -39,7 +39,7 @@ struct QueueStats {
     Summary held;               // requests that wait for admission, when one joins them
     Summary write_admission;    // from a write's arrival until it is proposed or forwarded
     Summary session_queue;      // a session's unanswered requests, when one joins them
-    Summary read_wait;          // of a read behind a write or a sync
+    Summary read_wait;          // of a read after a write or a sync
     Summary reads_after_write;  // reads that the answer to a write has released
 
     // For each transaction.

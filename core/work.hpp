@@ -3,9 +3,9 @@
 // Why       one thread serves all clients and the other members, so no batch of inputs may take long.
 // Unit      10 ns of the core's thread.
 // Laps      The core has no clock. It counts the least that its work can cost, and stops after a lap of a few pieces.
-//           The shell then says how long the lap really took (TimeSpent). The overrun counts as work too, so a cost that
-//           nobody has foreseen ends the batch all the same. After a slow lap, the next one has a single piece.
-// Rule      a loop asks may_continue() before each piece, and counts the piece afterwards. If the lap is over, its chore
+//           The shell then says how long the lap really took (TimeSpent). The overrun counts as work too, so a cost
+//           that nobody has foreseen ends the batch all the same. After a slow lap, the next one has a single piece.
+// Rule      a loop asks may_continue() before each piece, and counts the piece afterwards. If the lap is over, the loop
 //           is resumed with TimeSpent. If the grant is used up, Core::has_work() is true.
 #pragma once
 
@@ -28,7 +28,7 @@ public:
     static constexpr std::uint64_t kSocket = 400;  // to write to one more. That happens after the batch, in no lap
     [[nodiscard]] static constexpr std::uint64_t of_bytes(std::size_t bytes) { return bytes / 16; }
 
-    /// So much may be done from now on, whatever was left. Until the first call there is no limit.
+    /// Replaces the remaining budget with `units`. Until the first call there is no limit.
     void grant(std::uint64_t units) { allowed_ = done() + units; }
     void add(std::uint64_t units) { counted_ += units; }
     [[nodiscard]] bool left() const { return done() < allowed_; }
@@ -58,16 +58,16 @@ public:
         return overrun;
     }
 
-    // --- chores ---
+    // --- interruptible loops ---
     [[nodiscard]] bool may_continue(WorkKind kind) { return left() && !(lap_is_over() && awaits_time(kind)); }
-    /// For a chore that needs a new lap. True: this one has work in it, so the chore is interrupted.
+    /// For a loop that needs a new lap. True: the current lap has work in it, so the loop is interrupted.
     [[nodiscard]] bool awaits_time(WorkKind kind) {
         if (lap_units_ == 0 || counted_ == lap_begin_) return false;
         interrupted_ |= bit_of(kind);
         return true;
     }
     [[nodiscard]] bool interrupted() const { return interrupted_ != 0; }
-    /// True: the chore was interrupted, and the caller resumes it.
+    /// True: the loop was interrupted, and the caller resumes it.
     [[nodiscard]] bool resume(WorkKind kind) {
         return (std::exchange(interrupted_, interrupted_ & ~bit_of(kind)) & bit_of(kind)) != 0;
     }

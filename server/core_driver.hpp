@@ -1,7 +1,7 @@
 // Owns the core and its outputs, and gives it inputs in batches. Everybody else sees the core as const.
 //
-// Batches   The first input after end_batch() begins a batch, and the core gets the time before it. The owner carries
-//           out outputs() and then calls end_batch().
+// Batches   The first input after end_batch() begins a batch, and the core gets the time before it. The owner executes
+//           outputs() and then calls end_batch().
 // Measures  the core's laps (core/work.hpp), the stages of sampled writes, and the longest turn.
 // Threads   the core thread only.
 #pragma once
@@ -26,15 +26,15 @@ namespace zabd::server {
 
 class CoreDriver {
 public:
-    /// Creates the core. A second call, after damaged data were moved away, discards the core and its outputs.
+    /// Creates the core. A second call, after corrupt data was moved away, discards the core and its outputs.
     void open(core::Options options, core::Recovered recovered) {
         options.work_per_lap = kWorkPerLap;
         outputs_.clear();
         core_ = nullptr;
         core_ = std::make_shared<core::Core>(options, std::move(recovered));
     }
-    /// Gives an input without the time, which would start the core: a record of the log, or what a predecessor has
-    /// handed over. The outputs stay for the first batch.
+    /// Gives an input without the time, which would start the core: a record of the log, or state from before a hot
+    /// restart. The outputs stay for the first batch.
     void restore(const core::Input& input) {
         ZABD_ASSERT(core_);
         core_->step(input, outputs_);
@@ -64,7 +64,7 @@ public:
         step(frame);
         stages_.after_frame(frame, outputs_, *core_);
     }
-    /// Charges the last client of the batch. Call it before the outputs are carried out.
+    /// Charges the last client of the batch. Call it before the outputs are executed.
     void end_inputs() {
         if (batch_open_) end_lap();
     }

@@ -1,8 +1,8 @@
 // Queries that other threads put to a running server: the admin endpoint and metrics do.
 //
-// Threads   ask() from any. The core thread runs queries one by one, in order, each between two of its turns. Clients
-//           wait meanwhile, so a query looks at a thousand nodes at most; longer ones are asked in slices, each of
-//           which returns where the next one begins (core/inspect/inspect.hpp).
+// Threads   ask() is thread-safe. The core thread runs queries one by one, in order, each between two of its turns.
+//           Clients wait meanwhile, so a query looks at a thousand nodes at most; longer ones are asked in slices, each
+//           of which returns where the next one begins (core/inspect/inspect.hpp).
 // End       the server drops queries that it has not run when it stops, with all that they hold.
 #pragma once
 
@@ -34,14 +34,14 @@ public:
     static constexpr Millis kFileCheckInterval{30'000};
     /// The whole record. If the files were checked more than `age_max` ago, a check begins (monitor/health_shell.hpp).
     [[nodiscard]] virtual wire::HealthRecord health(Millis age_max) const = 0;
-    /// Gives the core an input, and carries out what it answers before returning.
+    /// Gives the core an input, and executes its outputs before returning.
     virtual void submit(const core::Input& input) = 0;
     /// As the four-letter words srst and crst do.
     virtual void reset_statistics(bool connections_only) = 0;
     /// To another member of the ensemble (member_messages.hpp). What comes back goes to the RuntimeObserver.
     virtual void send(wire::MemberMessage message) = 0;
     /// Serves the socket like one that the client port has accepted, whatever the limits on connections. Closes it if
-    /// the server is stopping or handing over.
+    /// the server is in a shutdown or a hot restart.
     virtual void connect(const LocalClient& client, net::Descriptor socket) = 0;
     /// See core::Lookup. The handler is called on the core thread, and must not use the server. A stop drops it.
     virtual void look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler) = 0;
@@ -67,7 +67,7 @@ public:
     QueryQueue(boost::asio::io_context& io, std::function<bool()> may_run, std::function<void(Query&)> run)
         : io_(io), may_run_(std::move(may_run)), run_(std::move(run)) {}
 
-    /// From any thread. After close() the query is dropped.
+    /// Thread-safe. After close() the query is dropped.
     void ask(Query query) override;
     /// Drops the queries that have not run.
     void close();

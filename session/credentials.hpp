@@ -3,7 +3,7 @@
 // Ids       the top byte is the low byte of the server id. On a standalone server, 40 bits of the start time in ms and
 //           a counter follow, as in ZooKeeper; on a member of an ensemble, a number above the end of its history.
 // Passwords the first 128 bits of HMAC-SHA-256(secret, id as 8 bytes big-endian). Every ephemeral shows a session id,
-//           so ids are public, and only the secret protects a session from being taken over. It stays the same across
+//           so ids are public, and only the secret protects a session from being hijacked. It stays the same across
 //           restarts.
 // ZooKeeper servers compute the password from the id alone (docs/zab.md, mixed ensembles).
 #pragma once
@@ -40,7 +40,7 @@ private:
 
 class Credentials {
 public:
-    /// Costs as much as several passwords, so keep the object. One thread at a time may use it.
+    /// Costs as much as several passwords, so keep the object. It is not thread-safe.
     explicit Credentials(const Secret& secret);
     [[nodiscard]] const Secret& secret() const { return secret_; }
     [[nodiscard]] wire::Password password(SessionId session) const;

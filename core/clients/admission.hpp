@@ -2,15 +2,16 @@
 //
 // Order     A client's frames are admitted in the order of their arrival, each after the client's events.
 // Lease     see availability.hpp.
-// Room      A client's requests wait while its socket has no room (replies.hpp), so they are executed as fast as it
-//           reads. Answers above Options::large_answer_bytes also wait for room in replies.hpp.
-// Promises  A read after a write must be answered right after that write, whether there is room then or not. So the
-//           sizes of such reads may come to Options::large_answer_bytes at most, by estimate. Such reads also wait
+// Buffers   A client's requests wait while its send buffer is full (replies.hpp), so they are executed as fast as it
+//           reads. Replies above Options::large_answer_bytes also wait for space in SendBuffers.
+// Promises  A read after a write must be answered right after that write, even if the send buffer is full by then. So
+//           the sizes of such reads may come to Options::large_answer_bytes at most, by estimate. Such reads also wait
 //           while all clients together have Options::outstanding_max requests pending.
 // Credit    A write needs credit in the member's window (write_window.hpp). Clients that wait for it get equal numbers
 //           of bytes, so a client that writes little goes first.
 // Rate      see tenants.hpp.
-// Pause     The shell stops reading from a client of which much waits. No client is paused for what others have sent.
+// Pause     Backpressure: the shell stops reading from a client with a long queue. No client is paused for what others
+//           have sent.
 #pragma once
 
 #include "core/clients/availability.hpp"
@@ -70,12 +71,12 @@ public:
 
     [[nodiscard]] std::size_t frames_held() const { return frames_held_; }
     [[nodiscard]] bool any_awaits_credit() const { return !credit_queue_.empty(); }
-    /// Of all held frames, beyond what any client may have waiting.
+    /// The bytes of held frames that exceed each client's allowance, summed over all clients.
     [[nodiscard]] std::size_t excess_bytes() const { return excess_bytes_; }
     [[nodiscard]] const std::set<ConnectionId>& paused() const { return paused_; }
 
 private:
-    /// For the client's next frame. False: what it waits for will wake the client.
+    /// For the client's next frame. False: the frame is blocked, and the client is woken when that changes.
     [[nodiscard]] bool may_execute(Client& client, std::string_view frame, Outputs& out);
     [[nodiscard]] bool may_connect(Client& client, Outputs& out);
     [[nodiscard]] bool may_write(Client& client, wire::OpCode op, std::size_t bytes);

@@ -54,7 +54,7 @@ void Authentication::add_certificate(Client& client, std::string_view subject) c
     add_identity(client, {"x509", name});
 }
 
-/// This process's configuration decides who is super, so that a take-over revokes it as a restart does.
+/// This process's configuration decides who is super, so that a hot restart revokes that like any restart.
 void Authentication::review_identities(Client& client) const {
     const auto& options = core_.options;
     auto& identities = client.identities;
@@ -67,7 +67,7 @@ void Authentication::review_identities(Client& client) const {
     if (!super) std::erase_if(identities, [](const wire::Id& one) { return one.scheme == "super"; });
 }
 
-/// Without an answer, so that the client tries again later or elsewhere. AuthFailed would end it for good.
+/// Closes without a reply, so that the client tries again later or elsewhere. AuthFailed would end it for good.
 Authentication::Verdict Authentication::drop_connection(const Client& client, Event::Kind why, Outputs& out) const {
     out.items.emplace_back(Event{why, client.session, core_.zxid_applied(), client.status.address});
     return Verdict::kClose;
@@ -104,7 +104,7 @@ Authentication::Verdict Authentication::handle_auth(Client& client, const Reques
     return Verdict::kKeep;
 }
 
-/// Every password makes an identity. Only of the super user's does the server know that it is wrong.
+/// Every password makes an identity. The server can recognise a wrong one only for the super user.
 bool Authentication::add_digest(Client& client, std::string_view user_and_password) {
     const auto& super = core_.options.super_digest;
     auto id = znode::digest_identity(user_and_password, core_.options.digest_algorithm);

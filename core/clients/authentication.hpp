@@ -33,7 +33,7 @@ public:
     /// False: the client may do nothing but log in (Options::enforced_schemes).
     [[nodiscard]] bool has_enforced_identity(const Client& client) const;
     void add_certificate(Client& client, std::string_view subject) const;
-    /// For a client of another process: removes the identities that this process's configuration would not give.
+    /// After a hot restart: removes the identities that this process's configuration would not give.
     void review_identities(Client& client) const;
 
     /// What becomes of the connection.

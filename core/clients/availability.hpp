@@ -70,7 +70,7 @@ public:
         return !client.wants_new_session &&
                core_.now.monotonic >= confirmed + std::max(timeout / 2, lease_length(timeout));
     }
-    /// False: no client has waited enough, whatever its timeout.
+    /// False: no client's wait has expired, whatever its timeout.
     [[nodiscard]] bool in_doubt() const { return !read_only_.active() && !(member_.serving() && lease_covers_all()); }
 
     void wait(const Client& client) {

@@ -1,5 +1,5 @@
-// What this server knows of a connected client that has no request in flight. Another process that takes this one's
-// place gets it, and the client notices nothing.
+// The state of a connected client that has no request in flight. A hot restart passes it to the new process, so the
+// client notices nothing.
 #pragma once
 
 #include "base/ids.hpp"

@@ -43,7 +43,7 @@ ClientSessions::ClientSessions(const CoreContext& core, Member& member)
       admission_(core, member, availability_, tenants_, order_, replies_, scheduler_),
       sharing_(core, connections_, scheduler_, admission_) {}
 
-// --- the way of a frame ----------------------------------------------------------------------------------------------
+// --- the path of a frame ---------------------------------------------------------------------------------------------
 
 ClientSessions::FollowUpWork ClientSessions::on(const ClientFrame& input, Outputs& out) {
     using enum Client::Phase;
@@ -73,8 +73,8 @@ ClientSessions::FollowUpWork ClientSessions::on(const ClientFrame& input, Output
     return ordinary ? FollowUpWork::kNone : FollowUpWork::kAny;
 }
 
-/// If events come about faster than we can send them, transactions are applied more slowly, which narrows the window.
-/// That does not happen for a client that reads slowly: it has no room, and so it has no turn.
+/// Backpressure: if watch events arise faster than we can send them, transactions are applied more slowly, which
+/// narrows the window. A slow consumer does not cause that: with a full send buffer it gets no turn.
 void ClientSessions::serve_clients(Outputs& out) {
     const bool crowded = replies_.events().bytes() > core_.event_bytes_max() / 2;
     const auto serve = [&](Client& client) {
@@ -132,7 +132,7 @@ void ClientSessions::release_closed(Outputs& out) {
 
 // --- admitted requests -----------------------------------------------------------------------------------------------
 
-/// A ping reads nothing, and its client gives up the connection if the answer is late.
+/// A ping reads nothing, and its client drops the connection if the answer is late.
 bool ClientSessions::may_overtake(Client& client, std::string_view frame, Outputs& out) const {
     const auto request = parse_request(frame, {});
     return request && request->header.op == OpCode::kPing && client.phase == Client::Phase::kOpen &&
@@ -220,7 +220,7 @@ void ClientSessions::keep_alive(Client& client, Outputs& out) {
     availability_.touch(client);
 }
 
-/// A client without room is paused by its own doing. It shows that it is alive by reading.
+/// A client with a full send buffer is paused because it reads slowly. It must show that it is alive by reading.
 void ClientSessions::keep_paused_alive(Outputs& out) {
     if (core_.now.monotonic < keep_alive_at_) return;
     keep_alive_at_ = core_.now.monotonic + core_.options.session_timeout_min / 16;
@@ -320,7 +320,7 @@ void ClientSessions::on(const ResetStatistics& reset, Outputs&) {
     core_.status.reply_bytes_last = core_.status.reply_bytes_min = core_.status.reply_bytes_max = -1;
 }
 
-// --- another process takes over --------------------------------------------------------------------------------------
+// --- hot restart -----------------------------------------------------------------------------------------------------
 
 std::optional<ClientImage> ClientSessions::image_of(ConnectionId connection) const {
     const auto found = connections_.all().find(connection);
@@ -330,7 +330,7 @@ std::optional<ClientImage> ClientSessions::image_of(ConnectionId connection) con
     return image;
 }
 
-/// Its session is looked at like those of all connected clients, as soon as there is a leader.
+/// The session is revalidated like those of all connected clients, as soon as there is a leader.
 void ClientSessions::on(const ClientInherited& inherited, Outputs& out) {
     const auto& image = inherited.image;
     on(ClientOpened{inherited.connection, image.address, static_cast<std::uint16_t>(image.port)}, out);
@@ -374,7 +374,7 @@ void ClientSessions::detect_key_rotation(Outputs& out) {
     if (passwords_.detect_key_rotation(member_.serving())) rotation_.key_rotated(core_.zxid_applied(), out);
 }
 
-// --- time, and work that was put off ---------------------------------------------------------------------------------
+// --- time, and deferred work -----------------------------------------------------------------------------------------
 
 void ClientSessions::time_passed(Outputs& out) {
     sharing_.begin_batch();
@@ -383,7 +383,7 @@ void ClientSessions::time_passed(Outputs& out) {
     tenants_.reload_rules(out);
     while (const auto connection = tenants_.next_woken()) scheduler_.wake(*connection);
     keep_paused_alive(out);
-    // What is committed must be applied, so when memory is short, a client has to go. It may find another member.
+    // What is committed must be applied, so when memory is short, a client is disconnected. It may find another member.
     if (auto* client = watches_.eviction_candidate(connections_.all())) {
         out.items.emplace_back(client->hit(Limit::kWatchMemory));
         replies_.close(*client, out);

@@ -3,7 +3,7 @@
 // This class passes each frame forward through three stages. Each stage owns one queue of the client, and calls no
 // earlier stage: it wakes the client in the Scheduler, or closes it in Replies, and this class does the rest.
 //
-//   admit     Admission      Client::held      when the frame may go on: lease, room, credit, rate
+//   admit     Admission      Client::held      when the frame may run: lease, buffer, credit, rate limit
 //   execute   RequestOrder   Client::pending   in which order requests are submitted and answered. Before it,
 //                                              Handshakes gets the first frame, and execute() checks the others
 //   reply     Replies        Client::unsent    replies, watch events, and the end of the connection
@@ -13,7 +13,8 @@
 //           are answered at once.
 // Alive     A client counts as heard while this server chooses not to read from it.
 // Nesting   Submitting a write gives zab an input, so this class may be called again before the submission returns.
-//           That may close the client, but references to it stay valid: only ClientClosed and release_closed() remove one.
+//           That may close the client, but references to it stay valid: only ClientClosed and release_closed() remove
+//           one.
 #pragma once
 
 #include "core/audit.hpp"
@@ -59,7 +60,7 @@ public:
     void on(const ClientOpened& opened, Outputs& out);
     void on(const Lookup& lookup, Outputs& out);
     void on(const ClientCertificate& certificate, Outputs& out);
-    /// kNone: an ordinary request was answered or sent on its way, which makes nothing else possible. Most are.
+    /// kNone: an ordinary request was answered or submitted, which unblocks nothing else. This is the usual case.
     enum class FollowUpWork : std::uint8_t { kNone, kAny };
     FollowUpWork on(const ClientFrame& frame, Outputs& out);
     void on(const SaslTokenChecked& checked, Outputs& out);
@@ -73,9 +74,9 @@ public:
     void on(const ResetStatistics& reset, Outputs& out);
 
     // --- a transaction was applied ---
-    /// First, also during recovery.
+    /// Call it before applied(), and also during recovery.
     void remember_events(const Applied& applied);
-    /// Watchers are due their events, and the client that asked gets its answer.
+    /// Queues the watch events, and replies to the client that sent the request.
     /// `expired`: the transaction ends a session that this leader has expired.
     void applied(const Applied& applied, bool expired, Outputs& out);
     /// The leader has refused a write without a transaction.
@@ -86,7 +87,7 @@ public:
     void disconnect(SessionId session, Outputs& out) { replies_.disconnect(session, out); }
 
     // --- roles, and time ---
-    /// Before the first client: which session ids are free.
+    /// Call it before the first client. It determines which session ids are free.
     void begin_session_ids() { handshakes_.begin_session_ids(); }
     void leader_lost() { handshakes_.leader_lost(); }
     void leader_found(AttachmentsSeen seen, Outputs& out) { handshakes_.leader_found(seen, out); }
@@ -97,10 +98,10 @@ public:
     /// Continues what an input has made possible, in two steps: the leader's answers, then frames that were held.
     void handle_revalidations(Outputs& out) { handshakes_.handle_revalidations(out); }
     void resume_held(Outputs& out) { handshakes_.resume_waiting(out); }
-    /// Answers reads behind syncs that have passed.
+    /// Answers the reads that waited for syncs that have now completed.
     void release_syncs(Outputs& out) { order_.release_syncs(out); }
 
-    // --- work that was put off ---
+    // --- deferred work ---
     /// Serves clients in turn while the step has work left.
     void serve_clients(Outputs& out);
     /// The same, unless clients were left over the last time: those wait for RunDeferredWork. True: some were served.
@@ -116,7 +117,7 @@ public:
     void release_closed(Outputs& out);
     [[nodiscard]] bool has_unreleased() const { return replies_.has_closed(); }
 
-    // --- for who looks in ---
+    // --- queries ---
     [[nodiscard]] const ConnectionTable& connections() const { return connections_; }
     /// nullopt: it has a request in flight, or its session is just being opened or closed.
     [[nodiscard]] std::optional<ClientImage> image_of(ConnectionId connection) const;

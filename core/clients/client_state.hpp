@@ -137,7 +137,7 @@ struct EventShare {
     std::uint32_t first_link = 0;
 };
 
-/// What Replies has for a client, and the client's socket has not taken.
+/// A client's replies and watch events that are not written to its socket yet.
 class Unsent {
 public:
     [[nodiscard]] bool has_events() const { return !events_.empty(); }
@@ -211,10 +211,10 @@ struct Client {
         return {limit, session, status.address, std::string(detail)};
     }
 
-    /// For another process, without the watches. nullopt: a request, an event or a login is under way, or the session
-    /// is not open for writes.
+    /// The state for a hot restart, without the watches. nullopt: a request, an event or a login is under way, or the
+    /// session is not open for writes.
     [[nodiscard]] std::optional<ClientImage> image() const;
-    /// This new connection goes on from the image of another process. The caller adds the watches.
+    /// Restores this new connection from the old process's image. The caller adds the watches.
     void adopt(const ClientImage& from);
 };
 

@@ -67,7 +67,7 @@ void ClientWatches::maintain() {
     }
 }
 
-/// A sixteenth more is borne, so that a client that is refused a watch does not lose the others too.
+/// An excess of a sixteenth is tolerated, so that a client that is refused a watch does not lose the others too.
 bool ClientWatches::over_budget() const { return table_.memory_bytes() > bytes_max() + bytes_max() / 16; }
 
 Client* ClientWatches::eviction_candidate(Clients& clients) const {

@@ -3,8 +3,8 @@
 // Limits    a connection watches Options::watches_max paths at most, and a tenant what its rule says. All watches
 //           together take Options::watch_bytes_reserved, and what the state leaves of Options::state_bytes_max. A
 //           request for a watch beyond any of these fails.
-// Memory    if the state grows into what the watches have taken, clients must go: this server cannot refuse what is
-//           committed.
+// Memory    if the state grows into what the watches have taken, clients are disconnected: this server cannot refuse
+//           what is committed.
 // Dropping  the watches of a connection that has gone are removed in slices. Until then they count, and fire for
 //           nobody.
 #pragma once
@@ -36,9 +36,9 @@ public:
     /// them to the table. Tenants' limits do not forbid it: clients take no notice of the error, and would miss events.
     [[nodiscard]] bool may_set_again(const Client& client, std::size_t count, Outputs& out);
 
-    /// All watches of the connection, for another process.
+    /// All watches of the connection, for a hot restart.
     [[nodiscard]] std::vector<ClientImage::Watch> image_of(ConnectionId connection) const;
-    /// Adds the watches that the connection had at another process, whatever the limits.
+    /// Adds the watches that the connection had before a hot restart, whatever the limits.
     void adopt(ConnectionId connection, const std::vector<ClientImage::Watch>& watches);
 
     void drop(ConnectionId connection);

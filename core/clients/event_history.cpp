@@ -42,7 +42,7 @@ void EventHistory::add(Zxid zxid, const std::vector<znode::Trigger>& triggers, c
     }
 }
 
-/// The full block gets a copy without spare capacity. The new one gets its memory, which is in the processor's cache.
+/// The full block gets a copy without spare capacity. The new one gets its memory, which is in the CPU cache.
 void EventHistory::begin_block() {
     auto& full = blocks_.back();
     auto& next = blocks_.emplace_back();

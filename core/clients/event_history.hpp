@@ -1,5 +1,5 @@
-// The watch events of recent transactions. A client with persistent watches that was away gets from here what it
-// missed.
+// The watch events of recent transactions. When a client with persistent watches reconnects, the events that it has
+// missed are replayed from here.
 //
 // Source    the triggers of znode/apply, as they were when each transaction was applied: the same ones that raise live
 //           events. So this history is local to each server, and begins with the first transaction that it applied
@@ -30,8 +30,8 @@ namespace zabd::core {
 ///
 /// Purpose   most clients watch what seldom changes. When they reconnect, one look here shows that they have missed
 ///           nothing, and no history has to be searched.
-/// Form      a table of fixed size, indexed by a hash of the path. Paths that share an entry share the time of the later
-///           change, so below() may return too high a zxid, but never too low a one.
+/// Form      a table of fixed size, indexed by a hash of the path. Paths that share an entry share the time of the
+///           later change, so below() may return too high a zxid, but never too low a one.
 class LastChanges {
 public:
     /// Earlier changes are not known.

@@ -1,9 +1,9 @@
 // Watch events on their way from a transaction to the clients.
 //
-// Why       a thousand nodes that go below a thousand recursive watches are a million events. Writing them at once
-//           would stop all clients and take much memory. So applying a transaction only notes who is to hear of what,
-//           and each client is sent its events in its turns, as fast as it reads.
-// Form      a Fanout holds the frames of successive events, each once, and lists of them: one for each audience of
+// Why       deleting a thousand nodes below a thousand recursive watches causes a million events. Writing them at once
+//           would stop all clients and take much memory. So applying a transaction only notes which client gets which
+//           event, and each client is sent its events in its turns, as fast as it reads.
+// Form      a Fanout holds the frames of successive events, each once, and lists of them: one for each group of
 //           persistent watches, and one for each event that fires standard watches. A client holds the lists that
 //           concern it. So the cost is that of the events plus that of the watchers, not their product.
 // Order     a client gets its events in the order in which they happened, each once. The caller sends all of them

@@ -16,7 +16,7 @@ Millis clamped(std::int32_t wanted_ms, const Options& options) {
 
 /// Signed, as clients send -1 for "nothing seen".
 bool ahead(Zxid seen, Zxid applied, const HardState& state) {
-    // What the client has seen was given up by a restore, and our next transaction will be above it.
+    // A restore has discarded the zxid that the client has seen, and our next transaction will be above it.
     if (state.lineage.unused(applied) && seen.epoch() <= state.accepted_epoch) return false;
     return static_cast<std::int64_t>(seen.value) > static_cast<std::int64_t>(applied.value);
 }
@@ -307,8 +307,8 @@ void Handshakes::time_passed(Outputs& out) {
     if (!availability_.in_doubt()) return;
     const bool no_leader =
         !member_.serving() && core_.now.monotonic - member_.unserved_since() >= core_.options.hold_max;
-    // An empty tree would tell readers that everything has been deleted. It is empty after a restart, too, if all that we
-    // have is in the log: only a leader can say what of that is committed.
+    // An empty tree would tell readers that everything has been deleted. It is empty after a restart, too, if all that
+    // we have is in the log: only a leader can say what of that is committed.
     const bool has_state = core_.zab().hard_state().has_history &&
                            (core_.zxid_applied() != Zxid{} || core_.zab().zxid_proposed() == Zxid{});
     if (no_leader && core_.options.read_only_enabled && has_state && !unreadable) {

@@ -13,8 +13,8 @@
 //           password closes only the connection that gave it. Resuming takes a session from nobody.
 // Ids       A new session has an id that is neither open nor being opened.
 //
-// Without a leader nothing is answered but what turns out to have been committed. Connections stay, and what clients
-// send is kept in order. Once this server serves again:
+// Failover: without a leader, only writes that turn out to be committed are answered. Connections stay, and what
+// clients send is kept in order. Once this server serves again:
 //   1. It closes the connections whose sessions may have been attached elsewhere meanwhile (hazard Z-66). Where the
 //      history has a record of that, it has done so while applying it. If records may be missing, because a leader
 //      since wrote none or a snapshot has skipped them, it closes all.
@@ -25,8 +25,9 @@
 //      history; what reached the same leader over an earlier link was committed before it answered (2); and it takes
 //      nothing more from that link (hazard Z-44). RequestOrder bounds how often.
 //   4. Then it handles the frames that were kept.
-// Frames are also kept while a leader is there but does not confirm this server. availability.hpp says when that is, and when
-// connections are closed. In read-only mode, clients that accept it may connect again to read after Options::hold_max.
+// Frames are also kept while a leader is there but does not confirm this server. availability.hpp says when that is,
+// and when connections are closed. In read-only mode, clients that accept it may connect again to read after
+// Options::hold_max.
 #pragma once
 
 #include "base/ids.hpp"
@@ -54,10 +55,10 @@ public:
     Handshakes(const CoreContext& core, Member& member, ConnectionTable& connections, Availability& availability,
                const Passwords& passwords, Tenants& tenants, RequestOrder& order, Replies& replies);
 
-    /// Before the first client, and with each new leader: which session ids are free.
+    /// Determines which session ids are free. Call it before the first client, and with each new leader.
     void begin_session_ids();
 
-    /// The client's first frame has arrived. Notes what decides how long the frame may wait.
+    /// The client's first frame has arrived. Reads its timeout and session, which decide how long it may wait.
     void preview(Client& client, std::string_view frame) const;
     /// Executes that frame.
     void handle(Client& client, std::string_view frame, Outputs& out);
@@ -79,9 +80,9 @@ public:
     void leader_found(AttachmentsSeen seen, Outputs& out);
     /// A leader's snapshot has replaced the state, so transactions were skipped.
     void state_replaced(Outputs& out);
-    /// Closes the clients that have waited enough, or begins read-only mode.
+    /// Closes the clients whose wait has expired, or begins read-only mode.
     void time_passed(Outputs& out);
-    /// Lets the clients go on that have waited for the leader, if they may now.
+    /// Resumes the clients that have waited for the leader, if they can be served now.
     void resume_waiting(Outputs& out);
 
 private:

@@ -40,7 +40,8 @@ LookedUp look_up(const WalkContext& context, const WalkQuery& query) {
 
 }  // namespace
 
-/// Only the answer tells what a slice costs. One that has to wait is dropped, and read again under the ACLs of then.
+/// The cost of a slice is known only after reading it. A throttled result is dropped and read again later, because the
+/// ACLs may change meanwhile.
 void Lookups::serve(Client& client, Outputs& out) {
     ZABD_ASSERT(client.phase == Client::Phase::kNew);
     const auto context = WalkContext::of(core_.pipeline, core_.options, client.identities);

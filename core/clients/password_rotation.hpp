@@ -10,8 +10,8 @@
 //      possible when no request of theirs is in flight.
 //   4. They reconnect. The ZooKeeper server serves nobody yet, so they arrive at zabd servers, with their sessions.
 //
-// Steps 2 to 4 also follow when an operator renews the key. One renewal is under way at most: a new one replaces it.
-// A renewal chooses each connection once at most, and only one that had a keyed password when the renewal began.
+// Steps 2 to 4 also follow when an operator rotates the key. One rotation is under way at most: a new one replaces it.
+// A rotation disconnects each client once at most, and only if it had a keyed password when the rotation began.
 #pragma once
 
 #include "base/ids.hpp"
@@ -34,9 +34,9 @@ public:
     PasswordRotation(const Options& options, const Now& now, ConnectionTable& connections)
         : options_(options), now_(now), connections_(connections) {}
 
-    /// `applied`, here and below, is for the events that tell the operator.
+    /// `applied`, here and below, is the zxid for log events.
     void key_rotated(Zxid applied, Outputs& out);
-    /// `mixed`: a ZooKeeper server is a member. Each change ends the renewal that is under way.
+    /// `mixed`: a ZooKeeper server is a member. Each change ends the rotation that is under way.
     void update_members(bool mixed, Zxid applied, Outputs& out);
     /// The clients that the caller must close now. None unless this member is `available` for their reconnects.
     [[nodiscard]] std::vector<Client*> take_due(bool available, bool (*is_busy)(const Client&));

@@ -1,9 +1,9 @@
 // Makes and checks the passwords of sessions.
 //
 // Key       A password is made from the session's id with the ensemble's secret key (session/credentials.hpp). The key
-//           changes when a leader sends its own, and when an operator renews it.
-// Former    After a renewal the former key holds until a client that was away meanwhile must have come back or lost its
-//           session. It is kept in memory only.
+//           changes when a leader sends its own, and when an operator rotates it.
+// Former    After a key rotation the former key stays valid until every disconnected client must have reconnected or
+//           lost its session. It is kept in memory only.
 // ZooKeeper A session that was open while a ZooKeeper server was a member gets the password that ZooKeeper computes
 //           from the id alone, if Options::zookeeper_passwords allows that. Its keyed password holds too.
 // Promise   matches() accepts what password_of() returns.
@@ -33,7 +33,7 @@ public:
     [[nodiscard]] bool is_keyed(SessionId session) const;
     [[nodiscard]] bool matches(SessionId session, std::string_view given) const;
 
-    /// Call it after each input. True: the key was renewed, and clients need new passwords.
+    /// Call it after each input. True: the key was rotated, and clients need new passwords.
     [[nodiscard]] bool detect_key_rotation(bool serving);
     [[nodiscard]] bool accepts_former_key() const { return now_.monotonic < former_key_until_; }
 

@@ -50,7 +50,7 @@ std::size_t identity_bytes(const Client& client) {
     return bytes;
 }
 
-/// False: there is no room for a body of this size. A large buffer that grew later would be copied, and take twice as
+/// False: a body of this size exceeds the limit. A large buffer that grew later would be copied, and take twice as
 /// much, so this leaves space for the rest of the batch.
 bool reserve_body(const ReadContext& context, std::size_t bytes) {
     if (bytes > context.reply_bytes_max) return false;

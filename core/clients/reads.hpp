@@ -2,8 +2,8 @@
 //
 // Effects   none, except that some register or remove watches.
 // Results   body and error are those of ZooKeeper, and so is the order of the checks.
-// Bounds    the watches (client_watches.hpp). A listing or a multiRead is sized before it is built, and refused if it is
-//           too large, because a small request must not cause an unlimited reply.
+// Bounds    the watches (client_watches.hpp). A listing or a multiRead is sized before it is built, and refused if it
+//           is too large, because a small request must not cause an unlimited reply.
 #pragma once
 
 #include "core/clients/client_state.hpp"
@@ -51,7 +51,7 @@ inline constexpr wire::ErrorCode kConnectionLoss{-4};
 
 /// Whether read() answers this operation.
 [[nodiscard]] bool is_read(wire::OpCode op);
-/// It, or another one that is answered from this server's state in the session's order.
+/// A read, sync or setWatches: this server answers it from its own state, in the session's order.
 [[nodiscard]] bool is_answered_here(wire::OpCode op);
 /// The bytes of data, names or ACL that a read of this path would return now.
 [[nodiscard]] std::size_t result_bytes(wire::OpCode op, std::string_view path, const znode::State& state);
@@ -77,8 +77,8 @@ public:
            Replies& replies)
         : core_(core), watches_(watches), event_history_(event_history), loads_(loads), replies_(replies) {}
 
-    /// The state is whole, and the client has been sent all its events. If other clients have made the answer outgrow
-    /// the send buffers since its admission, this closes the connection.
+    /// The state is consistent, and the client has been sent all its events. If other clients have made the answer
+    /// outgrow the send buffers since its admission, this closes the connection.
     void answer(Client& client, const Request& request, Outputs& out);
 
 private:

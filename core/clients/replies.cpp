@@ -52,7 +52,8 @@ void Replies::count_reply(Client& client, const Answered& answered, std::size_t 
     if (slow != 0 && latency_ms >= slow) report_slow(client, answered, Millis(latency_ms), out);
 }
 
-/// Of a write: where its time went on this server. All other requests only waited for their turn, or for a leader.
+/// For a write, reports where its time went on this server. All other requests only waited for their turn, or for a
+/// leader.
 void Replies::report_slow(const Client& client, const Answered& answered, Millis took, Outputs& out) {
     std::string text = "op=";
     text += wire::name_of(answered.op);
@@ -91,16 +92,16 @@ void Replies::send_some_events(Client& client, Outputs& out) {
     if (frames != 0) send(client, begin, out.bytes.size() - begin, out, frames);
 }
 
-// --- room ------------------------------------------------------------------------------------------------------------
+// --- send buffers ----------------------------------------------------------------------------------------------------
 
-/// The shell is asked when half of the room is used, so that a client that reads never has to wait for its answer.
+/// The shell is asked when half of the buffer is used, so that a client that reads never has to wait for its answer.
 bool Replies::poll_buffer_space(Client& client, Outputs& out) const {
     if (client.unsent.bytes_ <= buffer_bytes_max() / 2) return true;
     if (!std::exchange(client.unsent.awaits_socket_, true)) out.items.emplace_back(AwaitSent{client.id});
     return has_buffer_space(client);
 }
 
-/// Small answers pass even without room, but only as many as Admission may have promised.
+/// Small answers pass even when the buffers are full, but only as many as Admission may have promised.
 std::size_t Replies::reply_bytes_allowed(const Client& client) const {
     const auto small = core_.options.large_answer_bytes;
     const bool modest = client.unsent.bytes_ < std::max(buffer_bytes_max(), core_.options.send_buffer_bytes) + small;

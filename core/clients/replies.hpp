@@ -1,7 +1,7 @@
 // The last stage: all that goes out to a client, which is replies, watch events and the end of its connection.
 //
-// Room      A client has no room while Options::send_buffer_bytes wait for its socket, or far fewer while the shell says
-//           that much waits for all clients together. Callers ask before they produce more.
+// Buffer    A client's send buffer is full while Options::send_buffer_bytes wait for its socket. The limit is far lower
+//           during SendBuffersFull. Callers ask before they produce more.
 // Events    wait in event_queues.hpp. The caller sends them before any reply that could show the change.
 // Closing   Any stage may close a connection. Nothing is sent to it afterwards, and its frames are ignored. The Client
 //           stays valid, and take_closed() returns it, so that the earlier stages can release it.
@@ -37,9 +37,9 @@ struct Answered {
     wire::OpCode op = wire::OpCode::kNotification;
 };
 
-/// The room in the send buffers of all clients together, and the clients whose large answers wait for it.
+/// The free space in the send buffers of all clients together, and the clients whose large answers wait for it.
 ///
-/// Room      is what the shell has said at the begin of the batch, less what was sent since.
+/// Space     is what the shell has reported at the start of the batch, less what was sent since.
 /// Largest   An answer may take three quarters of the buffers. Slow readers can hold the rest for long.
 class SendBuffers {
 public:
@@ -95,7 +95,7 @@ public:
     void count_reply(Client& client, const Answered& answered, std::size_t reply_bytes, Outputs& out);
     /// A reply without a body.
     void send_header(Client& client, const Request& request, Zxid zxid, wire::ErrorCode error, Outputs& out);
-    /// One that the client missed while it was away. kZxidUnknown: its transaction is not known.
+    /// An event that the client missed while it was disconnected. kZxidUnknown: its transaction is not known.
     void send_missed_event(Client& client, Zxid zxid, wire::EventType type, std::string_view path, Outputs& out);
 
     /// See EventQueues.
@@ -122,7 +122,7 @@ public:
     void close(Client& client, Outputs& out);
     /// Closes the session's owner, if there is one. Afterwards the session has none.
     void disconnect(SessionId session, Outputs& out);
-    /// If waiting events take too much memory, closes the client that is most to blame.
+    /// If waiting events take too much memory, closes the client with the oldest unsent event.
     void close_slowest_consumer(Outputs& out);
     /// The connection has ended by itself.
     void note_closed(Client& client);

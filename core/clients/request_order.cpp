@@ -115,8 +115,8 @@ void RequestOrder::add_read(Client& client, const Request& request, Outputs& out
     ZABD_ASSERT(!client.pending.has_lost());
     const auto& header = request.header;
     const bool alone = core_.pipeline.alone();
-    // On a standalone server nobody can know more: there a sync waits for what is in flight here. So does a read after a
-    // reconnect, which needs no transaction there, as writes of the former connection may be among that.
+    // On a standalone server nobody can know more: there a sync waits for what is in flight here. So does a read after
+    // a reconnect, which needs no transaction there, as writes of the former connection may be among that.
     const bool must_not_be_stale =
         header.op == OpCode::kSync || (alone && client.attached_at > core_.zxid_applied()) ||
         (core_.options.linearizable_reads && !alone && !availability_.read_only().active() && is_read(header.op));
@@ -250,7 +250,8 @@ void RequestOrder::resume(Client& client, Outputs& out) {
     if (!answer_turns(client, out) || !client.held.empty() || client.held.paused()) scheduler_.wake(client);
 }
 
-/// In an ensemble no write is submitted behind a barrier, so it may wait for work and room. What follows it may not.
+/// In an ensemble no write is submitted after a pending barrier, so the barrier may wait for CPU time and buffer space.
+/// The reads after it may not.
 bool RequestOrder::answer_turns(Client& client, Outputs& out) {
     while (!client.pending.empty() && client.phase == Client::Phase::kOpen) {
         const auto& front = client.pending.front();

@@ -53,7 +53,7 @@ public:
     // --- a client's next request ---
     void add_read(Client& client, const Request& request, Outputs& out);
     void add_write(Client& client, const Request& request, Outputs& out);
-    /// For a write of which nothing is in the log.
+    /// Rejects a write without a transaction.
     void add_refusal(Client& client, const Request& request, wire::ErrorCode error, Outputs& out);
     /// The only request of a client in the phase kOpening.
     void add_create_session(Client& client, Outputs& out);
@@ -75,8 +75,8 @@ public:
 
     // --- the leader ---
     void leader_lost();
-    /// A write may be the very cause of the loss. If it was the suspect Options::sends_max times, it is not retried, and
-    /// this closes its connection. Call it when everything that the lost leader has committed is applied.
+    /// A write may be the very cause of the loss. If it was the suspect Options::sends_max times, it is not retried,
+    /// and this closes its connection. Call it when everything that the lost leader has committed is applied.
     void drop_suspect(Outputs& out);
 
     /// The connection has ended.
@@ -100,7 +100,7 @@ private:
     [[nodiscard]] bool submit_lost(Client& client, Outputs& out);
     /// The client that drop_suspect() closes, or nullptr.
     [[nodiscard]] Client* find_suspect();
-    /// For the front. False: the client is woken when there is room.
+    /// Whether the oldest request's reply fits the send buffers. If not, the client is woken when it does.
     [[nodiscard]] bool answer_fits(const Client& client);
     void answer_turn(Client& client, Outputs& out);
 

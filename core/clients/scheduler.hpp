@@ -1,7 +1,7 @@
-// The clients that may have something to do, in the order of their turns at the processor (FairQueue).
+// The clients that may have something to do, in the order of their turns on the CPU (FairQueue).
 //
-// No stage calls an earlier one. When it has made more possible for a client, it wakes the client here.
-// Time that a client has taken beyond the count of its work is its debt, which adds to the cost of its next turn.
+// No stage calls an earlier one. When it has unblocked a client, it wakes the client here.
+// CPU time that a client has used beyond its estimated work is its debt, which adds to the cost of its next turn.
 #pragma once
 
 #include "base/ids.hpp"
@@ -18,7 +18,7 @@
 
 namespace zabd::core {
 
-/// The order in which clients are served that wait for the processor or for credit: weighted fair queuing with equal
+/// The order in which clients are served that wait for the CPU or for credit: weighted fair queuing with equal
 /// weights (Demers, Keshav, Shenker, SIGCOMM 1989).
 ///
 /// Rule      imagine that all clients in the queue were served at once, each with an equal share. The one that would

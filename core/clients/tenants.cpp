@@ -38,7 +38,7 @@ void Tenants::reload_rules(Outputs& out) {
     rules.insert(core_.options.limit_rules.begin(), core_.options.limit_rules.end());
     if (rules != rules_)
         out.items.emplace_back(Event{Event::Kind::kPeer, SessionId::kNone, core_.zxid_applied(),
-                                     "limits of tenants are in force: rules=" + std::to_string(rules.size())});
+                                     "tenant limits are in force: rules=" + std::to_string(rules.size())});
     set_rules(std::move(rules));
 }
 
@@ -243,7 +243,7 @@ void Tenants::count_watches(const Client& client, std::size_t count) {
     for (auto* account : memberships_[client.id].accounts) account->watches_bound += count;
 }
 
-/// Or more, but less than the limit.
+/// Below the limit, the result may be an upper bound.
 std::uint64_t Tenants::watches_of(Account& account) const {
     if (account.is_subtree()) return watches_.subtrees().in(account.limits().tenant);
     if (account.watches_bound < account.limits().watches) return account.watches_bound;
@@ -277,7 +277,7 @@ bool Tenants::admits_write(const Client& client, const Request& request, Outputs
     return true;
 }
 
-/// With those in flight. Or more, but so that `more` are within the limit.
+/// Includes those in flight. The result may be an upper bound, if `more` still fit within the limit.
 std::uint64_t Tenants::ephemerals_of(Account& account, std::uint64_t more) const {
     const auto& tree = core_.pipeline.state().tree;
     if (account.is_subtree()) return tree.sums_at(account.limits().tenant).ephemerals + account.ephemerals_in_flight;

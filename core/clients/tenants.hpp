@@ -3,11 +3,12 @@
 // Rules     those of Options::limit_rules and of the node znode::kLimitsPath, which is replicated like any other.
 // Counting  each member counts what is connected to it, so no request waits for another member, and any leader will do.
 //           Only the ephemerals of a subtree are counted in the tree, with this member's writes in flight.
-// Rates     slow a client down: its request waits. A tenant may use a second's worth at once. Each operation of a multi
-//           is a request. Pings, logins, setWatches and the end of a session are free. A client that is paused gets no
-//           answers to its pings, so one of its requests passes in each third of its timeout, whatever the rate.
-// Counts    refuse: a request for one more watch or ephemeral fails. What is there when a rule comes stays.
-// Sessions  are judged at their first request after any logins, because only then is it known who they are. One that
+// Rates     A rate limit throttles a client: its request waits. A tenant may use a second's worth at once. Each
+//           operation of a multi is a request. Pings, logins, setWatches and the end of a session are free. A client
+//           that is paused gets no answers to its pings, so one of its requests passes in each third of its timeout,
+//           whatever the rate.
+// Counts    At the limit, a request for one more watch or ephemeral fails. A new rule removes no existing ones.
+// Sessions  are checked at their first request after any logins, because only then is it known who they are. One that
 //           reconnects is always let in: the loss of a member must not cost sessions.
 // Super     users belong to no tenant, so that an operator can always change the rules.
 // Cost      without rules, callers need only any(). A tenant's watches and ephemerals are added up over its connections
@@ -49,7 +50,7 @@ public:
     /// At the handshake: the client joins the tenants of the identities that it has.
     void enroll(const Client& client);
     /// The same for those that it has got since, before each request other than a login. False: this is the first such
-    /// request of a new session, and one of its tenants has no room for it.
+    /// request of a new session, and one of its tenants is at its session limit.
     [[nodiscard]] bool admits_session(const Client& client, Outputs& out);
     void leave(ConnectionId connection);
 
@@ -81,7 +82,7 @@ private:
     struct Account {
         const znode::LimitRules::value_type* rule = nullptr;  // with its name
         std::set<ConnectionId> members{};                     // none for a subtree
-        std::uint64_t sessions = 0;                           // members that are judged
+        std::uint64_t sessions = 0;                           // members that are counted
         Rate requests{};
         Rate bytes{};
         std::uint64_t watches_bound = 0;  // the members have no more than these

@@ -1,7 +1,7 @@
 // Gives clients their turns, and charges each lap (work.hpp) to the client that it has served.
 //
 // Turns     of the Scheduler and turns for Admission's credit alternate. A turn lasts a sixteenth of a batch.
-// Laps      A turn begins with a new lap, and may go on over several. A client's first request is a lap by itself, so a
+// Laps      A turn begins with a new lap, and may span several. A client's first request is a lap by itself, so a
 //           pipeline of slow requests is noticed after one of them.
 #pragma once
 

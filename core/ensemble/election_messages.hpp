@@ -1,9 +1,9 @@
-// What members tell each other on the election links: zab's notifications and heartbeats, and reports about their data.
+// The messages on the election links: zab's notifications and heartbeats, and reports about their data.
 //
 // Frames    a frame holds a heartbeat, a notification, a report, or a notification and then a report. Each notification
 //           that is sent has a report. Of a frame that is received, zab gets the report first.
-// Own data  once in each zab::kReportInterval zab gets this server's digests, which it reports and compares with those of
-//           the others. A standalone server has nobody to compare with.
+// Own data  once in each zab::kReportInterval zab gets this server's digests, which it reports and compares with those
+//           of the others. A standalone server has nobody to compare with.
 // Errors    a notification that does not decode is ignored. One from a ZooKeeper that is too old gives an event.
 #pragma once
 
@@ -34,7 +34,7 @@ private:
 
     CoreContext core_;
     Instant report_at_;
-    bool corrupt_ = false;  // our files are
+    bool corrupt_ = false;  // this server's files
 };
 
 }  // namespace zabd::core

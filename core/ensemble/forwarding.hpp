@@ -1,4 +1,4 @@
-// What this server asks its leader while it is a learner: writes, syncs, and whether a session is open.
+// The requests that a learner forwards to its leader: writes, syncs, and session revalidations.
 //
 // Writes    a forwarded write is in flight until its transaction is applied here, or the leader refuses it without one.
 //           The transactions come in the order of the requests, among those of other servers. A refusal may come early.
@@ -56,7 +56,7 @@ public:
     void time_passed(int pressure_percent) { window_.time_passed(core_.now.monotonic, pressure_percent); }
 
     [[nodiscard]] const WriteWindow& window() const { return window_; }
-    /// The last write in the history was refused for want of room.
+    /// The last write in the history was refused because the leader's disk was full.
     [[nodiscard]] bool leader_refuses() const { return leader_refuses_; }
 
 private:

@@ -205,7 +205,7 @@ void LeaderRequests::handle_forwarded(const zab::PacketForCore& from, Outputs& o
         ++core_.status.writes_refused;
         out.items.emplace_back(LimitHit{Limit::kDisk, requester.session, requester.address()});
     }
-    // The learner waits for an answer, and that is a transaction, so the log must have room for it at least.
+    // The learner waits for an answer, and that is a transaction, so the log needs space at least for that.
     if (!core_.pipeline.has_log_space(LogUse::kRefusal))
         return peers_.fail(from.link, "the disk is full, even for refusals", out);
     core_.pipeline.submit(requester, Proposer::Refusal{error}, out);

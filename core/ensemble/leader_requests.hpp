@@ -1,5 +1,4 @@
-// What this server is asked while it leads, by its learners and for its own clients: writes, syncs, and whether a
-// session is open and may be taken up.
+// The requests that a leader handles for its learners and its own clients: writes, syncs, and session revalidations.
 //
 // Writes    each forwarded write becomes one transaction, if need be an error: the learner waits for it.
 // Sessions  a session belongs to the member where its client has last reconnected (attachments.hpp). Only the leader
@@ -8,7 +7,7 @@
 //           the step has no work left, or the member has no credit (member_queues.hpp). Those of a learner that is gone
 //           are dropped, and all are when the role ends.
 // Answers   wait until the learner knows of all that was proposed before them (learner_answers.hpp).
-// Errors    a malformed question closes the link. So does a write if the log has no room even for its refusal.
+// Errors    a malformed question closes the link. So does a write if the log has no space even for its refusal.
 #pragma once
 
 #include "base/bytes.hpp"
@@ -57,7 +56,7 @@ public:
     /// A packet of zab's has been sent. Answers may have waited for it.
     void note_sent(const zab::SendPacket& sent, Outputs& out);
 
-    // --- as time goes on ---
+    // --- time and progress ---
     void time_passed(int pressure_percent) { queues_.time_passed(core_.now.monotonic, pressure_percent); }
     void applied(Zxid zxid) { queues_.applied(zxid); }
     void handle_deferred(Outputs& out);

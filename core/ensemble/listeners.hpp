@@ -33,7 +33,7 @@ struct Listener {
     std::string address{};   // empty: all addresses
     std::uint16_t port = 0;  // 0: a free one
     bool wanted = true;      // false: a client port that is off, and keeps its address for a later line
-    bool required = true;    // false: the server starts without it, so it gives way to all others
+    bool required = true;    // false: the server starts without it, so it loses any collision
 
     [[nodiscard]] bool is_for_clients() const { return kind == Kind::kClient || kind == Kind::kSecureClient; }
     /// Its key in zoo.cfg, if it has one.

@@ -12,7 +12,7 @@ namespace {
 Peers::Bounds packet_bounds(const Options& options) {
     // A path of one letter takes three times its own length, with the length before it.
     const auto session_end = 3 * options.prepare.ephemeral_bytes_per_session_max;
-    // That also leaves room for a leader with a higher jute.maxbuffer: what it has committed, we must take.
+    // That also allows for a leader with a higher jute.maxbuffer: we must accept whatever it has committed.
     const auto of_leader = options.packet_bytes_max + session_end;
     return {.of_learner = options.packet_bytes_max, .of_leader = of_leader, .of_snapshot_element = of_leader};
 }
@@ -47,7 +47,7 @@ Member::Member(const CoreContext& core, ClientCallbacks clients)
 
 void Member::on(const Inherited& inherited, Outputs& out) {
     core_.pipeline.step_zab(inherited, out);
-    role_.inherit(inherited.recorded.last);  // even if a process that failed to take over has joined a later epoch
+    role_.inherit(inherited.recorded.last);  // even if the process of a failed hot restart has joined a later epoch
 }
 
 void Member::on(const LineChecked& checked, Outputs& out) {

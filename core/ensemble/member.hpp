@@ -5,7 +5,7 @@
 // Leader    proposes the writes of its own clients and those that learners forward; answers learners' syncs and their
 //           questions about sessions (leader_requests.hpp).
 // Learner   forwards its clients' writes and syncs, reports which sessions are alive, and asks the leader before a
-//           client takes up a session again (forwarding.hpp).
+//           client resumes a session (forwarding.hpp).
 // Between   two roles nothing is in flight: proposals, forwarded writes, syncs and questions are forgotten when this
 //           server stops serving. What is known of sessions from applied transactions stays.
 // Alone     a standalone server is an ensemble of one: it leads, and has nobody to ask.
@@ -54,7 +54,7 @@ public:
     /// The other inputs from peers concern only zab.
     void on(const zab::Input& input, Outputs& out) { core_.pipeline.step_zab(input, out); }
 
-    // --- outputs of zab, but for the pipeline's share and RoleChanged ---
+    // --- outputs of zab, except RoleChanged and those that the pipeline executes ---
     void execute(zab::DialLeader& dial, Outputs& out) { out.items.emplace_back(dial); }
     void execute(zab::OpenSnapshot& open, Outputs& out) { out.items.emplace_back(open); }
     void execute(zab::StreamSnapshot& stream, Outputs& out) { out.items.emplace_back(stream); }
@@ -77,7 +77,7 @@ public:
     void execute(zab::Note& note, Outputs& out);
 
     // --- the role ---
-    /// Before the first one: nothing is served yet.
+    /// Call it before the first role: nothing is served yet.
     void start() { role_.start(); }
     void stop_serving();
     void change_role(const zab::RoleChanged& changed, Outputs& out);
@@ -98,8 +98,8 @@ public:
     [[nodiscard]] const WriteWindow& window() const {
         return leads() ? leader_requests_.window() : forwarding_.window();
     }
-    /// Whether the log has room for a write of so many bytes. A learner leaves that to its leader, until both disks are
-    /// full: each refusal of a forwarded write uses up some of their reserves.
+    /// Whether the log has space for a write of so many bytes. A learner leaves that to its leader, until both disks
+    /// are full: each refusal of a forwarded write uses up some of their reserves.
     [[nodiscard]] bool has_log_space_for(wire::OpCode op, std::size_t bytes) const;
 
     /// Its client was heard here, in any role or without one.
@@ -125,7 +125,7 @@ public:
     /// Asks the leader to confirm the next group of syncs, unless there is none or a question is on its way.
     void ask_sync(Outputs& out);
 
-    // --- as time goes on ---
+    // --- time and progress ---
     void applied(const wire::TxnHeader& header, Outputs& out);
     void state_replaced() { attachments_.clear(), own_sessions_.clear(); }
     void note_election() { role_.note_election(); }
@@ -141,7 +141,7 @@ public:
     [[nodiscard]] SharedSessions& sessions() { return sessions_; }
     [[nodiscard]] const SharedSessions& sessions() const { return sessions_; }
 
-    // --- for who looks in ---
+    // --- queries ---
     [[nodiscard]] std::size_t syncs_pending() const { return syncs_.waiting() + leader_requests_.syncs_queued(); }
     [[nodiscard]] std::optional<std::uint64_t> snapshot_memory_bytes() const { return peers_.snapshot_memory_bytes(); }
     [[nodiscard]] std::vector<LearnerView> learners() const;

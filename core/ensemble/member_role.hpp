@@ -1,4 +1,4 @@
-// The role in which this server serves its clients, and the figures of the times between two roles.
+// The role in which this server serves its clients, and the metrics of elections and downtime.
 //
 // Lag       zab's role is ahead of this one. zab names a role to serve in only when the history before it is delivered,
 //           and the pipeline passes that on only when the history is applied. So a server that serves has the state
@@ -29,7 +29,7 @@ class MemberRole {
 public:
     explicit MemberRole(const CoreContext& core) : core_(core) {}
 
-    /// The process whose place this one takes has served in this epoch.
+    /// Hot restart: the old process has served in this epoch.
     void inherit(Epoch epoch_served) { epoch_served_ = epoch_served; }
     void start();
     void stop_serving();
@@ -63,7 +63,7 @@ private:
     zab::Role role_ = zab::Role::kLooking;
     bool serving_ = false;
     LinkId leader_link_ = LinkId::kNone;
-    Epoch epoch_served_ = 0;  // the last one, by this process or the one whose place it has taken
+    Epoch epoch_served_ = 0;  // the last one, by this process or before a hot restart
     Instant unserved_since_;
     bool looking_ = false;  // no leader is known
     Instant looking_since_;

@@ -3,8 +3,8 @@
 // Reports   A learner tells its leader which of them it has heard since the last report.
 // Age       outlasts elections and connections. A new leader gives every session a full timeout, and the owner takes
 //           that back for the dormant ones.
-// Dormant   is a session that was silent for half of its timeout. A living client pings after a third, so it keeps
-//           the full timeout for finding a member after an outage.
+// Dormant   A session is dormant if it was silent for half of its timeout. A living client pings after a third, so it
+//           keeps the full timeout for finding a member after an outage.
 // Doubt     A session that is missing here only lives longer. So the caller clears this if it may have missed that a
 //           session was attached elsewhere.
 // Time      is that of the session clock (shared_sessions.hpp).

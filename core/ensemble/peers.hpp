@@ -22,7 +22,7 @@ namespace zabd::core {
 
 class Peers {
 public:
-    /// Gives zab an input and carries out its outputs before it returns.
+    /// Gives zab an input and executes its outputs before it returns.
     using StepZab = std::function<void(const zab::Input& input, Outputs& out)>;
 
     /// Largest sizes accepted, in bytes. A leader's packets may be larger than a learner's, because a transaction that

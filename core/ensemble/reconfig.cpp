@@ -16,7 +16,7 @@ namespace {
 
 struct ReconfigRefusal {
     wire::ErrorCode error;
-    std::string why{};  // for the log, as a reply has no room for it. Empty: the code says all
+    std::string why{};  // for the log, as a reply has no field for it. Empty: the code says all
 };
 
 /// The learners, and this leader as if it were one.
@@ -75,7 +75,7 @@ std::string objection_text(std::string_view received) {
     return text;
 }
 
-/// Those that join or get other addresses, and can be asked.
+/// The servers that join or get other addresses, and can be asked.
 std::map<LinkId, ServerId> servers_to_check(const CoreContext& core, const wire::EnsembleLines& next) {
     const auto& members = core.zab().members().committed().lines.servers;
     const auto stays = [](wire::EnsembleServer before, const wire::EnsembleServer& after) {
@@ -178,7 +178,7 @@ std::optional<Reconfigs::Waiting> Reconfigs::end_waiting() {
     return std::exchange(waiting_, std::nullopt);
 }
 
-/// By the learners as they are now: some may have left during the checks.
+/// Validates the request again, because learners may have left during the checks.
 void Reconfigs::decide(const Requester& requester, std::string_view body, const std::string& objection, Outputs& out) {
     ZABD_ASSERT(core_.zab().accepts());
     auto next = next_members(core_, body, in_progress_);

@@ -2,8 +2,8 @@
 // lines that a server could not read, or with which it could not serve.
 //
 // Contract  Each request becomes one transaction: the new members, or an error.
-// Checks    Only a server itself knows its other ports, its addresses and its certificate. So each synchronised one whose
-//           addresses change is asked first (CheckLine). An objection refuses the request, and so does silence.
+// Checks    Only a server itself knows its other ports, its addresses and its certificate. So each synchronised one
+//           whose addresses change is asked first (CheckLine). An objection refuses the request, and so does silence.
 // In turn   Nothing is proposed during the checks and the change, so other requests wait meanwhile. A reconfig among
 //           them was asked for during the change, and gets ReconfigInProgress even though that is committed by now.
 #pragma once

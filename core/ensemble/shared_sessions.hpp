@@ -1,10 +1,11 @@
-// What the members of an ensemble tell each other about sessions: which are alive, and which are open.
+// Session tracking across the ensemble: which sessions are alive, and which are open.
 //
 // Leader    it alone expires sessions. It hears of them from its own clients and in its learners' reports. When
-//           it begins to lead, every session gets its full timeout (hazard Z-64). So do the sessions of a learner that is
-//           gone or has not reported for a tick: it may have answered their clients without telling us (availability.hpp).
-//           That happens once for each sign of life, so a learner that comes and goes keeps no session alive.
-// Learner   asks the leader before a client may take up a session again (hazard Z-65).
+//           it begins to lead, every session gets its full timeout (hazard Z-64). So do the sessions of a learner that
+//           is gone or has not reported for a tick: it may have answered their clients without telling us
+//           (availability.hpp). That happens once for each sign of life, so a learner that comes and goes keeps no
+//           session alive.
+// Learner   asks the leader before a client may resume a session (hazard Z-65).
 // Clock     sessions age by the session clock, which runs only while their clients could be heard.
 #pragma once
 
@@ -47,9 +48,9 @@ public:
     void touch_through(LinkId link, SessionId session, Millis timeout);
     /// The same for a session that is being opened, whose timeout does not run yet.
     void expect_through(LinkId link, SessionId session, Millis timeout);
-    /// It has told us all that it had heard.
+    /// The learner has reported all sessions that it had heard.
     void note_report(LinkId link) { reported_at_[link] = clock_; }
-    /// No report may come from it any more.
+    /// The learner is gone or its report is overdue, so its sessions get their full timeouts.
     void miss(LinkId link);
 
     // --- learner ---

@@ -1,7 +1,7 @@
 // The heaviest of any number of things, in fixed memory.
 //
 // Source    Space-Saving (Metwally, Agrawal, El Abbadi: Efficient Computation of Frequent and Top-k Elements in Data
-//           Streams, 2005). A new entry replaces the lightest one and inherits its weight, but none of its figures.
+//           Streams, 2005). A new entry replaces the lightest one and inherits its weight, but none of its counters.
 // Promise   Whatever has more than 1/kEntriesMax of all weight is among the entries.
 // Cost      O(kEntriesMax) for each call, at worst.
 #pragma once
@@ -43,7 +43,7 @@ public:
     [[nodiscard]] bool dropped_some() const { return dropped_some_; }
 
 private:
-    /// Weights only grow, and many are equal. So the search goes on where it last ended.
+    /// Weights only grow, and many are equal. So the search resumes where it last ended.
     std::size_t find_lightest() {
         auto found = std::find(weights_.begin() + lightest_, weights_.end(), weight_min_);
         if (found == weights_.end()) {

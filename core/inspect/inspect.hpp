@@ -182,7 +182,7 @@ public:
     [[nodiscard]] std::optional<SessionView> session(SessionId id) const;
     /// Paths of at most `max` ephemerals of the session.
     [[nodiscard]] std::vector<std::string> ephemerals_of(SessionId id, std::size_t max) const;
-    /// For another process that takes this one's place. nullopt: the client has to connect again.
+    /// The client's state for a hot restart. nullopt: the client has to connect again.
     [[nodiscard]] std::optional<ClientImage> image_of(ConnectionId id) const;
     [[nodiscard]] bool is_connected(ConnectionId connection) const;
     [[nodiscard]] std::optional<ConnectionStatus> connection(ConnectionId id) const;
@@ -191,14 +191,14 @@ public:
     /// The page ends when it has `max` paths, or these have `bytes_max`.
     [[nodiscard]] WatchesAnswer watches_page(WatchCursor from, std::size_t max, std::size_t bytes_max = SIZE_MAX) const;
     [[nodiscard]] PathLoads path_loads() const;
-    /// They have names only if public_path() shows the children of the root.
+    /// Namespaces are named only if public_path() shows the children of the root.
     [[nodiscard]] NamespaceLoads namespace_loads(bool admits_anonymous) const;
     /// The period before this one, and this one so far.
     [[nodiscard]] std::array<PeriodLoads, 2> client_loads() const;
-    /// Secret: a client that knows the password can take over the session.
+    /// Secret: a client that knows the password can hijack the session.
     [[nodiscard]] wire::Password password_of(SessionId id) const;
 
-    /// Those in force, from the options and from the tree.
+    /// The rules in force, from the options and from the tree.
     [[nodiscard]] znode::LimitRules limit_rules() const;
 
     // --- four-letter words ---

@@ -5,7 +5,7 @@
 // Sample    Of the other requests one in kSampleInterval is counted, and stands for so many. The distances vary by a
 //           fixed sequence, so that a client with a regular rhythm cannot hide.
 // Bounds    kPathsMax paths of at most kPathBytesMax bytes; longer paths are not counted. kClientsMax clients in each
-//           period. The lightest give way (heavy_hitters.hpp).
+//           period. The lightest are evicted (heavy_hitters.hpp).
 #pragma once
 
 #include "core/clients/client_state.hpp"
@@ -25,7 +25,7 @@ namespace zabd::core {
 /// The traffic of each namespace, which is ZooKeeper's word for a child of the root with all below it.
 ///
 /// Bounds    kNamesMax namespaces have an entry. They must exist, and have a short name of letters, digits and "-_.".
-///           All other traffic counts as kOtherNamespaces. A deleted namespace loses its entry when room is needed.
+///           All other traffic counts as kOtherNamespaces. A deleted namespace loses its entry when the table is full.
 class NamespaceCounter {
 public:
     static constexpr std::size_t kNamesMax = 64;
@@ -56,7 +56,7 @@ public:
 
     explicit Loads(const CoreContext& core) : core_(core) {}
 
-    /// What a read has taken. A write has nothing of it: its cost is estimated from its operations.
+    /// The cost of a read. It is empty for a write: its cost is estimated from its operations.
     struct Answered {
         std::size_t reply_bytes;
         std::uint64_t work;

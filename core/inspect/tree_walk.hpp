@@ -28,7 +28,7 @@ struct WalkContext {
     std::uint64_t generation = 0;  // of the state; cursors of another generation are refused
     bool evicted = false;          // see kTreeEvicted
 
-    /// The state is whole.
+    /// Requires a consistent state.
     [[nodiscard]] static WalkContext of(const Pipeline& pipeline, const Options& options, znode::Identities who);
 };
 
@@ -40,8 +40,8 @@ struct WalkContext {
 [[nodiscard]] NodeAnswer find_node(const WalkContext& context, std::string_view path);
 [[nodiscard]] WalkAnswer walk(const WalkContext& context, const WalkQuery& query);
 
-// Nodes that are found without a walk from the root, and whether a walk with the same identities would have listed them.
-// A node is listed if all nodes above it are readable. inspect.hpp has the contracts.
+// Nodes that are found without a walk from the root, and whether a walk with the same identities would have listed
+// them. A node is listed if all nodes above it are readable. inspect.hpp has the contracts.
 
 [[nodiscard]] std::string shown_path(const WalkContext& context, std::string_view path);
 [[nodiscard]] NamedNodes<znode::Ephemerals::Key> ephemerals_named(const WalkContext& context, NameTest test,

@@ -33,7 +33,7 @@ def test_sessions_outlive_a_renewal(tmp_path: pathlib.Path) -> None:
             (session, password), former = client.client_id, stored_key(ensemble, leader)
             client.create("/alive", ephemeral=True)
             assert ensemble.admin(leader).http("POST", RENEW).status == 202
-            assert "just renewed" in ensemble.admin(leader).http("POST", RENEW).text
+            assert "just rotated" in ensemble.admin(leader).http("POST", RENEW).text
             ensemble.eventually(lambda: client.client_id not in (None, (session, password)), "the password stays")
             ensemble.eventually(lambda: former not in {stored_key(ensemble, number) for number in ensemble.members},
                                 "a member has not stored the key")

@@ -3,7 +3,7 @@
 // Contract  file content survives once the file was synced, a name once its directory was synced. Anything else
 //           survives or not, in any combination: each sector of 512 bytes and each change of a name for itself.
 //           unsynced() lists them, and crash() is told which survive. A sector is never torn within itself.
-// Power     cut_after(n): n more changing calls are carried out, and the power goes during the next one. After that
+// Power     cut_after(n): n more changing calls are executed, and the power goes during the next one. After that
 //           nothing works until restart().
 // Failures  `before_call` can make any call fail. After a failed sync each sector is on the disk or not, but in both
 //           cases it is clean in memory, so a later sync does not write it again (Linux behaves like this). A failed
@@ -98,7 +98,7 @@ public:
     /// Calls work again. Nothing is lost, because the machine stayed up.
     void restart();
 
-    // --- for a test to look at, and to damage as time does ---
+    // --- for a test to look at, and to corrupt ---
     [[nodiscard]] std::vector<Path> paths() const;
     [[nodiscard]] std::string content(const Path& path) const { return files_.at(path)->now; }
     /// Puts a file there as if it had been written and synced.
@@ -134,7 +134,7 @@ private:
     };
     class Handle;
 
-    /// What happens to a call: it is carried out, or left half done with an error.
+    /// What happens to a call: it is executed, or left half done with an error.
     struct Verdict {
         std::optional<Error> error;
         bool in_flight = false;  // the power goes during the call

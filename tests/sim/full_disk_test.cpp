@@ -97,7 +97,7 @@ public:
 
     Disk disk;
     std::unique_ptr<LogWriter> writer;
-    storage::History history;  // all that was added behind the checkpoint, without what was cut
+    storage::History history;  // all that was added after the checkpoint, without what was cut
     Instant now{std::chrono::seconds(1000)};
 
 private:

@@ -69,7 +69,7 @@ void Link::send(std::string_view bytes) {
 
 void Link::close() {
     if (connected() && cut_ != Cut::kToServer && cut_ != Cut::kBoth) {
-        // The server hears of it behind what was sent; the link may have its next connection by then.
+        // The server notices it after the bytes that were sent; the link may have its next connection by then.
         stage_.queue.at(arrival(last_to_server_),
                         [server = server_, connection = connection_] { server->peer_closed(connection); });
     }
@@ -157,7 +157,7 @@ void Link::reset() {
     end_->on_disconnected();
 }
 
-/// A part of a frame, behind which the connection breaks.
+/// A part of a frame, after which the connection breaks.
 std::string_view Link::cut_short(std::string_view frame) {
     reset_armed_ = false;
     cut_ = Cut::kBoth;  // nothing follows

@@ -79,7 +79,7 @@ void run_restored_worlds(WorldOptions options, bool prints_hash, Totals& totals)
         World world(options);
         world.run();
         const auto& history = world.history();
-        if (const auto first = history.behind(history.origin())) {  // none, if its only disk was damaged at once
+        if (const auto first = history.behind(history.origin())) {  // none, if its only disk was corrupted at once
             if (*first <= token)
                 violated("I-MONO", fmt::format("a restored world gives {:#x} after {:#x}", first->value, token.value));
             token = history.zxid_committed();

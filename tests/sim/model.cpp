@@ -152,7 +152,7 @@ Outcome Model::multi(std::string_view body, const Place& place) {
             roll_back();
         }
     }
-    if (failed) roll_back();  // also what was done behind the failure, only to read on
+    if (failed) roll_back();  // also what was done after the failure, only to read on
     Outcome outcome;
     wire::Encoder out(outcome.body);
     for (std::size_t n = 0; n < done.size(); ++n) {

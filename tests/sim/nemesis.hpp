@@ -2,7 +2,7 @@
 // seed, because rare faults meet states that frequent faults would never let arise.
 //
 // Lengths   half of the faults last about as long as one of the servers' timeouts, where a little more or less matters.
-// Disks     of an ensemble are lost or damaged only for a minority of the voters. A disk is lost again only after a
+// Disks     of an ensemble are lost or corrupted only for a minority of the voters. A disk is lost again only after a
 //           leader has restored its history; otherwise no server could promise anything. A disk is set back to an older
 //           image only while all other disks hold what it held. Then no new fault begins until that server has caught
 //           up.
@@ -30,7 +30,7 @@ public:
     void heal();
     /// Called before a server restarts. Its disk or its power may fail during the recovery.
     void before_start(Server& server);
-    /// The log on the server's disk was damaged, so the server may refuse to start.
+    /// The log on the server's disk was corrupted, so the server may refuse to start.
     [[nodiscard]] bool corrupt() const { return corrupt_; }
 
 private:

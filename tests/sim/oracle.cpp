@@ -191,7 +191,7 @@ void Oracle::greeting_out(ConnectionId id, Connection& connection, std::string_v
     ZABD_ASSERT(reply.has_value());
     connection.greeted = true;
     if (reply->session != SessionId::kNone) {
-        // It was opened by a transaction that has been carried out by now.
+        // It was opened by a transaction that has been executed by now.
         while (!model_.sessions().contains(reply->session) && zxid_ < applied_) {
             const auto next = log_.upper_bound(zxid_);
             advance_to(next == log_.end() ? applied_ : *next);

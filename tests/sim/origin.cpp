@@ -12,7 +12,7 @@ namespace zabd::sim {
 
 Origin::Origin(Way way, Server& survivor, const History& history) : way_(way) {
     survivor.cut_power();
-    if (auto opened = survivor.store().open()) {  // else it is damaged, and nothing is left
+    if (auto opened = survivor.store().open()) {  // else it is corrupted, and nothing is left
         checkpoint_ = std::move(opened->checkpoint);
         if (way == Way::kRecovered) {
             records_ = std::move(opened->records);

@@ -1,5 +1,5 @@
-// Bugs of recovery, planted between the CheckpointTwin and the production code that reads it. They damage the state and
-// correct its digest, so that only the checkers can find the damage.
+// Bugs of recovery, planted between the CheckpointTwin and the production code that reads it. They corrupt the state
+// and correct its digest, so that only the checkers can find the corruption.
 #pragma once
 
 #include "tests/sim/images.hpp"

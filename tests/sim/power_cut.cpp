@@ -70,7 +70,7 @@ std::optional<std::uint64_t> last_batch(std::string_view content) {
 struct Segment {
     Disk::Path path;
     std::string content;
-    std::uint64_t end = 0;  // what lies behind may not be damaged
+    std::uint64_t end = 0;  // later bytes must not be corrupted
 };
 
 /// Those with a batch that is not the log's last one.

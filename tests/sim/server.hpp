@@ -1,8 +1,8 @@
 // A simulated server. Core, log, hard state and checkpoint are the production code; time, disk and links are simulated.
 // It does the work of server/runtime.cpp and of the storage threads.
 //
-// Jobs      the work of a storage thread takes virtual time, and is carried out when that time is over. If a crash
-//           comes first, the work is carried out only up to some call in its middle.
+// Jobs      the work of a storage thread takes virtual time, and is executed when that time is over. If a crash
+//           comes first, the work is executed only up to some call in its middle.
 // Death     kill() ends the process, cut_power() the machine. A failed call of the disk ends the process as well;
 //           on_death reports that. A full disk does not: the work is repeated, and a start that finds no space is kDied
 //           without any effect, for the world to repeat.

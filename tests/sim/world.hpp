@@ -34,8 +34,8 @@ struct WorldOptions {
     bool faults = true;
     std::size_t voters = 0;     // 1, 3, 5 or 7; 0: chosen at random
     bool reconfigures = false;  // an operator changes the members
-    bool crowded = false;       // clients have large sessions, and servers so little work and room that all is large
-    bool aged = false;          // clients begin with xids near their end. The origin has the other counters
+    bool crowded = false;  // clients have large sessions, and servers budgets so small that everything exceeds them
+    bool aged = false;     // clients begin with xids near their end. The origin has the other counters
     const Origin* origin = nullptr;  // of a world that does not begin empty
 };
 
@@ -105,7 +105,7 @@ private:
     std::unique_ptr<Nemesis> nemesis_;
     std::unique_ptr<Operator> operator_;
     Duration course_{0};
-    bool corrupt_ = false;  // a server has rightly refused a damaged disk, so the run ends there
+    bool corrupt_ = false;  // a server has rightly refused a corrupted disk, so the run ends there
 };
 
 }  // namespace zabd::sim

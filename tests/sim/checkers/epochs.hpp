@@ -1,6 +1,6 @@
 // I-EPOCH: on the disk the accepted epoch is never below the current epoch, nor below the epoch of the last record in
 // the log, and neither epoch decreases. (The current epoch may be below that of the last record: a learner that
-// joins late first logs the whole history, and only then takes over its epoch.)
+// joins late first logs the whole history, and only then adopts its epoch.)
 #pragma once
 
 #include "tests/sim/checkers/checker.hpp"

@@ -28,7 +28,7 @@ void LinearChecker::on_client_reply(ClientId client, const Sent& sent, const wir
                                           client, sent.xid, before.value, header.zxid.value));
         answered_ = std::max(answered_, header.zxid);
     }
-    // What is read behind it is at least as new: I-MONO.
+    // A later read is at least as new: I-MONO.
     if (sent.op == OpCode::kSync && header.error == ErrorCode::kOk && header.zxid < before)
         violated("I-LIN", fmt::format("client {} asked for a sync after {:#x} was answered, and got {:#x}", client,
                                       before.value, header.zxid.value));

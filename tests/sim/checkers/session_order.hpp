@@ -1,5 +1,5 @@
 // I-ORDER: a session's requests take effect in the order in which its client sent them, over all its connections. A
-// write whose connection was lost may be carried out or not, but not after a later request, and a later request that is
+// write whose connection was lost may be executed or not, but not after a later request, and a later request that is
 // answered sees it.
 //
 // Simulated clients never use an xid twice, so xids give the order.
@@ -18,8 +18,8 @@ public:
 
 private:
     struct Session {
-        Xid done = 0;     // the latest request that was carried out or answered
-        Xid written = 0;  // the latest write that was carried out, and its transaction
+        Xid done = 0;     // the latest request that was executed or answered
+        Xid written = 0;  // the latest write that was executed, and its transaction
         Zxid written_as;
     };
     std::map<SessionId, Session> sessions_;

@@ -63,7 +63,7 @@ void JavaPeer::go_down(bool power) {
     mesh_.server_down(id(), power);
 }
 
-/// The newest snapshot, and all that the log holds behind it.
+/// The newest snapshot, and all that the log holds after it.
 void JavaPeer::load() {
     tree_ = disk_.snapshot ? *disk_.snapshot : JavaTree(options_.config_text);
     window_.clear();
@@ -226,7 +226,7 @@ void JavaPeer::installed(Zxid zxid) {
     oracle_.replaced(zxid);
 }
 
-/// Older files of a log stay where they are in truth; what a start reads begins behind the snapshot.
+/// A real server keeps its older log files, but its recovery reads only the records after the snapshot.
 void JavaPeer::write_snapshot(bool installed) {
     disk_.snapshot = tree_;
     if (!installed) return;

@@ -38,7 +38,7 @@ std::string content_of(const std::filesystem::path& path) {
     return content.str();
 }
 
-/// Nothing is carried out behind what fails. False: something did, which is no output to be recorded.
+/// Stops at the first command that fails. False: one has failed, so the output must not be recorded.
 bool play(const std::string& name, std::vector<Step>& steps, Planted planted) {
     Scene scene(planted);
     bool failed = false;
@@ -69,7 +69,7 @@ void print_difference(const Step& recorded, const Step& shown) {
     for (const auto& line : shown.output) fmt::print(stderr, "    + {}\n", line);
 }
 
-/// The first command whose output differs is enough: those behind it follow from it.
+/// The first command whose output differs is enough: later differences follow from it.
 bool compare(const std::filesystem::path& path, const std::vector<Step>& recorded, const std::vector<Step>& shown) {
     for (std::size_t n = 0; n < recorded.size(); ++n) {
         if (recorded[n].output == shown[n].output) continue;
