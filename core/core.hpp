@@ -10,8 +10,8 @@
 //            RunDeferredWork whenever no other input waits.
 // Order      The caller keeps outputs first in, first out for each connection, for the log and for the checkpoint.
 // Errors     none returned. A bad frame causes an error reply or CloseClient; a broken invariant stops the process.
-// Bounds     Writes wait for credit (write_window.hpp). If a client's queue grows long, PauseClient applies
-// backpressure. Invariants after each complete step:
+// Bounds     Writes wait for credit (write_window.hpp). PauseClient applies backpressure to long client queues.
+// Invariants after each complete step:
 //            - The applied zxid has not decreased, unless a leader's snapshot has replaced the state.
 //            - A half-applied transaction is still queued, so deferred work will finish it.
 //            - A server is never both read-only and serving with a leader.

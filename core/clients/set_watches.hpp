@@ -6,7 +6,7 @@
 //           them.
 // History   does not reach back so far: what changed is not known, so a persistent watch that may have missed something
 //           gets an event of its own path. All clients understand that as "look again".
-// Cost      a watch that has missed nothing costs a look-up (event_history.hpp). Else the history since then is
+// Cost      a watch that has missed nothing costs a look-up (LastChanges). Else the history since then is
 //           searched: milliseconds, if the client has not asked for anything for long.
 // Repeats   clients report the zxid of their last reply, not of their last event. So events that came between that
 //           reply and the loss of the connection come again: no server can know whether they arrived. They carry the
