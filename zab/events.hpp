@@ -223,7 +223,8 @@ struct CloseLink {
     LinkId link{};
     std::string reason;
 };
-/// Send a notification to each of these voters, with its report (Participant::peer_reports()). It replaces an earlier one that could not be sent yet.
+/// Send a notification to each of these voters, with its report (Participant::peer_reports()). It replaces an earlier
+/// one that could not be sent yet.
 struct SendNotification {
     std::vector<ServerId> to;
     wire::Notification notification;

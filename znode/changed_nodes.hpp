@@ -26,7 +26,8 @@ struct NodeChange {
 class ChangedNodes {
 public:
     void add(const NodeChange& change);
-    /// Appends images of the nodes and forgets them: the deleted ones, then the others in the order of their first changes.
+    /// Appends images of the nodes and forgets them: the deleted ones, then the others in the order of their first
+    /// changes.
     void take(const Tree& tree, std::vector<NodeImage>& images);
     [[nodiscard]] std::size_t size() const { return changes_.size() + deleted_.size(); }
 

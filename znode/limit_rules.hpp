@@ -67,7 +67,7 @@ struct ParsedLimitRules {
 /// hash.
 [[nodiscard]] std::vector<std::string> tenants_of(const LimitRule& rule, Identities who);
 
-// Sets or removes one rule in the data of kLimitsPath (limit_rules.hpp). For zabctl and the admin endpoint.
+// Sets or removes one rule in the data of kLimitsPath. For zabctl and the admin endpoint.
 //
 // Lines     A rule that is set takes the place of the old one, or else comes last. Further rules of that name are
 //           dropped. All other lines stay as they are, also comments and lines that do not parse.

@@ -118,7 +118,7 @@ void ReplicationReceiver::handle_proposal(const wire::QuorumPacket& packet, Outp
     if (promise_.zabd_leader() && phase_ > Phase::kSyncing && packet.type == PacketType::kProposal) observes_ = false;
 }
 
-/// A ZooKeeper 3.9 leader that cannot parse a write proposes an error for it with the last zxid once more. Our log has no
+/// A ZooKeeper 3.9 leader that cannot parse a write proposes an error for it with the last zxid again. Our log has no
 /// place for that, and needs none: it changes nothing. The leader expects an ACK, and the write's client an answer.
 void ReplicationReceiver::handle_repeated_zxid(const wire::QuorumPacket& packet, Outputs& out) {
     if (!observes_ && phase_ >= Phase::kAcked && acked_ >= packet.zxid)
