@@ -98,10 +98,10 @@ Result<std::string> password_of(const Store& store) {
 }
 
 Result<std::vector<Identity>> load_identities(const Store& store) {
-    const bool folder = is_directory_store(store);
-    auto contents = read_contents(folder ? store.location / "tls.crt" : store.location, store);
+    const bool directory = is_directory_store(store);
+    auto contents = read_contents(directory ? store.location / "tls.crt" : store.location, store);
     if (!contents) return std::unexpected(contents.error());
-    const auto key_path = folder ? store.location / "tls.key" : store.key.empty() ? store.location : store.key;
+    const auto key_path = directory ? store.location / "tls.key" : store.key.empty() ? store.location : store.key;
     if (key_path != store.location) {
         auto key_file = read_contents(key_path, store);
         if (!key_file) return std::unexpected(key_file.error());

@@ -27,6 +27,7 @@ client::Acl parse_entry(const std::string& word) {
 }
 
 }  // namespace
+
 const std::vector<CommandFamily>& command_families() {
     static const std::vector<CommandFamily> kFamilies{
         read_commands(),  write_commands(),         acl_commands(),    watch_commands(),

@@ -24,8 +24,8 @@ std::string variable(const char* name) {
 }
 
 std::string default_config_file() {
-    const auto folder = variable("XDG_CONFIG_HOME");
-    return (folder.empty() ? variable("HOME") + "/.config" : folder) + "/zabctl.conf";
+    const auto directory = variable("XDG_CONFIG_HOME");
+    return (directory.empty() ? variable("HOME") + "/.config" : directory) + "/zabctl.conf";
 }
 
 /// Our keys, and those of ZooKeeper's Java client.
