@@ -68,8 +68,10 @@ def come_back(ensemble, follower):
 
 def way(ensemble, follower):
     """DIFF or SNAP: what the leader's log says of it last."""
-    said = re.findall(rf"server {follower} at \S+ is \D*(DIFF|TRUNC|SNAP)", ensemble[ensemble.leader()].log_text())
-    return said[-1] if said else "?"
+    said = re.findall(rf"server={follower} .*: sending (DIFF|TRUNC|SNAP)", ensemble[ensemble.leader()].log_text())
+    if not said:
+        raise SystemExit("the leader's log does not say how the follower was synchronised")
+    return said[-1]
 
 
 def measure(programs, ensemble, arguments, away):
