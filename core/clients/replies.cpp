@@ -88,7 +88,7 @@ void Replies::send(Client& client, std::size_t begin, std::size_t size, Outputs&
 
 void Replies::send_some_events(Client& client, Outputs& out) {
     const auto begin = out.bytes.size();
-    const auto frames = events_.take_some(client, out.bytes);
+    const auto frames = events_.drain_oldest(client, out.bytes);
     if (frames != 0) send(client, begin, out.bytes.size() - begin, out, frames);
 }
 
