@@ -56,7 +56,7 @@ void StateLoader::apply(LogRecord record) {
     }
     const auto& hard_state = recovered_.hard_state;
     const auto fit = record.zxid <= hard_state.fuzzy_until ? znode::ApplyMode::kFuzzy : znode::ApplyMode::kExact;
-    const core::Unapplied::Committed committed{record.zxid, std::move(record.txn), fit};
+    const core::Committed committed{record.zxid, std::move(record.txn), fit};
     core::Outputs warnings;  // the runtime before has logged them
     while (!replay_->machine.apply(committed, hard_state, warnings).whole) {
     }

@@ -53,7 +53,7 @@ Result<std::optional<HotRestartReceiver>> adopt_clients(IncomingHandover taken, 
         if (!begun) return std::unexpected(begun.error());
         receiver = std::move(*begun);
     }
-    if (handover.zxid == driver->zxid_applied()) {
+    if (handover.zxid == driver->inspect().zxid_applied()) {
         driver.restore(core::Inherited{handover.recorded});
     } else {  // watches would miss events, or get them twice
         std::erase_if(handover.clients, [](const HandedClient& one) { return !one.client.watches.empty(); });
