@@ -20,6 +20,7 @@ namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
+using Clock = std::chrono::steady_clock;
 
 constexpr const char* kAbsentMark = "absent";
 constexpr std::chrono::seconds kUnservedMax{2};  // longer than an election; after that the member may be stale
@@ -58,7 +59,6 @@ asio::awaitable<PollResult> poll_node(Services& services, const Call& call, Watc
 asio::awaitable<std::expected<ChangeMark, http::Response>> await_change(Services& services, const Call& call,
                                                                         Watched watched, ChangeMark known,
                                                                         std::chrono::milliseconds limit) {
-    using Clock = std::chrono::steady_clock;
     auto served = Clock::now();
     const auto deadline = served + limit;
     asio::steady_timer pause(services.io);
