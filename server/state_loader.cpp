@@ -58,7 +58,7 @@ void StateLoader::apply(LogRecord record) {
     const auto fit = record.zxid <= hard_state.fuzzy_until ? znode::ApplyMode::kFuzzy : znode::ApplyMode::kExact;
     const core::Committed committed{record.zxid, std::move(record.txn), fit};
     core::Outputs warnings;  // the runtime before has logged them
-    while (!replay_->machine.apply(committed, hard_state, warnings).whole) {
+    while (!replay_->machine.apply(committed, hard_state, warnings).complete) {
     }
     recovered_.zxid = record.zxid;
     if (replay_->machine.images().has_many()) replay_->take_images();
