@@ -289,7 +289,8 @@ def test_backup_verify_and_drill(site):
 
 def test_a_delete_is_undone(site):
     moment = delete_by_mistake(site)
-    for command in block("backup.md#view-earlier-states-and-undo-changes", {"14:55": moment, "10m": moment}).splitlines():
+    commands = block("backup.md#view-earlier-states-and-undo-changes", {"14:55": moment, "10m": moment})
+    for command in commands.splitlines():
         assert "kept" in site[1].type(f"script --quiet --return --command '{command}' /dev/null", answer="yes")
 
 
