@@ -31,7 +31,7 @@ Result<std::unique_ptr<core::ImportedState>> load_zookeeper_snapshot(const std::
                 if (zxid != kZxidUnknown) highest = std::max(highest, zxid);
         }
         if (state && state->memory_bytes_loaded() > bytes_max) state.reset();
-        if (!state || state->take(std::move(element))) return {};
+        if (!state || state->add(std::move(element))) return {};
         return failure(ErrorKind::kCorrupt, "a session, ACL list or node contradicts earlier ones");
     };
     if (auto read = storage::read_zookeeper_snapshot(path, visit, &stated); !read) return std::unexpected(read.error());

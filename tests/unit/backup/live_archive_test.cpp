@@ -98,7 +98,7 @@ struct LetterServer final : Source {
 
     Result<SourceState> applied() override {
         core::ImportedState state;
-        REQUIRE((state.take(kRoot) && state.load(Zxid{})));
+        REQUIRE((state.add(kRoot) && state.load(Zxid{})));
         const auto digest = static_cast<std::int64_t>(state.state().tree.digest());
         return SourceState{
             .point = {Zxid{letters.size()}, digest, ++disk.time_ms}, .lineage = {kHistory}, .timelines = timelines};
