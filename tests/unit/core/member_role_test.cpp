@@ -24,9 +24,9 @@ TEST_CASE("a member whose zab has lost the role is not available, though it stil
 
 TEST_CASE("a standalone server takes writes without an election or an event", "[core][member_role]") {
     MemberParts parts;
-    CHECK_FALSE(parts.role.takes_writes());
+    CHECK_FALSE(parts.role.accepts_writes());
     CHECK(parts.serve_as(zab::Role::kLeading) == AttachmentsSeen::kAll);
-    CHECK(parts.role.takes_writes());
+    CHECK(parts.role.accepts_writes());
     CHECK(parts.status.elections == 0);
     CHECK(parts.out.items.empty());
 }
