@@ -10,6 +10,7 @@
 #include "base/hard_state.hpp"
 #include "base/ids.hpp"
 #include "wire/acl.hpp"
+#include "wire/alive.hpp"  // earlier releases declared Alive here
 #include "wire/opcodes.hpp"
 
 #include <array>
@@ -155,5 +156,9 @@ struct SessionValidity {
 };
 /// Data of an answer to PING: a sequence of SessionTouch without a count. An incomplete one at the end is ignored.
 [[nodiscard]] std::vector<SessionTouch> decode_touches(std::string_view data);
+
+// Earlier releases declared these here.
+using zabd::ClusterSecret;
+using zabd::kClusterSecretBytes;
 
 }  // namespace zabd::wire
