@@ -12,7 +12,7 @@ import sys
 
 LABEL = re.compile(r"([A-Z][A-Za-z ]{0,9}?) *$")
 LABEL_WIDTH = 10
-SPECIALIZATION = re.compile(r"template <>\nstruct std::.*;\n")  # Doxygen cannot assign these to a scope
+SPECIALIZATION = re.compile(r"(?s)template <>\nstruct std::.*?};\n")  # Doxygen cannot assign these to a scope
 BEHIND_CODE = re.compile(r"(?m)^(\s*[^\s/].*?\s)// ")
 MARKDOWN_LINK = re.compile(r"\[([^]]+)\]\((?:[\w./-]+\.md|#)[^)]*\)")
 
