@@ -98,7 +98,8 @@ def parse():
 def main():
     arguments = parse()
     programs = contestants.Programs(arguments.build)
-    settings = {**DEFAULT_TIMES, "maxClientCnxns": 0, "zabd.log.retainMiB": RETAIN_MIB}
+    settings = {**DEFAULT_TIMES, "maxClientCnxns": 0, "zabd.log.retainMiB": RETAIN_MIB,
+                "zabd.checkpoint.logMiB": RETAIN_MIB}     # the log is kept until a checkpoint covers it
     os.environ["ZABD_BINARY"] = str(programs.zabd)
     with tempfile.TemporaryDirectory(prefix="catch-up-", dir=ROOT / "build") as directory:
         with Ensemble(directory, "zabd", voters=3, config=settings) as ensemble:

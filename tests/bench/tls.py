@@ -11,6 +11,7 @@ import argparse
 import collections
 import contextlib
 import dataclasses
+import math
 import multiprocessing
 import os
 import pathlib
@@ -118,13 +119,16 @@ def crowd(clients: list[Client]) -> list[Connected]:
 
 
 def p99_ms(link: wire.RawConnection, over: Callable[[], bool]) -> list[float]:
-    """Of reads and of syncs."""
+    """Of reads and of syncs. Both are infinite if a request gets no reply before the link's timeout."""
     waits: dict[Op, list[float]] = {Op.GET_DATA: [], Op.SYNC: []}
     while not over():
         for op, body in ((Op.GET_DATA, wire.get_data("/")), (Op.SYNC, wire.path_only("/"))):
             time.sleep(0.001)
             began = time.monotonic()
-            link.call(op, body)
+            try:
+                link.call(op, body)
+            except TimeoutError:
+                return [math.inf, math.inf]
             waits[op].append(1000 * (time.monotonic() - began))
     return [statistics.quantiles(each, n=100)[-1] for each in waits.values()]
 
