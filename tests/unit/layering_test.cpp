@@ -85,8 +85,8 @@ const std::map<std::string, Folder> kFolders{
                       "ops/subtree", "znode"}}},
 };
 
-/// Rooms divide a folder by subject, and are no layers: they are under the rules of their folder.
-const std::set<std::string> kRooms{
+/// These subdirectories only group files by subject. They are not layers, so the rules of their parent apply.
+const std::set<std::string> kSubjectDirectories{
     "core/clients",   "core/ensemble", "core/inspect", "server/monitor", "server/maintenance", "admin/audit",
     "admin/commands", "admin/metrics", "admin/locks",  "admin/page",     "zabctl/commands",    "zabctl/job",
     "zabctl/shell",   "zab/election",  "zab/leader",   "zab/learner",
@@ -117,7 +117,7 @@ using Findings = std::vector<std::string>;
 
 std::string folder_of(const std::string& path) {
     const auto folder = path.substr(0, path.rfind('/'));
-    return kRooms.contains(folder) ? folder_of(folder) : folder;
+    return kSubjectDirectories.contains(folder) ? folder_of(folder) : folder;
 }
 
 /// Calls `see` for each include: kind is '"' for ours and '<' for those of libraries.
