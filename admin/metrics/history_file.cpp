@@ -36,7 +36,7 @@ Result<std::string> read_or_quarantine(storage::FileSystem& files, const std::fi
     }
     const auto aside = path.string() + ".unreadable";
     if (auto renamed = files.rename(path, aside); !renamed) return std::unexpected(renamed.error());
-    spdlog::warn("past figures: {} is corrupt or of another version: renamed to {}", path.string(), aside);
+    spdlog::warn("metrics history: {} is corrupt or of another version: renamed to {}", path.string(), aside);
     return {};
 }
 
@@ -78,9 +78,9 @@ void HistoryFile::open(MetricsHistory& history) {
     usable_ = file || (content && content->empty() && file.error().code == ErrorKind::kNoSpace);
     if (!file && usable_) return;  // the first write tries again, and warns
     if (!file)
-        return spdlog::warn("past figures: {}; the metrics history will not survive a restart", file.error().where);
+        return spdlog::warn("metrics history: {}; it will not survive a restart", file.error().where);
     if (const auto corrupt = restore(history, *content))
-        spdlog::warn("past figures: ignored corrupt points count={} in {}", corrupt, path_.string());
+        spdlog::warn("metrics history: ignored corrupt points count={} in {}", corrupt, path_.string());
     file_ = std::move(*file);
 }
 
@@ -104,7 +104,7 @@ void HistoryFile::write_now(const MetricsHistory::Entry& entry) {
     // On a full disk, writes to allocated blocks still succeed. So a single success does not mean recovery.
     constexpr unsigned kWritesUntilRecovered = 120;  // one minute
     if (!written && writes_until_recovered_ == 0)
-        spdlog::warn("past figures: {}; trying again each second", written.error().where);
+        spdlog::warn("metrics history: {}; trying again each second", written.error().where);
     if (!written) {
         writes_until_recovered_ = kWritesUntilRecovered;
     } else if (writes_until_recovered_ != 0) {

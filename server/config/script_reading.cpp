@@ -231,7 +231,7 @@ private:
 
     Result<void> source(ShellCommand arguments, Runs runs) {
         const auto file = arguments.empty() ? std::nullopt : variables_.text_of(arguments.front().parts);
-        if (!file || !file->starts_with('/')) return refuse("it reads a file whose whole path is not known");
+        if (!file || !file->starts_with('/')) return refuse("it reads a file whose absolute path is not known");
         if (++files_sourced_ > kSourcedFilesMax) return refuse("it reads too many files");
         const auto script = read_(*file);
         if (!script) return refuse(script.error().where);

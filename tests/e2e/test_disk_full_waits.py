@@ -112,7 +112,7 @@ def test_a_restart_needs_no_space(disk: SmallDisk, tmp_path: pathlib.Path, fill:
         for attempt in range(5):
             write(server, f"/unaudited{attempt}")
         server.await_in_log("dropping records until")
-        server.await_in_log("past figures: .*No space")
+        server.await_in_log("metrics history: .*No space")
         assert "dropped records count" not in server.log_text()
         disk.empty()
         write(server, "/audited")

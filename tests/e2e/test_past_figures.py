@@ -94,7 +94,7 @@ def test_a_file_that_is_not_ours_never_hinders_the_start(content: bytes | None, 
         server.await_answer(HISTORY, lambda history: history["rows"])
         assert server.get("/api/v1/slow-requests")[1] == {"requests": []}
         server.restart()
-        assert ("past figures: " in server.log_text()) == (content != b"")
+        assert ("metrics history: " in server.log_text()) == (content != b"")
         assert server.get(HISTORY)[1]["rows"]
 
 

@@ -140,7 +140,7 @@ TEST_CASE("what could set one of ZooKeeper's flags is refused with its line, or 
         {"export $(echo JVMFLAGS=ZKa=1)", "java.env:1: it declares a variable in a way", {"a=1"}},
         {"printf -v JVMFLAGS %s ZKa=1", "java.env:1: it runs printf", {"a=1"}},
         {"read JVMFLAGS <<END\nZKa=1\nEND", "java.env:1: it has a here-document", {"a=1"}},
-        {". \"$(dirname \"$BASH_SOURCE\")/more.env\"", "java.env:1: it reads a file whose whole path", {"more=1"}},
+        {". \"$(dirname \"$BASH_SOURCE\")/more.env\"", "java.env:1: it reads a file whose absolute path", {"more=1"}},
     }));
     CAPTURE(script);
     Installation installation;
