@@ -77,8 +77,7 @@ void HistoryFile::open(MetricsHistory& history) {
                                    : files.open(path_);
     usable_ = file || (content && content->empty() && file.error().code == ErrorKind::kNoSpace);
     if (!file && usable_) return;  // the first write tries again, and warns
-    if (!file)
-        return spdlog::warn("metrics history: {}; it will not survive a restart", file.error().where);
+    if (!file) return spdlog::warn("metrics history: {}; it will not survive a restart", file.error().where);
     if (const auto corrupt = restore(history, *content))
         spdlog::warn("metrics history: ignored corrupt points count={} in {}", corrupt, path_.string());
     file_ = std::move(*file);
