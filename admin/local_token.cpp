@@ -70,10 +70,10 @@ std::unique_ptr<server::LocalListener> announce_local_token(boost::asio::io_cont
                                                             ServerPorts ports) {
     if (!config.admin.local_token) return nullptr;
     const auto text = fmt::format("{} {}", ports.client, std::filesystem::absolute(config.data_dir).string());
-    auto door = server::LocalListener::open(io, ops::local_token_socket(config.admin.address, ports.http),
-                                            [text](server::LocalLink link) { (void)link.send(text); });
-    if (door) return std::move(*door);
-    spdlog::warn("admin: {}; zabctl needs the operator token in ZABD_TOKEN", door.error().where);
+    auto listener = server::LocalListener::open(io, ops::local_token_socket(config.admin.address, ports.http),
+                                                [text](server::LocalLink link) { (void)link.send(text); });
+    if (listener) return std::move(*listener);
+    spdlog::warn("admin: {}; zabctl needs the operator token in ZABD_TOKEN", listener.error().where);
     return nullptr;
 }
 

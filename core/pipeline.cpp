@@ -117,7 +117,7 @@ void Pipeline::run_deferred(Outputs& out) {
     execute_all(true, out);
 }
 
-/// Transactions that wait are not applied in just any call: the caller may be in the middle of a client's request.
+/// Applies queued transactions only if `may_apply`, because other callers may be in the middle of a client's request.
 void Pipeline::execute_all(bool may_apply, Outputs& out) {
     ZABD_ASSERT(!executing_);
     executing_ = true;

@@ -41,7 +41,7 @@
 
 namespace zabd::core {
 
-/// Transactions that zab has delivered and the pipeline has not applied yet, because its step had no work left.
+/// Transactions that zab has delivered and that are not applied yet. They wait here if the work budget runs out.
 ///
 /// Role      zab says that we may serve right after it has delivered what was committed before. That news waits here
 ///           until those transactions are applied.

@@ -64,7 +64,7 @@ struct Transfer {
     Outcome write = Outcome::kNotRequested;
     Outcome read = Outcome::kNotRequested;
     std::size_t written_bytes = 0;
-    std::string_view input{};  // valid until Transfers::clear()
+    std::string_view input{};  // valid until TransferBatch::clear()
 };
 
 /// Reads and writes on client sockets, including encryption: the work that the core thread can give to an I/O thread.

@@ -1,7 +1,7 @@
 // Owns the core and its outputs, and gives it inputs in batches. Everybody else sees the core as const.
 //
-// Batches   The first input after end_batch() begins a batch, and the core gets the time before it. The owner executes
-//           outputs() and then calls end_batch().
+// Batches   The first input after clear_batch() begins a batch, and the core gets the time before it. The owner
+//           executes outputs() and then calls clear_batch().
 // Measures  the core's laps (core/work.hpp), the stages of sampled writes, and the longest turn.
 // Threads   the core thread only.
 #pragma once
@@ -73,7 +73,7 @@ public:
     [[nodiscard]] std::string_view bytes_of(const auto& output) const {
         return std::string_view(outputs_.bytes).substr(output.begin, output.size);
     }
-    void end_batch() {
+    void clear_batch() {
         outputs_.clear();
         if (outputs_.bytes.capacity() > kBytesReservedMax) outputs_.bytes.shrink_to_fit();
         batch_open_ = false;

@@ -385,7 +385,7 @@ void Runtime::Impl::execute_batch() {
         std::visit([this](auto& one) { execute(one); }, output);
     }
     if (const auto& audited = core_.outputs().audited; !audited.empty() && observer_) observer_->on_audited(audited);
-    core_.end_batch();
+    core_.clear_batch();
     if (shutdown_.drain_begun()) asio::post(io_, [this] { close_once_drained(); });
     if (receiver_ || hot_restart_->has_preload() || hot_restart_->is_sending())
         asio::post(io_, [this] { advance_hot_restart(); });

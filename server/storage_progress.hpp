@@ -17,9 +17,9 @@ namespace zabd::server {
 
 class StorageProgress {
 public:
-    /// Inputs for the core. Pass `room` first: `durable` may cause writes that already need it.
+    /// Inputs for the core. Pass `space` first: `durable` may cause writes that already need it.
     struct Report {
-        core::LogSpaceLeft room;
+        core::LogSpaceLeft space;
         core::LogDurable durable;
     };
 

@@ -181,10 +181,10 @@ void StorageShell::execute(core::SaveHardState& output) {
         });
 }
 
-void StorageShell::flush(bool may_wait) {
+void StorageShell::flush(bool may_fsync_inline) {
     if (unflushed_ == 1 && commit_delay_.waiting()) return;
     const bool single = unflushed_ == 1 && progress_.log().zxid_durable == zxid_flushed_;
-    if (!single || !config_.log_pacing || !commit_delay_.begin()) return flush_now(may_wait);
+    if (!single || !config_.log_pacing || !commit_delay_.begin()) return flush_now(may_fsync_inline);
     const auto log = storage_.log->stats();
     const std::chrono::microseconds fsync(log.sync_us_sum / std::max<std::uint64_t>(log.syncs, 1));
     commit_timer_.expires_after(storage::CommitDelay::length(fsync));
@@ -193,12 +193,12 @@ void StorageShell::flush(bool may_wait) {
     });
 }
 
-void StorageShell::flush_now(bool may_wait) {
+void StorageShell::flush_now(bool may_fsync_inline) {
     if (commit_delay_.waiting()) commit_delay_.end(unflushed_ > 1);
     unflushed_ = 0;
     zxid_flushed_ = zxid_appended_;
     if (log_stopped_) return;  // it has flushed itself
-    if (const auto progress = storage_.log->flush(may_wait)) on_log_progress(*progress);
+    if (const auto progress = storage_.log->flush(may_fsync_inline)) on_log_progress(*progress);
 }
 
 void StorageShell::request_log_segment() {
@@ -299,7 +299,7 @@ void StorageShell::report_progress() {
     if (watch().alarmed()) return;
     report_disk_space();
     if (const auto report = progress_.report()) {
-        feed_.submit(report->room);
+        feed_.submit(report->space);
         feed_.submit(report->durable);
     } else {
         feed_.submit(core::LogReportsDelayed{});
@@ -322,11 +322,11 @@ void StorageShell::report_disk_space() {
 // --- warnings and metrics --------------------------------------------------------------------------------------------
 
 void StorageShell::warn_of_log_or_checkpoint_space() const {
-    const auto room = progress_.log().free_bytes;
-    if (room != storage::kUnlimitedSpace) {
+    const auto space = progress_.log().free_bytes;
+    if (space != storage::kUnlimitedSpace) {
         return spdlog::error(
             "disk full directory={} room_bytes={}: free some space. Writes are refused when the log's space is used up",
-            config_.log_dir.string(), room);
+            config_.log_dir.string(), space);
     }
     spdlog::error("disk full directory={}: free some space. Writes are refused when too much waits for the checkpoint",
                   config_.data_dir.string());

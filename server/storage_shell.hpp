@@ -70,9 +70,9 @@ public:
     [[nodiscard]] Zxid zxid_durable() const { return installing_ ? Zxid{} : progress_.log().zxid_durable; }
     /// How many appended records need a flush().
     [[nodiscard]] std::size_t unflushed() const { return unflushed_; }
-    /// Hands them to the log as one group commit, at once or after a storage::CommitDelay. `may_wait`: if the last
-    /// fsync was fast, this thread may write and fsync them itself (see Log::flush).
-    void flush(bool may_wait);
+    /// Hands them to the log as one group commit, at once or after a storage::CommitDelay. `may_fsync_inline`: if the
+    /// last fsync was fast, this thread may write and fsync them itself (see Log::flush).
+    void flush(bool may_fsync_inline);
     /// See core::Inspector::wants_log_segment().
     void request_log_segment();
 
@@ -124,7 +124,7 @@ public:
 
 private:
     void start_log_and_checkpoint();
-    void flush_now(bool may_wait);
+    void flush_now(bool may_fsync_inline);
     void on_installed(storage::Installed installed);
     void on_log_progress(const storage::LogProgress& progress);
     void on_checkpoint_progress(const storage::CheckpointProgress& progress);

@@ -73,7 +73,7 @@ const LogRecord* History::next(Zxid after) const {
     return &*std::ranges::upper_bound(window_, after, {}, &LogRecord::zxid);
 }
 
-void History::expect_next(Zxid after) const {
+void History::prefetch_next(Zxid after) const {
     const auto guess = after.value - window_begin_.value + kRecordsAhead;
     if (guess < window_.size()) window_[guess].txn.prefetch_count();
 }

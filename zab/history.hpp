@@ -47,7 +47,7 @@ public:
     /// The record that follows `after`, if the window has it. Valid until the next change.
     [[nodiscard]] const LogRecord* next(Zxid after) const;
     /// Prefetches the records after this one, which will soon be copied in order. The log's thread touched them last.
-    void expect_next(Zxid after) const;
+    void prefetch_next(Zxid after) const;
     /// Drops the oldest records of the window, none above `up_to`, until the others take at most `bytes_max`.
     void trim(std::size_t bytes_max, Zxid up_to);
     [[nodiscard]] std::size_t window_bytes() const { return window_bytes_; }

@@ -179,7 +179,7 @@ void Replica::deliver(Outputs& out) {
 void Replica::deliver_up_to(Zxid bound, Outputs& out) {
     while (delivered_ < bound && reading_ == 0 && !disk_.rewriting() && !disk_.saving_members() && !deliveries_held_) {
         if (const auto* record = history_.next(delivered_)) {
-            history_.expect_next(delivered_);
+            history_.prefetch_next(delivered_);
             deliver(*record, out);
             continue;
         }

@@ -116,8 +116,9 @@ void Admission::await_credit(Client& client, std::uint64_t cost) {
     client.held.awaits_credit_ = true;
 }
 
-/// A pause takes effect one read late. If that much counted too, many clients with small writes would use up the memory
-/// that the shell needs to read a large one.
+/// Only bytes beyond a client's usual allowance count as excess. The allowance includes one more read, because
+/// PauseClient takes effect only after the current one. Otherwise many clients with small writes would use up the
+/// memory that the shell needs to read a large request.
 void Admission::set_held_bytes(HeldFrames& held, std::size_t bytes) {
     const auto excess = bytes - std::min<std::size_t>(bytes, 3 * core_.pipeline.memory().client_bytes);
     excess_bytes_ = excess_bytes_ - std::exchange(held.excess_bytes_, excess) + excess;

@@ -131,7 +131,7 @@ public:
     void note_election() { role_.note_election(); }
     /// With each batch of inputs. Returns by how much the session clock has advanced.
     Millis time_passed(Outputs& out);
-    /// Handles requests of learners that came while nothing could be proposed, or while the step had no work left.
+    /// Handles requests of learners that came while nothing could be proposed, or after the work budget ran out.
     void handle_deferred(Outputs& out) { leader_requests_.handle_deferred(out); }
     [[nodiscard]] bool has_deferred() const { return leader_requests_.has_deferred(); }
     void answer_learners(Outputs& out) { leader_requests_.answer_learners(out); }

@@ -207,9 +207,9 @@ public:
                         .done = std::move(done)});
     }
 
-    std::optional<LogProgress> flush(bool alone) override {
+    std::optional<LogProgress> flush(bool may_fsync_inline) override {
         if (collected_.empty()) return std::nullopt;
-        const bool few = alone && collected_.size() <= 2;
+        const bool few = may_fsync_inline && collected_.size() <= 2;
         std::optional<LogProgress> progress;
         signal_writer([&] {
             ZABD_ASSERT(!stopping_);

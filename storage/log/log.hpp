@@ -97,9 +97,9 @@ public:
     /// Needs no flush(). Durable when LogProgress::truncations counts it; after a crash before that, the log ends at
     /// the old end or at the new one.
     virtual void truncate(Zxid up_to) = 0;
-    /// `alone`: the caller has no other work. Then one or two records may be durable on return: the new progress is
-    /// returned and on_progress is not called. nullopt: on_progress will report it.
-    virtual std::optional<LogProgress> flush(bool alone) = 0;
+    /// `may_fsync_inline`: the caller has no other work. Then one or two records may be durable on return: the new
+    /// progress is returned and on_progress is not called. nullopt: on_progress will report it.
+    virtual std::optional<LogProgress> flush(bool may_fsync_inline) = 0;
     using Records = std::vector<LogRecord>;
     /// Passes the records after `after` to `done`: about `bytes_max` bytes in all, but at least one record. Reads are
     /// answered in order. A read sees everything that is written when its turn comes (not what is queued), durable or

@@ -11,7 +11,7 @@ namespace {
 /// A runtime that drops all outputs of its core.
 struct MuteRuntime final : CoreFeed, QueryContext {
     void submit(const core::Input& input) override { driver.submit(input); }
-    void finish_batch() override { driver.end_batch(); }
+    void finish_batch() override { driver.clear_batch(); }
     void execute_batch() override { ++batches; }
     [[nodiscard]] Zxid log_needed() const override { return {}; }
     [[nodiscard]] const core::Core& core() const override { return *driver; }

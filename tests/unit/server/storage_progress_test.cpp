@@ -10,8 +10,8 @@ namespace {
 constexpr auto kUnlimited = core::kUnlimitedSpace;
 const Zxid kLogged = Zxid::of(0, 9);
 
-storage::LogProgress logged(Zxid durable, std::uint64_t room, std::uint64_t truncations = 0) {
-    return {.zxid_durable = durable, .free_bytes = room, .zxid_begin = {}, .truncations = truncations};
+storage::LogProgress logged(Zxid durable, std::uint64_t space, std::uint64_t truncations = 0) {
+    return {.zxid_durable = durable, .free_bytes = space, .zxid_begin = {}, .truncations = truncations};
 }
 
 }  // namespace
@@ -22,7 +22,7 @@ TEST_CASE("what the core hears of the log depends on the checkpoint", "[server][
         std::uint64_t log_room;
         bool behind;
         bool checkpoint_full;
-        std::optional<std::uint64_t> room;  // nullopt: commits are held back
+        std::optional<std::uint64_t> space;  // nullopt: commits are held back
         bool out_of_space;
     };
     const auto c = GENERATE(values<Case>({
@@ -38,10 +38,10 @@ TEST_CASE("what the core hears of the log depends on the checkpoint", "[server][
     progress.update(logged(kLogged, c.log_room));
     progress.update(storage::CheckpointProgress{Zxid::of(0, 3), c.behind, c.checkpoint_full});
     const auto report = progress.report();
-    REQUIRE(report.has_value() == c.room.has_value());
+    REQUIRE(report.has_value() == c.space.has_value());
     if (report) {
         CHECK(report->durable.up_to == kLogged);
-        CHECK(report->room.bytes == c.room);
+        CHECK(report->space.bytes == c.space);
     }
     CHECK(progress.out_of_space() == c.out_of_space);
     progress.clear_checkpoint_behind();
@@ -53,7 +53,7 @@ TEST_CASE("progress that another has overtaken says nothing", "[server][storage]
     progress.update(logged(kLogged, 100));
     progress.update(logged(Zxid::of(0, 8), kUnlimited));
     CHECK(progress.report()->durable.up_to == kLogged);
-    CHECK(progress.report()->room.bytes == 100);
+    CHECK(progress.report()->space.bytes == 100);
 }
 
 TEST_CASE("a truncated log is durable up to less, and that is news", "[server][storage]") {
