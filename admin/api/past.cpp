@@ -52,7 +52,7 @@ Result<ops::past::Past> read_past_from(const backup::HistoryChain* archive, back
     return ops::past::read_past_subtree(query, archive, &source);
 }
 
-/// Reads from the server's own timeline in the archive, and from its transaction log.
+/// Reads from the server's own branch in the archive, and from its transaction log.
 Result<ops::past::Past> read_past(Services& services, const ops::past::PastQuery& query, json* begin_ms = nullptr) {
     const auto source = services.data.source(0);  // first, to retain the log from the archive's end on
     const auto& directory = services.config.backup.archive_directory;

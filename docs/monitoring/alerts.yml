@@ -102,7 +102,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "An fsync of the transaction log has been running for {{ $value }} s on {{ $labels.instance }}"
-          runbook_url: docs/operations.md#slow-disk-and-fsync-warnings
+          runbook_url: docs/operations.md#slow-disk-and-slow-fsync
       - alert: ZabdDiskSlow
         expr: rate(zabd_log_sync_seconds_sum[5m]) / rate(zabd_log_sync_seconds_count[5m]) > 0.1
         for: 5m
@@ -110,7 +110,7 @@ groups:
         annotations:
           summary: "An fsync of the transaction log takes {{ $value | humanizeDuration }} on {{ $labels.instance }}"
           description: Writes wait for it. Another program is using the disk, or the disk is failing.
-          runbook_url: docs/operations.md#slow-disk-and-fsync-warnings
+          runbook_url: docs/operations.md#slow-disk-and-slow-fsync
 
   - name: zabd-memory
     rules:

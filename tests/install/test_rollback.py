@@ -26,7 +26,7 @@ def test_an_upgrade_is_rolled_back_with_its_data_and_sessions(tmp_path):
             site.each(block("production.md#7-test-the-archive-and-a-failover"))
             for member in site.members:
                 member.type("mkdir earlier; mv zabd_*.deb earlier")
-                member.type(block("upgrading.md#roll-back"))
+                member.type(block("upgrading.md#rollback-or-downgrade"))
                 assert OLD.parent.name in member.type(f"/proc/{member.service('MainPID')}/exe --version")
                 check_service(site)
                 assert "SIGKILL" not in member.log()

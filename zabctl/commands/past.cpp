@@ -37,7 +37,7 @@ struct PastArguments {
         auto* files = app.add_option("--archive", archive, "Read from this archive or backup instead of the server")
                           ->type_name("DIR")
                           ->excludes(server);
-        app.add_option("--history", history, "Timeline to read, if the archive has several")
+        app.add_option("--history", history, "Cluster ID or branch to read, if the archive has several")
             ->type_name("ID")
             ->check([](const std::string& text) { return parse_history(text) ? "" : "an id has 16 hex digits"; })
             ->needs(files);
