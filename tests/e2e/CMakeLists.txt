@@ -15,7 +15,7 @@ if(ZABD_SANITIZE)       # the client, the recipes, zabctl and the take-over, whi
     if(zabd_sanitizes_briefly)      # the same cases run on an ensemble
         zabd_e2e_test(recipes test_recipes.py e2e 900 -m "not full" -k "not test_recipes[zabd]")
     else()
-        list(APPEND names recipes zabctl zabctl_top take_over tls)
+        list(APPEND names recipes zabctl zabctl_top hot_restart tls)
     endif()
     foreach(name ${names})
         zabd_e2e_test(${name} test_${name}.py e2e 900 -m "not full")
@@ -53,7 +53,7 @@ set_tests_properties(e2e/kubernetes_cluster e2e/mixed_heavy e2e/mixed_failures e
 set_tests_properties(e2e/kubernetes_upgrades PROPERTIES LABELS e2e-long TIMEOUT 2400)
 
 zabd_e2e_test(differential-long test_differential.py e2e-long 7200 --operations 400000)
-zabd_e2e_test(damage-long test_damage.py e2e-long 7200 --stride 1)
+zabd_e2e_test(corruption-long test_corruption.py e2e-long 7200 --stride 1)
 zabd_e2e_test(interruption-long test_interruption.py e2e-long 7200 --stride 1)
 zabd_e2e_test(kill9-long test_kill9.py e2e-long 7200 --rounds 500)
 zabd_e2e_test(ensemble_nemesis-long test_ensemble_nemesis.py e2e-long 7200 --rounds 300)
@@ -83,7 +83,7 @@ set_tests_properties(install PROPERTIES LABELS e2e-full TIMEOUT 3600 ENVIRONMENT
 set_tests_properties(e2e/page PROPERTIES RUN_SERIAL ON COST 300)
 
 # ctest begins with these, which take longest, so that none of them runs alone at the end.
-set_tests_properties(install e2e/mixed e2e/migrate-3.9 e2e/recipes e2e/kill9 e2e/damage PROPERTIES COST 200)
+set_tests_properties(install e2e/mixed e2e/migrate-3.9 e2e/recipes e2e/kill9 e2e/corruption PROPERTIES COST 200)
 set_tests_properties(e2e/differential e2e/examples e2e/recipes-full e2e/reconfig_mixed
     e2e/ensemble_textbook e2e/ensemble e2e/new_ensemble e2e/tls e2e/self_repair e2e/reconfig e2e/ensemble_nemesis
-    e2e/cut_off_members e2e/take_over_faults e2e/take_over_matrix e2e/take_over_matrix-full PROPERTIES COST 100)
+    e2e/cut_off_members e2e/hot_restart_faults e2e/hot_restart_matrix e2e/hot_restart_matrix-full PROPERTIES COST 100)
