@@ -93,7 +93,8 @@ def test_what_cannot_be_restored_changes_nothing(server: WithAdmin, tmp_path: pa
     file, target = tmp_path / "any name", tmp_path / "target"
     file.write_bytes(server.http("GET", "/api/v1/backup").body)
     restore = ("restore", "--from", file, "--to", target)
-    for *more, why in (["--at", "noon", "is not a recovery target"], ["--at", "", "is not a recovery target"], ["--zxid", "7", "0x"],
+    for *more, why in (["--at", "noon", "is not a recovery target"], ["--at", "", "is not a recovery target"],
+                       ["--zxid", "7", "0x"],
                        ["--at", "1d", "first one after it"], ["--zxid", "0xffff", "last one before it"],
                        ["--epoch", "0", "must be above"], [str(target), "two members"],
                        [str(server.data_dir), "not empty"]):

@@ -1,7 +1,7 @@
 """Every include path of an earlier release still exists, and the names that it declared still compile.
 
-A line of tests/releases/*/headers.txt has an include path, and then may have a namespace and names in it. A release lists
-only what it has added. Members and signatures are left to the programs of test_released_programs.py.
+A line of tests/releases/*/headers.txt has an include path, and then may have a namespace and names in it. A release
+lists only what it has added. Members and signatures are left to the programs of test_released_programs.py.
 """
 
 import pathlib
@@ -23,7 +23,8 @@ def test_include_paths_exist(prefix: pathlib.Path) -> None:
 def test_names_compile(prefix: pathlib.Path, tmp_path: pathlib.Path) -> None:
     program = [f"#include <zabd/{line[0]}>" for line in LINES]
     for number, line in enumerate(LINES):
-        program += [f"namespace check{number} {{ using {line[1]}::{name}; }}" for name in line[2:] if name not in REMOVED]
+        kept = [name for name in line[2:] if name not in REMOVED]
+        program += [f"namespace check{number} {{ using {line[1]}::{name}; }}" for name in kept]
     source = tmp_path / "names.cpp"
     source.write_text("\n".join(program))
     harness.run("g++", "-fsyntax-only", source, *pkg_config(prefix, "--cflags"))
