@@ -72,7 +72,7 @@ struct RestoreCommand {
             target_text ? backup::parse_target(*target_text, backup::wall_clock()) : backup::RecoveryTarget{};
         if (!target) return fail(target.error(), kExitBadConfig);
         options.target = *target;
-        if (target->time_ms) std::cerr << "the moment is " << target->text_with_zone() << '\n';
+        if (target->time_ms) std::cerr << "the target time is " << target->text_with_zone() << '\n';
         options.to.assign(to.begin(), to.end());
         options.log_to.assign(log_to.begin(), log_to.end());
         const auto report = backup::restore(options);
