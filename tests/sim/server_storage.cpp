@@ -231,8 +231,8 @@ void Server::report_progress() {
     report_disk_space();
     const auto report = progress_.report();
     if (!report) return step(core::LogReportsDelayed{});
-    oracle_.note_disk_full(report->room.bytes != core::kUnlimitedSpace);
-    step(report->room);
+    oracle_.note_disk_full(report->space.bytes != core::kUnlimitedSpace);
+    step(report->space);
     if (!answers_before_sync()) step(report->durable);
 }
 
