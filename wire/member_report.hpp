@@ -11,13 +11,14 @@
 namespace zabd::wire {
 
 /// A member's position in the history.
-struct Standing {
+struct HistoryPosition {
     std::int64_t ensemble = 0;
     std::int64_t epoch = 0;  // the current one. 0: not known
     Zxid zxid{};
 
     static void fields(auto& self, auto&& visit) { visit(self.ensemble, self.epoch, self.zxid); }
 };
+using Standing = HistoryPosition;  // former name, which user programs may still use
 
 /// Memory budgets: the largest state that servers can hold, in bytes. 0: unlimited.
 struct MemoryShares {
@@ -31,8 +32,8 @@ struct MemoryShares {
 };
 
 struct MemberReport {
-    Standing receiver{};  // as it last reported itself
-    Standing sender{};    // applied; empty while it does not serve
+    HistoryPosition receiver{};  // as it last reported itself
+    HistoryPosition sender{};    // applied; empty while it does not serve
     std::int64_t digest = 0;
     Zxid sample_zxid{};  // the last one at which all members keep their digest
     std::int64_t sample_digest = 0;

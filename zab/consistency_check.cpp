@@ -13,17 +13,17 @@ namespace {
 
 constexpr std::chrono::hours kRepairPause{24};
 
-std::string text_of(const wire::Standing& standing) {
-    return "epoch=" + std::to_string(standing.epoch) + " zxid=" + hex(standing.zxid);
+std::string text_of(const wire::HistoryPosition& position) {
+    return "epoch=" + std::to_string(position.epoch) + " zxid=" + hex(position.zxid);
 }
 
-wire::Standing standing_of(const HardState& state, Zxid zxid) {
+wire::HistoryPosition position_of(const HardState& state, Zxid zxid) {
     return {reported_id(state), state.current_epoch, zxid};
 }
 
 /// An epoch without transactions counts too: the member has acknowledged its beginning.
-Branch branch_of(const wire::Standing& standing) {
-    const auto last = std::max(standing.zxid, start_of(static_cast<Epoch>(standing.epoch)));
+Branch branch_of(const wire::HistoryPosition& position) {
+    const auto last = std::max(position.zxid, start_of(static_cast<Epoch>(position.epoch)));
     return {.last = last, .committed = last};
 }
 
@@ -40,7 +40,7 @@ void ConsistencyCheck::on(const ReportReceived& received, Outputs& out) {
     reporting_.insert(from);
     reports_.on_report(from, report);
     if (!start_ || !replica_.members().committed().membership.votes(from)) return;
-    const auto had = standing_of(start_->state, start_->last);
+    const auto had = position_of(start_->state, start_->last);
     if (!known_as(start_->state, report.receiver.ensemble) || includes(branch_of(had), branch_of(report.receiver)))
         return;
     distrust({DistrustData::Cause::kStaleDirectory, "this member's data directory is an old copy (stale): it has " +
@@ -103,7 +103,7 @@ PeerReports::Own ConsistencyCheck::local_state(const LocalDigests& own) const {
     const auto& members = replica_.members();
     const auto& membership = members.committed().membership;
     const bool plain = !members.proposed() && membership.has_quorums_of(Membership(membership.voters()));
-    return {standing_of(replica_.hard_state(), own.digests.back().zxid), own.digests, own.corrupt,
+    return {position_of(replica_.hard_state(), own.digests.back().zxid), own.digests, own.corrupt,
             plain ? membership.voters() : std::set<ServerId>(), own.memory};
 }
 

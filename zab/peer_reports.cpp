@@ -26,7 +26,7 @@ void PeerReports::next_round(Own own) {
         if (!serves_with_us(peer)) peer.agrees.reset();
     }
     // Without an id, the majority may have another history, and ours may be the only copy.
-    const bool odd = own_.standing.ensemble != 0 && is_majority([](const Peer& peer) {
+    const bool odd = own_.position.ensemble != 0 && is_majority([](const Peer& peer) {
                          return peer.agrees == false && peer.report.confirmed && !peer.report.damaged;
                      });
     const bool spare =
@@ -36,8 +36,8 @@ void PeerReports::next_round(Own own) {
 
 bool PeerReports::serves_with_us(const Peer& peer) const {
     const auto& theirs = peer.report.sender;
-    return peer.age_rounds <= kFreshRounds && theirs.epoch != 0 && theirs.epoch == own_.standing.epoch &&
-           theirs.ensemble == own_.standing.ensemble;
+    return peer.age_rounds <= kFreshRounds && theirs.epoch != 0 && theirs.epoch == own_.position.epoch &&
+           theirs.ensemble == own_.position.ensemble;
 }
 
 void PeerReports::compare(Peer& peer, Zxid zxid, std::int64_t digest) const {
@@ -55,7 +55,7 @@ bool PeerReports::is_majority(bool (*counts)(const Peer&), std::size_t own_votes
 }
 
 wire::MemberReport PeerReports::report_for(ServerId receiver) const {
-    wire::MemberReport report{.sender = own_.standing, .damaged = own_.corrupt, .memory = own_.memory};
+    wire::MemberReport report{.sender = own_.position, .damaged = own_.corrupt, .memory = own_.memory};
     if (const auto peer = peers_.find(receiver); peer != peers_.end()) report.receiver = peer->second.remembered;
     if (own_.digests.empty()) return report;
     const auto& sample = own_.digests[own_.digests.size() - std::min<std::size_t>(own_.digests.size(), 2)];

@@ -54,7 +54,7 @@ void Election::begin(Instant now, const Begin& own, std::vector<Output>& out) {
     ranking_.note(self_, {.has_disk_space = !own.disk_full, .priority = own.priority});
     established_ = false;
     tally_.begin_round();
-    standing_ = own.zxid ? Standing::kHistory : Standing::kNone;
+    eligibility_ = own.zxid ? Eligibility::kHistory : Eligibility::kNone;
     disk_is_new_ = !own.zxid && own.disk_is_new;
     peer_timelines_.begin(own.identity, own.current_epoch, own.zxid.value_or(Zxid{}) != Zxid{});
     bootstrap_.begin(now);
@@ -74,14 +74,14 @@ void Election::begin(Instant now, const Begin& own, std::vector<Output>& out) {
     send_pause_ = kSendPauseFirst;
     send_at_ = now + send_pause_;
     send_to_all(out);
-    update_standing(now, out);
+    update_eligibility(now, out);
     look_for_quorum(now);
 }
 
 /// Do other voters count our vote?
 bool Election::counted() const {
-    if (!membership_.votes(self_) || standing_ == Standing::kNone) return false;
-    return standing_ != Standing::kSupports || vote_.leader != number(self_);
+    if (!membership_.votes(self_) || eligibility_ == Eligibility::kNone) return false;
+    return eligibility_ != Eligibility::kSupports || vote_.leader != number(self_);
 }
 
 void Election::set_members(const Configuration& members) {
@@ -134,7 +134,7 @@ void Election::on(Instant now, const ElectionMessage& message, std::vector<Outpu
         // Its quorum may not be enough without us.
         tally_.note_settled(message.from, {vote_of(received), received.round, received.state});
     }
-    update_standing(now, out);
+    update_eligibility(now, out);
     if (wants_votes(received)) {
         if (takes_part()) handle_looking(now, message, out);
         reconsider(now, out);
@@ -167,7 +167,7 @@ void Election::handle_looking(Instant now, const ElectionMessage& message, std::
 /// Our vote until we hear a better one. For our successor we use the vote that it sends itself, once we have it.
 Vote Election::first_choice() const {
     if (!successor_) return own_;
-    ZABD_ASSERT(standing_ == Standing::kHistory);  // we vouch for its history with ours
+    ZABD_ASSERT(eligibility_ == Eligibility::kHistory);  // we vouch for its history with ours
     const auto server = number(successor_->server);
     const auto heard = tally_.votes().find(successor_->server);
     const bool votes_for_itself = heard != tally_.votes().end() && heard->second.state == PeerState::kLooking &&
@@ -245,39 +245,39 @@ bool Election::leader_agrees(Tally::Among among, const PeerVote& peer) const {
 
 // --- without a history -----------------------------------------------------------------------------------------------
 
-void Election::update_standing(Instant now, std::vector<Output>& out) {
+void Election::update_eligibility(Instant now, std::vector<Output>& out) {
     using enum Bootstrap::Verdict;
-    if (standing_ == Standing::kHistory || !looking() || !membership_.votes(self_)) return;
-    if (standing_ == Standing::kNew) {
-        if (bootstrap_.history_exists()) set_standing(now, Standing::kNone, out);
+    if (eligibility_ == Eligibility::kHistory || !looking() || !membership_.votes(self_)) return;
+    if (eligibility_ == Eligibility::kNew) {
+        if (bootstrap_.history_exists()) set_eligibility(now, Eligibility::kNone, out);
         return;
     }
     const auto verdict = bootstrap_.judge(now, availability_.unreachable(), disk_is_new_ && may_form_);
     if (verdict == kNew || verdict == kAssumedNew) {
         if (verdict == kAssumedNew) out.emplace_back(availability_.assumption(now));
-        set_standing(now, Standing::kNew, out);
-    } else if (const auto standing =
-                   verdict == kSupport && may_form_ && own_.epoch == 0 ? Standing::kSupports : Standing::kNone;
-               standing != standing_) {
-        set_standing(now, standing, out);
+        set_eligibility(now, Eligibility::kNew, out);
+    } else if (const auto eligibility =
+                   verdict == kSupport && may_form_ && own_.epoch == 0 ? Eligibility::kSupports : Eligibility::kNone;
+               eligibility != eligibility_) {
+        set_eligibility(now, eligibility, out);
     }
 }
 
-void Election::set_standing(Instant now, Standing standing, std::vector<Output>& out) {
+void Election::set_eligibility(Instant now, Eligibility eligibility, std::vector<Output>& out) {
     // Only a leader gives us a history, and within a round we lose none.
-    ZABD_ASSERT(standing_ != Standing::kHistory);
-    ZABD_ASSERT(standing != Standing::kHistory);
+    ZABD_ASSERT(eligibility_ != Eligibility::kHistory);
+    ZABD_ASSERT(eligibility != Eligibility::kHistory);
     ZABD_ASSERT(membership_.votes(self_));
-    standing_ = standing;
+    eligibility_ = eligibility;
     successor_.reset();
     tally_.clear_votes();
-    own_.zxid = standing == Standing::kNew ? 0 : -1;
+    own_.zxid = eligibility == Eligibility::kNew ? 0 : -1;
     change_vote(now, own_, out);
     if (!takes_part()) return;
     for (const auto& [voter, message] : bootstrap_.messages()) {
         const auto& received = message.notification;
         if (received.state != PeerState::kLooking || received.zxid == -1) continue;
-        if (standing == Standing::kNew) epoch_reported_ = std::max(epoch_reported_, epoch_in(received));
+        if (eligibility == Eligibility::kNew) epoch_reported_ = std::max(epoch_reported_, epoch_in(received));
         handle_looking(now, message, out);
     }
     reconsider(now, out);
@@ -300,7 +300,7 @@ void Election::change_vote(Instant now, const Vote& vote, std::vector<Output>& o
 void Election::look_for_quorum(Instant now) {
     if (!looking() || part_ != Part::kTakes) return;
     auto servers = tally_.voters_for(vote_);
-    if (vote_.leader == number(self_) && (standing_ == Standing::kSupports || !peer_timelines_.may_lead(self_)))
+    if (vote_.leader == number(self_) && (eligibility_ == Eligibility::kSupports || !peer_timelines_.may_lead(self_)))
         servers.clear();
     if (!membership_.has_quorum(servers)) return decide_at_.reset();
     if (all_heard()) return decide(vote_);
@@ -346,7 +346,7 @@ void Election::on(Instant now, const ElectionLink& link, std::vector<Output>& ou
 
 void Election::tick(Instant now, std::vector<Output>& out) {
     if (!looking()) return;
-    update_standing(now, out);
+    update_eligibility(now, out);
     forget_silent_voters(now, out);
     if (successor_ && now >= successor_->until) drop_successor(now, out);
     if (ranking_.expire(now)) reconsider(now, out);

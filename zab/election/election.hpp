@@ -79,7 +79,7 @@ public:
     /// See PeerTimelines::outvoted().
     [[nodiscard]] bool outvoted() const { return peer_timelines_.outvoted(); }
     /// We treat the ensemble as new: our empty log is its whole history.
-    [[nodiscard]] bool forms_new() const { return standing_ == Standing::kNew; }
+    [[nodiscard]] bool forms_new() const { return eligibility_ == Eligibility::kNew; }
     /// The highest epoch that other voters reported when we treated the ensemble as new. We may have promised it
     /// ourselves, and lost that promise with our disk.
     [[nodiscard]] Epoch epoch_reported() const { return epoch_reported_; }
@@ -93,7 +93,7 @@ public:
 
 private:
     /// What our history, or the lack of one, permits.
-    enum class Standing : std::uint8_t {
+    enum class Eligibility : std::uint8_t {
         kHistory,
         kNone,      // without a history: our vote does not count
         kSupports,  // without a history: our vote counts if it is for another server
@@ -107,10 +107,10 @@ private:
     void check_superseded(const ElectionMessage& message);
     [[nodiscard]] bool quorum_agrees(Tally::Among among, const PeerVote& peer) const;
     [[nodiscard]] bool leader_agrees(Tally::Among among, const PeerVote& peer) const;
-    [[nodiscard]] bool takes_part() const { return standing_ != Standing::kNone; }
+    [[nodiscard]] bool takes_part() const { return eligibility_ != Eligibility::kNone; }
     [[nodiscard]] bool counted() const;
-    void update_standing(Instant now, std::vector<Output>& out);
-    void set_standing(Instant now, Standing standing, std::vector<Output>& out);
+    void update_eligibility(Instant now, std::vector<Output>& out);
+    void set_eligibility(Instant now, Eligibility eligibility, std::vector<Output>& out);
     void answer(const ElectionMessage& message, std::vector<Output>& out) const;
     [[nodiscard]] Vote first_choice() const;
     [[nodiscard]] Vote best_vote() const;
@@ -140,7 +140,7 @@ private:
     };
     std::optional<Successor> successor_;
     Vote vote_;  // while looking: the one that we send; then the winner's
-    Standing standing_ = Standing::kHistory;
+    Eligibility eligibility_ = Eligibility::kHistory;
     bool may_form_;
     bool disk_is_new_ = false;
     Epoch epoch_reported_ = 0;

@@ -11,10 +11,10 @@ namespace zabd::zab {
 
 using wire::PacketType;
 
-Learner::Learner(Replica& replica, ServerId leader, Promise::Standing standing, Instant now)
+Learner::Learner(Replica& replica, ServerId leader, Promise::Conditions conditions, Instant now)
     : replica_(replica),
       link_(replica, leader, now),
-      promise_(replica, link_, standing),
+      promise_(replica, link_, conditions),
       receiver_(replica, link_, promise_) {}
 
 void Learner::end(Outputs& out) const {

@@ -27,7 +27,7 @@ namespace zabd::zab {
 
 class Learner {
 public:
-    Learner(Replica& replica, ServerId leader, Promise::Standing standing, Instant now);
+    Learner(Replica& replica, ServerId leader, Promise::Conditions conditions, Instant now);
     Learner(const Learner&) = delete;  // the parts refer to each other
 
     void begin(Outputs& out) const { out.emplace_back(DialLeader{leader()}); }

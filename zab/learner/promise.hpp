@@ -26,7 +26,7 @@ namespace zabd::zab {
 
 class Promise {
 public:
-    struct Standing {
+    struct Conditions {
         bool no_history = false;   // our disk may have lost transactions that we acknowledged
         bool forms_new = false;    // our disk is empty, and we elected the leader of a new ensemble
         bool zabd_leader = false;  // by its notifications
@@ -39,12 +39,12 @@ public:
     };
 
     /// `replica` and `link` outlive this.
-    Promise(Replica& replica, LeaderLink& link, Standing standing)
+    Promise(Replica& replica, LeaderLink& link, Conditions conditions)
         : replica_(replica),
           link_(link),
-          no_history_(standing.no_history),
-          forms_new_(standing.forms_new),
-          zabd_(standing.zabd_leader) {}
+          no_history_(conditions.no_history),
+          forms_new_(conditions.forms_new),
+          zabd_(conditions.zabd_leader) {}
 
     /// The link has opened.
     void send_info(bool observes, Outputs& out);
@@ -61,7 +61,7 @@ public:
     [[nodiscard]] Epoch epoch() const { return epoch_; }
     [[nodiscard]] bool zabd_leader() const { return zabd_; }
     [[nodiscard]] bool has_leaders_key() const { return secret_.has_value(); }
-    /// See Standing.
+    /// See Conditions.
     [[nodiscard]] bool no_history() const { return no_history_; }
 
 private:
