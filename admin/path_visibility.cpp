@@ -13,9 +13,9 @@ boost::asio::awaitable<std::vector<std::string>> redact_paths(server::Queries& q
     constexpr std::ptrdiff_t kRedactedPerQuery = 250;
     for (auto begin = paths.begin(); !visibility.everything && begin != paths.end();) {
         const auto end = begin + std::min(kRedactedPerQuery, paths.end() - begin);
-        auto query = [who = visibility.identities,
+        auto query = [identities = visibility.identities,
                       some = std::vector(begin, end)](server::QueryContext& context) mutable {
-            for (auto& path : some) path = context.core().inspect().shown_path(path, who);
+            for (auto& path : some) path = context.core().inspect().shown_path(path, identities);
             return std::move(some);
         };
         auto shown = co_await ask(queries, std::move(query));

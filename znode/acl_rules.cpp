@@ -186,7 +186,7 @@ private:
     std::set<const Acl*, Less> seen_;
 };
 
-bool has_super(Identities who) { return std::ranges::find(who, kSuper, &Id::scheme) != who.end(); }
+bool has_super(Identities identities) { return std::ranges::find(identities, kSuper, &Id::scheme) != identities.end(); }
 
 bool grants(const AclList& list, std::int32_t wanted, const auto& has_match) {
     return list.empty() || std::ranges::any_of(list, [&](const Acl& entry) {
@@ -197,28 +197,28 @@ bool grants(const AclList& list, std::int32_t wanted, const auto& has_match) {
 
 }  // namespace
 
-bool allowed(const AclList& list, std::int32_t wanted, Identities who) { return Permissions(who).allow(list, wanted); }
+bool allowed(const AclList& list, std::int32_t wanted, Identities identities) { return Permissions(identities).allow(list, wanted); }
 
 bool Permissions::allow(const AclList& list, std::int32_t wanted) {
     constexpr std::size_t kComparisonsMax = 64;
     // Against a single short list, an index of the identities would cost more than it saves.
     const bool first_and_short = comparisons_ == 0 && list.size() <= 4;
-    comparisons_ += (list.size() + 1) * (who_.size() + 1);
+    comparisons_ += (list.size() + 1) * (identities_.size() + 1);
     if (first_and_short || comparisons_ <= kComparisonsMax) {
         const auto has_match = [&](const Id& entry) {
-            return std::ranges::any_of(who_, [&](const Id& identity) { return matches(entry, identity); });
+            return std::ranges::any_of(identities_, [&](const Id& identity) { return matches(entry, identity); });
         };
-        return has_super(who_) || grants(list, wanted, has_match);
+        return has_super(identities_) || grants(list, wanted, has_match);
     }
-    if (!index_) index_ = std::make_unique<Index>(who_);
+    if (!index_) index_ = std::make_unique<Index>(identities_);
     if (index_->super) return true;
     const auto [result, fresh] = index_->results.try_emplace({&list, wanted});
     if (fresh) result->second = grants(list, wanted, [&](const Id& entry) { return index_->has_match(entry); });
     return result->second;
 }
 
-Permissions::Index::Index(Identities who) : super(has_super(who)) {
-    for (const auto& identity : who) {
+Permissions::Index::Index(Identities identities) : super(has_super(identities)) {
+    for (const auto& identity : identities) {
         if (identity.scheme == kIp || identity.id == kSuper) {
             others.push_back(&identity);
         } else {
@@ -233,7 +233,7 @@ bool Permissions::Index::has_match(const Id& entry) const {
            std::ranges::any_of(others, [&](const Id* identity) { return matches(entry, *identity); });
 }
 
-std::optional<AclList> normalized_acl(std::optional<AclList> list, Identities who, AclSchemes schemes) {
+std::optional<AclList> normalized_acl(std::optional<AclList> list, Identities identities, AclSchemes schemes) {
     if (!list || list->empty()) return std::nullopt;
     if (list->size() == 1 && list->front().id.scheme != kAuth)
         return valid_entry(list->front().id, schemes) ? std::move(list) : std::nullopt;
@@ -244,8 +244,8 @@ std::optional<AclList> normalized_acl(std::optional<AclList> list, Identities wh
         if (list->size() > 1 && repeated(entry)) continue;
         if (entry.id.scheme == kAuth) {
             const auto before = fixed.size();
-            for (const auto& identity : who)
-                if (authenticated(identity) && !is_other_spelling(identity, who))
+            for (const auto& identity : identities)
+                if (authenticated(identity) && !is_other_spelling(identity, identities))
                     expanded_bytes += fixed.emplace_back(Acl{entry.permissions, identity}).id.id.size();
             if (fixed.size() == before) return std::nullopt;
         } else if (valid_entry(entry.id, schemes)) {
@@ -268,8 +268,8 @@ AclList redacted(const AclList& list) {
     return shown;
 }
 
-bool is_other_spelling(const Id& identity, Identities who) {
-    return identity.scheme == kX509 && &identity != &*std::ranges::find(who, kX509, &Id::scheme);
+bool is_other_spelling(const Id& identity, Identities identities) {
+    return identity.scheme == kX509 && &identity != &*std::ranges::find(identities, kX509, &Id::scheme);
 }
 
 std::string_view public_id(const Id& identity) {

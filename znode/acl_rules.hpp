@@ -31,21 +31,21 @@ inline constexpr std::size_t kAclExpansionBytesMax = 8 << 20;
 
 /// Does `list` grant one of the bits of `wanted` to a client with these identities? An empty list grants everything to
 /// everybody, and every list grants everything to super.
-[[nodiscard]] bool allowed(const wire::AclList& list, std::int32_t wanted, Identities who);
+[[nodiscard]] bool allowed(const wire::AclList& list, std::int32_t wanted, Identities identities);
 
 /// allowed() for the many checks of one request. Together they cost the sum of the identities and of the different
 /// lists, not their product.
 class Permissions {
 public:
-    /// `who` outlives this.
-    explicit Permissions(Identities who) : who_(who) {}
+    /// `identities` must outlive this object.
+    explicit Permissions(Identities identities) : identities_(identities) {}
 
     /// Results are kept by the address of `list`, so it has to stay there unchanged as long as this is used.
     [[nodiscard]] bool allow(const wire::AclList& list, std::int32_t wanted);
 
 private:
     struct Index {
-        explicit Index(Identities who);
+        explicit Index(Identities identities);
         [[nodiscard]] bool has_match(const wire::Id& entry) const;
 
         bool super;
@@ -55,7 +55,7 @@ private:
         std::map<std::pair<const wire::AclList*, std::int32_t>, bool> results;
     };
 
-    Identities who_;
+    Identities identities_;
     std::size_t comparisons_ = 0;
     std::unique_ptr<Index> index_;  // built once there have been many comparisons
 };
@@ -68,7 +68,7 @@ struct AclSchemes {
 
 /// The list to store: without duplicates, and with "auth" replaced by the client's authenticated identities.
 /// nullopt (InvalidACL): the list is null or empty, has an invalid entry, or would exceed a limit above.
-[[nodiscard]] std::optional<wire::AclList> normalized_acl(std::optional<wire::AclList> list, Identities who,
+[[nodiscard]] std::optional<wire::AclList> normalized_acl(std::optional<wire::AclList> list, Identities identities,
                                                           AclSchemes schemes = {});
 
 /// The list as getACL returns it to a client without ADMIN permission: with digest hashes hidden.
@@ -78,9 +78,9 @@ struct AclSchemes {
 [[nodiscard]] std::string digest_identity(std::string_view user_and_password, const std::string& algorithm = "SHA1");
 /// Whether digest_identity() knows a hash of this name, such as "SHA-256".
 [[nodiscard]] bool is_digest_algorithm(const std::string& algorithm);
-/// Whether `identity`, an element of `who`, is only another spelling of the subject of a certificate: an x509 identity
+/// Whether `identity`, an element of `identities`, is only another spelling of the subject of a certificate: an x509 identity
 /// after the first. It matches the ACLs that have this spelling, and is neither shown nor written into new ones.
-[[nodiscard]] bool is_other_spelling(const wire::Id& identity, Identities who);
+[[nodiscard]] bool is_other_spelling(const wire::Id& identity, Identities identities);
 /// The id as others may see it: of a digest only the user, because its hash would allow guessing the password.
 [[nodiscard]] std::string_view public_id(const wire::Id& identity);
 

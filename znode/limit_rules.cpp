@@ -138,15 +138,15 @@ std::string text_of(const LimitRules& rules) {
     return text;
 }
 
-std::vector<std::string> tenants_of(const LimitRule& rule, Identities who) {
+std::vector<std::string> tenants_of(const LimitRule& rule, Identities identities) {
     std::vector<std::string> tenants;
-    for (const auto& identity : who) {
+    for (const auto& identity : identities) {
         if (rule.of == LimitRule::Of::kAddress && identity.scheme == "ip") {
             if (rule.tenant == "*") return {identity.id};
             if (allowed(as_acl(rule), wire::kRead, std::span(&identity, 1))) return {rule.tenant};
         } else if (rule.of == LimitRule::Of::kIdentity) {
             const auto scheme = identity.scheme + ":";
-            const bool any = rule.tenant == scheme + "*" && !is_other_spelling(identity, who);
+            const bool any = rule.tenant == scheme + "*" && !is_other_spelling(identity, identities);
             if (any || rule.tenant == scheme + std::string(public_id(identity)))
                 tenants.push_back(scheme + identity.id);
         }

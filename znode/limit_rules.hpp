@@ -65,7 +65,7 @@ struct ParsedLimitRules {
 
 /// For an address or identity rule: the keys of the tenants that a client belongs to. A key may contain a password
 /// hash.
-[[nodiscard]] std::vector<std::string> tenants_of(const LimitRule& rule, Identities who);
+[[nodiscard]] std::vector<std::string> tenants_of(const LimitRule& rule, Identities identities);
 
 // Sets or removes one rule in the data of kLimitsPath. For zabctl and the admin endpoint.
 //

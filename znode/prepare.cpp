@@ -507,10 +507,10 @@ Prepared Preparer::prepare(OpCode op, std::string_view body, const WriteContext&
     return std::move(prepared);
 }
 
-bool Preparer::may_reconfig(Identities who) {
+bool Preparer::may_reconfig(Identities identities) {
     const auto node = overlay_.find(HashedPath(kConfigPath));
     WriteContext context;
-    context.identities = who;
+    context.identities = identities;
     return node && Checker(state_, overlay_, options_, context).may(wire::kWrite, *node);
 }
 

@@ -70,7 +70,7 @@ public:
     /// Sets /zookeeper/config to the new members, if its ACL lets the client write.
     void prepare_reconfig(std::string_view members, const WriteContext& context, std::string& txn);
     /// Whether the ACL lets these identities change the members.
-    [[nodiscard]] bool may_reconfig(Identities who);
+    [[nodiscard]] bool may_reconfig(Identities identities);
 
     /// For a request that failed before it came here, for example because its session is closing.
     void prepare_error(wire::ErrorCode error, const WriteContext& context, std::string& txn);

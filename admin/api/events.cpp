@@ -76,7 +76,7 @@ public:
     EventStream(Services& services, const Caller& caller, const std::vector<std::string>& paths, std::size_t bytes_max)
         : services_(services),
           bytes_max_(bytes_max),
-          who_(std::make_shared<const std::vector<wire::Id>>(caller.identities)) {
+          identities_(std::make_shared<const std::vector<wire::Id>>(caller.identities)) {
         for (const auto& path : paths) nodes_.emplace_back(path, kNamesMax / paths.size(), bytes_max / paths.size());
     }
 
@@ -137,10 +137,10 @@ private:
         std::vector<std::string> paths;
         paths.reserve(nodes_.size());
         for (const auto& node : nodes_) paths.push_back(node.path());
-        auto query = [who = who_, paths = std::move(paths)](server::QueryContext& context) {
+        auto query = [identities = identities_, paths = std::move(paths)](server::QueryContext& context) {
             std::vector<core::NodeAnswer> answers;
             for (const auto& path : paths) {
-                const auto [error, node] = context.core().inspect().node(path, *who);
+                const auto [error, node] = context.core().inspect().node(path, *identities);
                 answers.push_back({error, {.path = {}, .stat = node.stat}});
             }
             return answers;
@@ -161,10 +161,10 @@ private:
             queries.push_back(node.query(kSliceNodes));
         }
         if (asked.empty()) co_return 0;
-        auto query = [who = who_, queries = std::move(queries)](server::QueryContext& context) {
+        auto query = [identities = identities_, queries = std::move(queries)](server::QueryContext& context) {
             std::vector<core::WalkAnswer> answers;
             for (std::size_t nodes_read = 0; answers.size() < queries.size() && nodes_read < kSliceNodes;) {
-                answers.push_back(context.core().inspect().walk(queries[answers.size()], *who));
+                answers.push_back(context.core().inspect().walk(queries[answers.size()], *identities));
                 nodes_read += 1 + answers.back().nodes_read;
             }
             return answers;
@@ -205,7 +205,7 @@ private:
 
     Services& services_;
     std::size_t bytes_max_;
-    std::shared_ptr<const std::vector<wire::Id>> who_;
+    std::shared_ptr<const std::vector<wire::Id>> identities_;
     std::vector<NodePoller> nodes_;
     std::size_t next_node_ = 0;
     std::optional<RoleState> role_;

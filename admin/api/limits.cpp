@@ -49,9 +49,9 @@ json limits_answer(const LimitsInForce& limits, const znode::LimitRules& configu
 
 asio::awaitable<http::Response> read_limits(Services& services, Call call) {
     Parameters(call.request).finish();
-    auto query = [who = call.caller.identities](server::QueryContext& context) {
+    auto query = [identities = call.caller.identities](server::QueryContext& context) {
         const auto inspector = context.core().inspect();
-        const auto stored = inspector.node(znode::kLimitsPath, who);
+        const auto stored = inspector.node(znode::kLimitsPath, identities);
         return LimitsInForce{inspector.limit_rules(), std::string(stored.node.data.view()), context.stats().limit_hits};
     };
     const auto limits = co_await ask(services.queries, std::move(query));

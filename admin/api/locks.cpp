@@ -86,16 +86,16 @@ std::map<std::string, std::size_t> limits_in(const std::map<std::string, NodePre
 }
 
 /// The previews by path. Omits nodes that do not exist.
-asio::awaitable<std::map<std::string, NodePreview>> preview_nodes(server::Queries& queries, std::vector<wire::Id> who,
+asio::awaitable<std::map<std::string, NodePreview>> preview_nodes(server::Queries& queries, std::vector<wire::Id> identities,
                                                                   std::vector<std::string> paths) {
     constexpr std::ptrdiff_t kPreviewsPerQuery = 200;
     std::map<std::string, NodePreview> all;
     for (auto begin = paths.begin(); begin != paths.end();) {
         const auto end = begin + std::min(kPreviewsPerQuery, paths.end() - begin);
-        auto query = [who, some = std::vector(begin, end)](server::QueryContext& context) {
+        auto query = [identities, some = std::vector(begin, end)](server::QueryContext& context) {
             std::map<std::string, NodePreview> found;
             for (const auto& path : some) {
-                const auto answer = context.core().inspect().node(path, who);
+                const auto answer = context.core().inspect().node(path, identities);
                 if (answer.error != wire::ErrorCode::kOk && answer.error != wire::ErrorCode::kNoAuth) continue;
                 auto& node = found[path];
                 if (!answer.node.readable) continue;
@@ -115,20 +115,20 @@ asio::awaitable<std::map<std::string, NodePreview>> preview_nodes(server::Querie
 class LockSearch {
 public:
     LockSearch(server::Queries& queries, const Caller& caller, std::string below)
-        : queries_(queries), who_(caller.identities), below_(std::move(below)) {}
+        : queries_(queries), identities_(caller.identities), below_(std::move(below)) {}
 
     asio::awaitable<FoundLocks> run(std::size_t queues_max) {
-        auto query = [path = below_, who = who_](server::QueryContext& context) {
-            return context.core().inspect().node(path, who);
+        auto query = [path = below_, identities = identities_](server::QueryContext& context) {
+            return context.core().inspect().node(path, identities);
         };
         const auto top = co_await ask(queries_, std::move(query));
         found_.error = top.error;
         if (top.error != wire::ErrorCode::kOk) co_return std::move(found_);
         co_await scan_ephemerals();
         co_await scan_parents(queues_max);
-        const auto markers = co_await preview_nodes(queries_, who_, finder_.markers_wanted());
+        const auto markers = co_await preview_nodes(queries_, identities_, finder_.markers_wanted());
         for (const auto& [path, node] : markers) finder_.add({.path = path});
-        const auto limits = co_await preview_nodes(queries_, who_, finder_.limits_wanted());
+        const auto limits = co_await preview_nodes(queries_, identities_, finder_.limits_wanted());
         found_.locks = finder_.find(limits_in(limits));
         std::ranges::stable_partition(found_.locks, [](const LockView& lock) { return lock.kind != LockKind::kQueue; });
         co_return std::move(found_);
@@ -141,8 +141,8 @@ private:
         std::size_t others = 0;
         std::optional next = core::kFirstEphemeral;
         while (next) {
-            auto query = [who = who_, from = *next](server::QueryContext& context) {
-                return context.core().inspect().ephemerals_named(is_recipe_name, from, kLookedAtPerQuery, who);
+            auto query = [identities = identities_, from = *next](server::QueryContext& context) {
+                return context.core().inspect().ephemerals_named(is_recipe_name, from, kLookedAtPerQuery, identities);
             };
             auto slice = co_await ask(queries_, std::move(query));
             found_.looked_at += slice.looked_at;
@@ -161,9 +161,9 @@ private:
     asio::awaitable<void> scan_parents(std::size_t queues_max) {
         std::map<std::string, std::size_t> parents;  // path -> number of children
         for (std::optional next = znode::Slot{0}; next;) {
-            auto query = [who = who_, from = *next](server::QueryContext& context) {
+            auto query = [identities = identities_, from = *next](server::QueryContext& context) {
                 return context.core().inspect().parents_of_named(is_persistent_recipe_name, from, kLookedAtPerQuery,
-                                                                 who);
+                                                                 identities);
             };
             auto slice = co_await ask(queries_, std::move(query));
             found_.looked_at += slice.looked_at;
@@ -188,8 +188,8 @@ private:
         core::WalkQuery query{.below = std::move(path)};
         do {
             query.nodes_max = std::min(kSliceNodes, max - listed);
-            auto walk = [query, who = who_](server::QueryContext& context) {
-                return context.core().inspect().walk(query, who);
+            auto walk = [query, identities = identities_](server::QueryContext& context) {
+                return context.core().inspect().walk(query, identities);
             };
             auto slice = co_await ask(queries_, std::move(walk));
             listed += slice.nodes.size();
@@ -202,7 +202,7 @@ private:
     }
 
     server::Queries& queries_;
-    const std::vector<wire::Id> who_;
+    const std::vector<wire::Id> identities_;
     const std::string below_;
     LockFinder finder_;
     FoundLocks found_;

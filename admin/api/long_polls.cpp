@@ -41,9 +41,9 @@ struct PollResult {
 };
 
 asio::awaitable<PollResult> poll_node(Services& services, const Call& call, Watched watched) {
-    auto query = [path = znode_path(call), who = call.caller.identities, watched](server::QueryContext& context) {
+    auto query = [path = znode_path(call), identities = call.caller.identities, watched](server::QueryContext& context) {
         const auto& core = context.core();
-        const auto [error, node] = core.inspect().node(path, who);
+        const auto [error, node] = core.inspect().node(path, identities);
         PollResult polled{.applied = core.inspect().zxid_applied(), .serving = core.inspect().status().serving};
         if (error == wire::ErrorCode::kOk) {
             polled.mark = watched == Watched::kData ? node.stat.mzxid : std::max(node.stat.mzxid, node.stat.pzxid);

@@ -33,16 +33,16 @@ ConnectionStatus status_of(const Client& client) {
 
 // --- nodes -----------------------------------------------------------------------------------------------------------
 
-NodeAnswer Inspector::node(std::string_view path, znode::Identities who) const {
-    return find_node(WalkContext::of(core_.impl_->pipeline_, core_.impl_->options_, who), path);
+NodeAnswer Inspector::node(std::string_view path, znode::Identities identities) const {
+    return find_node(WalkContext::of(core_.impl_->pipeline_, core_.impl_->options_, identities), path);
 }
 
-WalkAnswer Inspector::walk(const WalkQuery& query, znode::Identities who) const {
-    return core::walk(WalkContext::of(core_.impl_->pipeline_, core_.impl_->options_, who), query);
+WalkAnswer Inspector::walk(const WalkQuery& query, znode::Identities identities) const {
+    return core::walk(WalkContext::of(core_.impl_->pipeline_, core_.impl_->options_, identities), query);
 }
 
-std::string Inspector::shown_path(std::string_view path, znode::Identities who) const {
-    return core::shown_path(WalkContext::of(core_.impl_->pipeline_, core_.impl_->options_, who), path);
+std::string Inspector::shown_path(std::string_view path, znode::Identities identities) const {
+    return core::shown_path(WalkContext::of(core_.impl_->pipeline_, core_.impl_->options_, identities), path);
 }
 
 std::string Inspector::public_path(std::string_view path, bool admits_anonymous) const {
@@ -51,13 +51,13 @@ std::string Inspector::public_path(std::string_view path, bool admits_anonymous)
 }
 
 NamedNodes<znode::Ephemerals::Key> Inspector::ephemerals_named(NameTest test, znode::Ephemerals::Key from,
-                                                               std::size_t max, znode::Identities who) const {
-    return core::ephemerals_named(WalkContext::of(core_.impl_->pipeline_, core_.impl_->options_, who), test, from, max);
+                                                               std::size_t max, znode::Identities identities) const {
+    return core::ephemerals_named(WalkContext::of(core_.impl_->pipeline_, core_.impl_->options_, identities), test, from, max);
 }
 
 NamedNodes<znode::Slot> Inspector::parents_of_named(NameTest test, znode::Slot from, std::size_t max,
-                                                    znode::Identities who) const {
-    return core::parents_of_named(WalkContext::of(core_.impl_->pipeline_, core_.impl_->options_, who), test, from, max);
+                                                    znode::Identities identities) const {
+    return core::parents_of_named(WalkContext::of(core_.impl_->pipeline_, core_.impl_->options_, identities), test, from, max);
 }
 
 std::optional<WallTime> Inspector::first_in_line_since(std::string_view path) const {

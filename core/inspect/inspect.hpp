@@ -158,20 +158,20 @@ public:
     /// before it, and no query may read nodes.
     [[nodiscard]] bool is_consistent() const;
     [[nodiscard]] Residence residence() const;
-    [[nodiscard]] NodeAnswer node(std::string_view path, znode::Identities who) const;
-    [[nodiscard]] WalkAnswer walk(const WalkQuery& query, znode::Identities who) const;
+    [[nodiscard]] NodeAnswer node(std::string_view path, znode::Identities identities) const;
+    [[nodiscard]] WalkAnswer walk(const WalkQuery& query, znode::Identities identities) const;
     /// The path as far as the identities could find it by listing nodes, and then kHiddenRest. That also stands for
     /// what is below a missing node, which may have had an ACL that hid it.
-    [[nodiscard]] std::string shown_path(std::string_view path, znode::Identities who) const;
+    [[nodiscard]] std::string shown_path(std::string_view path, znode::Identities identities) const;
     /// The same for texts that need no credentials. `admits_anonymous`: a client port lets in clients that have none.
     [[nodiscard]] std::string public_path(std::string_view path, bool admits_anonymous) const;
     /// Ephemerals with such a name that a walk would list. Looks at `max` of all ephemerals.
     [[nodiscard]] NamedNodes<znode::Ephemerals::Key> ephemerals_named(NameTest test, znode::Ephemerals::Key from,
-                                                                      std::size_t max, znode::Identities who) const;
+                                                                      std::size_t max, znode::Identities identities) const;
     /// Nodes whose children a walk would list, and whose oldest or newest child has such a name and is not ephemeral.
     /// Looks at `max` of all nodes that have children. One that a compaction moves meanwhile may be missed.
     [[nodiscard]] NamedNodes<znode::Slot> parents_of_named(NameTest test, znode::Slot from, std::size_t max,
-                                                           znode::Identities who) const;
+                                                           znode::Identities identities) const;
     /// See first_in_line.hpp.
     [[nodiscard]] std::optional<WallTime> first_in_line_since(std::string_view path) const;
 

@@ -164,15 +164,15 @@ std::string hidden_below(std::string_view path) {
 
 }  // namespace
 
-WalkContext WalkContext::of(const Pipeline& pipeline, const Options& options, znode::Identities who) {
+WalkContext WalkContext::of(const Pipeline& pipeline, const Options& options, znode::Identities identities) {
     ZABD_ASSERT(pipeline.is_consistent());
-    return {pipeline.state(), who, options.prepare.check_acls, pipeline.replacements(),
+    return {pipeline.state(), identities, options.prepare.check_acls, pipeline.replacements(),
             pipeline.residence() != Residence::kInMemory};
 }
 
 bool has_permission(const WalkContext& context, const Node& node, std::int32_t permissions) {
     if (!context.check_acls || node.acl == AclId::kOpen) return true;
-    return znode::allowed(context.state.acls.list(node.acl), permissions, context.who);
+    return znode::allowed(context.state.acls.list(node.acl), permissions, context.identities);
 }
 
 const Node* highest_unreadable(const WalkContext& context, const Node& node, const Node* top) {

@@ -23,13 +23,13 @@ namespace zabd::core {
 
 struct WalkContext {
     const znode::State& state;
-    znode::Identities who;
+    znode::Identities identities;
     bool check_acls = true;
     std::uint64_t generation = 0;  // of the state; cursors of another generation are refused
     bool evicted = false;          // see kTreeEvicted
 
     /// Requires a consistent state.
-    [[nodiscard]] static WalkContext of(const Pipeline& pipeline, const Options& options, znode::Identities who);
+    [[nodiscard]] static WalkContext of(const Pipeline& pipeline, const Options& options, znode::Identities identities);
 };
 
 [[nodiscard]] bool has_permission(const WalkContext& context, const znode::Node& node, std::int32_t permissions);
