@@ -114,7 +114,7 @@ HealthRecord Inspector::health(bool admits_anonymous) const {
     if (auto text = pipeline.proposer().memory_budget().shortage(pipeline.state_bytes()); !text.empty())
         record.warnings.push_back({wire::WarningKind::kMemory, std::move(text)});
     if (current.digest_mismatches != 0)
-        record.warnings.push_back({wire::WarningKind::kDamage,
+        record.warnings.push_back({wire::WarningKind::kCorruption,
                                    "the tree has differed from that of a ZooKeeper leader. See this server's log"});
     add_node_warnings(record, pipeline.state().tree, [&](const std::string& path) {
         const auto shown = public_path(path, admits_anonymous);

@@ -38,11 +38,11 @@ Applied StateMachine::apply(const Committed& committed, const HardState& hard_st
     ZABD_ASSERT(!in.failed() && header.zxid == committed.zxid);
     const bool exact = committed.mode == znode::ApplyMode::kExact;
 
-    if (exact && !ending_) begin_slices_if_many(header, in.rest());
-    if (ending_) {
-        ZABD_ASSERT(ending_->slices.header().zxid == header.zxid);
+    if (exact && !session_end_) begin_slices_if_many(header, in.rest());
+    if (session_end_) {
+        ZABD_ASSERT(session_end_->slices.header().zxid == header.zxid);
         if (!apply_slice()) return {.header = header, .before = zxid_applied_, .complete = false};
-        ending_.reset();
+        session_end_.reset();
     } else {
         if (!znode::apply(header, in.rest(), state_, changes_, committed.mode))
             fatal("cannot decode transaction " + hex(header.zxid) + ": was it written by a newer version?");
@@ -86,14 +86,14 @@ bool StateMachine::fits_one_slice(znode::EphemeralUsage usage) const {
 void StateMachine::begin_slices_if_many(const wire::TxnHeader& header, std::string_view body) {
     if (header.type != wire::OpCode::kCloseSession) return;
     if (fits_one_slice(state_.tree.ephemerals().usages().of(header.session))) return;
-    ending_.emplace(znode::SessionEnd(header, body, state_), stats());
+    session_end_.emplace(znode::SessionEnd(header, body, state_), stats());
     images_.expect_nodes(2 * state_.tree.ephemeral_count_of(header.session));
 }
 
 /// The images are made slice by slice too, and go to the checkpoint together.
 bool StateMachine::apply_slice() {
     const bool last =
-        ending_->slices.apply_slice(state_, changes_, nodes_per_slice(), nodes_per_slice() * kSlicePathBytesPerNode);
+        session_end_->slices.apply_slice(state_, changes_, nodes_per_slice(), nodes_per_slice() * kSlicePathBytesPerNode);
     collect_images();
     images_.image_nodes(state_.tree);
     return last;
@@ -187,7 +187,7 @@ void StateMachine::finish_replacement() {
 
 TreeStats StateMachine::stats() const {
     const auto& tree = state_.tree;
-    if (ending_) return ending_->before;
+    if (session_end_) return session_end_->before;
     if (evicted_) return *evicted_;
     return {tree.node_count(), tree.ephemeral_count(), tree.approximate_bytes(), tree.digest()};
 }

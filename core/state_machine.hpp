@@ -95,7 +95,7 @@ public:
     [[nodiscard]] Applied apply(const Committed& committed, const HardState& hard_state, Outputs& out);
     /// The changes of the last apply(). They point into the transaction's bytes.
     [[nodiscard]] const znode::Changes& changes() const { return changes_; }
-    [[nodiscard]] bool is_consistent() const { return !ending_; }
+    [[nodiscard]] bool is_consistent() const { return !session_end_; }
     /// False: the end of a session with these ephemerals is applied in slices.
     [[nodiscard]] bool fits_one_slice(znode::EphemeralUsage usage) const;
 
@@ -154,11 +154,11 @@ private:
     Zxid zxid_applied_;
     znode::Changes changes_;
     /// A transaction is half applied.
-    struct Ending {
+    struct SlicedSessionEnd {
         znode::SessionEnd slices;
         TreeStats before;
     };
-    std::optional<Ending> ending_;
+    std::optional<SlicedSessionEnd> session_end_;
     ImageCollector images_;
     znode::Compaction compaction_;
     Digests digests_;

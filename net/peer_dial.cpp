@@ -4,7 +4,7 @@
 #include "base/host_port.hpp"
 #include "base/text.hpp"
 #include "net/async_lookup.hpp"
-#include "net/peer_login.hpp"
+#include "net/peer_authentication.hpp"
 #include "net/timer.hpp"
 #include "tls/endpoint.hpp"
 
@@ -161,7 +161,7 @@ struct PeerDial::Impl : std::enable_shared_from_this<Impl> {
         if (login_options == nullptr) return finish({.socket = made});
         deadline.stop();  // authentication has its own deadline
         const auto server = host_port_text(made.address, made.port);
-        login = std::make_unique<PeerLogin>(io, *login_options, made, [this, server](const Result<Accepted>& admitted) {
+        login = std::make_unique<PeerAuthentication>(io, *login_options, made, [this, server](const Result<Accepted>& admitted) {
             if (admitted) return finish({.socket = *admitted});
             finish({.socket = {}, .error = server + ": SASL: " + admitted.error().where});
         });
@@ -200,7 +200,7 @@ struct PeerDial::Impl : std::enable_shared_from_this<Impl> {
     OnDone done;
     const PeerLinksOptions* login_options = nullptr;
     std::string hello;
-    std::unique_ptr<PeerLogin> login;
+    std::unique_ptr<PeerAuthentication> login;
     std::vector<Candidate> candidates;
     std::list<tcp::socket> sockets;                 // one for each candidate that was tried
     std::map<wire::Endpoint, AsyncLookup> lookups;  // in progress

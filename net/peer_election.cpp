@@ -67,7 +67,7 @@ struct PeerElection::Impl {
     void accept(const Accepted& accepted);
     void on_hello(Incoming& incoming, const wire::Hello& hello, const std::string& rest);
     void drop(Incoming& incoming);
-    /// If true, PeerLogin sends the hello before it authenticates.
+    /// If true, PeerAuthentication sends the hello before it authenticates.
     [[nodiscard]] bool logs_in() const { return options.sasl.login != nullptr; }
 
     asio::io_context& io;

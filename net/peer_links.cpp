@@ -6,7 +6,7 @@
 #include "net/observer_relays.hpp"
 #include "net/peer_election.hpp"
 #include "net/peer_listeners.hpp"
-#include "net/peer_login.hpp"
+#include "net/peer_authentication.hpp"
 #include "net/peer_quorum.hpp"
 #include "tls/endpoint.hpp"
 #include "tls/stream.hpp"
@@ -89,7 +89,7 @@ struct PeerLinks::Impl : std::enable_shared_from_this<Impl> {
         if (options.sasl.check == nullptr) return admit(accepted, to);
         if (logins.size() == options.incoming_max) logins.pop_front();
         const auto login = logins.emplace(logins.end());
-        *login = std::make_unique<PeerLogin>(io, options, accepted,
+        *login = std::make_unique<PeerAuthentication>(io, options, accepted,
                                              [this, login, accepted, to](const Result<Accepted>& checked) {
                                                  logins.erase(login);
                                                  if (checked) return admit(*checked, to);
@@ -125,7 +125,7 @@ struct PeerLinks::Impl : std::enable_shared_from_this<Impl> {
     KnownAddresses known;
     bool turn_scheduled = false;
     std::deque<int> handshakes;                    // sockets of incoming connections, oldest first
-    std::list<std::unique_ptr<PeerLogin>> logins;  // of incoming connections, oldest first
+    std::list<std::unique_ptr<PeerAuthentication>> logins;  // of incoming connections, oldest first
     PeerElection election;
     PeerQuorum quorum;
     ObserverRelays relays;

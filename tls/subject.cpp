@@ -13,7 +13,7 @@
 namespace zabd::tls {
 namespace {
 
-enum class Speller { kJava17, kJava25, kOpenSsl };
+enum class Notation { kJava17, kJava25, kOpenSsl };
 
 // All that Java has keywords for. It writes any other type as numbers, with the value's encoding in hexadecimal digits.
 constexpr int kWithKeyword[] = {NID_commonName,          NID_countryName,      NID_localityName,
@@ -89,36 +89,36 @@ std::string printed_by_openssl(const ASN1_STRING* value) {
     return content_of(out.get());
 }
 
-std::string text_of(const ASN1_STRING* value, Speller speller) {
-    if (speller == Speller::kOpenSsl) return printed_by_openssl(value);
+std::string text_of(const ASN1_STRING* value, Notation notation) {
+    if (notation == Notation::kOpenSsl) return printed_by_openssl(value);
     if (std::ranges::find(kTextTypes, ::ASN1_STRING_type(value)) == std::end(kTextTypes)) return hex_of(value);
-    return escaped_as_in_java(speller == Speller::kJava17 ? lossy_utf8(bytes_of(value)) : decoded(value));
+    return escaped_as_in_java(notation == Notation::kJava17 ? lossy_utf8(bytes_of(value)) : decoded(value));
 }
 
 // --- names -----------------------------------------------------------------------------------------------------------
 
-std::string part_of(const X509_NAME_ENTRY* entry, Speller speller) {
+std::string part_of(const X509_NAME_ENTRY* entry, Notation notation) {
     const auto* type = ::X509_NAME_ENTRY_get_object(entry);
     const auto* value = ::X509_NAME_ENTRY_get_data(entry);
     const int nid = ::OBJ_obj2nid(type);
-    if (nid == NID_streetAddress) return "STREET=" + text_of(value, speller);
+    if (nid == NID_streetAddress) return "STREET=" + text_of(value, notation);
     if (std::ranges::find(kWithKeyword, nid) != std::end(kWithKeyword))
-        return std::string(::OBJ_nid2sn(nid)) + '=' + text_of(value, speller);
+        return std::string(::OBJ_nid2sn(nid)) + '=' + text_of(value, notation);
     char numbers[128];
     ::OBJ_obj2txt(numbers, sizeof numbers, type, 1);
     return std::string(numbers) + '=' + hex_of(value);
 }
 
 /// The last set of entries comes first. Within a set, only OpenSSL reverses the order.
-std::string spelled(const X509_NAME* name, Speller speller) {
+std::string spelled(const X509_NAME* name, Notation notation) {
     std::vector<std::string> sets;
     int set = -1;
     for (int i = 0; i < ::X509_NAME_entry_count(name); ++i) {
         const auto* entry = ::X509_NAME_get_entry(name, i);
-        auto part = part_of(entry, speller);
+        auto part = part_of(entry, notation);
         if (std::exchange(set, ::X509_NAME_ENTRY_set(entry)) != ::X509_NAME_ENTRY_set(entry)) {
             sets.push_back(std::move(part));
-        } else if (speller == Speller::kOpenSsl) {
+        } else if (notation == Notation::kOpenSsl) {
             sets.back().insert(0, part + '+');
         } else {
             sets.back() += '+' + part;
@@ -133,10 +133,10 @@ std::string spelled(const X509_NAME* name, Speller speller) {
 
 std::vector<std::string> spellings_of_subject(const x509_st* certificate) {
     std::vector<std::string> spellings;
-    for (const auto speller : {Speller::kJava17, Speller::kJava25, Speller::kOpenSsl}) {
-        auto text = spelled(::X509_get_subject_name(certificate), speller);
+    for (const auto notation : {Notation::kJava17, Notation::kJava25, Notation::kOpenSsl}) {
+        auto text = spelled(::X509_get_subject_name(certificate), notation);
         if (std::ranges::find(spellings, text) != spellings.end()) continue;
-        const bool first = speller == Speller::kJava25 && spellings.front().contains(kReplacementCharacter);
+        const bool first = notation == Notation::kJava25 && spellings.front().contains(kReplacementCharacter);
         spellings.insert(first ? spellings.begin() : spellings.end(), std::move(text));
     }
     return spellings;

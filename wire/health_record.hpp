@@ -31,7 +31,7 @@ enum class WarningKind : std::uint8_t {
     kChildList,
     kCertificate,
     kArchive,
-    kDamage,
+    kCorruption,
     kRestart,
     kPort,
     kOther,

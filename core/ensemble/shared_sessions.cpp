@@ -21,7 +21,7 @@ void SharedSessions::stop() {
     expired_.clear();
     reported_.clear();
     reported_at_.clear();
-    asked_.clear();
+    revalidations_.clear();
     answers_.clear();
 }
 
@@ -73,10 +73,10 @@ void SharedSessions::miss(LinkId link) {
 }
 
 void SharedSessions::answer(SessionId session, bool valid, Zxid bound) {
-    const auto asked = std::ranges::find(asked_, session, &Asked::session);
-    if (asked == asked_.end()) return;
-    answers_.push_back({session, asked->connection, valid, bound});
-    asked_.erase(asked);
+    const auto pending = std::ranges::find(revalidations_, session, &PendingRevalidation::session);
+    if (pending == revalidations_.end()) return;
+    answers_.push_back({session, pending->connection, valid, bound});
+    revalidations_.erase(pending);
 }
 
 std::optional<SharedSessions::Answer> SharedSessions::next_answer(Zxid applied) {

@@ -56,7 +56,7 @@ public:
     // --- learner ---
 
     /// The leader is being asked whether the session is open, on behalf of that connection.
-    void ask(SessionId session, ConnectionId connection) { asked_.push_back({session, connection}); }
+    void ask(SessionId session, ConnectionId connection) { revalidations_.push_back({session, connection}); }
     /// The leader's answer. It counts once `bound` is applied here. Answers that nobody asked for are ignored.
     void answer(SessionId session, bool valid, Zxid bound);
     struct Answer {
@@ -69,7 +69,7 @@ public:
     [[nodiscard]] std::optional<Answer> next_answer(Zxid applied);
 
 private:
-    struct Asked {
+    struct PendingRevalidation {
         SessionId session{};
         ConnectionId connection{};
     };
@@ -87,7 +87,7 @@ private:
     };
     boost::unordered_flat_map<SessionId, Reported> reported_;
     std::map<LinkId, Instant> reported_at_;  // has every link of reported_
-    std::deque<Asked> asked_;
+    std::deque<PendingRevalidation> revalidations_;
     std::deque<Answer> answers_;
 };
 

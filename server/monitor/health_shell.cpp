@@ -69,7 +69,7 @@ void HealthShell::complete(wire::HealthRecord& record, const ServerStats& stats,
     warn_of_certificates(warnings, stats);
     if (stats.archive) warn_of_archive(warnings, *stats.archive, config_.backup.log_interval);
     if (stats.checks.corrupt)
-        warnings.push_back({wire::WarningKind::kDamage, "its files are corrupt. See its log before you stop it"});
+        warnings.push_back({wire::WarningKind::kCorruption, "its files are corrupt. See its log before you stop it"});
     if (files_) warnings.insert(warnings.end(), files_->warnings.begin(), files_->warnings.end());
     if (closed.for_clients) warn_of_port(warnings, "a client port");
     if (closed.for_members) warn_of_port(warnings, "its quorum or election port");

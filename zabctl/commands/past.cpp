@@ -30,7 +30,7 @@ T or_throw(Result<T> result) {
 
 /// The arguments that both commands have.
 struct PastArguments {
-    std::string moment, path, archive, history, http;
+    std::string timestamp, path, archive, history, http;
 
     void declare_source(CLI::App& app) {
         auto* server = http_option(app, http);
@@ -44,7 +44,7 @@ struct PastArguments {
     }
 
     [[nodiscard]] ops::past::PastQuery query(const Context& context) const {
-        const auto target = backup::parse_target(moment, backup::wall_clock());
+        const auto target = backup::parse_target(timestamp, backup::wall_clock());
         if (!target) throw Failure(kUsage, target.error().where);
         if (!path.starts_with('/')) throw Failure(kUsage, "a path begins with /");
         const auto chroot = context.chroot();
@@ -129,7 +129,7 @@ class At : public Command {
     std::string view_;
 
     void declare(CLI::App& app) override {
-        app.add_option("time", arguments_.moment, kTimestampHelp)->type_name("TIMESTAMP")->required();
+        app.add_option("time", arguments_.timestamp, kTimestampHelp)->type_name("TIMESTAMP")->required();
         app.add_option("view", view_, "ls, get or tree; or diff for what has changed since, and who changed it")
             ->check(CLI::IsMember({"ls", "get", "tree", "diff"}).description(""))
             ->type_name("VIEW")
@@ -196,7 +196,7 @@ class Undo : public Command {
 
     void declare(CLI::App& app) override {
         path_argument(app, arguments_.path);
-        app.add_option("--to", arguments_.moment, kTimestampHelp)->type_name("TIMESTAMP")->required();
+        app.add_option("--to", arguments_.timestamp, kTimestampHelp)->type_name("TIMESTAMP")->required();
         app.add_flag("-y,--yes", confirmed_, "Do not ask for confirmation");
         app.add_flag("--in-parts", in_parts_,
                      "If the undo is too large for one transaction, use several; this is not atomic");

@@ -27,14 +27,14 @@ class Top : public Command {
 
     asio::awaitable<void> run(Context& context) override {
         const auto endpoint = co_await http_endpoint(context, http_);
-        const auto moment = at_.empty() ? std::string() : "&at=" + url_escaped(at_);
+        const auto at_query = at_.empty() ? std::string() : "&at=" + url_escaped(at_);
         const auto read = [&](std::string target) { return http_get(endpoint, std::move(target)); };
         // The metrics history has a row per second for the last hour, and a row per minute for the last month.
-        auto history = co_await read(fmt::format("/api/v1/history?seconds={}{}", kRows, moment));
+        auto history = co_await read(fmt::format("/api/v1/history?seconds={}{}", kRows, at_query));
         if (history["rows"].empty())
-            history = co_await read(fmt::format("/api/v1/history?minutes={}{}", kRows, moment));
+            history = co_await read(fmt::format("/api/v1/history?minutes={}{}", kRows, at_query));
         auto asking_slow =
-            get_from_all_members(endpoint, fmt::format("/api/v1/slow-requests?limit={}{}", kRows, moment),
+            get_from_all_members(endpoint, fmt::format("/api/v1/slow-requests?limit={}{}", kRows, at_query),
                                  "&since_ms=" + history["from_ms"].dump());
         const auto slow = co_await std::move(asking_slow);
         auto value = Json{{"figures", samples(history)}, {"slow_requests", Json::array()}};

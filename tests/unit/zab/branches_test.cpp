@@ -125,7 +125,7 @@ TEST_CASE("a learner promises nothing to the leader of another branch", "[zab][b
 }
 
 TEST_CASE("Z-15: a member that starts with less than it had is an old copy", "[zab][branches]") {
-    const auto distrusts = [](const wire::Standing& remembered) {
+    const auto distrusts = [](const wire::HistoryPosition& remembered) {
         Bench bench;
         auto state = bench.replica.hard_state();
         wire::mark_as_new(state.secret, 7);

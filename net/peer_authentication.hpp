@@ -20,14 +20,14 @@
 
 namespace zabd::net {
 
-class PeerLogin final : public PeerSocketEvents {
+class PeerAuthentication final : public PeerSocketEvents {
 public:
     /// Receives the connection, or the reason why it was closed, which is empty if the peer just disconnected. May
     /// destroy this object.
     using OnDone = std::function<void(const Result<Accepted>& connection)>;
 
     /// Takes ownership of the descriptor. `options` must outlive the object.
-    PeerLogin(boost::asio::io_context& io, const PeerLinksOptions& options, const Accepted& connection, OnDone done);
+    PeerAuthentication(boost::asio::io_context& io, const PeerLinksOptions& options, const Accepted& connection, OnDone done);
 
     /// Client side: sends `hello`, then authenticates to `host`.
     void log_in(const std::string& host, std::string_view hello);
@@ -41,7 +41,7 @@ private:
 
     void set_deadline(std::chrono::milliseconds time);
     void handle_input();
-    void handle_without_login();
+    void handle_without_sasl();
     void handle_answer(const wire::QuorumAuth& packet);
     void step(std::string token);
     void on_client_step(const Result<sasl::Step>& step);

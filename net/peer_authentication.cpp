@@ -1,4 +1,4 @@
-#include "net/peer_login.hpp"
+#include "net/peer_authentication.hpp"
 
 #include "base/text.hpp"
 #include "sasl/principal.hpp"
@@ -9,13 +9,13 @@ namespace zabd::net {
 namespace {
 
 using AuthStatus = wire::QuorumAuth::Status;
-constexpr std::size_t kLoginInputBytesMax = 1 << 20;
+constexpr std::size_t kSaslInputBytesMax = 1 << 20;
 /// A server that dials back without SASL may send nothing after its hello until we have sent a message.
-constexpr std::chrono::milliseconds kLoginStartTimeout{500};
+constexpr std::chrono::milliseconds kSaslStartTimeout{500};
 
 }  // namespace
 
-PeerLogin::PeerLogin(boost::asio::io_context& io, const PeerLinksOptions& options, const Accepted& connection,
+PeerAuthentication::PeerAuthentication(boost::asio::io_context& io, const PeerLinksOptions& options, const Accepted& connection,
                      OnDone done)
     : options_(options),
       connection_(connection),
@@ -27,46 +27,46 @@ PeerLogin::PeerLogin(boost::asio::io_context& io, const PeerLinksOptions& option
     set_deadline(options.hello_timeout);
 }
 
-void PeerLogin::set_deadline(std::chrono::milliseconds time) {
-    deadline_.start(time, [this] { exchange_ ? fail("authentication timed out") : handle_without_login(); });
+void PeerAuthentication::set_deadline(std::chrono::milliseconds time) {
+    deadline_.start(time, [this] { exchange_ ? fail("authentication timed out") : handle_without_sasl(); });
 }
 
-void PeerLogin::log_in(const std::string& host, std::string_view hello) {
+void PeerAuthentication::log_in(const std::string& host, std::string_view hello) {
     dialled_ = true;
     socket_->send(hello);
     exchange_ = sasl::client_exchange(*options_.sasl.login, host);
     step({});
 }
 
-void PeerLogin::check(bool after_hello) { awaits_hello_ = after_hello; }
+void PeerAuthentication::check(bool after_hello) { awaits_hello_ = after_hello; }
 
-void PeerLogin::on_bytes(std::string_view bytes) {
+void PeerAuthentication::on_bytes(std::string_view bytes) {
     input_.append(bytes);
-    if (input_.size() > kLoginInputBytesMax) return fail("the peer sent too much data during authentication");
+    if (input_.size() > kSaslInputBytesMax) return fail("the peer sent too much data during authentication");
     if (!stepping_) handle_input();
 }
 
 /// A server closes at once after it has asked, or been asked, to dial back.
-void PeerLogin::on_lost() {
+void PeerAuthentication::on_lost() {
     if (admitted_) return;  // our last step decides
     if (exchange_) return fail("the connection was closed during authentication");
-    connection_.unread.empty() ? fail({}) : handle_without_login();
+    connection_.unread.empty() ? fail({}) : handle_without_sasl();
 }
 
-void PeerLogin::handle_input() {
+void PeerAuthentication::handle_input() {
     if (awaits_hello_) {
         const auto hello = wire::decode_hello(input_);
         if (hello.kind == wire::HelloOutcome::Kind::kIncomplete) return;
-        if (hello.kind != wire::HelloOutcome::Kind::kWhole) return handle_without_login();
+        if (hello.kind != wire::HelloOutcome::Kind::kWhole) return handle_without_sasl();
         awaits_hello_ = false;
         connection_.unread = input_.substr(0, hello.bytes);
         input_.erase(0, hello.bytes);
-        if (!options_.sasl.required) set_deadline(kLoginStartTimeout);
+        if (!options_.sasl.required) set_deadline(kSaslStartTimeout);
     }
     using enum wire::QuorumAuthOutcome::Kind;
     auto next = wire::decode_quorum_auth(input_);
     if (next.kind == kIncomplete) return;
-    if (next.kind == kOther && !exchange_) return handle_without_login();
+    if (next.kind == kOther && !exchange_) return handle_without_sasl();
     if (next.kind != kWhole) return fail("it does not answer with SASL: check quorum.auth.enableSasl there");
     input_.erase(0, next.bytes);
     if (dialled_) return handle_answer(next.packet);
@@ -77,12 +77,12 @@ void PeerLogin::handle_input() {
     step(std::move(next.packet.token));
 }
 
-void PeerLogin::handle_without_login() {
+void PeerAuthentication::handle_without_sasl() {
     options_.sasl.required ? fail("the peer does not authenticate, and quorum.auth.serverRequireSasl is set")
                            : succeed();
 }
 
-void PeerLogin::handle_answer(const wire::QuorumAuth& packet) {
+void PeerAuthentication::handle_answer(const wire::QuorumAuth& packet) {
     admitted_ = packet.status == AuthStatus::kSuccess;
     if (peer_verified_ && admitted_) return succeed();
     if (peer_verified_ || packet.status == AuthStatus::kError)
@@ -90,7 +90,7 @@ void PeerLogin::handle_answer(const wire::QuorumAuth& packet) {
     step(packet.token);
 }
 
-void PeerLogin::step(std::string token) {
+void PeerAuthentication::step(std::string token) {
     stepping_ = true;
     auto* worker = dialled_ ? options_.sasl.login_worker : options_.sasl.check_worker;
     worker->step(exchange_, std::move(token), [this](const Result<sasl::Step>& step) {
@@ -99,7 +99,7 @@ void PeerLogin::step(std::string token) {
     });
 }
 
-void PeerLogin::on_client_step(const Result<sasl::Step>& step) {
+void PeerAuthentication::on_client_step(const Result<sasl::Step>& step) {
     if (!step) return fail(printable(step.error().where));
     peer_verified_ = step->done;
     if (admitted_)
@@ -108,19 +108,19 @@ void PeerLogin::on_client_step(const Result<sasl::Step>& step) {
     handle_input();
 }
 
-void PeerLogin::on_server_step(const Result<sasl::Step>& step) {
+void PeerAuthentication::on_server_step(const Result<sasl::Step>& step) {
     if (step && !step->done) return send({.token = step->token}), handle_input();
     if (step && sasl::is_member(*step, options_.hosts())) return send({AuthStatus::kSuccess, step->token}), succeed();
     send({.status = AuthStatus::kError});
     fail(step ? printable(step->user) + " is not the principal of a member's host" : printable(step.error().where));
 }
 
-void PeerLogin::send(const wire::QuorumAuth& packet) {
+void PeerAuthentication::send(const wire::QuorumAuth& packet) {
     socket_->send(wire::encoded_auth(packet));
     socket_->flush();
 }
 
-void PeerLogin::succeed() {
+void PeerAuthentication::succeed() {
     socket_.reset();
     deadline_.stop();
     connection_.descriptor = descriptor_.release();
@@ -128,7 +128,7 @@ void PeerLogin::succeed() {
     std::exchange(done_, {})(std::move(connection_));
 }
 
-void PeerLogin::fail(std::string why) {
+void PeerAuthentication::fail(std::string why) {
     socket_.reset();
     deadline_.stop();
     exchange_.reset();
