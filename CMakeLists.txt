@@ -18,7 +18,7 @@ endif()
 
 option(ZABD_TESTS "Configure tests and benchmarks, which need more packages than the programs (scripts/setup)" OFF)
 option(ZABD_OPTIMIZE_TESTS "Optimize the tests themselves, which take long to compile and not to run" OFF)
-option(ZABD_GROUPS "Compile the files of a folder as one: all of zabd takes a fraction of the time, one changed file longer" ON)
+option(ZABD_GROUPS "Compile the files of a directory as one: all of zabd takes a fraction of the time, one changed file longer" ON)
 option(ZABD_FUZZ "Build the fuzz targets and nothing else (needs clang)" OFF)
 set(ZABD_SANITIZE "" CACHE STRING "Sanitizers, as -fsanitize= takes them: address,undefined or thread")
 set(ZABD_MEMORY_MIB "" CACHE STRING "Memory for the build, if not all that the machine or the container has")
@@ -33,7 +33,7 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 # One compiler or linker for each processor, as far as the memory goes. The fastest build takes 3 GiB for each: it compiles
-# whole folders, and g++ does not collect its garbage below 1 GiB, which saves a fifth of its time. A slower one takes half.
+# whole directories, and g++ does not collect its garbage below 1 GiB, which saves a fifth of its time. A slower one takes half.
 execute_process(COMMAND ${PROJECT_SOURCE_DIR}/scripts/capacity OUTPUT_VARIABLE capacity COMMAND_ERROR_IS_FATAL ANY)
 separate_arguments(capacity UNIX_COMMAND "${capacity}")
 list(POP_FRONT capacity processors memory_mib)
@@ -129,7 +129,7 @@ if(ZABD_FUZZ)
     target_compile_options(zabd_options INTERFACE -fsanitize=fuzzer-no-link)
 endif()
 
-# --- One target per folder; the LINK lines are the dependency diagram of docs/architecture.md --------------------------
+# --- One target per directory; the LINK lines are the dependency diagram of docs/architecture.md -----------------------
 
 # zabd_folder(<target> LINK <targets that its headers and sources may include>... [EXCEPT <sources of another target>...])
 function(zabd_folder target)

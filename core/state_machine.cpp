@@ -92,8 +92,8 @@ void StateMachine::begin_slices_if_many(const wire::TxnHeader& header, std::stri
 
 /// The images are made slice by slice too, and go to the checkpoint together.
 bool StateMachine::apply_slice() {
-    const bool last =
-        session_end_->slices.apply_slice(state_, changes_, nodes_per_slice(), nodes_per_slice() * kSlicePathBytesPerNode);
+    const bool last = session_end_->slices.apply_slice(state_, changes_, nodes_per_slice(),
+                                                       nodes_per_slice() * kSlicePathBytesPerNode);
     collect_images();
     images_.image_nodes(state_.tree);
     return last;

@@ -1,5 +1,5 @@
 # Compiles Asio's function bodies once instead of in every file that includes it. It is a target of its own because the
-# C++ client needs nothing else from this folder.
+# C++ client needs nothing else from this directory.
 add_library(zabd_asio STATIC asio_impl.cpp)
 target_link_libraries(zabd_asio PUBLIC $<BUILD_INTERFACE:zabd_options> Boost::headers Threads::Threads)
 target_compile_definitions(zabd_asio PUBLIC BOOST_ASIO_SEPARATE_COMPILATION)

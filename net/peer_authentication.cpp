@@ -15,8 +15,8 @@ constexpr std::chrono::milliseconds kSaslStartTimeout{500};
 
 }  // namespace
 
-PeerAuthentication::PeerAuthentication(boost::asio::io_context& io, const PeerLinksOptions& options, const Accepted& connection,
-                     OnDone done)
+PeerAuthentication::PeerAuthentication(boost::asio::io_context& io, const PeerLinksOptions& options,
+                                       const Accepted& connection, OnDone done)
     : options_(options),
       connection_(connection),
       descriptor_(connection.descriptor),

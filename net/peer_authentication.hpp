@@ -27,7 +27,8 @@ public:
     using OnDone = std::function<void(const Result<Accepted>& connection)>;
 
     /// Takes ownership of the descriptor. `options` must outlive the object.
-    PeerAuthentication(boost::asio::io_context& io, const PeerLinksOptions& options, const Accepted& connection, OnDone done);
+    PeerAuthentication(boost::asio::io_context& io, const PeerLinksOptions& options, const Accepted& connection,
+                       OnDone done);
 
     /// Client side: sends `hello`, then authenticates to `host`.
     void log_in(const std::string& host, std::string_view hello);

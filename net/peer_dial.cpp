@@ -161,10 +161,11 @@ struct PeerDial::Impl : std::enable_shared_from_this<Impl> {
         if (login_options == nullptr) return finish({.socket = made});
         deadline.stop();  // authentication has its own deadline
         const auto server = host_port_text(made.address, made.port);
-        login = std::make_unique<PeerAuthentication>(io, *login_options, made, [this, server](const Result<Accepted>& admitted) {
-            if (admitted) return finish({.socket = *admitted});
-            finish({.socket = {}, .error = server + ": SASL: " + admitted.error().where});
-        });
+        login = std::make_unique<PeerAuthentication>(
+            io, *login_options, made, [this, server](const Result<Accepted>& admitted) {
+                if (admitted) return finish({.socket = *admitted});
+                finish({.socket = {}, .error = server + ": SASL: " + admitted.error().where});
+            });
         login->log_in(host, hello);
     }
 

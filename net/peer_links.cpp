@@ -4,9 +4,9 @@
 #include "base/text.hpp"
 #include "net/listener.hpp"
 #include "net/observer_relays.hpp"
+#include "net/peer_authentication.hpp"
 #include "net/peer_election.hpp"
 #include "net/peer_listeners.hpp"
-#include "net/peer_authentication.hpp"
 #include "net/peer_quorum.hpp"
 #include "tls/endpoint.hpp"
 #include "tls/stream.hpp"
@@ -90,12 +90,12 @@ struct PeerLinks::Impl : std::enable_shared_from_this<Impl> {
         if (logins.size() == options.incoming_max) logins.pop_front();
         const auto login = logins.emplace(logins.end());
         *login = std::make_unique<PeerAuthentication>(io, options, accepted,
-                                             [this, login, accepted, to](const Result<Accepted>& checked) {
-                                                 logins.erase(login);
-                                                 if (checked) return admit(*checked, to);
-                                                 if (!checked.error().where.empty())
-                                                     warn(accepted, "SASL: " + checked.error().where);
-                                             });
+                                                      [this, login, accepted, to](const Result<Accepted>& checked) {
+                                                          logins.erase(login);
+                                                          if (checked) return admit(*checked, to);
+                                                          if (!checked.error().where.empty())
+                                                              warn(accepted, "SASL: " + checked.error().where);
+                                                      });
         (*login)->check(to == PeerPort::kElection);
     }
 
@@ -124,7 +124,7 @@ struct PeerLinks::Impl : std::enable_shared_from_this<Impl> {
     PeerEvents& events;
     KnownAddresses known;
     bool turn_scheduled = false;
-    std::deque<int> handshakes;                    // sockets of incoming connections, oldest first
+    std::deque<int> handshakes;                             // sockets of incoming connections, oldest first
     std::list<std::unique_ptr<PeerAuthentication>> logins;  // of incoming connections, oldest first
     PeerElection election;
     PeerQuorum quorum;

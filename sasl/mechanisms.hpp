@@ -1,4 +1,4 @@
-// The mechanisms behind exchange.hpp. Only for this folder.
+// The mechanisms behind exchange.hpp. Only for this directory.
 #pragma once
 
 #include "sasl/exchange.hpp"

@@ -1,6 +1,6 @@
 // Retries a step of the start while the disk is full.
 //
-// Who waits every member, and a standalone server that has data. The first start of a standalone server fails: nobody
+// Scope     every member, and a standalone server that has data. The first start of a standalone server fails: nobody
 //           depends on it yet, and the person who starts it sees the error at once.
 // Pauses    a second, or four times as long as the attempt took, because an attempt may read all data.
 // Log       one line when the wait begins and one when it ends. The service manager gets a status.

@@ -1,8 +1,8 @@
 // Carries requests and responses between members, over their election links. The core knows nothing of them.
 //
-// Who       A member gets messages only over a connection on which it has announced that it takes them. ZooKeeper and
+// Peers     A member gets messages only over a connection on which it has announced that it takes them. ZooKeeper and
 //           zabd before 0.3.0 never do.
-// Way       A message goes directly. Without a connection, as between two observers, the leader passes it on. No
+// Route     A message goes directly. Without a connection, as between two observers, the leader passes it on. No
 //           connection is dialled for a message.
 // Loss      A message may get lost, but it never arrives in part. If it is known that a question cannot arrive, its
 //           sender gets a refusal with the reason.

@@ -1,4 +1,4 @@
-// What the sources of this folder share: the hidden parts of the public classes, and the translation of errors.
+// What the sources of this directory share: the hidden parts of the public classes, and the translation of errors.
 #pragma once
 
 #include "client/blocking.hpp"

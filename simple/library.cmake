@@ -1,4 +1,4 @@
-# Makes a shared library of this folder's code into the one that users link: for an installation, and for a parent project.
+# Turns this directory's shared library into the one that users link, in an installation or in a parent project.
 function(zabd_simple_library target)
     set(exports ${PROJECT_SOURCE_DIR}/simple/exports.map)
     set_target_properties(${target} PROPERTIES OUTPUT_NAME zabd_simple VERSION ${PROJECT_VERSION}

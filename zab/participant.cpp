@@ -396,8 +396,8 @@ void Participant::Impl::begin_role(ServerId winner, Outputs& out) {
     } else {
         early_learners.refuse(out);
         const Promise::Conditions conditions{.no_history = voter.no_history(),
-                                         .forms_new = voter.election().forms_new(),
-                                         .zabd_leader = failure_detector.is_zabd(winner)};
+                                             .forms_new = voter.election().forms_new(),
+                                             .zabd_leader = failure_detector.is_zabd(winner)};
         learner.emplace(replica, winner, conditions, now);
         learner->begin(out);
     }

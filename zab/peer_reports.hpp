@@ -22,7 +22,7 @@ public:
     static constexpr int kRepairDelayRounds = 6;  // longer, so that two corrupt members hear of each other first
 
     struct Own {
-        wire::HistoryPosition position{};            // empty while this member does not serve
+        wire::HistoryPosition position{};     // empty while this member does not serve
         std::vector<DigestSample> digests{};  // ascending; the last one is of the present
         bool corrupt = false;
         std::set<ServerId> voters{};  // empty: a majority may be no quorum, so nothing is repaired

@@ -197,7 +197,9 @@ bool grants(const AclList& list, std::int32_t wanted, const auto& has_match) {
 
 }  // namespace
 
-bool allowed(const AclList& list, std::int32_t wanted, Identities identities) { return Permissions(identities).allow(list, wanted); }
+bool allowed(const AclList& list, std::int32_t wanted, Identities identities) {
+    return Permissions(identities).allow(list, wanted);
+}
 
 bool Permissions::allow(const AclList& list, std::int32_t wanted) {
     constexpr std::size_t kComparisonsMax = 64;

@@ -78,7 +78,7 @@ struct AclSchemes {
 [[nodiscard]] std::string digest_identity(std::string_view user_and_password, const std::string& algorithm = "SHA1");
 /// Whether digest_identity() knows a hash of this name, such as "SHA-256".
 [[nodiscard]] bool is_digest_algorithm(const std::string& algorithm);
-/// Whether `identity`, an element of `identities`, is only another spelling of the subject of a certificate: an x509 identity
+/// Whether `identity`, one of `identities`, is only another spelling of a certificate's subject: an x509 identity
 /// after the first. It matches the ACLs that have this spelling, and is neither shown nor written into new ones.
 [[nodiscard]] bool is_other_spelling(const wire::Id& identity, Identities identities);
 /// The id as others may see it: of a digest only the user, because its hash would allow guessing the password.

@@ -86,7 +86,8 @@ std::map<std::string, std::size_t> limits_in(const std::map<std::string, NodePre
 }
 
 /// The previews by path. Omits nodes that do not exist.
-asio::awaitable<std::map<std::string, NodePreview>> preview_nodes(server::Queries& queries, std::vector<wire::Id> identities,
+asio::awaitable<std::map<std::string, NodePreview>> preview_nodes(server::Queries& queries,
+                                                                  std::vector<wire::Id> identities,
                                                                   std::vector<std::string> paths) {
     constexpr std::ptrdiff_t kPreviewsPerQuery = 200;
     std::map<std::string, NodePreview> all;

@@ -41,7 +41,8 @@ struct PollResult {
 };
 
 asio::awaitable<PollResult> poll_node(Services& services, const Call& call, Watched watched) {
-    auto query = [path = znode_path(call), identities = call.caller.identities, watched](server::QueryContext& context) {
+    auto query = [path = znode_path(call), identities = call.caller.identities,
+                  watched](server::QueryContext& context) {
         const auto& core = context.core();
         const auto [error, node] = core.inspect().node(path, identities);
         PollResult polled{.applied = core.inspect().zxid_applied(), .serving = core.inspect().status().serving};

@@ -1,8 +1,8 @@
 // Limits how fast an address can guess passwords.
 //
 // Rule      A minute begins with an address's first failed login. After `failures_max` failures, none of its logins is
-//           looked at for the rest of that minute. A success resets nothing: whoever has one account could else guess
-//           at the others without end.
+//           checked for the rest of that minute. A success resets nothing, because an attacker with one account could
+//           otherwise guess the other passwords indefinitely.
 // Bounds    kAddressesMax addresses. Beyond that the oldest is forgotten.
 #pragma once
 

@@ -1,5 +1,5 @@
-// Since when an ephemeral sequential node is the oldest child of its parent: in a lock's queue, since when it holds.
-// The tree does not know that, because it keeps no time of a deletion.
+// Records when an ephemeral sequential node became the oldest child of its parent: for a lock, when it was granted.
+// The tree cannot answer that, because it does not keep the time of a deletion.
 //
 // Source    the transactions that this server applies, with their leader's time. So what happened before its
 //           checkpoint, or before a leader's snapshot, is not known.

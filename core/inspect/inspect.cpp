@@ -52,12 +52,14 @@ std::string Inspector::public_path(std::string_view path, bool admits_anonymous)
 
 NamedNodes<znode::Ephemerals::Key> Inspector::ephemerals_named(NameTest test, znode::Ephemerals::Key from,
                                                                std::size_t max, znode::Identities identities) const {
-    return core::ephemerals_named(WalkContext::of(core_.impl_->pipeline_, core_.impl_->options_, identities), test, from, max);
+    return core::ephemerals_named(WalkContext::of(core_.impl_->pipeline_, core_.impl_->options_, identities), test,
+                                  from, max);
 }
 
 NamedNodes<znode::Slot> Inspector::parents_of_named(NameTest test, znode::Slot from, std::size_t max,
                                                     znode::Identities identities) const {
-    return core::parents_of_named(WalkContext::of(core_.impl_->pipeline_, core_.impl_->options_, identities), test, from, max);
+    return core::parents_of_named(WalkContext::of(core_.impl_->pipeline_, core_.impl_->options_, identities), test,
+                                  from, max);
 }
 
 std::optional<WallTime> Inspector::first_in_line_since(std::string_view path) const {

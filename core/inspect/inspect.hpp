@@ -167,7 +167,8 @@ public:
     [[nodiscard]] std::string public_path(std::string_view path, bool admits_anonymous) const;
     /// Ephemerals with such a name that a walk would list. Looks at `max` of all ephemerals.
     [[nodiscard]] NamedNodes<znode::Ephemerals::Key> ephemerals_named(NameTest test, znode::Ephemerals::Key from,
-                                                                      std::size_t max, znode::Identities identities) const;
+                                                                      std::size_t max,
+                                                                      znode::Identities identities) const;
     /// Nodes whose children a walk would list, and whose oldest or newest child has such a name and is not ephemeral.
     /// Looks at `max` of all nodes that have children. One that a compaction moves meanwhile may be missed.
     [[nodiscard]] NamedNodes<znode::Slot> parents_of_named(NameTest test, znode::Slot from, std::size_t max,

@@ -72,7 +72,7 @@ public:
         std::function<void(Log::Records)> done;
     };
     void submit(Read read);
-    /// `truncations` is how many have been carried out since the start.
+    /// `truncations` is how many have been executed since the start.
     void on_truncated(std::uint64_t truncations);
     /// Ends the thread. Reads that have not begun are not answered.
     void stop();

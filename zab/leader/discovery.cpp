@@ -139,7 +139,7 @@ std::optional<Rejection> Discovery::choose_epoch(Outputs& out) {
 }
 
 /// If our epoch is established, no leader has served between our current epoch and it. So a run of recorded epochs that
-/// ends with our current one goes on.
+/// ends with our current one continues.
 Epoch Discovery::first_recorded_epoch(Epoch chosen) const {
     auto first = chosen;
     const auto consider = [&](const wire::RecordedEpochs& known) {
