@@ -289,12 +289,12 @@ void Core::Impl::applied(const Applied& applied, Outputs& out) {
         expired_here_.erase(header.session);
         clients_.disconnect(header.session, out);
     }
-    if (pipeline_.alone()) clients_.release_syncs(out);  // a write after a sync may be the next to be applied
+    if (pipeline_.standalone()) clients_.release_syncs(out);  // a write after a sync may be the next to be applied
 }
 
 void Core::Impl::assert_step_complete() {
     ZABD_ASSERT(!pipeline_.has_pending_outputs());
-    ZABD_ASSERT(pipeline_.is_consistent() || pipeline_.is_behind());
+    ZABD_ASSERT(pipeline_.is_consistent() || pipeline_.has_unapplied());
     ZABD_ASSERT(!clients_.read_only().active() || !member_.serving());
     ZABD_ASSERT(!clients_.has_unreleased());
     ZABD_ASSERT(shares_left_ == 0);

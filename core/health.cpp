@@ -108,7 +108,7 @@ HealthRecord Inspector::health(bool admits_anonymous) const {
         .lag = current.lag,
         .refusal = write_refusal(current, pipeline, core_.impl_->member_, core_.impl_->progress_.stalled())};
     if (!zab.hard_state().mixed()) record.history = zab::lineage_of(zab.hard_state(), zab.zxid_proposed()).id;
-    if (!pipeline.alone()) add_members(record, zab);
+    if (!pipeline.standalone()) add_members(record, zab);
 
     if (zab.disk_full()) record.warnings.push_back({wire::WarningKind::kDiskFull, kFullDiskText});
     if (auto text = pipeline.proposer().memory_budget().shortage(pipeline.state_bytes()); !text.empty())

@@ -65,7 +65,7 @@ Pipeline::Pipeline(const Options& options, Work& work, Recovered recovered, OnAp
                                               .log_begin = recovered.log_begin,
                                               .hard_state = recovered.hard_state,
                                               .epoch_ends = std::move(recovered.epoch_ends)}),
-      alone_(zab_options(options, sessions()).alone()),
+      standalone_(zab_options(options, sessions()).standalone()),
       proposer_(options, work, machine_),
       on_applied_(std::move(on_applied)),
       on_output_(std::move(on_output)) {
@@ -81,7 +81,7 @@ void Pipeline::submit(const Requester& requester, const Proposer::Operation& ope
     const auto changes_before = proposer_.overlay().size();
     const auto txn = proposer_.prepare(requester, operation, {.zxid = zxid, .mixed = zab_.hard_state().mixed()}, out);
     meter_.prepared(proposer_.overlay().size() - changes_before);
-    if (alone_ && zxid.epoch() != last.epoch())
+    if (standalone_ && zxid.epoch() != last.epoch())
         out.items.emplace_back(Event{Event::Kind::kEpochAdvanced, SessionId::kNone, zxid, {}});
     step_zab(zab::Submit{zxid, txn}, out);
 }
@@ -109,7 +109,7 @@ void Pipeline::on(const LogDurable& durable, Outputs& out) {
 void Pipeline::step_zab(const zab::Input& input, Outputs& out) {
     if (abandoned_) return;
     zab_.step(now_, input, zab_outputs_);
-    if (!executing_ && !zab_outputs_.empty()) execute_all(!is_behind(), out);
+    if (!executing_ && !zab_outputs_.empty()) execute_all(!has_unapplied(), out);
 }
 
 void Pipeline::run_deferred(Outputs& out) {
@@ -129,7 +129,7 @@ void Pipeline::execute_all(bool may_apply, Outputs& out) {
             if (machine_.evicted()) continue;
             const auto mode =
                 committed->zxid <= zab_.hard_state().fuzzy_until ? znode::ApplyMode::kFuzzy : znode::ApplyMode::kExact;
-            meter_.committed(committed->zxid, !is_behind());
+            meter_.committed(committed->zxid, !has_unapplied());
             unapplied_.push({committed->zxid, std::move(committed->txn), mode});
         }
         if (may_apply) apply_while_work_is_left(out);
@@ -137,7 +137,7 @@ void Pipeline::execute_all(bool may_apply, Outputs& out) {
             if (std::holds_alternative<zab::Deliver>(zab_outputs_[next])) continue;
             auto output = std::move(zab_outputs_[next++]);
             execute(std::move(output), out);
-        } else if (std::exchange(deliveries_held_, is_behind()) != is_behind()) {
+        } else if (std::exchange(deliveries_held_, has_unapplied()) != has_unapplied()) {
             zab_.step(now_, zab::HoldDeliveries{deliveries_held_}, zab_outputs_);
         } else {
             break;
@@ -159,7 +159,7 @@ void Pipeline::execute(zab::Output&& output, Outputs& out) {
         ZABD_ASSERT(!role->serving || !machine_.evicted());
         unapplied_.drop_role();
         meter_.drop_sample();
-        if (role->serving && is_behind()) return unapplied_.defer(std::move(*role));
+        if (role->serving && has_unapplied()) return unapplied_.defer(std::move(*role));
         on_output_(std::move(output), out);
     } else if (const auto* truncate = std::get_if<TruncateLog>(&output)) {
         log_times_.truncated(truncate->up_to);
@@ -176,11 +176,11 @@ void Pipeline::execute(zab::Output&& output, Outputs& out) {
 
 bool Pipeline::can_apply() const {
     const auto learns = [this] { return zab_.role() == zab::Role::kFollowing || zab_.role() == zab::Role::kObserving; };
-    return is_behind() && !(log_times_.delayed() && is_consistent() && learns());
+    return has_unapplied() && !(log_times_.delayed() && is_consistent() && learns());
 }
 
 void Pipeline::apply_while_work_is_left(Outputs& out) {
-    if (!is_behind()) return;
+    if (!has_unapplied()) return;
     meter_.begin_run(unapplied_.queue().size());
     while (can_apply() && (pace_ != Pace::kNone || !is_consistent()) && work_.may_continue(WorkKind::kTransactions)) {
         if (prefetched_ == 0) {
@@ -246,20 +246,20 @@ void Pipeline::put_checkpoint_if_due(Outputs& out) {
 }
 
 void Pipeline::begin_replacement(Replacement replacement, Outputs& out) {
-    while (is_behind()) apply_next(out);
+    while (has_unapplied()) apply_next(out);
     unlogged_ = {};
     machine_.begin_replacement(std::move(replacement), out);
 }
 
 void Pipeline::evict_tree() {
     ZABD_ASSERT(!executing_);
-    while (is_behind()) unapplied_.pop();
+    while (has_unapplied()) unapplied_.pop();
     proposer_.discard();
     machine_.evict_tree();
 }
 
 void Pipeline::finish_replacement() {
-    ZABD_ASSERT(!is_behind());
+    ZABD_ASSERT(!has_unapplied());
     proposer_.discard();
     machine_.finish_replacement();
     log_times_.clear();
@@ -270,7 +270,7 @@ void Pipeline::check_invariants() const {
     machine_.check_invariants();
     proposer_.check_invariants();
     ZABD_ASSERT(in_flight().size() <= zab_.in_flight() + unapplied_.queue().size());
-    ZABD_ASSERT(is_consistent() || is_behind());
+    ZABD_ASSERT(is_consistent() || has_unapplied());
     if (machine_.awaits_replacement()) return;
     ZABD_ASSERT(zxid_applied() <= zab_.zxid_committed());
     ZABD_ASSERT(durable_state().zxid <= zab_.zxid_durable());

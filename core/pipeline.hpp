@@ -123,7 +123,7 @@ public:
     void step_zab(const zab::Input& input, Outputs& out);
     [[nodiscard]] bool has_pending_outputs() const { return executing_ || !zab_outputs_.empty(); }
     [[nodiscard]] const zab::Participant& zab() const { return zab_; }
-    [[nodiscard]] bool alone() const { return alone_; }
+    [[nodiscard]] bool standalone() const { return standalone_; }
 
     // --- proposals ---
     /// Prepares one transaction and proposes it. Call it only while zab accepts proposals, and may_prepare().
@@ -148,7 +148,7 @@ public:
 
     // --- the state ---
     /// Transactions wait to be applied.
-    [[nodiscard]] bool is_behind() const { return !unapplied_.empty(); }
+    [[nodiscard]] bool has_unapplied() const { return !unapplied_.empty(); }
     /// Transactions wait, and the checkpoint does not block them. It may block those of a learner, because no window
     /// bounds its backlog.
     [[nodiscard]] bool can_apply() const;
@@ -222,7 +222,7 @@ private:
     Work& work_;
     StateMachine machine_;
     zab::Participant zab_;
-    bool alone_;
+    bool standalone_;
     Proposer proposer_;
     OnApplied on_applied_;
     OnOutput on_output_;

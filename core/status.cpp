@@ -7,7 +7,7 @@ namespace zabd::core {
 namespace {
 
 ServerState state_of(const Pipeline& pipeline, const ClientSessions& clients) {
-    if (pipeline.alone()) return ServerState::kStandalone;
+    if (pipeline.standalone()) return ServerState::kStandalone;
     if (clients.read_only().active()) return ServerState::kReadOnly;
     return state_in(pipeline.zab().role());
 }
@@ -34,7 +34,7 @@ Status Inspector::status() const {
     status.partitioned = member.serving() && zab.partitioned();
     status.serving = member.serving() && !status.partitioned;
     status.lag = zab.lag().current();
-    if (status.serving && !pipeline.alone()) status.leader = zab.leader();
+    if (status.serving && !pipeline.standalone()) status.leader = zab.leader();
     status.epoch = zab.hard_state().current_epoch;
     status.followers_synced = zab.synced_voters();
     status.observers_synced = zab.synced_observers();

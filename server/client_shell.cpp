@@ -86,7 +86,7 @@ void ClientShell::on_closed(ConnectionId connection) {
 void ClientShell::on_word(ConnectionId connection, net::Word word, std::string_view argument) {
     ++words_received_;
     bytes_received_ += word.size() + argument.size();
-    feed_.execute_batch();
+    feed_.execute_outputs();
     if (auto listing = words_.listing(connection, word)) {
         listings_->add(connection, std::move(listing));
     } else {

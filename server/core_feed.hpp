@@ -16,7 +16,7 @@ public:
     virtual void finish_batch() = 0;
     /// Ends the batch and executes the core's outputs, but writes to no socket. So it may be called while a four-letter
     /// word is being handled.
-    virtual void execute_batch() = 0;
+    virtual void execute_outputs() = 0;
     /// The log must keep its records after this zxid, because a learner needs them (Inspector::log_needed).
     [[nodiscard]] virtual Zxid log_needed() const = 0;
 

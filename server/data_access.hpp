@@ -32,7 +32,7 @@ public:
         : queries_(queries),
           storage_(storage),
           reopen_(std::move(reopen)),
-          self_(config.stays_alone() ? ServerId{} : config.ensemble->self) {}
+          self_(config.stays_standalone() ? ServerId{} : config.ensemble->self) {}
 
     /// Thread-safe. `mebibytes_per_second` is the rate limit; 0: none.
     [[nodiscard]] std::unique_ptr<backup::Source> source(std::uint64_t mebibytes_per_second);

@@ -126,7 +126,7 @@ private:
     // CoreFeed. The outputs are executed when the batch ends.
     void submit(const core::Input& input) override { core_.submit(input); }
     void finish_batch() override;
-    void execute_batch() override;
+    void execute_outputs() override;
     [[nodiscard]] Zxid log_needed() const override { return core_->inspect().log_needed(); }
 
     void schedule_deferred_work();
@@ -369,7 +369,7 @@ void Runtime::Impl::finish_batch() {
     memory_.measure_if_due(clients_.server());
     if (peers_) peers_->limit_backlog(memory_.account().left().queue_bytes);
     report_pressure();
-    execute_batch();
+    execute_outputs();
     if (core_->inspect().wants_log_segment()) storage_.request_log_segment();
     const bool idle = core_->inspect().outstanding() <= 1;  // apart from a single request
     // A member of an ensemble never waits for its disk, because its peers expect messages meanwhile (hazard S-29).
@@ -379,7 +379,7 @@ void Runtime::Impl::finish_batch() {
         if (const auto times = core_.stages().after_outputs(); times && observer_) observer_->on_stages(*times);
 }
 
-void Runtime::Impl::execute_batch() {
+void Runtime::Impl::execute_outputs() {
     core_.end_inputs();
     for (auto& output : core_.outputs().items) {
         std::visit([this](auto& one) { execute(one); }, output);
@@ -465,7 +465,7 @@ void Runtime::Impl::execute(Output& output) {
 }
 
 void Runtime::Impl::run_query(Queries::Query& query) {
-    execute_batch();  // so that the query sees the effect of everything before it
+    execute_outputs();  // so that the query sees the effect of everything before it
     query(context_);
 }
 

@@ -59,7 +59,7 @@ const char* const kTooOld =
 
 struct Participant::Impl {
     Impl(const Options& options, const Recovered& recovered)
-        : alone(options.alone()), replica(alone ? without_window(options) : options, recovered) {}
+        : standalone(options.standalone()), replica(standalone ? without_window(options) : options, recovered) {}
 
     // --- inputs ---
     void on(const Logged& logged, Outputs& out);
@@ -74,7 +74,7 @@ struct Participant::Impl {
     void on(const LogTruncated&, Outputs& out);
     void on(const LogReportsDelayed&, Outputs&) { replica.disk().note_progress(replica.uptime()); }
     void on(const LogSpaceLow& log, Outputs&) { replica.disk().on(log); }
-    void on(const HoldDeliveries& hold, Outputs& out) { replica.on(hold), on_disk(out); }
+    void on(const HoldDeliveries& hold, Outputs& out) { replica.on(hold), on_storage_progress(out); }
     void on(const DiskFull& disk, Outputs&) { replica.disk().on(disk); }
     void on(const LogBegins& begins, Outputs&) { replica.on(begins); }
     void on(const LogRead& read, Outputs& out);
@@ -105,7 +105,7 @@ struct Participant::Impl {
     [[nodiscard]] bool partitioned() const {
         return leader ? leader->learners().partitioned() : learner && learner->misses_leader();
     }
-    void on_disk(Outputs& out);
+    void on_storage_progress(Outputs& out);
     void after_step(Outputs& out);
     [[gnu::cold]] void begin_role(ServerId winner, Outputs& out);
     void begin_serving(Outputs& out);
@@ -117,7 +117,7 @@ struct Participant::Impl {
     bool compare_members(const ElectionMessage& message, Outputs& out);
     void notify(ServerId server, Outputs& out) const;
 
-    bool alone;
+    bool standalone;
     Replica replica;
     Voter voter{replica};
     FailureDetector failure_detector{replica, voter};
@@ -151,7 +151,7 @@ void Participant::step(Instant now, const Input& input, std::vector<Output>& out
     ZABD_ASSERT(self.replica.durable() <= self.replica.history().last());
     ZABD_ASSERT(self.replica.hard_state().current_epoch <= self.replica.hard_state().accepted_epoch);
     ZABD_ASSERT(!self.leader || !self.learner);
-    ZABD_ASSERT(self.alone || self.voter.has_role() == (self.leader || self.learner));
+    ZABD_ASSERT(self.standalone || self.voter.has_role() == (self.leader || self.learner));
     ZABD_ASSERT(!self.voter.looking() || (!self.leader && !self.learner));
     ZABD_ASSERT(!self.serving || self.leader || self.learner);
 }
@@ -161,7 +161,7 @@ void Participant::step(Instant now, const Input& input, std::vector<Output>& out
 void Participant::Impl::on(const Logged& logged, Outputs& out) {
     ZABD_ASSERT(!started);
     replica.recover(logged);
-    if (!alone) return replica.trim();
+    if (!standalone) return replica.trim();
     replica.commit(logged.zxid, out);
     replica.deliver(out);
 }
@@ -172,7 +172,7 @@ void Participant::Impl::on(const Start&, Outputs& out) {
     confirmed_at = now;
     consistency_check.start();
     replica.save_members(out);
-    if (!alone) return voter.start(now);
+    if (!standalone) return voter.start(now);
     leader.emplace(replica, true, now);
     leader->begin(now, out);
     if (replica.hard_state().has_history) return;
@@ -184,30 +184,30 @@ void Participant::Impl::on(const Start&, Outputs& out) {
 
 // --- the disk --------------------------------------------------------------------------------------------------------
 
-void Participant::Impl::on_disk(Outputs& out) {
-    if (leader) leader->on_disk(now, out);
-    if (learner) learner->on_disk(now, out);
+void Participant::Impl::on_storage_progress(Outputs& out) {
+    if (leader) leader->on_storage_progress(now, out);
+    if (learner) learner->on_storage_progress(now, out);
     replica.deliver(out);
 }
 
 void Participant::Impl::on(const LogDurable& durable, Outputs& out) {
     replica.on(durable);
-    on_disk(out);
+    on_storage_progress(out);
 }
 
 void Participant::Impl::on(const LogTruncated&, Outputs& out) {
     replica.disk().finish_rewrite(replica.uptime());
-    on_disk(out);
+    on_storage_progress(out);
 }
 
 void Participant::Impl::on(const SnapshotInstalled& installed, Outputs& out) {
     replica.on(installed);
-    on_disk(out);
+    on_storage_progress(out);
 }
 
 void Participant::Impl::on(const HardStateSaved& saved, Outputs& out) {
     replica.on(saved, out);
-    on_disk(out);
+    on_storage_progress(out);
 }
 
 void Participant::Impl::on(const LogRead& read, Outputs& out) {
@@ -321,7 +321,7 @@ void Participant::Impl::notify(ServerId server, Outputs& out) const {
 }
 
 void Participant::Impl::on(const ElectionLink& link, Outputs& out) {
-    if (alone) return;
+    if (standalone) return;
     consistency_check.on(link);
     failure_detector.on(link);
     voter.on(now, link, out);
@@ -348,7 +348,7 @@ void Participant::Impl::on(const Tick&, Outputs& out) {
         if (why) end_role(std::move(*why), out);
     }
     if (voter.abstain_if_late(now, out)) early_learners.refuse(out);
-    if (!alone && unserved.due(now, serving)) out.emplace_back(Unserved{why_not_serving()});
+    if (!standalone && unserved.due(now, serving)) out.emplace_back(Unserved{why_not_serving()});
     early_learners.tick(now, out);
 }
 
@@ -378,9 +378,9 @@ void Participant::Impl::after_step(Outputs& out) {
     if (!serving) return;
     if ((leader || learner->has_leaders_key()) && replica.name_history(out)) voter.announce_identity();
     if (partitioned()) return;  // heartbeats may still come on the election link, but no write would get through
-    confirmed_at = std::max(confirmed_at, alone    ? now
-                                          : leader ? leader->learners().confirmed_at()
-                                                   : learner->confirmed_at(now));
+    confirmed_at = std::max(confirmed_at, standalone ? now
+                                          : leader   ? leader->learners().confirmed_at()
+                                                     : learner->confirmed_at(now));
     ZABD_ASSERT(confirmed_at <= now);
 }
 
@@ -417,9 +417,9 @@ void Participant::Impl::begin_serving(Outputs& out) {
         changed.link = learner->link();
     }
     // We serve the history of the newest epoch that we have promised to follow in.
-    ZABD_ASSERT(alone || changed.epoch == replica.hard_state().current_epoch);
-    ZABD_ASSERT(alone || changed.epoch == replica.hard_state().accepted_epoch);
-    ZABD_ASSERT(alone || changed.epoch >= replica.history().last().epoch());
+    ZABD_ASSERT(standalone || changed.epoch == replica.hard_state().current_epoch);
+    ZABD_ASSERT(standalone || changed.epoch == replica.hard_state().accepted_epoch);
+    ZABD_ASSERT(standalone || changed.epoch >= replica.history().last().epoch());
     replica.confirm_history(out);
     voter.serve(changed.epoch);
     out.emplace_back(std::move(changed));
@@ -456,7 +456,7 @@ bool Participant::hears_quorum() const {
 }
 
 std::string Participant::why_not_serving() const {
-    return impl_->serving || impl_->alone ? "" : impl_->why_not_serving();
+    return impl_->serving || impl_->standalone ? "" : impl_->why_not_serving();
 }
 bool Participant::disk_full() const { return impl_->replica.disk().full(); }
 bool Participant::diverged() const {

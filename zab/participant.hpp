@@ -68,7 +68,7 @@ struct Options {
 
     /// How long an elected server and its voters wait for a sign of each other. 0: for init_limit.
     [[nodiscard]] Millis election_timeout() const { return silence * 3 / 2; }
-    [[nodiscard]] bool alone() const {
+    [[nodiscard]] bool standalone() const {
         return standalone_enabled && !reconfigurable && membership.voters() == std::set{self} &&
                membership.observers().empty();
     }

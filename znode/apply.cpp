@@ -133,10 +133,10 @@ void prefetch_nodes(const std::vector<TypedOperation>& operations, const Tree& t
 }
 
 /// Applies one transaction.
-class Step {
+class TxnApplier {
 public:
-    Step(const wire::TxnHeader& header, std::string_view body, State& state, Changes& changes, ApplyMode mode,
-         Author author)
+    TxnApplier(const wire::TxnHeader& header, std::string_view body, State& state, Changes& changes, ApplyMode mode,
+               Author author)
         : header_(header),
           body_(body),
           state_(state),
@@ -220,7 +220,7 @@ private:
 
 std::int64_t data_bytes(const Node& node) { return static_cast<std::int64_t>(node.data.size()); }
 
-void Step::on(const CreateNode& create, OperationResult& result) {
+void TxnApplier::on(const CreateNode& create, OperationResult& result) {
     const auto& txn = create.txn;
     if (fuzzy_ && !clear_path(txn.path)) return;
     const Node& node = tree_.create({
@@ -245,26 +245,26 @@ void Step::on(const CreateNode& create, OperationResult& result) {
     if (const auto quota = quota_node(txn.path)) quota_node_created(*quota);
 }
 
-void Step::remove(std::string_view path) {
+void TxnApplier::remove(std::string_view path) {
     const Node* node = tree_.find(path);
     ZABD_ASSERT(node);
     remove(*node, path);
 }
 
-void Step::remove_ephemeral(std::string_view path) {
+void TxnApplier::remove_ephemeral(std::string_view path) {
     const Node* node = tree_.find(path);
     ZABD_ASSERT(node);
     ZABD_ASSERT(node->owner() == static_cast<std::int64_t>(header_.session));
     remove(*node, path);
 }
 
-void Step::remove(const Node& node, std::string_view path) {
+void TxnApplier::remove(const Node& node, std::string_view path) {
     trigger(EventType::kNodeDeleted, path, node.acl);
     trigger(EventType::kNodeChildrenChanged, parent_path(path), tree_.at(node.parent).acl);
     remove_node(node, path);
 }
 
-void Step::remove_node(const Node& node, std::string_view path) {
+void TxnApplier::remove_node(const Node& node, std::string_view path) {
     const Node& parent = tree_.at(node.parent);
     const QuotaDelta usage{.count = 1, .bytes = data_bytes(node)};
     changed(node, Of::kDeletion);
@@ -275,7 +275,7 @@ void Step::remove_node(const Node& node, std::string_view path) {
     if (const auto quota = quota_node(path)) quota_node_removed(*quota);
 }
 
-void Step::on(const wire::SetDataTxn& txn, OperationResult& result) {
+void TxnApplier::on(const wire::SetDataTxn& txn, OperationResult& result) {
     if (fuzzy_ && !tree_.find(txn.path)) return;
     const auto bytes_before = tree_.approximate_bytes();
     const Node& node = tree_.set_data({
@@ -292,7 +292,7 @@ void Step::on(const wire::SetDataTxn& txn, OperationResult& result) {
     count(txn.path, {.bytes = static_cast<std::int64_t>(tree_.approximate_bytes() - bytes_before)});
 }
 
-void Step::on(const wire::SetAclTxn& txn, OperationResult& result) {
+void TxnApplier::on(const wire::SetAclTxn& txn, OperationResult& result) {
     const Node* before = tree_.find(txn.path);
     if (fuzzy_ && !before) return;
     ZABD_ASSERT(before);
@@ -303,7 +303,7 @@ void Step::on(const wire::SetAclTxn& txn, OperationResult& result) {
     changed(node);
 }
 
-void Step::on(const wire::CloseSessionTxn& txn, OperationResult&) {
+void TxnApplier::on(const wire::CloseSessionTxn& txn, OperationResult&) {
     if (fuzzy_) {
         for (const auto path : txn.ephemerals) remove_if_exists(path);
         for (const auto& path : tree_.ephemerals_of(header_.session)) remove_node(*tree_.find(path), path);
@@ -313,7 +313,7 @@ void Step::on(const wire::CloseSessionTxn& txn, OperationResult&) {
     remove_ephemerals(txn.ephemerals);
 }
 
-void Step::on(const CloseWithoutList&, OperationResult&) {
+void TxnApplier::on(const CloseWithoutList&, OperationResult&) {
     changes_.paths = tree_.ephemerals_of(header_.session);
     remove_ephemerals(changes_.paths);
 }
@@ -326,7 +326,7 @@ bool has_parent(std::string_view path) {
 }
 
 /// Removes a node that exists at the path. False if no node can be created there.
-bool Step::clear_path(std::string_view path) {
+bool TxnApplier::clear_path(std::string_view path) {
     if (!has_parent(path)) return false;
     const Node* parent = tree_.find(parent_path(path));
     if (!parent || kind_of(parent->owner()) == Kind::kEphemeral) return false;
@@ -336,7 +336,7 @@ bool Step::clear_path(std::string_view path) {
     return true;
 }
 
-void Step::remove_if_exists(std::string_view path) {
+void TxnApplier::remove_if_exists(std::string_view path) {
     if (!has_parent(path)) return;
     if (tree_.find(path)) {
         remove_below(path);
@@ -346,7 +346,7 @@ void Step::remove_if_exists(std::string_view path) {
     if (tree_.find(above)) changed(tree_.raise_pzxid(above, header_.zxid));
 }
 
-void Step::remove_below(std::string_view path) {
+void TxnApplier::remove_below(std::string_view path) {
     const Node* top = tree_.find(path);
     std::vector<std::string> paths;
     tree_.for_each_in_subtree(*top, [&](const Node& node) { paths.push_back(tree_.path_of(node)); });
@@ -355,14 +355,14 @@ void Step::remove_below(std::string_view path) {
 
 // --- Quotas ----------------------------------------------------------------------------------------------------------
 
-void Step::count(std::string_view path, QuotaDelta delta) {
+void TxnApplier::count(std::string_view path, QuotaDelta delta) {
     const auto quota_path = state_.quotas.covering(path);
     if (!quota_path || delta == QuotaDelta{}) return;
     state_.quotas.charge(*quota_path, delta);
     refresh_stats(quota_path);
 }
 
-void Step::quota_node_created(const QuotaNode& node) {
+void TxnApplier::quota_node_created(const QuotaNode& node) {
     if (node.role == QuotaNode::Role::kLimits) {
         state_.quotas.add(tree_, node.quota_path);
         refresh_stats(state_.quotas.covering(parent_path(node.quota_path)));
@@ -370,13 +370,13 @@ void Step::quota_node_created(const QuotaNode& node) {
     refresh_stats(node.quota_path);
 }
 
-void Step::quota_node_removed(const QuotaNode& node) {
+void TxnApplier::quota_node_removed(const QuotaNode& node) {
     if (node.role != QuotaNode::Role::kLimits) return;
     state_.quotas.remove(node.quota_path);
     refresh_stats(state_.quotas.covering(node.quota_path));
 }
 
-void Step::refresh_stats(std::optional<std::string_view> quota_path) {
+void TxnApplier::refresh_stats(std::optional<std::string_view> quota_path) {
     if (!quota_path) return;
     const auto path = stats_path(*quota_path);
     if (!tree_.find(path)) return;
@@ -443,25 +443,25 @@ bool apply(const wire::TxnHeader& header, std::string_view body, State& state, C
     if (header.type == OpCode::kMulti) {
         const auto operations = decode_multi(body, header.session);
         if (!operations) return false;
-        Step step(header, body, state, changes, mode, author);
+        TxnApplier applier(header, body, state, changes, mode, author);
         const bool failed = std::ranges::any_of(
             *operations, [](const auto& entry) { return std::holds_alternative<wire::ErrorTxn>(entry.operation); });
         if (failed) {
-            step.report_errors(*operations);
+            applier.report_errors(*operations);
             ZABD_ASSERT(changes.nodes.empty());
         } else {
             prefetch_nodes(*operations, state.tree);
-            for (const auto& [type, operation] : *operations) step.perform(type, operation);
+            for (const auto& [type, operation] : *operations) applier.perform(type, operation);
         }
-        step.finish();
+        applier.finish();
         ZABD_ASSERT(changes.results.size() == operations->size());
         return true;
     }
     const auto operation = decode_alone(header.type, body, header.session);
     if (!operation) return false;
-    Step step(header, body, state, changes, mode, author);
-    step.perform(header.type, *operation);
-    step.finish();
+    TxnApplier applier(header, body, state, changes, mode, author);
+    applier.perform(header.type, *operation);
+    applier.finish();
     ZABD_ASSERT(changes.results.size() == 1);
     ZABD_ASSERT(header.type != OpCode::kError || changes.nodes.empty());
     ZABD_ASSERT(header.type != OpCode::kCloseSession || state.tree.ephemeral_count_of(header.session) == 0);
@@ -484,9 +484,9 @@ bool SessionEnd::apply_slice(State& state, Changes& changes, std::size_t nodes_m
     } else {
         changes.paths = state.tree.ephemerals_of(header_.session, nodes_max, bytes_max);
     }
-    Step step(header_, {}, state, changes, ApplyMode::kExact, Author::kByDigest);
-    step.remove_ephemerals(changes.paths);
-    step.finish();
+    TxnApplier applier(header_, {}, state, changes, ApplyMode::kExact, Author::kByDigest);
+    applier.remove_ephemerals(changes.paths);
+    applier.finish();
     ZABD_ASSERT(state.tree.ephemeral_count_of(header_.session) + changes.paths.size() == left);
     if (left > changes.paths.size()) return false;
     changes.results.emplace_back().type = header_.type;

@@ -191,9 +191,9 @@ bool makes_ephemeral(OpCode op, CreateMode mode) { return op != OpCode::kCreateC
 
 /// Checks one operation after another. A valid operation changes the overlay and appends the body of its transaction,
 /// whose type is the operation's opcode.
-class Checker {
+class OperationPreparer {
 public:
-    Checker(const State& state, Overlay& overlay, const PrepareOptions& options, const WriteContext& context)
+    OperationPreparer(const State& state, Overlay& overlay, const PrepareOptions& options, const WriteContext& context)
         : state_(state), overlay_(overlay), options_(options), context_(context) {}
 
     ErrorCode run(RequestedOperation& operation, std::string& body) {
@@ -238,13 +238,13 @@ private:
     std::vector<std::shared_ptr<const AclList>> checked_;  // keeps them alive for permissions_
 };
 
-void Checker::prefetch_nodes(const std::vector<RequestedOperation>& operations) const {
+void OperationPreparer::prefetch_nodes(const std::vector<RequestedOperation>& operations) const {
     Prefetch nodes(state_.tree);
     for (const auto& operation : operations) nodes.add(requested_path(operation), &overlay_);
     nodes.run();
 }
 
-ErrorCode Checker::prepare(OpCode op, Creation& creation, std::string& body) {
+ErrorCode OperationPreparer::prepare(OpCode op, Creation& creation, std::string& body) {
     const auto& request = creation.node;
     if (const auto error = check_mode(op, creation, options_.extended_types); error != ErrorCode::kOk) return error;
     if (!has_slash_and_no_nul(request.path)) return ErrorCode::kBadArguments;
@@ -293,7 +293,8 @@ ErrorCode Checker::prepare(OpCode op, Creation& creation, std::string& body) {
     return ErrorCode::kOk;
 }
 
-ErrorCode Checker::check_place(OpCode op, const PendingNode& parent, const HashedPath& path, const Creation& creation) {
+ErrorCode OperationPreparer::check_place(OpCode op, const PendingNode& parent, const HashedPath& path,
+                                         const Creation& creation) {
     if (!valid_path(path.path)) return ErrorCode::kBadArguments;
     if (overlay_.find(path)) return ErrorCode::kNodeExists;
     if (kind_of(parent.owner) == Kind::kEphemeral) return ErrorCode::kNoChildrenForEphemerals;
@@ -306,11 +307,11 @@ ErrorCode Checker::check_place(OpCode op, const PendingNode& parent, const Hashe
     return ErrorCode::kSystemError;
 }
 
-ErrorCode Checker::prepare(OpCode op, const wire::VersionedRequest& request, std::string& body) {
+ErrorCode OperationPreparer::prepare(OpCode op, const wire::VersionedRequest& request, std::string& body) {
     return op == OpCode::kDelete ? prepare_delete(request, body) : prepare_check(request, body);
 }
 
-ErrorCode Checker::prepare_delete(const wire::VersionedRequest& request, std::string& body) {
+ErrorCode OperationPreparer::prepare_delete(const wire::VersionedRequest& request, std::string& body) {
     if (!has_slash_and_no_nul(request.path) || special_path(request.path)) return ErrorCode::kBadArguments;
     const auto parent = overlay_.find(parent_path(request.path));
     if (!parent) return ErrorCode::kNoNode;
@@ -324,7 +325,7 @@ ErrorCode Checker::prepare_delete(const wire::VersionedRequest& request, std::st
     return ErrorCode::kOk;
 }
 
-ErrorCode Checker::prepare_check(const wire::VersionedRequest& request, std::string& body) {
+ErrorCode OperationPreparer::prepare_check(const wire::VersionedRequest& request, std::string& body) {
     if (!valid_path(request.path)) return ErrorCode::kBadArguments;
     const auto node = overlay_.find(request.path);
     if (!node) return ErrorCode::kNoNode;
@@ -334,7 +335,7 @@ ErrorCode Checker::prepare_check(const wire::VersionedRequest& request, std::str
     return ErrorCode::kOk;
 }
 
-ErrorCode Checker::prepare(OpCode, const wire::SetDataRequest& request, std::string& body) {
+ErrorCode OperationPreparer::prepare(OpCode, const wire::SetDataRequest& request, std::string& body) {
     if (!valid_path(request.path)) return ErrorCode::kBadArguments;
     const HashedPath path(request.path);
     auto node = overlay_.find(path);
@@ -354,7 +355,7 @@ ErrorCode Checker::prepare(OpCode, const wire::SetDataRequest& request, std::str
     return ErrorCode::kOk;
 }
 
-ErrorCode Checker::prepare(OpCode, const wire::SetAclRequest& request, std::string& body) {
+ErrorCode OperationPreparer::prepare(OpCode, const wire::SetAclRequest& request, std::string& body) {
     if (!valid_path(request.path)) return ErrorCode::kBadArguments;
     auto acl = normalized_acl(request.acl, context_.identities, options_.acl_schemes);
     if (!acl) return ErrorCode::kInvalidAcl;
@@ -373,7 +374,7 @@ ErrorCode Checker::prepare(OpCode, const wire::SetAclRequest& request, std::stri
 
 /// deleteContainer. The reaper chose the node from the tree; since then a proposal in flight may have given it a child
 /// or new data, so check again.
-ErrorCode Checker::prepare(OpCode, const wire::PathRequest& request, std::string& body) {
+ErrorCode OperationPreparer::prepare(OpCode, const wire::PathRequest& request, std::string& body) {
     if (!has_slash_and_no_nul(request.path) || special_path(request.path)) return ErrorCode::kBadArguments;
     auto node = overlay_.find(request.path);
     if (!node) return ErrorCode::kNoNode;
@@ -386,13 +387,13 @@ ErrorCode Checker::prepare(OpCode, const wire::PathRequest& request, std::string
     return ErrorCode::kOk;
 }
 
-std::int64_t Checker::owner_of(OpCode op, const Creation& creation) const {
+std::int64_t OperationPreparer::owner_of(OpCode op, const Creation& creation) const {
     if (op == OpCode::kCreateContainer) return kContainerOwner;
     if (ephemeral(creation.node.mode)) return static_cast<std::int64_t>(context_.session);
     return with_ttl(creation.node.mode) ? ttl_owner(creation.ttl_ms) : kPersistentOwner;
 }
 
-bool Checker::may(std::int32_t permission, const PendingNode& node) {
+bool OperationPreparer::may(std::int32_t permission, const PendingNode& node) {
     if (!options_.check_acls || (!node.acl_in_flight && node.acl == AclId::kOpen)) return true;
     if (node.acl_in_flight) checked_.push_back(node.acl_in_flight);
     return permissions_.allow(overlay_.acl_of(node), permission);
@@ -400,14 +401,14 @@ bool Checker::may(std::int32_t permission, const PendingNode& node) {
 
 /// The limits bind other clients, so changing them needs the permission to reconfigure. The ACL of /zookeeper cannot
 /// protect them, because it is open to all.
-bool Checker::may_change(std::string_view path) {
+bool OperationPreparer::may_change(std::string_view path) {
     if (path != kLimitsPath) return true;
     const auto members = overlay_.find(kConfigPath);
     return members && may(wire::kWrite, *members);
 }
 
 /// A hard quota that is not enforced counts as a soft one.
-bool Checker::over_quota(std::string_view path, QuotaDelta delta) {
+bool OperationPreparer::over_quota(std::string_view path, QuotaDelta delta) {
     const auto excess = quota_excess(state_.tree, state_.quotas, path, delta);
     const bool refused = excess == QuotaExcess::kHard && options_.enforce_quota;
     if (excess != QuotaExcess::kNone) hit(refused ? Limit::kHardQuota : Limit::kSoftQuota, path);
@@ -415,20 +416,22 @@ bool Checker::over_quota(std::string_view path, QuotaDelta delta) {
 }
 
 /// A tree that has reached its memory budget stays writable until memory really runs out.
-bool Checker::may_add_details(std::string_view path, const PendingNode& node) {
+bool OperationPreparer::may_add_details(std::string_view path, const PendingNode& node) {
     const bool plain = node.owner == kPersistentOwner && node.version == 0 && node.aversion == 0 && node.creations == 0;
     return !context_.memory_exhausted || !plain || grow(path, sizeof(NodeDetails));
 }
 
 /// The limits node is exempt, because the operator may need to limit the very tenant that has filled the memory.
-bool Checker::grow(std::string_view path, std::uint64_t bytes) {
+bool OperationPreparer::grow(std::string_view path, std::uint64_t bytes) {
     if (prepared_.growth_bytes + bytes > context_.growth_bytes_max && path != kLimitsPath)
         return hit(Limit::kMemory, path), false;
     prepared_.growth_bytes += bytes;
     return true;
 }
 
-bool Checker::ttl_over(const PendingNode& node) const { return time_ms() - node.mtime_ms > ttl_of(node.owner); }
+bool OperationPreparer::ttl_over(const PendingNode& node) const {
+    return time_ms() - node.mtime_ms > ttl_of(node.owner);
+}
 
 // --- transactions ----------------------------------------------------------------------------------------------------
 
@@ -438,10 +441,10 @@ void put_header(OpCode type, const WriteContext& context, std::string& txn) {
 }
 
 /// Appends the transaction body of a single operation.
-ErrorCode put_operation(Checker& checker, OpCode op, std::string_view request, std::string& txn) {
+ErrorCode put_operation(OperationPreparer& preparer, OpCode op, std::string_view request, std::string& txn) {
     wire::Decoder in(request);
     auto operation = decode_single(op, in);
-    return in.failed() ? ErrorCode::kMarshallingError : checker.run(operation, txn);
+    return in.failed() ? ErrorCode::kMarshallingError : preparer.run(operation, txn);
 }
 
 /// Every operation becomes an error, so that nothing is applied. Those before the failed one have error code 0.
@@ -457,20 +460,20 @@ void put_failed_multi(std::size_t operations, std::size_t failed, ErrorCode erro
 
 /// Appends the transaction body of a multi. Returns an error only if the whole multi is invalid. If an operation fails,
 /// the body says so and the overlay is rolled back.
-ErrorCode put_multi(Checker& checker, Overlay& overlay, std::size_t bytes_max, std::string_view request,
+ErrorCode put_multi(OperationPreparer& preparer, Overlay& overlay, std::size_t bytes_max, std::string_view request,
                     std::string& txn) {
     auto operations = decode_multi(request);
     if (!operations) return ErrorCode::kMarshallingError;
-    checker.prefetch_nodes(*operations);
+    preparer.prefetch_nodes(*operations);
     const auto begin = txn.size();
     put(static_cast<std::int32_t>(operations->size()), txn);  // a wire::MultiTxn, written piece by piece
     std::size_t body_bytes = 0;
     for (std::size_t i = 0; i < operations->size(); ++i) {
         put(wire::SubTxn{(*operations)[i].op, ""}, txn);
         const auto body = txn.size();
-        if (const auto error = checker.run((*operations)[i], txn); error != ErrorCode::kOk) {
+        if (const auto error = preparer.run((*operations)[i], txn); error != ErrorCode::kOk) {
             overlay.rollback();
-            checker.prepared().growth_bytes = 0;
+            preparer.prepared().growth_bytes = 0;
             txn.resize(begin);
             put_failed_multi(operations->size(), i, error, txn);
             return ErrorCode::kOk;
@@ -489,11 +492,11 @@ Prepared Preparer::prepare(OpCode op, std::string_view body, const WriteContext&
     const auto pending_paths = overlay_.size();
     put_header(op, context, txn);
     overlay_.begin(context.zxid);
-    Checker checker(state_, overlay_, options_, context);
+    OperationPreparer preparer(state_, overlay_, options_, context);
     const auto bytes_max = std::min(options_.txn_bytes_max, context.txn_bytes_max);
-    auto error = op == OpCode::kMulti ? put_multi(checker, overlay_, bytes_max, body, txn)
-                                      : put_operation(checker, op, body, txn);
-    auto& prepared = checker.prepared();
+    auto error = op == OpCode::kMulti ? put_multi(preparer, overlay_, bytes_max, body, txn)
+                                      : put_operation(preparer, op, body, txn);
+    auto& prepared = preparer.prepared();
     if (txn.size() - begin > bytes_max) {
         error = ErrorCode::kMarshallingError;
         prepared = {.limit = Limit::kTransactionBytes};
@@ -511,7 +514,7 @@ bool Preparer::may_reconfig(Identities identities) {
     const auto node = overlay_.find(HashedPath(kConfigPath));
     WriteContext context;
     context.identities = identities;
-    return node && Checker(state_, overlay_, options_, context).may(wire::kWrite, *node);
+    return node && OperationPreparer(state_, overlay_, options_, context).may(wire::kWrite, *node);
 }
 
 void Preparer::prepare_reconfig(std::string_view members, const WriteContext& context, std::string& txn) {

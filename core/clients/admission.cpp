@@ -85,7 +85,7 @@ bool Admission::may_connect(Client& client, Outputs& out) {
 bool Admission::may_write(Client& client, wire::OpCode op, std::size_t bytes) {
     if (writes_suspended()) return availability_.wait(client), false;
     // A write after a sync that is not confirmed yet could be applied first, and the read before it would see it.
-    if (client.pending.has_barrier() && !core_.pipeline.alone()) return false;
+    if (client.pending.has_barrier() && !core_.pipeline.standalone()) return false;
     if (hot_restarting_) return true;
     const bool priority = WriteWindow::has_priority(op);
     const auto cost = priority ? 0 : WriteWindow::cost_of(bytes);
@@ -99,9 +99,9 @@ bool Admission::may_write(Client& client, wire::OpCode op, std::size_t bytes) {
 bool Admission::may_answer(const Client& client, const Request& request, ReadSize size) {
     const auto large = core_.options.large_answer_bytes;
     const auto& pending = client.pending;
-    const bool promises = !pending.empty() && is_answered_here(request.header.op);
-    if (promises && order_.is_full()) return false;
-    if (promises && pending.promised_bytes() + size.total() + pending.write_bytes_max() > large) return false;
+    const bool reserves_reply = !pending.empty() && is_answered_here(request.header.op);
+    if (reserves_reply && order_.is_full()) return false;
+    if (reserves_reply && pending.promised_bytes() + size.total() + pending.write_bytes_max() > large) return false;
     return replies_.buffers().admits(client.id, size.answer);
 }
 

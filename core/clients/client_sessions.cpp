@@ -100,7 +100,7 @@ bool ClientSessions::serve_woken_clients(Outputs& out) {
 
 bool ClientSessions::serve_client(Client& client, Outputs& out) {
     if (client.lookup) return lookups_.serve(client, out), false;
-    if (!client.pending.empty() && !order_.answer_turns(client, out)) return true;
+    if (!client.pending.empty() && !order_.answer_ready(client, out)) return true;
     do {
         if (client.unsent.has_events()) {
             if (!replies_.poll_buffer_space(client, out)) return false;

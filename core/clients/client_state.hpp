@@ -58,9 +58,9 @@ struct PendingRequest {
     enum class For : std::uint8_t {
         kWrite,    // until its transaction is applied
         kBarrier,  // a sync, or a read that must not be stale: until its group has passed (syncs.hpp)
-        kTurn,     // until the requests before it are answered
+        kRead,     // until the requests before it are answered
         kRefusal,  // the same; then it is refused with `error`
-    } what = For::kTurn;
+    } what = For::kRead;
     /// kWrite, kBarrier: the leader that was asked is lost, so the next leader has to be asked again.
     bool lost = false;
     std::uint8_t suspected = 0;  // kWrite: see RequestOrder::drop_suspect()

@@ -34,10 +34,10 @@ Handshakes::Handshakes(const CoreContext& core, Member& member, ConnectionTable&
       tenants_(tenants),
       order_(order),
       replies_(replies),
-      session_ids_(core.options.server, core.pipeline.alone() ? core.options.start : WallTime{}) {}
+      session_ids_(core.options.server, core.pipeline.standalone() ? core.options.start : WallTime{}) {}
 
 void Handshakes::begin_session_ids() {
-    if (core_.pipeline.alone()) {
+    if (core_.pipeline.standalone()) {
         session_ids_.skip(core_.pipeline.sessions().highest_of(core_.options.server));
     } else {
         session_ids_.follow(core_.zab().zxid_proposed());
@@ -161,7 +161,7 @@ void Handshakes::ask_leader(Client& client, Outputs& out) {
     ZABD_ASSERT(client.session != SessionId::kNone);
     if (client.phase == kOpen) client.phase = kResuming;
     const bool resumes = client.phase != kValidating;
-    if (member_.leads() && (resumes || core_.pipeline.alone()))
+    if (member_.leads() && (resumes || core_.pipeline.standalone()))
         return validated(client, core_.pipeline.accepts(client.session), out);
     const wire::SessionTouch touch{client.session, static_cast<std::int32_t>(client.timeout.count())};
     member_.ask_validity({touch, wire::Revalidation::Claim{resumes, client.attached_at}}, client.id, out);

@@ -104,8 +104,9 @@ bool Replies::poll_buffer_space(Client& client, Outputs& out) const {
 /// Small answers pass even when the buffers are full, but only as many as Admission may have promised.
 std::size_t Replies::reply_bytes_allowed(const Client& client) const {
     const auto small = core_.options.large_answer_bytes;
-    const bool modest = client.unsent.bytes_ < std::max(buffer_bytes_max(), core_.options.send_buffer_bytes) + small;
-    return std::max(std::min(buffers_.free_bytes(), buffers_.answer_bytes_max()), modest ? small : 0);
+    const bool below_limit =
+        client.unsent.bytes_ < std::max(buffer_bytes_max(), core_.options.send_buffer_bytes) + small;
+    return std::max(std::min(buffers_.free_bytes(), buffers_.answer_bytes_max()), below_limit ? small : 0);
 }
 
 void Replies::note_sent(Client& client, std::size_t bytes) {

@@ -25,13 +25,13 @@ using wire::OpCode;
 
 /// Whether a transaction of this type can be the result of the request. The end of a session, for example, may have the
 /// same xid as a request of its client.
-bool may_become(OpCode op, OpCode txn) { return txn == OpCode::kError || txn == op; }
+bool txn_matches_request(OpCode op, OpCode txn) { return txn == OpCode::kError || txn == op; }
 
 /// The front of the queue can be answered at once.
-bool is_turn_next(const Client& client) {
+bool front_is_ready(const Client& client) {
     using enum PendingRequest::For;
     if (client.pending.empty() || client.phase == Client::Phase::kClosing) return false;
-    return client.pending.front().what == kTurn || client.pending.front().what == kRefusal;
+    return client.pending.front().what == kRead || client.pending.front().what == kRefusal;
 }
 
 bool changes_state(const PendingRequest& waiting) {
@@ -73,7 +73,8 @@ void encode_multi(std::span<const znode::OperationResult> results, wire::Encoder
 /// Appends the reply's body and returns the error for its header. `op` is the operation that the client requested,
 /// `type` the type of the transaction. If an operation of a multi fails, the transaction is still a multi: the error is
 /// then in its results, not in the header.
-ErrorCode write_reply(OpCode op, OpCode type, std::span<const znode::OperationResult> results, wire::Encoder& out) {
+ErrorCode encode_write_reply(OpCode op, OpCode type, std::span<const znode::OperationResult> results,
+                             wire::Encoder& out) {
     if (type == OpCode::kMulti) return encode_multi(results, out), ErrorCode::kOk;
     ZABD_ASSERT(results.size() == 1);
     if (results[0].error != ErrorCode::kOk) return results[0].error;
@@ -114,13 +115,13 @@ void RequestOrder::add_read(Client& client, const Request& request, Outputs& out
     ZABD_ASSERT(client.phase == Client::Phase::kOpen);
     ZABD_ASSERT(!client.pending.has_lost());
     const auto& header = request.header;
-    const bool alone = core_.pipeline.alone();
+    const bool standalone = core_.pipeline.standalone();
     // On a standalone server nobody can know more: there a sync waits for what is in flight here. So does a read after
     // a reconnect, which needs no transaction there, as writes of the former connection may be among that.
     const bool must_not_be_stale =
-        header.op == OpCode::kSync || (alone && client.attached_at > core_.zxid_applied()) ||
-        (core_.options.linearizable_reads && !alone && !availability_.read_only().active() && is_read(header.op));
-    const bool barrier = must_not_be_stale && (!alone || core_.zab().zxid_proposed() > core_.zxid_applied());
+        header.op == OpCode::kSync || (standalone && client.attached_at > core_.zxid_applied()) ||
+        (core_.options.linearizable_reads && !standalone && !availability_.read_only().active() && is_read(header.op));
+    const bool barrier = must_not_be_stale && (!standalone || core_.zab().zxid_proposed() > core_.zxid_applied());
     if (client.pending.empty() && !barrier) return reader_.answer(client, request, out);
     PendingRequest waiting{
         .xid = header.xid, .op = header.op, .since = request.since, .frame = std::string(request.frame)};
@@ -130,7 +131,8 @@ void RequestOrder::add_read(Client& client, const Request& request, Outputs& out
     if (barrier) {
         waiting.what = PendingRequest::For::kBarrier;
         auto& syncs = member_.syncs();
-        waiting.group = alone ? syncs.join_confirmed(client.id, core_.zab().zxid_proposed()) : syncs.join(client.id);
+        waiting.group =
+            standalone ? syncs.join_confirmed(client.id, core_.zab().zxid_proposed()) : syncs.join(client.id);
     }
     push(client, std::move(waiting));
     if (barrier) member_.ask_sync(out);
@@ -139,13 +141,13 @@ void RequestOrder::add_read(Client& client, const Request& request, Outputs& out
 void RequestOrder::add_write(Client& client, const Request& request, Outputs& out) {
     ZABD_ASSERT(client.phase == Client::Phase::kOpen);
     ZABD_ASSERT(!client.pending.has_lost());
-    ZABD_ASSERT(!client.pending.has_barrier() || core_.pipeline.alone());
+    ZABD_ASSERT(!client.pending.has_barrier() || core_.pipeline.standalone());
     const auto op = request.header.op;
     PendingRequest waiting{
         .what = PendingRequest::For::kWrite, .xid = request.header.xid, .op = op, .since = request.since};
     core_.pipeline.meter().write_admitted(request.since);
     waiting.bytes = static_cast<std::uint32_t>(request.frame.size());
-    if (!core_.pipeline.alone() || core_.options.audit) waiting.frame = request.frame;
+    if (!core_.pipeline.standalone() || core_.options.audit) waiting.frame = request.frame;
     waiting.group = ++writes_sent_;
     push(client, std::move(waiting));
     submit(client, request.header, request.body, out);
@@ -199,7 +201,7 @@ Client* RequestOrder::answer_write(const wire::TxnHeader& header, Outputs& out) 
     // Only the front can be the request: a session's writes commit in the order in which it sent them.
     const auto& front = client->pending.front();
     const bool is_its_result = front.what == PendingRequest::For::kWrite && front.xid == header.xid &&
-                               header.zxid > client->attached_at && may_become(front.op, header.type);
+                               header.zxid > client->attached_at && txn_matches_request(front.op, header.type);
     meter.applied(is_its_result);
     if (!is_its_result) return nullptr;
     replies_.send_all_events(*client, out);
@@ -213,11 +215,11 @@ Client* RequestOrder::answer_write(const wire::TxnHeader& header, Outputs& out) 
         return replies_.close(*client, out), nullptr;
     if (opens) return client;
     ReplyWriter writer(out.bytes);
-    const auto error = write_reply(done.op, header.type, results, writer.encoder());
+    const auto error = encode_write_reply(done.op, header.type, results, writer.encoder());
     replies_.send_reply(*client, writer, {{done.xid, core_.zxid_applied(), error}, done.since, false, done.op}, out);
     const auto waited = client->pending.size();
     // Even without a leader: the next write may have committed already, and a read before it must not see that.
-    while (is_turn_next(*client)) answer_turn(*client, out);
+    while (front_is_ready(*client)) answer_front(*client, out);
     meter.write_answered(waited - client->pending.size());
     resume(*client, out);
     return nullptr;
@@ -233,7 +235,7 @@ void RequestOrder::refused(SessionId session, Xid xid, ErrorCode error, Outputs&
         audit_.refused(*client, waiting.op, request->body, error, out);
         waiting.what = PendingRequest::For::kRefusal;
         waiting.error = error;
-        while (is_turn_next(*client)) answer_turn(*client, out);  // the next write's transaction may follow at once
+        while (front_is_ready(*client)) answer_front(*client, out);  // the next write's transaction may follow at once
         return resume(*client, out);
     }
 }
@@ -247,24 +249,24 @@ void RequestOrder::release_syncs(Outputs& out) {
 
 void RequestOrder::resume(Client& client, Outputs& out) {
     if (client.pending.has_lost() && !submit_lost(client, out)) return;
-    if (!answer_turns(client, out) || !client.held.empty() || client.held.paused()) scheduler_.wake(client);
+    if (!answer_ready(client, out) || !client.held.empty() || client.held.paused()) scheduler_.wake(client);
 }
 
 /// In an ensemble no write is submitted after a pending barrier, so the barrier may wait for CPU time and buffer space.
 /// The reads after it may not.
-bool RequestOrder::answer_turns(Client& client, Outputs& out) {
+bool RequestOrder::answer_ready(Client& client, Outputs& out) {
     while (!client.pending.empty() && client.phase == Client::Phase::kOpen) {
         const auto& front = client.pending.front();
         const bool barrier = front.what == PendingRequest::For::kBarrier;
         if (front.what == PendingRequest::For::kWrite) break;
         if (barrier && (front.lost || !member_.syncs().passed(front.group))) break;
         if (!availability_.answers(client)) return availability_.wait(client), true;
-        if (barrier && !core_.pipeline.alone()) {
+        if (barrier && !core_.pipeline.standalone()) {
             if (!core_.work.may_continue(WorkKind::kClients)) return false;
             replies_.send_all_events(client, out);
             if (!answer_fits(client)) break;
         }
-        answer_turn(client, out);
+        answer_front(client, out);
     }
     return true;
 }
@@ -276,19 +278,19 @@ bool RequestOrder::answer_fits(const Client& client) {
     return replies_.buffers().admits(client.id, size_of(*request, core_.pipeline.state(), client).answer);
 }
 
-void RequestOrder::answer_turn(Client& client, Outputs& out) {
+void RequestOrder::answer_front(Client& client, Outputs& out) {
     replies_.send_all_events(client, out);
-    const auto turn = pop(client);
-    ZABD_ASSERT(turn.what != PendingRequest::For::kWrite);
-    ZABD_ASSERT(!turn.lost);
-    tenants_.answered(client, turn.xid);
-    if (turn.what == PendingRequest::For::kRefusal) {
-        const Request refused{.header{turn.xid, turn.op}, .body{}, .frame{}, .since = turn.since};
-        return replies_.send_header(client, refused, core_.zxid_applied(), turn.error, out);
+    const auto front = pop(client);
+    ZABD_ASSERT(front.what != PendingRequest::For::kWrite);
+    ZABD_ASSERT(!front.lost);
+    tenants_.answered(client, front.xid);
+    if (front.what == PendingRequest::For::kRefusal) {
+        const Request refused{.header{front.xid, front.op}, .body{}, .frame{}, .since = front.since};
+        return replies_.send_header(client, refused, core_.zxid_applied(), front.error, out);
     }
-    const auto request = parse_request(turn.frame, turn.since);
+    const auto request = parse_request(front.frame, front.since);
     ZABD_ASSERT(request);
-    core_.pipeline.meter().read_released(turn.since);
+    core_.pipeline.meter().read_released(front.since);
     reader_.answer(client, *request, out);
 }
 

@@ -71,7 +71,7 @@ public:
     /// Submits what was lost, answers what can be answered, and gives the client a turn if more is left.
     void resume(Client& client, Outputs& out);
     /// Answers from the front until a request has to wait. False: the step has no work left for the rest.
-    [[nodiscard]] bool answer_turns(Client& client, Outputs& out);
+    [[nodiscard]] bool answer_ready(Client& client, Outputs& out);
 
     // --- the leader ---
     void leader_lost();
@@ -102,7 +102,7 @@ private:
     [[nodiscard]] Client* find_suspect();
     /// Whether the oldest request's reply fits the send buffers. If not, the client is woken when it does.
     [[nodiscard]] bool answer_fits(const Client& client);
-    void answer_turn(Client& client, Outputs& out);
+    void answer_front(Client& client, Outputs& out);
 
     CoreContext core_;
     Member& member_;

@@ -43,7 +43,7 @@ void ElectionMessages::send_frame(ServerId to, std::string_view notification, Ou
 }
 
 void ElectionMessages::report_if_due(Outputs& out) {
-    if (core_.pipeline.alone() || core_.now.monotonic < report_at_) return;
+    if (core_.pipeline.standalone() || core_.now.monotonic < report_at_) return;
     report_at_ = core_.now.monotonic + zab::kReportInterval;
     // The others remember this state, and take a member that restarts with less for a stale copy.
     const auto durable = core_.pipeline.durable_state();

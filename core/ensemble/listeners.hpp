@@ -48,8 +48,8 @@ struct Listeners {
     std::optional<wire::EnsembleServer> line{};  // nullopt: standalone
     std::uint16_t observer_port = 0;             // 0: none
     bool members_on_all_addresses = false;
-    bool stays_alone = false;    // it needs no ports for members
-    bool has_client_tls = true;  // it has the stores for a secure client port
+    bool stays_standalone = false;  // it needs no ports for members
+    bool has_client_tls = true;     // it has the stores for a secure client port
 
     void follow(const wire::EnsembleServer& next);
     /// Those that are wanted, in the order in which they get their ports.

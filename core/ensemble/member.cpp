@@ -133,7 +133,7 @@ void Member::change_role(const zab::RoleChanged& changed, Outputs& out) {
 AttachmentsSeen Member::begin_serving(Outputs& out) {
     ZABD_ASSERT(window().writes() == 0);  // those of an earlier role are in the history by now, or lost
     const auto seen = role_.begin_serving();
-    if (!core_.pipeline.alone()) core_.pipeline.set_config(core_.now.wall);
+    if (!core_.pipeline.standalone()) core_.pipeline.set_config(core_.now.wall);
     lived_ = core_.zab().uptime();  // this may be within a tick, whose time has passed before
     if (leads()) sessions_.begin_leading(core_.pipeline.sessions());
     if (seen != AttachmentsSeen::kAll) own_sessions_.clear();
@@ -199,7 +199,7 @@ void Member::submit(const Requester& requester, wire::OpCode op, std::string_vie
 void Member::touch(SessionId session, Millis timeout) {
     if (!leads()) return own_sessions_.renew_and_report(session, timeout, sessions_.clock());
     sessions_.touch(session, timeout);
-    if (!core_.pipeline.alone()) own_sessions_.renew(session, timeout, sessions_.clock());
+    if (!core_.pipeline.standalone()) own_sessions_.renew(session, timeout, sessions_.clock());
 }
 
 bool Member::has_log_space_for(wire::OpCode op, std::size_t bytes) const {
@@ -230,7 +230,7 @@ void Member::applied(const wire::TxnHeader& header, Outputs& out) {
         // Its timeout runs from here, not from the answer: the client may have left before that. A learner reports
         // only its own clients, or the leader would miss the session with the wrong learner.
         if (leads()) sessions_.touch(header.session, open.all().at(header.session));
-        if (!core_.pipeline.alone() && began_at(header.session, core_.options.server)) own();
+        if (!core_.pipeline.standalone() && began_at(header.session, core_.options.server)) own();
     } else if (header.type == wire::OpCode::kCloseSession) {
         sessions_.remove(header.session);
         own_sessions_.remove(header.session);

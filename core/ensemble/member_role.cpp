@@ -29,7 +29,7 @@ std::string described(const zab::RoleChanged& changed) {
 void MemberRole::start() {
     ZABD_ASSERT(!serving_);
     unserved_since_ = core_.now.monotonic;
-    if (!core_.pipeline.alone()) begin_looking();
+    if (!core_.pipeline.standalone()) begin_looking();
 }
 
 void MemberRole::change(const zab::RoleChanged& changed, Outputs& out) {
@@ -38,7 +38,7 @@ void MemberRole::change(const zab::RoleChanged& changed, Outputs& out) {
     if (changed.role == zab::Role::kLooking) begin_looking();
     role_ = changed.role;
     leader_link_ = changed.link;
-    if (core_.pipeline.alone()) return;
+    if (core_.pipeline.standalone()) return;
     out.items.emplace_back(
         Event{Event::Kind::kRole, SessionId::kNone, core_.zxid_applied(), described(changed), server_role_of(changed)});
 }
@@ -49,7 +49,7 @@ AttachmentsSeen MemberRole::begin_serving() {
     ZABD_ASSERT(leads() == (leader_link_ == LinkId::kNone));
     serving_ = true;
     using enum AttachmentsSeen;
-    if (core_.pipeline.alone()) return kAll;
+    if (core_.pipeline.standalone()) return kAll;
     count_served();
     const auto before = std::exchange(epoch_served_, core_.zab().hard_state().current_epoch);
     if (!records_attachments()) return kNotAll;

@@ -101,7 +101,7 @@ std::expected<zab::Configuration, ReconfigRefusal> next_members(const CoreContex
     const auto request = wire::decoded<wire::ReconfigRequest>(body);
     if (!request) return refuse(kMarshallingError);
     if (!core.options.reconfig_enabled) return refuse(kReconfigDisabled);
-    if (core.pipeline.alone()) return refuse(kUnimplemented);
+    if (core.pipeline.standalone()) return refuse(kUnimplemented);
     if (const auto fixed = zab.learner_with_fixed_members())
         return refuse(kReconfigDisabled,
                       zab::server_name(*fixed) + " lacks reconfigEnabled=true, or runs an older version");

@@ -228,7 +228,9 @@ struct Config {
     /// Whether members of this version come from a reconfig, and not from the first leader's file.
     [[nodiscard]] bool is_from_reconfig(Zxid version) const { return reconfig_enabled && version.counter() != 0; }
     /// Standalone, or an ensemble of one that cannot grow, which 0.2.0 ran as standalone.
-    [[nodiscard]] bool stays_alone() const { return !ensemble || (ensemble->servers.size() == 1 && !reconfig_enabled); }
+    [[nodiscard]] bool stays_standalone() const {
+        return !ensemble || (ensemble->servers.size() == 1 && !reconfig_enabled);
+    }
     [[nodiscard]] bool has_quorum_tls() const { return ensemble && (ssl_quorum || quorum_port_unified); }
     /// Applies a reconfiguration. The client ports follow this server's `server.N` line (core/ensemble/listeners.hpp).
     void set_members(const zab::Configuration& members);

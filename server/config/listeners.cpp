@@ -95,7 +95,7 @@ core::Listeners listening_addresses(const Config& config) {
                                             config.secure_port.has_value()},
                           .observer_port = config.observer_master_port,
                           .members_on_all_addresses = config.ensemble && config.ensemble->listen_on_all_ips,
-                          .stays_alone = config.stays_alone(),
+                          .stays_standalone = config.stays_standalone(),
                           .has_client_tls = config.serves_tls()};
     if (config.ensemble) table.line = config.ensemble->own();
     if (const auto& admin = config.admin; admin.enabled)

@@ -39,10 +39,10 @@ void Broadcast::add(Instant now, LearnerHandler& learner, Outputs& out) {
 Zxid Broadcast::next_zxid() const {
     const auto last = epoch_.proposed();
     // After a restore an ensemble gets a higher epoch from its election. A standalone server has to pick one here.
-    if (const auto& state = replica_.hard_state(); epoch_.alone() && state.lineage.unused(last))
+    if (const auto& state = replica_.hard_state(); epoch_.standalone() && state.lineage.unused(last))
         return Zxid::of(state.accepted_epoch + 1, 1);
     if (last.counter() < replica_.options().counter_max) return Zxid::of(last.epoch(), last.counter() + 1);
-    ZABD_ASSERT(epoch_.alone());
+    ZABD_ASSERT(epoch_.standalone());
     ZABD_ASSERT(last.epoch() < std::numeric_limits<Epoch>::max());
     return Zxid::of(last.epoch() + 1, 1);
 }
@@ -51,9 +51,9 @@ void Broadcast::propose(Instant now, const Submit& submit, Outputs& out) {
     ZABD_ASSERT(epoch_.established());
     ZABD_ASSERT(!replica_.members().proposed());
     ZABD_ASSERT(submit.zxid == next_zxid());
-    ZABD_ASSERT(epoch_.alone() || submit.zxid.epoch() == epoch_.number());
+    ZABD_ASSERT(epoch_.standalone() || submit.zxid.epoch() == epoch_.number());
     // A standalone server has no election, so its first write begins the timeline. A run without writes needs none.
-    if (epoch_.alone() && (replica_.history().last() == epoch_.history_initial() || submit.zxid.counter() == 1))
+    if (epoch_.standalone() && (replica_.history().last() == epoch_.history_initial() || submit.zxid.counter() == 1))
         replica_.begin_timeline(submit.zxid);
     slow_commits_.proposed(now, submit.zxid);
     const auto appended = replica_.append({submit.zxid, Bytes::copy_of(submit.txn)}, out);

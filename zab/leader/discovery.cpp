@@ -150,7 +150,7 @@ Epoch Discovery::first_recorded_epoch(Epoch chosen) const {
     return first;
 }
 
-void Discovery::on_disk(Instant now, Outputs& out) {
+void Discovery::on_storage_progress(Instant now, Outputs& out) {
     if (epoch_.phase() != LeaderPhase::kPromising || replica_.disk().saving()) return;
     ZABD_ASSERT(promises_.all.empty());  // no learner has heard of the epoch
     epoch_.promise_saved(now);

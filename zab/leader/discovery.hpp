@@ -49,7 +49,7 @@ public:
     /// The server's link has closed. A promise that it has given stays.
     void forget(ServerId server);
     /// The hard state may be saved by now.
-    void on_disk(Instant now, Outputs& out);
+    void on_storage_progress(Instant now, Outputs& out);
     /// Admits ZooKeeper servers that have waited long enough. The ensemble serves without them, so they can wait.
     void tick(Instant now, Outputs& out);
 

@@ -30,9 +30,9 @@ std::string why_invalid(const wire::LearnerInfo& info, Epoch accepted, ServerId 
 
 }  // namespace
 
-Leader::Leader(Replica& replica, bool alone, Instant now)
+Leader::Leader(Replica& replica, bool standalone, Instant now)
     : replica_(replica),
-      epoch_(replica, alone, now),
+      epoch_(replica, standalone, now),
       learners_(replica, epoch_, now),
       discovery_(replica, epoch_, learners_),
       broadcast_(replica, epoch_, learners_),
@@ -40,7 +40,7 @@ Leader::Leader(Replica& replica, bool alone, Instant now)
       transfer_(replica, epoch_, learners_) {}
 
 void Leader::begin(Instant now, Outputs& out) {
-    if (epoch_.alone()) {
+    if (epoch_.standalone()) {
         broadcast_.count_own_log(now);
         return commit(now, out);
     }
@@ -208,8 +208,8 @@ void Leader::establish(Instant now, Outputs& out) {
 
 bool Leader::accepts() const {
     if (!epoch_.may_serve() || failure_) return false;
-    return epoch_.alone() || (!transfer_.stepping_down() && !replica_.members().proposed() && !epoch_.removed() &&
-                              !epoch_.counter_exhausted());
+    return epoch_.standalone() || (!transfer_.stepping_down() && !replica_.members().proposed() && !epoch_.removed() &&
+                                   !epoch_.counter_exhausted());
 }
 
 void Leader::on(Instant now, const Submit& submit, Outputs& out) {
@@ -229,9 +229,9 @@ void Leader::handle_ack(Instant now, LearnerHandler& learner, Zxid zxid, Outputs
     commit(now, out);
 }
 
-void Leader::on_disk(Instant now, Outputs& out) {
+void Leader::on_storage_progress(Instant now, Outputs& out) {
     if (failure_) return;
-    discovery_.on_disk(now, out);
+    discovery_.on_storage_progress(now, out);
     establish(now, out);
     if (!epoch_.established() || replica_.disk().saving_members()) return;
     broadcast_.count_own_log(now);
@@ -261,7 +261,7 @@ void Leader::on(Instant now, const StepDown&) {
 }
 
 void Leader::tick(Instant now, Outputs& out) {
-    if (epoch_.alone()) return;
+    if (epoch_.standalone()) return;
     learners_.check_quorum(now);
     learners_.keep_alive(now, out);
     discovery_.tick(now, out);

@@ -33,7 +33,7 @@ namespace zabd::zab {
 class Leader {
 public:
     /// `alone`: there are no other members. We lead from the start, in the epoch of our history.
-    Leader(Replica& replica, bool alone, Instant now);
+    Leader(Replica& replica, bool standalone, Instant now);
     Leader(const Leader&) = delete;  // the parts refer to each other
 
     void begin(Instant now, Outputs& out);
@@ -53,7 +53,7 @@ public:
     void on(Instant now, const StepDown& step_down);
     void on(const RotateKey& rotate, Outputs& out);
     /// The log or the hard state made progress.
-    void on_disk(Instant now, Outputs& out);
+    void on_storage_progress(Instant now, Outputs& out);
     void tick(Instant now, Outputs& out);
 
     /// Why we cannot lead any more; nullopt while we can.

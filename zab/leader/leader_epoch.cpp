@@ -7,12 +7,12 @@
 
 namespace zabd::zab {
 
-LeaderEpoch::LeaderEpoch(const Replica& replica, bool alone, Instant now)
+LeaderEpoch::LeaderEpoch(const Replica& replica, bool standalone, Instant now)
     : replica_(replica),
-      alone_(alone),
-      phase_(alone ? Phase::kServing : Phase::kCollecting),
+      standalone_(standalone),
+      phase_(standalone ? Phase::kServing : Phase::kCollecting),
       history_initial_(replica.history().last()),
-      number_(alone ? history_initial_.epoch() : 0),
+      number_(standalone ? history_initial_.epoch() : 0),
       progress_at_(now) {}
 
 void LeaderEpoch::choose(Epoch number, const wire::RecordedEpochs& recorded) {

@@ -34,7 +34,7 @@ public:
     };
 
     /// `alone`: there are no other members. `replica` outlives this.
-    LeaderEpoch(const Replica& replica, bool alone, Instant now);
+    LeaderEpoch(const Replica& replica, bool standalone, Instant now);
 
     /// A quorum has said which epochs it accepted, and `number` is above them.
     void choose(Epoch number, const wire::RecordedEpochs& recorded);
@@ -52,7 +52,7 @@ public:
     /// A learner has got further with its synchronisation.
     void note_progress(Instant now) { progress_at_ = now; }
 
-    [[nodiscard]] bool alone() const { return alone_; }
+    [[nodiscard]] bool standalone() const { return standalone_; }
     [[nodiscard]] Phase phase() const { return phase_; }
     [[nodiscard]] bool established() const { return phase_ == Phase::kServing; }
     /// The whole history that we began with has been delivered.
@@ -69,7 +69,7 @@ public:
     [[nodiscard]] Zxid committed_for_learners() const;
     /// The zxid counter has run out, so the ensemble needs a new epoch.
     [[nodiscard]] bool counter_exhausted() const {
-        return !alone_ && proposed().counter() >= replica_.options().counter_max;
+        return !standalone_ && proposed().counter() >= replica_.options().counter_max;
     }
     /// The committed members do not let us lead.
     [[nodiscard]] bool removed() const;
@@ -81,7 +81,7 @@ public:
 
 private:
     const Replica& replica_;
-    bool alone_;
+    bool standalone_;
     Phase phase_;
     Zxid history_initial_;
     Epoch number_;

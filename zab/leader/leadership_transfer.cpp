@@ -14,7 +14,7 @@ constexpr Millis kTransferCooldown{10'000};  // after an automatic attempt to st
 }  // namespace
 
 bool LeadershipTransfer::possible() const {
-    return !epoch_.alone() && epoch_.may_serve() &&
+    return !epoch_.standalone() && epoch_.may_serve() &&
            std::ranges::any_of(learners_, [](const auto& entry) { return entry.second.could_succeed(); });
 }
 

@@ -84,7 +84,7 @@ void Learners::count_confirmations(Instant now) {
 }
 
 bool Learners::hears_quorum(Instant now, Millis within) const {
-    return epoch_.alone() || membership().has_quorum(voters_heard(now, within));
+    return epoch_.standalone() || membership().has_quorum(voters_heard(now, within));
 }
 
 void Learners::check_quorum(Instant now) {

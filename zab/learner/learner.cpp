@@ -103,11 +103,11 @@ void Learner::on(Instant now, const HeartbeatReceived& received, Outputs& out) {
     receiver_.follow_alive(out);
 }
 
-void Learner::on_disk(Instant now, Outputs& out) {
+void Learner::on_storage_progress(Instant now, Outputs& out) {
     if (failure()) return;
     ZABD_ASSERT(promise_.phase() == Promise::Phase::kGiven ||
                 receiver_.phase() == ReplicationReceiver::Phase::kWaiting);
-    if (promise_.phase() != Promise::Phase::kSaving) return receiver_.on_disk(now, out);
+    if (promise_.phase() != Promise::Phase::kSaving) return receiver_.on_storage_progress(now, out);
     if (replica_.disk().saving()) return;
     link_.reset_timeout(now);
     promise_.send_ack_epoch(out);

@@ -41,7 +41,7 @@ public:
     void on(Instant now, const Packet& packet, Outputs& out);
     void on(Instant now, const SnapshotProgress& progress, Outputs& out);
     /// The log or the hard state made progress.
-    void on_disk(Instant now, Outputs& out);
+    void on_storage_progress(Instant now, Outputs& out);
     void on(Instant now, const HeartbeatReceived& received, Outputs& out);
     void on(Instant now, const ReportTouches& report, Outputs& out) {
         link_.send_touches(now, report.touches.view(), out);

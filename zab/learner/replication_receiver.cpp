@@ -213,7 +213,7 @@ void ReplicationReceiver::handle_up_to_date(Outputs& out) {
 
 // --- the disk --------------------------------------------------------------------------------------------------------
 
-void ReplicationReceiver::on_disk(Instant now, Outputs& out) {
+void ReplicationReceiver::on_storage_progress(Instant now, Outputs& out) {
     if (phase_ == Phase::kFlushing) {
         save_epoch_when_durable(out);
     } else if (phase_ == Phase::kSavingEpoch && !replica_.disk().saving()) {

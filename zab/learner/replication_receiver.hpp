@@ -65,7 +65,7 @@ public:
     /// In kReceiving.
     void on(const SnapshotProgress& progress, Outputs& out);
     /// The log or the hard state made progress.
-    void on_disk(Instant now, Outputs& out);
+    void on_storage_progress(Instant now, Outputs& out);
 
     [[nodiscard]] Phase phase() const { return phase_; }
     [[nodiscard]] bool up_to_date() const { return phase_ == Phase::kUpToDate; }

@@ -12,7 +12,7 @@ namespace {
 struct MuteRuntime final : CoreFeed, QueryContext {
     void submit(const core::Input& input) override { driver.submit(input); }
     void finish_batch() override { driver.clear_batch(); }
-    void execute_batch() override { ++batches; }
+    void execute_outputs() override { ++batches; }
     [[nodiscard]] Zxid log_needed() const override { return {}; }
     [[nodiscard]] const core::Core& core() const override { return *driver; }
     [[nodiscard]] ServerStats stats() const override { return {}; }

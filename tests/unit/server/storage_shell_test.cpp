@@ -57,7 +57,7 @@ public:
         if (std::holds_alternative<core::HardStateSaved>(input)) ++states_saved;
     }
     void finish_batch() override {}
-    void execute_batch() override {}
+    void execute_outputs() override {}
     [[nodiscard]] Zxid log_needed() const override { return kZxidUnknown; }
 
     void append(Zxid zxid) {

@@ -72,7 +72,7 @@ struct LeaderBench : Bench {
         auto& learner = connect(info, observes);
         (void)discovery.admit(now, learner, 1, out);
         finish_saves();
-        discovery.on_disk(now, out);
+        discovery.on_storage_progress(now, out);
         (void)promise(learner, 1, kHistoryEnd);
         finish_saves();
         learner.acknowledge_newleader();

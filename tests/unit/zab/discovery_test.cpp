@@ -11,10 +11,10 @@ TEST_CASE("the epoch is above those of a quorum, and a learner hears of it when 
     CHECK_FALSE(bench.discovery.begin(bench.out));
     CHECK_FALSE(bench.discovery.admit(bench.now, bench.connect({.server = 2, .zabd = true}), 6, bench.out));
     CHECK(bench.epoch.number() == 7);
-    bench.discovery.on_disk(bench.now, bench.out);
+    bench.discovery.on_storage_progress(bench.now, bench.out);
     CHECK(bench.sent().empty());
     bench.finish_saves();
-    bench.discovery.on_disk(bench.now, bench.out);
+    bench.discovery.on_storage_progress(bench.now, bench.out);
     CHECK(bench.sent() == Types{wire::PacketType::kLeaderInfo});
 
     const auto rejection = bench.discovery.admit(bench.now, bench.connect({.server = 3, .zabd = true}), 8, bench.out);
@@ -28,7 +28,7 @@ TEST_CASE("a promise counts if it is the first one, from a voter without a newer
     auto& voter = bench.connect({.server = 2, .zabd = true});
     CHECK_FALSE(bench.discovery.admit(bench.now, voter, 1, bench.out));
     bench.finish_saves();
-    bench.discovery.on_disk(bench.now, bench.out);
+    bench.discovery.on_storage_progress(bench.now, bench.out);
 
     SECTION("it counts") {
         CHECK_FALSE(bench.promise(voter, 1, Bench::kHistoryEnd));

@@ -19,11 +19,11 @@ TEST_CASE("NEWLEADER is ACKed after history and epoch are durable, and UPTODATE 
     CHECK(bench.replica.hard_state().current_epoch == 1);
 
     bench.replica.on(LogDurable{kLacking});
-    receiver.on_disk(bench.now, bench.out);
+    receiver.on_storage_progress(bench.now, bench.out);
     CHECK(bench.replica.hard_state().current_epoch == 2);
     CHECK(bench.sent().empty());
     bench.finish_saves();
-    receiver.on_disk(bench.now, bench.out);
+    receiver.on_storage_progress(bench.now, bench.out);
     CHECK(bench.sent() == Types{kAck});
     CHECK(bench.replica.committed() == Bench::kHistoryEnd);
 
