@@ -43,8 +43,8 @@ namespace zabd::core {
 
 /// Transactions that zab has delivered and that are not applied yet. They wait here if the work budget runs out.
 ///
-/// Role      zab says that we may serve right after it has delivered what was committed before. That news waits here
-///           until those transactions are applied.
+/// Role      zab emits RoleChanged right after it has delivered the committed history. It is deferred here, so that the
+///           server serves only once those transactions are applied.
 /// Bound     what zab delivers in one step. It is told to deliver no more while anything waits here.
 class Unapplied {
 public:

@@ -2,9 +2,9 @@
 //
 // Why       one thread serves all clients and the other members, so no batch of inputs may take long.
 // Unit      10 ns of the core's thread.
-// Laps      The core has no clock. It counts the least that its work can cost, and stops after a lap of a few pieces.
-//           The shell then says how long the lap really took (TimeSpent). The overrun counts as work too, so a cost
-//           that nobody has foreseen ends the batch all the same. After a slow lap, the next one has a single piece.
+// Laps      A lap is a time slice. The core has no clock, so it counts the minimum cost of each piece of work, and
+//           stops after a few pieces. The shell then reports the real duration (TimeSpent). The overrun counts as work
+//           too, so an unforeseen cost also ends the batch. After a slow lap, the next one has a single piece.
 // Rule      a loop asks may_continue() before each piece, and counts the piece afterwards. If the lap is over, the loop
 //           is resumed with TimeSpent. If the grant is used up, Core::has_work() is true.
 #pragma once
@@ -25,7 +25,7 @@ public:
     static constexpr std::int64_t kPerMicrosecond = 100;
 
     static constexpr std::uint64_t kItem = 25;     // a request, a transaction, a node or a watch
-    static constexpr std::uint64_t kSocket = 400;  // to write to one more. That happens after the batch, in no lap
+    static constexpr std::uint64_t kSocket = 400;  // writing to one more socket, which happens after the batch
     [[nodiscard]] static constexpr std::uint64_t of_bytes(std::size_t bytes) { return bytes / 16; }
 
     /// Replaces the remaining budget with `units`. Until the first call there is no limit.

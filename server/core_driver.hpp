@@ -94,7 +94,7 @@ public:
 
 private:
     static constexpr std::size_t kBytesReservedMax = 8 << 20;  // capacity for replies that is kept between batches
-    static constexpr std::uint64_t kWorkPerLap = 1200;         // about 32 small reads, for one look at the clock
+    static constexpr std::uint64_t kWorkPerLap = 1200;         // about 32 small reads between two clock reads
     /// In a longer lap the thread may have been preempted, which is no client's fault. To find out takes a system call.
     static constexpr std::chrono::microseconds kLapTrustedMax{200};
 

@@ -373,6 +373,7 @@ void Runtime::Impl::finish_batch() {
     if (core_->inspect().wants_log_segment()) storage_.request_log_segment();
     const bool idle = core_->inspect().outstanding() <= 1;  // apart from a single request
     // A member of an ensemble never waits for its disk, because its peers expect messages meanwhile (hazard S-29).
+    // An inline fsync re-enters this function with LogDurable, and the nested call sends the reply.
     if (const auto records = storage_.unflushed()) storage_.flush(core_->inspect().outstanding() <= records && !peers_);
     if (idle) send_now();
     if (core_.stages().measuring())

@@ -181,6 +181,7 @@ void StorageShell::execute(core::SaveHardState& output) {
         });
 }
 
+/// A single record may wait briefly for a second one, so that both share an fsync (storage/log/commit_delay.hpp).
 void StorageShell::flush(bool may_fsync_inline) {
     if (unflushed_ == 1 && commit_delay_.waiting()) return;
     const bool single = unflushed_ == 1 && progress_.log().zxid_durable == zxid_flushed_;

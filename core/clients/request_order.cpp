@@ -116,8 +116,8 @@ void RequestOrder::add_read(Client& client, const Request& request, Outputs& out
     ZABD_ASSERT(!client.pending.has_lost());
     const auto& header = request.header;
     const bool standalone = core_.pipeline.standalone();
-    // On a standalone server nobody can know more: there a sync waits for what is in flight here. So does a read after
-    // a reconnect, which needs no transaction there, as writes of the former connection may be among that.
+    // A standalone server is never stale, so a sync waits only for its proposals in flight. A read after a reconnect
+    // waits for them too: the reconnect is no transaction there, and they may include the former connection's writes.
     const bool must_not_be_stale =
         header.op == OpCode::kSync || (standalone && client.attached_at > core_.zxid_applied()) ||
         (core_.options.linearizable_reads && !standalone && !availability_.read_only().active() && is_read(header.op));

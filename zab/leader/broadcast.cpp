@@ -52,7 +52,7 @@ void Broadcast::propose(Instant now, const Submit& submit, Outputs& out) {
     ZABD_ASSERT(!replica_.members().proposed());
     ZABD_ASSERT(submit.zxid == next_zxid());
     ZABD_ASSERT(epoch_.standalone() || submit.zxid.epoch() == epoch_.number());
-    // A standalone server has no election, so its first write begins the timeline. A run without writes needs none.
+    // A standalone server has no election, so the first write after its start begins a timeline (base/timeline.hpp).
     if (epoch_.standalone() && (replica_.history().last() == epoch_.history_initial() || submit.zxid.counter() == 1))
         replica_.begin_timeline(submit.zxid);
     slow_commits_.proposed(now, submit.zxid);
