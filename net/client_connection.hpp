@@ -88,6 +88,7 @@ public:
     ConnectionEvents& events;
     ConnectionLimiter limiter;
     boost::asio::posix::stream_descriptor epoll;  // of all their sockets
+    SocketEvents polled;                          // a member, so that a wake-up need not clear its 3 KiB
     IoScheduler scheduler;
     std::unique_ptr<Listener> listener;
     std::unique_ptr<Listener> secure_listener;

@@ -95,9 +95,8 @@ void Connections::wait_for_sockets() {
     epoll.async_wait(asio::posix::descriptor_base::wait_read, [self = shared_from_this()](const error_code& error) {
         if (error || self->abandoned) return;
         self->awaits_sockets = false;
-        SocketEvents polled;
-        polled.fetch(self->epoll.native_handle());
-        self->on_events(polled);
+        self->polled.fetch(self->epoll.native_handle());
+        self->on_events(self->polled);
         self->turn();
     });
 }
