@@ -185,7 +185,7 @@ def test_a_member_with_a_wrong_password_stays_out_and_a_deleted_one_waits_for_it
     wrong = StatefulSet(production.network, production.directory, manifests=pods.manifests(render(VALUES)),
                         secrets=secrets(members_password="wrong"))
     wrong.create(0)
-    wrong.pods[0].await_log("login")
+    wrong.pods[0].await_log("rejected our credentials")
     with concurrent.futures.ThreadPoolExecutor() as threads:
         deleted = threads.submit(voters.pods[1].delete, grace_seconds=60)
         voters.pods[1].await_log("the quorum needs this member: waiting for zabd-0")
