@@ -133,7 +133,7 @@ def test_restarts_keep_sessions(site):
             member.machine.await_true(f"[ ! -e /proc/{old} ]")
             site.await_all()
         for member in site.members:
-            member.type(block("install.md#run-it-as-a-service"))
+            member.type(block("install.md#run-it-as-a-systemd-service"))
             site.await_all()
         leader = site.leader()
         leader.type_until_it_works("curl -fX POST -H \"Authorization: Bearer $ZABD_TOKEN\" -H 'X-Zabd-Request: 1' "
