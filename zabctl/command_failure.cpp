@@ -47,7 +47,9 @@ constexpr std::array kExplanations{
         Errc::kNewConfigNoQuorum, kFailed,
         "too few members of the new configuration are up to date to form a quorum; the leader's log names the others"},
     Explanation{Errc::kAuthFailed, kNotAllowed, "the server rejected the credentials of --auth or addauth"},
-    Explanation{Errc::kRequestTooLarge, kFailed, "the request for {} exceeds the server's size limit (jute.maxbuffer)"},
+    Explanation{Errc::kRequestTooLarge, kFailed,
+                "the request for {} exceeds zabctl's size limit; if the server allows more, set its jute.maxbuffer in "
+                "zabctl.conf too"},
     Explanation{Errc::kConnectionLoss, kCannotConnect,
                 "connection lost during the request for {}; a write may have been applied"},
     Explanation{Errc::kSessionExpired, kCannotConnect, "the session expired during the request for {}"},

@@ -120,6 +120,7 @@ void CommandLine::add_stored_settings() {
     settings_.identities = stored.identities;
     settings_.tls = stored.tls;
     settings_.sasl = stored.sasl;
+    settings_.request_bytes_max = stored.request_bytes_max;
 }
 
 CLI::App* CommandLine::find(std::string_view name) {

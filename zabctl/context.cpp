@@ -125,6 +125,7 @@ client::Options Context::client_options() const {
     options.operation_timeout = settings.timeout;
     options.session_timeout = settings.session_timeout;
     options.allow_read_only = settings.read_only;
+    options.request_bytes_max = settings.request_bytes_max;
     options.tls = settings.tls;
     if (!options.tls && parse_server(settings.server).tls) options.tls.emplace();
     options.sasl = settings.sasl;

@@ -1,5 +1,6 @@
 #include "zabctl/settings.hpp"
 
+#include "base/config_number.hpp"
 #include "base/properties.hpp"
 #include "base/text.hpp"
 #include "sasl/jaas.hpp"
@@ -122,6 +123,14 @@ std::optional<client::Sasl> sasl_of(const StoredKeys& keys) {
     return login;
 }
 
+/// 0 if it is not set.
+std::size_t jute_maxbuffer_of(const StoredKeys& keys) {
+    const auto text = keys.get("jute.maxbuffer", "0");
+    const auto bytes = config_number(trimmed(text, " \t"), Octal::kAfterZero);
+    if (!bytes || *bytes < 0) throw Failure(kUsage, "jute.maxbuffer=" + printable(text) + " is not a number of bytes");
+    return static_cast<std::size_t>(*bytes);
+}
+
 }  // namespace
 
 AuthArguments parse_identity(const std::string& word) {
@@ -145,6 +154,7 @@ Settings stored_settings(const std::string& file, const std::map<std::string, st
     if (const auto auth = keys.get("auth"); !auth.empty()) settings.identities.push_back(parse_identity(auth));
     settings.tls = tls_of(keys);
     settings.sasl = sasl_of(keys);
+    settings.request_bytes_max = std::max(settings.request_bytes_max, jute_maxbuffer_of(keys));
     return settings;
 }
 

@@ -224,7 +224,8 @@ class Undo : public Command {
                 !path.empty())
                 throw failure(ops::past::UndoFailure{make_error_code(client::Errc::kBadVersion), path});
         }
-        const ops::subtree::Bounds bounds{context.client_options().request_bytes_max};
+        // The default limit, because a client's jute.maxbuffer is often raised only for large replies.
+        const ops::subtree::Bounds bounds{client::Options{}.request_bytes_max};
         const auto failed = co_await ops::past::write_undo(
             *client, *plan, in_parts_ ? ops::past::UndoMode::kInParts : ops::past::UndoMode::kAtomic, bounds);
         if (failed) throw failure(*failed);
