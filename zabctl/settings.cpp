@@ -126,7 +126,7 @@ std::optional<client::Sasl> sasl_of(const StoredKeys& keys) {
 /// 0 if it is not set.
 std::size_t jute_maxbuffer_of(const StoredKeys& keys) {
     const auto text = keys.get("jute.maxbuffer", "0");
-    const auto bytes = config_number(trimmed(text, " \t"), Octal::kAfterZero);
+    const auto bytes = config_number(trimmed(text), Octal::kAfterZero);
     if (!bytes || *bytes < 0) throw Failure(kUsage, "jute.maxbuffer=" + printable(text) + " is not a number of bytes");
     return static_cast<std::size_t>(*bytes);
 }

@@ -52,7 +52,7 @@ void declare(CLI::App& app, Arguments& arguments) {
         ->check(CLI::IsMember({"debug", "info", "warn", "error", "off"}))
         ->capture_default_str();
     app.add_flag("--check", arguments.check,
-                 "Check the configuration, print all warnings and errors of a start, and exit");
+                 "Check the configuration as a start would, and exit. Does not check the data for corruption");
     app.add_flag(
         "--status", arguments.status,
         "Print the role of the server that runs with this data directory, and exit. Fails if it does not serve");

@@ -188,7 +188,7 @@ Result<std::string> RecoveryCandidates::recover() {
     if (alone) return report + "Start the server with " + targets_.front().root.string() + " as its dataDir.\n";
     return report +
            "List the members that you have now in every zoo.cfg, as server.N lines without dynamicConfigFile.\n"
-           "Start the recovered ones. Then start all others with empty directories.\n"
+           "Start the recovered ones. Then start all others empty, with only myid in dataDir.\n"
            "If they have db.autocreate=false, set it to true until they serve.\n";
 }
 

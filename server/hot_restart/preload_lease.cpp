@@ -30,7 +30,7 @@ bool PreloadLease::advance(const std::string& objection) {
 }
 
 std::string PreloadLease::why_it_ends() const {
-    if (successor_.has_ended()) return "the new process has given up";
+    if (successor_.has_ended()) return "the new process has exited";
     if (memory_.account().pressure_percent() != 0) return "memory has run short";
     if (storage_.checkpoint().stats().hold == storage::CheckpointHold::kNone)
         return "its checkpoint cannot wait any longer";

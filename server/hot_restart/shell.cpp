@@ -20,12 +20,12 @@ void HotRestartShell::cancel() {
 }
 
 std::string HotRestartShell::why_not_now(const std::string& objection) const {
-    if (storage_.disk_is_full()) return "its disk is full, so that neither process might open the data again";
+    if (storage_.disk_is_full()) return "its disk is full, so both processes might fail to reopen the data";
     if (!serves()) return "it does not serve clients now";
     const auto& ensemble = config_.ensemble;
     const auto& members = core_.inspect().members().committed().lines.servers;  // none unless they can change
     if (ensemble && !members.empty() && !members.contains(ensemble->self))
-        return "it has been removed from its ensemble, which neither process might join again";
+        return "it has been removed from its ensemble, so both processes might fail to rejoin it";
     return objection;
 }
 

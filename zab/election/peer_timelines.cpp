@@ -88,8 +88,8 @@ std::string PeerTimelines::why_foreign(ServerId server) const {
                         !zab::foreign(identity_, {.ensemble = received.ensemble, .history = received.history});
     if (!forked) {
         return server_name(server) +
-               " has the history of another ensemble (cluster ID mismatch), so it cannot join this server. To make "
-               "one of them join the other, stop it and move zabd/ out of its dataDir";
+               " has the history of another ensemble (cluster ID mismatch), so it cannot join this server. Decide "
+               "whose data to keep. Then stop the other server, and move zabd/ out of its dataDir";
     }
     return "the history has forked: " + server_name(server) + " has " + branch_text(received.branch) +
            ", and this server has " + branch_text(identity_.branch) +
