@@ -3,6 +3,7 @@
 import { get } from './api.js';
 import { badge, breakable, empty, errorBox, h, loading } from './dom.js';
 import { time } from './format.js';
+import { navigate } from './navigation.js';
 import { ALL, MissingNote, pathAnchor, serverColumn, sessionAnchor } from './servers.js';
 import { Table } from './table.js';
 
@@ -43,7 +44,7 @@ export function open(shell, route) {
         const query = new URLSearchParams(
             [...inputs, since].filter((one) => one.value.trim()).map((one) => [one.name, one.value.trim()]),
         );
-        location.hash = `#/audit${query.size ? `?${query}` : ''}`;
+        navigate(`#/audit${query.size ? `?${query}` : ''}`);
     };
     since.addEventListener('change', go);
     const result = h('div');

@@ -5,6 +5,7 @@ import { Chart } from './chart.js';
 import { errorBox, h, loading } from './dom.js';
 import { figure, latency, micros, moment, zone } from './format.js';
 import { MetricsHistory } from './metrics_history.js';
+import { navigate } from './navigation.js';
 import { poll } from './poll.js';
 import { ALL, MissingNote, segments } from './servers.js';
 import { whySlow } from './why_slow.js';
@@ -91,7 +92,7 @@ export function open(shell, route, who) {
     const [length, unit] = rowsOf(seconds, until);
     const go = (change) => {
         const set = Object.entries({ ...chosen, ...change }).filter(([, value]) => value !== undefined);
-        location.hash = `#/charts?${new URLSearchParams(set)}`;
+        navigate(`#/charts?${new URLSearchParams(set)}`);
     };
     const trouble = h('div');
     const missing = new MissingNote();

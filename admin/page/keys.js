@@ -2,6 +2,7 @@
 
 import { dialog } from './dialog.js';
 import { h } from './dom.js';
+import { navigate } from './navigation.js';
 import { VIEWS } from './shell.js';
 
 const CHORD_MS = 1500;
@@ -21,7 +22,7 @@ export function keys(shell, view) {
             chord_until = 0;
             const to = VIEWS.find((one) => one.key === event.key);
             if (to) {
-                location.hash = `#/${to.name}`;
+                navigate(`#/${to.name}`);
                 event.preventDefault();
             }
             return;

@@ -5,6 +5,7 @@ import { get } from './api.js';
 import { badge, breakable, empty, errorBox, flash, h, loading } from './dom.js';
 import { ago, count, duration, nodeLink, time } from './format.js';
 import * as live from './live.js';
+import { navigate } from './navigation.js';
 import { poll, throttled } from './poll.js';
 import { ALL, logins, MissingNote, serverMark, sessionAnchor } from './servers.js';
 import { icon } from './svg.js';
@@ -91,7 +92,7 @@ export function open(shell, route) {
                         on: {
                             submit: (event) => {
                                 event.preventDefault();
-                                location.hash = lockLink(field.value || '/');
+                                navigate(lockLink(field.value || '/'));
                             },
                         },
                     },

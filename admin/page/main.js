@@ -10,6 +10,7 @@ import { nodeLink } from './format.js';
 import { keys, showHelp } from './keys.js';
 import * as live from './live.js';
 import { note } from './dialog.js';
+import { navigate } from './navigation.js';
 import { Shell, VIEWS } from './shell.js';
 import { signIn } from './signin.js';
 import * as audit from './audit.js';
@@ -120,9 +121,9 @@ function signOut() {
 function searchFor(text) {
     const wanted = text.trim();
     if (!wanted) return;
-    if (wanted.includes('*')) location.hash = `#/search?${new URLSearchParams({ q: wanted, match: 'glob' })}`;
-    else if (wanted.startsWith('/')) location.hash = nodeLink(wanted.replace(/\/+$/, '') || '/');
-    else location.hash = `#/search?${new URLSearchParams({ q: wanted })}`;
+    if (wanted.includes('*')) navigate(`#/search?${new URLSearchParams({ q: wanted, match: 'glob' })}`);
+    else if (wanted.startsWith('/')) navigate(nodeLink(wanted.replace(/\/+$/, '') || '/'));
+    else navigate(`#/search?${new URLSearchParams({ q: wanted })}`);
     shell.search.blur();
 }
 

@@ -9,6 +9,7 @@ import { badge, copy, copyButton, empty, errorBox, flash, h, iconButton, loading
 import { dataDraft, Editor } from './editor.js';
 import { bytes, count, duration, isAtOrBelow, nodeLink, parentOf, treeAddress } from './format.js';
 import * as live from './live.js';
+import { navigate } from './navigation.js';
 import { showHistory } from './past.js';
 import { throttled } from './poll.js';
 import { copyTree, exportTree, importTree, moveTree } from './transfers.js';
@@ -71,9 +72,7 @@ export class NodePanel {
         n: () => this.node && this.who.can_write && this.create(),
         y: async () =>
             note((await copy(this.path)) ? 'Path copied' : 'The browser does not allow copying'),
-        u: () => {
-            location.hash = nodeLink(parentOf(this.path));
-        },
+        u: () => navigate(nodeLink(parentOf(this.path))),
     };
 
     #address() {
@@ -340,7 +339,7 @@ export class NodePanel {
         if (!path) return;
         note(`Created ${path}`);
         this.wrote(path);
-        location.hash = nodeLink(path);
+        navigate(nodeLink(path));
     }
 
     async #transfer(ask) {
@@ -349,14 +348,14 @@ export class NodePanel {
         if (!target) return;
         this.wrote(source);
         this.wrote(target);
-        location.hash = nodeLink(target);
+        navigate(nodeLink(target));
     }
 
     async remove() {
         const { node } = this;
         if (!(await deleteNode(node, () => this.wrote(node.path)))) return;
         this.wrote(node.path);
-        location.hash = nodeLink(parentOf(node.path));
+        navigate(nodeLink(parentOf(node.path)));
     }
 
     async #editAcl() {

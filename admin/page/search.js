@@ -4,6 +4,7 @@ import { get } from './api.js';
 import { completePaths } from './completion.js';
 import { breakable, empty, errorBox, h, loading } from './dom.js';
 import { bytes, count, nodeLink, sessionLink, time, treeAddress } from './format.js';
+import { navigate } from './navigation.js';
 import { Table } from './table.js';
 
 const PAGE = 100;
@@ -45,7 +46,7 @@ export function open(shell, route) {
     const go = () => {
         const top = below.value.replace(/\/+$/, '') || '/';
         const query = { q: field.value, below: top, match: match.value, in: place.value };
-        location.hash = `#/search?${new URLSearchParams(query)}`;
+        navigate(`#/search?${new URLSearchParams(query)}`);
     };
     const result = h('div');
     const status = h('div.status');

@@ -2,6 +2,7 @@
 
 import { h } from './dom.js';
 import { nodeLink, parentOf } from './format.js';
+import { navigate } from './navigation.js';
 import { NodePanel } from './node.js';
 import { Tree } from './tree.js';
 
@@ -9,9 +10,7 @@ const WIDTH = 'zabd.tree-width';
 const WIDTH_MIN = 160;
 
 export function open(shell, route, who) {
-    const tree = new Tree((path) => {
-        location.hash = nodeLink(path);
-    });
+    const tree = new Tree((path) => navigate(nodeLink(path)));
     const panel = new NodePanel(shell, who, (path) => {
         tree.refresh(path);
         tree.refresh(parentOf(path));

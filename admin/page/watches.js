@@ -2,6 +2,7 @@
 
 import { badge, empty, h } from './dom.js';
 import { count } from './format.js';
+import { navigate } from './navigation.js';
 import { Paged } from './paged.js';
 import { ALL, MissingNote, pathAnchor, segments, serverColumn, serverMark, sessionAnchor } from './servers.js';
 import { Table } from './table.js';
@@ -55,9 +56,7 @@ export function open(shell, route) {
     });
     const nothing = h('div');
     const total = h('span.quiet');
-    const go = (change) => {
-        location.hash = `#/watches?${new URLSearchParams({ by, below, ...change })}`;
-    };
+    const go = (change) => navigate(`#/watches?${new URLSearchParams({ by, below, ...change })}`);
     const field = h('input', { type: 'text', value: below, 'aria-label': 'Below', spellcheck: 'false' });
     const list = new Paged({
         path: '/api/v1/watches',

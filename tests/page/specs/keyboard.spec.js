@@ -29,6 +29,32 @@ test('the tree is walked with the arrow keys', async ({ at }) => {
     await expect(row(page, '/')).toBeFocused();
 });
 
+/// A busy browser handles keys before other queued events. These keys come in one task, so that it always does.
+const pressAtOnce = (page, keys) =>
+    page.evaluate(async (pressed) => {
+        const changed = new Promise((resolve) => addEventListener('hashchange', resolve, { once: true }));
+        for (const key of pressed) {
+            document.activeElement.dispatchEvent(new KeyboardEvent('keydown', { key, bubbles: true }));
+        }
+        await changed;
+    }, keys);
+
+test('a key acts on what the key before it has opened, also in a busy browser', async ({ at }) => {
+    const page = await at('tree/app/config');
+    await expect(row(page, '/app/config')).toBeFocused();
+    await row(page, '/app/flags').focus();
+    await pressAtOnce(page, ['Enter', 'ArrowLeft', 'ArrowLeft']);
+    await expect(data(page)).toContainText('rollout');
+    await expect(row(page, '/app')).toHaveAttribute('aria-expanded', 'false');
+    await expect(row(page, '/app')).toBeFocused();
+    await pressAtOnce(page, ['u', 'u']);
+    await expect(row(page, '/')).toHaveAttribute('aria-selected', 'true');
+    await page.goBack();
+    await expect(row(page, '/app')).toHaveAttribute('aria-selected', 'true');
+    await page.goBack();
+    await expect(data(page)).toContainText('rollout');
+});
+
 test('g and a letter go to each view, and ? lists the keys', async ({ at }) => {
     const page = await at('tree/app/flags');
     await expect(data(page)).toContainText('rollout');
