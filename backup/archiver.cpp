@@ -104,7 +104,7 @@ Result<void> Archiver::write_due_log(Instant now) {
                               log.to.zxid > position_->file.zxid;
         if (auto written = has_more && present->confirmed ? write_log(log, now) : Result<void>(); !written)
             return written;
-        return Source::no_leader();
+        return Source::not_serving();
     }
     if (!own_) remove_unfinished(*present);
     own_ = *present;

@@ -38,11 +38,12 @@ public:
     virtual Result<SourceState> applied() = 0;
     Result<SourceState> present() {
         auto present = applied();
-        if (present && !present->serving) return no_leader();
+        if (present && !present->serving) return not_serving();
         return present;
     }
-    static std::unexpected<Error> no_leader() {
-        return failure(ErrorKind::kInUse, "this server has no leader, so its data may be stale");
+    static std::unexpected<Error> not_serving() {
+        return failure(ErrorKind::kInUse,
+                       "this server is not in a quorum, so its data may be stale: see zabctl status");
     }
     virtual Result<std::unique_ptr<storage::SnapshotSource>> checkpoint() = 0;
     /// At least one of the next transactions. Those after present() may never commit. ErrorKind::kCorrupt: the log does

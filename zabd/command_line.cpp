@@ -148,8 +148,7 @@ Result<Command> parse_command_line(int argument_count, const char* const* argume
     } catch (const CLI::CallForVersion& version) {
         return Command{.config = {}, .answer = std::string(version.what()) + "\n"};
     } catch (const CLI::CallForHelp&) {
-        const auto chosen = app.get_subcommands();
-        return Command{.config = {}, .answer = chosen.empty() ? app.help() : chosen.front()->help()};
+        return Command{.config = {}, .answer = app.help()};  // of the subcommand, if one is named
     } catch (const CLI::ParseError& error) {
         return failure(ErrorKind::kBadConfig, std::string(error.what()) + " (zabd --help lists all arguments)");
     }

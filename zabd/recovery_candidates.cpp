@@ -153,7 +153,7 @@ std::string RecoveryCandidates::plan() const {
     for (const auto& target : targets_) targets += " " + target.root.string();
     return fmt::format(
         "{}\nThe best is {}. These directories get its state, as a new history:{}\n{}"
-        "- Writes after {} are lost, even if other members have acknowledged them.\n"
+        "- Writes after {} are lost, even if they were acknowledged.\n"
         "- Its last writes count, even if they were never acknowledged.\n"
         "- All sessions end, and their ephemerals and locks are gone: sessions={}.\n"
         "{}",

@@ -141,4 +141,5 @@ TEST_CASE("a command without its directories is refused, and says what it needs 
     CHECK(refused.error().code == ErrorKind::kBadConfig);
     CHECK_THAT(refused.error().where, Catch::Matchers::ContainsSubstring("--to"));
     CHECK_THAT(parse({command.c_str(), "--help"})->answer, Catch::Matchers::ContainsSubstring("--log-from"));
+    CHECK_THAT(parse({command.c_str(), "--help"})->answer, Catch::Matchers::ContainsSubstring("zabd " + command));
 }
