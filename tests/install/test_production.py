@@ -307,7 +307,7 @@ def test_emptied_members_serve_nothing_until_they_are_restored(site):
     options = f"--at {moment}"
     for member in site.members:
         member.empty()
-        printed = member.type(block("backup.md#restore", {"--at 2026-11-23T14:55": options}))
+        printed = member.type(block("backup.md#restore-and-point-in-time-recovery", {"--at 2026-11-23T14:55": options}))
         if member.number == 1:
             (options,) = re.findall(r"further members get the same with ([^.]*)", printed)
     site.start()

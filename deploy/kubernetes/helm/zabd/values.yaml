@@ -28,7 +28,8 @@ storage:
   # If set, the transaction log gets its own volume of this size. On a separate device, that makes writes faster.
   logSize: ""
 
-# The whole tree is in memory. A member that exceeds the limit is OOM-killed. For sizing, see docs/limits.md#memory.
+# The whole tree is in memory. A member that exceeds the limit is OOM-killed.
+# For sizing, see docs/limits.md#memory-and-heap-size.
 resources:
   requests:
     cpu: 250m
