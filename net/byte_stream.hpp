@@ -33,6 +33,10 @@ public:
     /// `buffer` is not empty.
     std::size_t read_some(std::span<char> buffer, ErrorCode& error);
     std::size_t write_some(std::string_view bytes, ErrorCode& error);
+    /// Only with TLS: see tls::Stream::write_some_split().
+    std::size_t write_some_split(std::string_view bytes, ErrorCode& error) {
+        return tls_->write_some_split(bytes, error);
+    }
     /// Half-closes the connection: the peer sees EOF after all bytes written so far. Returns false if the connection is
     /// broken.
     [[nodiscard]] bool finish_sending();

@@ -1,6 +1,7 @@
 #include "net/client_connection.hpp"
 
 #include "base/assert.hpp"
+#include "base/big_endian.hpp"
 #include "base/host_port.hpp"
 #include "tls/first_byte.hpp"
 
@@ -31,6 +32,11 @@ Refusal::Reason reason_of(std::size_t frame_bytes, bool first) {
     if (first && frame_bytes >> 16 == kTlsHandshake) return kTls;
     if (first && std::ranges::find(kMethods, text) != std::end(kMethods)) return kHttp;
     return frame_bytes >= kNegative ? kNoFrame : kTooLong;
+}
+
+bool is_one_frame(std::string_view bytes) {
+    return bytes.size() >= wire::kFramePrefixBytes &&
+           load_big_endian<std::uint32_t>(bytes.data()) == bytes.size() - wire::kFramePrefixBytes;
 }
 
 void count_plaintext(ConnectionStats& counts, std::string_view address) {
@@ -104,12 +110,20 @@ std::optional<Transfer> Connection::begin_transfer(Direction direction, bool may
         readable_ = hung_up_;
     }
     if (can_write()) {
-        if (sending_.empty()) std::swap(sending_, outbox_);
+        if (sending_.empty()) next_output();
         transfer.output = sending_.waiting();
+        transfer.splits_output = splits_output_;
         writable_ = false;
     }
     in_transfer_ = true;
     return transfer;
+}
+
+/// kazoo waits for its socket before each frame, and overlooks frames that OpenSSL has decrypted already. ZooKeeper
+/// suits it with one TLS record per frame. It is cheaper, and enough, that the last record has bytes of only one frame.
+void Connection::next_output() {
+    std::swap(sending_, outbox_);
+    splits_output_ = encrypted() && input_ == Input::kFrames && !is_one_frame(sending_.waiting());
 }
 
 void Connection::end_transfer(const Transfer& transfer) {

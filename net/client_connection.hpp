@@ -194,6 +194,7 @@ private:
     /// The size limit of the next read.
     [[nodiscard]] std::size_t read_bytes_max() const;
     void on_read(const Transfer& transfer);
+    void next_output();
     void on_written(const Transfer& transfer);
     void detect_tls();
     void on_handshake(tls::Handshake handshake);
@@ -228,7 +229,8 @@ private:
     bool writable_ = true;   // likewise
     bool hung_up_ = false;   // the end of the input or an error is waiting, which epoll reports only once
     bool reset_ = false;
-    bool blocked_ = false;  // the last write has filled the socket
+    bool blocked_ = false;        // the last write has filled the socket
+    bool splits_output_ = false;  // for all of sending_: see next_output()
     bool in_transfer_ = false;
     bool in_read_queue_ = false;
     bool in_write_queue_ = false;

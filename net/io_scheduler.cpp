@@ -29,8 +29,12 @@ using SocketGroup = boost::container::static_vector<Item, SocketBatch::kTransfer
 void write_rest(Transfer& transfer) {
     using enum Transfer::Outcome;
     ByteStream::ErrorCode error;
-    while (!error && transfer.written_bytes < transfer.output.size())
-        transfer.written_bytes += transfer.stream->write_some(transfer.output.substr(transfer.written_bytes), error);
+    auto& stream = *transfer.stream;
+    while (!error && transfer.written_bytes < transfer.output.size()) {
+        const auto rest = transfer.output.substr(transfer.written_bytes);
+        transfer.written_bytes +=
+            transfer.splits_output ? stream.write_some_split(rest, error) : stream.write_some(rest, error);
+    }
     transfer.write = !error ? kReady : error == boost::asio::error::would_block ? kBlocked : kBroken;
 }
 

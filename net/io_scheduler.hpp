@@ -60,6 +60,7 @@ struct Transfer {
     std::string_view output{};       // empty: no write
     std::size_t read_bytes_max = 0;  // 0: no read
     int plain_descriptor = -1;       // of the stream, unless it is encrypted
+    bool splits_output = false;      // its last byte goes into a TLS record of its own
 
     Outcome write = Outcome::kNotRequested;
     Outcome read = Outcome::kNotRequested;

@@ -7,10 +7,12 @@ namespace zabd::tls {
 namespace {
 
 constexpr int kDrainedFlag = 1 << 24;  // of a BIO, above those of OpenSSL
+constexpr int kMoreWritesFlag = 1 << 25;
 
 int send_without_signal(BIO* bio, const char* bytes, int size) {
     const auto socket = static_cast<int>(BIO_get_fd(bio, nullptr));
-    const auto sent = static_cast<int>(::send(socket, bytes, static_cast<std::size_t>(size), MSG_NOSIGNAL));
+    const int flags = MSG_NOSIGNAL | (::BIO_test_flags(bio, kMoreWritesFlag) != 0 ? MSG_MORE : 0);
+    const auto sent = static_cast<int>(::send(socket, bytes, static_cast<std::size_t>(size), flags));
     BIO_clear_retry_flags(bio);
     if (sent <= 0 && ::BIO_sock_should_retry(sent) != 0) BIO_set_retry_write(bio);
     return sent;
@@ -54,6 +56,10 @@ bool test_and_clear_drained(BIO* socket) {
     const bool drained = ::BIO_test_flags(socket, kDrainedFlag) != 0;
     ::BIO_clear_flags(socket, kDrainedFlag);
     return drained;
+}
+
+void expect_more_writes(BIO* socket, bool more) {
+    (more ? ::BIO_set_flags : ::BIO_clear_flags)(socket, kMoreWritesFlag);
 }
 
 std::string openssl_error() {

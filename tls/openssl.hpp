@@ -61,6 +61,8 @@ template <class Object, auto free>
 [[nodiscard]] Bio socket_bio(int socket);
 /// Whether a socket_bio() was read since the last call, and the last read left the socket empty.
 bool test_and_clear_drained(BIO* socket);
+/// While `more` is set, the kernel holds a socket_bio()'s writes back to share a packet with the next one (MSG_MORE).
+void expect_more_writes(BIO* socket, bool more);
 
 /// Why the last call failed, for a message. Clears the thread's list of errors.
 [[nodiscard]] std::string openssl_error();

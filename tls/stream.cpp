@@ -140,6 +140,15 @@ std::size_t Stream::write_some(std::string_view bytes, boost::system::error_code
     return size;
 }
 
+std::size_t Stream::write_some_split(std::string_view bytes, boost::system::error_code& error) {
+    if (bytes.size() <= 1) return write_some(bytes, error);
+    auto* socket = ::SSL_get_wbio(connection_.get());
+    expect_more_writes(socket, true);
+    const auto size = write_some(bytes.substr(0, bytes.size() - 1), error);
+    expect_more_writes(socket, false);
+    return size;
+}
+
 void Stream::finish() {
     ::ERR_clear_error();
     ::SSL_shutdown(connection_.get());  // best effort; the peer's close_notify is not awaited

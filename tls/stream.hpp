@@ -43,6 +43,9 @@ public:
     [[nodiscard]] bool more() const { return more_; }
     /// After would_block the next call must begin with the same bytes.
     std::size_t write_some(std::string_view bytes, boost::system::error_code& error);
+    /// As write_some(), but leaves the last byte to a call and a record of its own. So the peer's socket stays readable
+    /// until the peer reads that byte, however much it has decrypted. After would_block, call the same function again.
+    std::size_t write_some_split(std::string_view bytes, boost::system::error_code& error);
     /// Sends close_notify.
     void finish();
 

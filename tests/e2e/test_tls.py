@@ -53,6 +53,33 @@ def test_many_frames_at_once(server: harness.Server, certificates: Certificates)
         assert [link.receive_reply().xid for _ in sent] == sent
 
 
+def receive_like_kazoo(link: wire.RawConnection) -> wire.Reply | wire.Event:
+    """Waits for the socket before a frame, even if OpenSSL has decrypted that frame already. Reads nothing beyond it."""
+    def exactly(size: int) -> bytes:
+        received = bytearray()
+        while len(received) < size:
+            part = link.socket.recv(size - len(received))
+            assert part, "the server has closed the connection"
+            received += part
+        return bytes(received)
+
+    assert link.readable(SECONDS), "the next frame shares its TLS record with the former one"
+    return wire.decode_message(exactly(int.from_bytes(exactly(4), "big")))
+
+
+@pytest.mark.parametrize("size, count", [(10, 1), (10, 2), (10, 2000), (16_000, 9), (900_000, 1), (900_000, 20)])
+def test_a_client_that_polls_before_each_frame_gets_all_frames(server: harness.Server, certificates: Certificates,
+                                                               size: int, count: int) -> None:
+    with secure_session(server, context(certificates, certificates.app)) as link:
+        link.result(Op.CREATE, wire.create("/n", b"x" * size))
+        sent = link.send_many(Op.GET_DATA, wire.path_and_watch("/n", True), count)
+        assert [receive_like_kazoo(link).xid for _ in sent] == sent
+        xid = link.send(Op.SET_DATA, wire.set_data("/n", b""))
+        assert isinstance(receive_like_kazoo(link), wire.Event)
+        assert receive_like_kazoo(link).xid == xid
+        link.result(Op.EXISTS, wire.path_and_watch("/n"))       # it was not the session's expiry that woke the client
+
+
 @pytest.mark.parametrize("shown, why", [("none", "the client presented no certificate"), ("stranger", "is refused: "),
                                         ("expired", "certificate has expired")])
 def test_clients_that_are_not_trusted(server: harness.Server, certificates: Certificates, shown: str, why: str) -> None:
