@@ -120,3 +120,16 @@ export function panel(title, tools, ...body) {
         h('div.body', ...body),
     );
 }
+
+/// For a container that is about to be built again with the same fields. The returned function gives the focus and the
+/// caret to the field that replaces the focused one.
+export function rememberFocus(container) {
+    const fields = () => [...container.querySelectorAll('input, select')];
+    const at = fields().indexOf(document.activeElement);
+    const { selectionStart, selectionEnd } = document.activeElement;
+    return () => {
+        const field = fields()[at];
+        field?.focus();
+        if (Number.isInteger(field?.selectionStart)) field.setSelectionRange(selectionStart, selectionEnd);
+    };
+}

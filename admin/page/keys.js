@@ -14,7 +14,7 @@ export function keys(shell, view) {
         if (event.ctrlKey || event.metaKey || event.altKey || document.querySelector('dialog[open]')) return;
         const typing = event.target.closest?.('input, textarea, select');
         if (typing) {
-            if (event.key === 'Escape' && event.target === shell.search) shell.view.focus();
+            if (event.key === 'Escape') shell.view.focus();
             return;
         }
         if (!shell.element.isConnected) return;

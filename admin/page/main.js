@@ -4,7 +4,7 @@
 // route of the same view; without it, or if it returns false, the view is opened again.
 
 import * as api from './api.js';
-import { errorBox, h, loading } from './dom.js';
+import { errorBox, h, loading, rememberFocus } from './dom.js';
 import { useDraftsOf } from './drafts.js';
 import { nodeLink } from './format.js';
 import { keys, showHelp } from './keys.js';
@@ -57,14 +57,18 @@ function show() {
         location.replace('#/tree');
         return;
     }
+    for (const dialog of document.querySelectorAll('dialog')) dialog.close(); // it belongs to the former route
     shell.mark(to.view);
-    if (opened?.name === to.view && opened.view.move?.(to)) return;
+    const same_view = opened?.name === to.view;
+    if (same_view && opened.view.move?.(to)) return;
+    const restoreFocus = same_view ? rememberFocus(shell.view) : null;
     opened?.view.close();
     shell.view.replaceChildren();
     shell.view.className = `view-${to.view}`;
     const title = VIEWS.find((one) => one.name === to.view)?.title ?? 'Session';
     document.title = `${title} · ${location.host}`;
     opened = { name: to.view, view: module.open(shell, to, who) };
+    restoreFocus?.();
 }
 
 async function begin() {

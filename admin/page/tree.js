@@ -27,7 +27,7 @@ export class Tree {
             'aria-label': 'Znodes',
             on: { keydown: (event) => this.#key(event) },
         });
-        this.root = { name: '/', path: '/', kind: 'persistent', num_children: 1, data_length: 0 };
+        this.root = { name: '/', path: '/', kind: 'persistent', data_length: 0 };
         this.#branch('/').open = true;
     }
 
@@ -201,7 +201,7 @@ export class Tree {
             else if (branch.next) rows.push({ branch, level: level + 1, more: true });
             for (const child of branch.far) add(child, level + 1, branch.total, branch.total);
         };
-        add(this.root, 1, 1, 1);
+        add({ ...this.root, num_children: this.#branch('/').total }, 1, 1, 1);
         return rows;
     }
 

@@ -22,13 +22,11 @@ export function open(shell, route, who) {
     let shown = null;
     const show = (path) => {
         if (path === shown) return;
-        const first = shown === null;
-        const in_tree = tree.element.contains(document.activeElement);
         shown = path;
         panel.open(path);
         tree.select(path).then(() => {
             const idle = document.activeElement === document.body || tree.element.contains(document.activeElement);
-            if ((first || in_tree) && idle && shown === path) tree.focus();
+            if (idle && shown === path) tree.focus();
         });
     };
     show(route.path);

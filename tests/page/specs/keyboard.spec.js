@@ -99,3 +99,32 @@ test('a node is edited and left without a mouse', async ({ at }) => {
     await page.keyboard.press('u');
     await expect(page).toHaveURL(/#\/tree\/app$/);
 });
+
+test('a form keeps the focus when it is applied, and Escape leaves its field', async ({ at }) => {
+    const page = await at('search');
+    const pattern = page.getByLabel('Pattern');
+    await expect(pattern).toBeFocused();
+    await page.keyboard.type('fla\ngs\n');
+    await expect(page).toHaveURL(/q=flags&/);
+    await expect(pattern).toBeFocused();
+    await page.keyboard.press('Escape');
+    await expect(pattern).not.toBeFocused();
+    await page.getByLabel('Match').focus();
+    await page.keyboard.press('ArrowDown');
+    await expect(page).not.toHaveURL(/match=substring/);
+    await expect(page.getByLabel('Match')).toBeFocused();
+});
+
+test('the tree gets the focus after a jump to a path, and Back closes a dialog', async ({ at }) => {
+    const page = await at('tree');
+    await expect(row(page, '/')).toBeFocused();
+    const children = await row(page, '/app').getAttribute('aria-setsize');
+    await expect(row(page, '/')).toHaveAttribute('aria-label', `/, persistent, ${children} children`);
+    await page.keyboard.type('//app/flags\n');
+    await expect(row(page, '/app/flags')).toBeFocused();
+    await expect(data(page)).toContainText('rollout');
+    await page.keyboard.press('n');
+    await expect(page.getByRole('dialog')).toBeVisible();
+    await page.goBack();
+    await expect(page.getByRole('dialog')).toHaveCount(0);
+});
