@@ -150,7 +150,9 @@ Result<Command> parse_command_line(int argument_count, const char* const* argume
     } catch (const CLI::CallForHelp&) {
         return Command{.config = {}, .answer = app.help()};  // of the subcommand, if one is named
     } catch (const CLI::ParseError& error) {
-        return failure(ErrorKind::kBadConfig, std::string(error.what()) + " (zabd --help lists all arguments)");
+        const auto chosen = app.get_subcommands();
+        const auto command = chosen.empty() ? "zabd" : "zabd " + chosen.front()->get_name();
+        return failure(ErrorKind::kBadConfig, error.what() + (" (" + command + " --help lists all arguments)"));
     }
     if (subcommand) return Command{.config = {}, .answer = {}, .subcommand = subcommand};
     if (app.got_subcommand("import")) return Command{.config = {}, .answer = {}, .conversion = parsed.import};

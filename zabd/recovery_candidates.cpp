@@ -110,7 +110,7 @@ Result<void> RecoveryCandidates::add(const storage::DataPlace& place) {
         if (!aside) note(quarantine, "corrupt: " + aside.error().where);
     }
     if (!has_history) return std::unexpected(has_history.error());
-    if (!has_data) return {};
+    if (!has_data) return note(place, "is only read: it has no zabd/ in it, so it is not a dataDir"), Result<void>();
 
     const auto replaceable = storage::read_metadata(place);
     if (replaceable) targets_.push_back(place);

@@ -140,6 +140,7 @@ TEST_CASE("a command without its directories is refused, and says what it needs 
     REQUIRE_FALSE(refused);
     CHECK(refused.error().code == ErrorKind::kBadConfig);
     CHECK_THAT(refused.error().where, Catch::Matchers::ContainsSubstring("--to"));
+    CHECK_THAT(refused.error().where, Catch::Matchers::ContainsSubstring("zabd " + command + " --help"));
     CHECK_THAT(parse({command.c_str(), "--help"})->answer, Catch::Matchers::ContainsSubstring("--log-from"));
     CHECK_THAT(parse({command.c_str(), "--help"})->answer, Catch::Matchers::ContainsSubstring("zabd " + command));
 }
