@@ -32,6 +32,13 @@ bool has_history(const ElectionMessage& message) {
     return received.state != PeerState::kLooking && (received.zabd ? received.zabd->established : received.epoch > 0);
 }
 
+/// The voter looks for a leader, or has chosen one that is not established yet and may need our promise too. Only zabd
+/// voters count: a ZooKeeper leader would not check its learners again.
+bool awaits_epoch(const ElectionMessage& message) {
+    const auto& received = message.notification;
+    return received.zabd && (received.state == PeerState::kLooking || !received.zabd->established);
+}
+
 }  // namespace
 
 Vote vote_of(const wire::Notification& notification) {
@@ -64,13 +71,10 @@ Bootstrap::Verdict Bootstrap::judge(Instant now, const std::set<ServerId>& unrea
         const auto found = messages_.find(voter);
         const auto* message = found == messages_.end() ? nullptr : &found->second;
         const bool empty = message && is_empty(*message);
-        const bool looks = message && !absent(now, voter) && !unreachable.contains(voter) &&
-                           message->notification.state == PeerState::kLooking;
+        const bool heard = message && !absent(now, voter) && !unreachable.contains(voter);
         all_are_empty = all_are_empty && empty;
-        // Only zabd voters count as present: a ZooKeeper leader would not check its learners again.
-        all_are_present =
-            all_are_present && looks && message->notification.zabd.has_value() && !has_lost_history(*message);
-        if (looks && is_new(*message)) {
+        all_are_present = all_are_present && heard && awaits_epoch(*message) && !has_lost_history(*message);
+        if (heard && is_new(*message)) {
             new_voters.insert(voter);
         } else if (!empty && !absent(now, voter)) {
             others_are_absent = false;

@@ -321,6 +321,25 @@ TEST_CASE("empty voters vote for the one that has a history, once all are there"
     CHECK(node.election.winner() == kThree);
 }
 
+TEST_CASE("an empty voter keeps its vote when the others decide first, as their leader needs it", "[zab][election]") {
+    const bool heard_looking = GENERATE(true, false);
+    TestElection node;
+    node.begin(std::nullopt);
+    const auto hear = [&](ServerId from, Notification received) {
+        received.zabd.emplace();
+        node.hear(from, received);
+    };
+    if (heard_looking) {
+        hear(kThree, {PeerState::kLooking, 3, 0x5, 1, 0});
+        hear(kTwo, {PeerState::kLooking, 2, -1, 1, 0});
+    }
+    for (int resent = 0; resent < 2; ++resent) {
+        hear(kThree, {PeerState::kLeading, 3, 0x5, 1, 0});
+        hear(kTwo, {PeerState::kFollowing, 3, 0x5, 1, 0});
+    }
+    CHECK(node.election.winner() == kThree);
+}
+
 TEST_CASE("a server with a history follows no leader of another ensemble", "[zab][election]") {
     const std::uint64_t theirs = GENERATE(0, 7, 8);  // its own is 7; 0: not known
     TestElection node;
