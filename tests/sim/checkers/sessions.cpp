@@ -35,6 +35,14 @@ void SessionsChecker::on_proposed(const History::Record& record) {
     if (header.xid == 0) judge_expiry(record, session);
 }
 
+/// Less than a timeout after an election, no server may have heard the session within that timeout.
+void SessionsChecker::count_contact(Session& session, Time heard) const {
+    for (const auto& [leader, since] : leads_since_) {
+        auto& from = session.timeout_owed_from[leader];
+        from = std::max(from, std::min(heard, since));
+    }
+}
+
 void SessionsChecker::judge_expiry(const History::Record& record, const Session& session) const {
     const auto judge = [&](Time heard, Duration slack) {
         const auto silent = queue_.now() - heard;
@@ -43,9 +51,8 @@ void SessionsChecker::judge_expiry(const History::Record& record, const Session&
                  fmt::format("session {:#x} expires after {} ms of silence, its timeout is {} ms",
                              number(record.header.session), silent.count() / 1000, session.timeout.count() / 1000));
     };
-    // Less than a timeout after an election, no server may have heard it within that timeout.
-    if (const auto since = leads_since_.find(record.proposer); since != leads_since_.end())
-        for (const auto& [server, heard] : session.heard) judge(std::min(heard, since->second), milliseconds(1));
+    if (const auto owed = session.timeout_owed_from.find(record.proposer); owed != session.timeout_owed_from.end())
+        judge(owed->second, milliseconds(1));
     if (const auto here = session.heard.find(record.proposer); here != session.heard.end())
         judge(here->second, milliseconds(1));
     if (!settled_) return;
@@ -59,6 +66,7 @@ void SessionsChecker::on_committed(const Committed& committed, const Model& mode
     if (header.type == OpCode::kCreateSession && committed.first) {
         auto& session = sessions_[id];
         session.heard[committed.record.proposer] = queue_.now();
+        count_contact(session, queue_.now());
         session.timeout = milliseconds(model.sessions().at(id));
     }
     if (header.type == OpCode::kCloseSession) {
@@ -92,11 +100,16 @@ void SessionsChecker::on_greeting(const Greeting& greeting, const Model& model) 
         violated("I-SESS", fmt::format("session {:#x} has moved, but its old connection goes on", number(id)));
     auto& session = sessions_[id];
     session.heard[greeting.server] = queue_.now();
+    count_contact(session, queue_.now());
     session.timeout = milliseconds(greeting.reply.timeout_ms);
     served_[greeting.connection] = {greeting.server, id};
 }
 
 void SessionsChecker::on_reply(const Reply& reply, const Model& model) {
+    if (const auto found = sessions_.find(reply.session); found != sessions_.end()) {
+        auto& session = found->second;
+        if (session.heard.contains(reply.server)) count_contact(session, session.heard.at(reply.server));
+    }
     if (model.sessions().contains(reply.session) || reply.asked.op == OpCode::kCloseSession) return;
     violated("I-SESS", fmt::format("session {:#x} is over, but is answered", number(reply.session)));
 }
@@ -113,10 +126,13 @@ void SessionsChecker::on_batch_end(const BatchEnd& end, const Model& model) {
     if (!leads(end.status)) {
         leads_since_.erase(end.server);
     } else if (leads_since_.try_emplace(end.server, queue_.now()).second) {
-        // What was not committed never will be.
-        for (auto& [id, session] : sessions_)
+        for (auto& [id, session] : sessions_) {
+            // What was not committed never will be.
             if (session.closing.epoch() < end.status.epoch || end.status.state == core::ServerState::kStandalone)
                 session.closing = Zxid{};
+            auto& from = session.timeout_owed_from[end.server];
+            for (const auto& [server, heard] : session.heard) from = std::max(from, heard);
+        }
     }
 }
 

@@ -5,6 +5,8 @@
 // Expiry    is checked exactly if the client is connected to the leader. If it is connected to a learner, the leader
 //           learns of its activity only from the learner's answers to pings. Then the check allows for that delay, and
 //           applies only after all faults have ended and one server leads.
+// Elections may shorten a timeout only for a client that no server has heard. A request after the election counts once
+//           it is answered: its learner may be cut off from the leader, and then it must not answer (docs/zab.md#leases).
 #pragma once
 
 #include "tests/sim/checkers/checker.hpp"
@@ -36,6 +38,7 @@ private:
 
     struct Session {
         std::map<ServerId, Time> heard{};
+        std::map<ServerId, Time> timeout_owed_from{};  // by each leader, since its election
         Duration timeout{0};
         Zxid closing{};  // the last proposal that closes it
     };
@@ -43,6 +46,7 @@ private:
         ServerId server;
         SessionId session;
     };
+    void count_contact(Session& session, Time heard) const;
     void judge_expiry(const History::Record& record, const Session& session) const;
     [[nodiscard]] bool serves(ServerId server, SessionId session) const;
 
