@@ -53,8 +53,8 @@ def test_many_frames_at_once(server: harness.Server, certificates: Certificates)
         assert [link.receive_reply().xid for _ in sent] == sent
 
 
-def receive_like_kazoo(link: wire.RawConnection) -> wire.Reply | wire.Event:
-    """Waits for the socket before a frame, even if OpenSSL has decrypted that frame already. Reads nothing beyond it."""
+def next_xid_like_kazoo(link: wire.RawConnection) -> int:
+    """Waits for the socket before a frame, even if OpenSSL has decrypted it already. Reads nothing beyond it."""
     def exactly(size: int) -> bytes:
         received = bytearray()
         while len(received) < size:
@@ -64,7 +64,7 @@ def receive_like_kazoo(link: wire.RawConnection) -> wire.Reply | wire.Event:
         return bytes(received)
 
     assert link.readable(SECONDS), "the next frame shares its TLS record with the former one"
-    return wire.decode_message(exactly(int.from_bytes(exactly(4), "big")))
+    return wire.Decoder(exactly(int.from_bytes(exactly(4), "big"))).int32()
 
 
 @pytest.mark.parametrize("size, count", [(10, 1), (10, 2), (10, 2000), (16_000, 9), (900_000, 1), (900_000, 20)])
@@ -73,10 +73,10 @@ def test_a_client_that_polls_before_each_frame_gets_all_frames(server: harness.S
     with secure_session(server, context(certificates, certificates.app)) as link:
         link.result(Op.CREATE, wire.create("/n", b"x" * size))
         sent = link.send_many(Op.GET_DATA, wire.path_and_watch("/n", True), count)
-        assert [receive_like_kazoo(link).xid for _ in sent] == sent
+        assert [next_xid_like_kazoo(link) for _ in sent] == sent
         xid = link.send(Op.SET_DATA, wire.set_data("/n", b""))
-        assert isinstance(receive_like_kazoo(link), wire.Event)
-        assert receive_like_kazoo(link).xid == xid
+        assert next_xid_like_kazoo(link) == -1      # the watch event
+        assert next_xid_like_kazoo(link) == xid
         link.result(Op.EXISTS, wire.path_and_watch("/n"))       # it was not the session's expiry that woke the client
 
 
