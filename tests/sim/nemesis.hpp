@@ -23,6 +23,8 @@ class Nemesis {
 public:
     Nemesis(World& world, Duration course);
 
+    /// Replaces the kinds of faults that were drawn for this run.
+    void only_hang_disks() { actions_ = {Action::kHangDisk}; }
     void start();
     /// One more fault.
     void act_after(Duration wait);

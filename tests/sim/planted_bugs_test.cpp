@@ -26,6 +26,7 @@ struct Case {
     bool reconfigures = false;
     bool crowded = false;
     bool mishandled = false;
+    bool only_hung_disks = false;
 };
 
 /// What found the bug in this run, nullopt if nothing did. In a process of its own: an assertion of production code,
@@ -41,6 +42,7 @@ std::optional<std::string> found_by(Bug bug, std::uint64_t seed, const Case& c) 
         try {
             WorldOptions options{.seed = seed, .planted = {bug}, .voters = c.voters, .reconfigures = c.reconfigures};
             options.crowded = c.crowded;
+            options.only_hung_disks = c.only_hung_disks;
             c.mishandled ? mishandled::World(seed, {bug}, false).run() : World(options).run();
         } catch (const Violation& violation) {
             (void)!::write(ends[1], violation.invariant.data(), violation.invariant.size());
@@ -151,10 +153,19 @@ TEST_CASE("each planted bug of an ensemble is found", "[planted-ensemble]") {
         {Bug::kSessionTakenBack, 200, {"I-ORDER", "I-LOCK"}, "Z-66", 3},
         {Bug::kEchoesFaked, 400, {"I-BELIEF", "I-LOCK"}, "Z-81", 3},
         {Bug::kElectedWaits, 40, {"I-SOON"}, "Z-82", 3},
-        {Bug::kObserverPatient, 400, {"I-STUCK"}, "Z-83", 3},
         {Bug::kSentWithoutEnd, 200, {"I-STUCK"}, "Z-84", 3},
     }));
     expect_found(c);
+}
+
+// Among all kinds of faults, an observer's disk hangs for long enough in only one of several hundred runs.
+TEST_CASE("an observer that serves with a hung disk is found", "[planted]") {
+    expect_found({.bug = Bug::kObserverPatient,
+                  .seeds_max = 40,
+                  .by = {"I-STUCK"},
+                  .hazard = "Z-83",
+                  .voters = 3,
+                  .only_hung_disks = true});
 }
 
 TEST_CASE("without timelines or the archive, mishandled data break each promise", "[planted]") {

@@ -122,6 +122,7 @@ World::World(const WorldOptions& options)
         clients_.push_back(std::make_unique<Client>(stage_, id, client_options, addresses, checkers_));
     }
     nemesis_ = std::make_unique<Nemesis>(*this, course_);
+    if (options_.only_hung_disks) nemesis_->only_hang_disks();
     if (options.reconfigures) operator_ = std::make_unique<Operator>(*this, course_);
 }
 

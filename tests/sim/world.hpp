@@ -36,6 +36,7 @@ struct WorldOptions {
     bool reconfigures = false;  // an operator changes the members
     bool crowded = false;  // clients have large sessions, and servers budgets so small that everything exceeds them
     bool aged = false;     // clients begin with xids near their end. The origin has the other counters
+    bool only_hung_disks = false;    // no other kind of fault
     const Origin* origin = nullptr;  // of a world that does not begin empty
 };
 
