@@ -66,6 +66,13 @@ Now Server::now() {
     return {Instant(Millis(kMonotonicBegin + in_ms(time))), WallTime{wall}};
 }
 
+void Server::pause(Duration time) {
+    stage_.trace.event("server {} is paused for {} ms", number(id()), in_ms(time));
+    paused_until_ = std::max(paused_until_, stage_.queue.now() + time);
+    note_trouble(time);  // jobs that were due meanwhile wait that long, even if it is healed before
+    oracle_.tell([&](Checker& checker) { checker.on_paused(id()); });
+}
+
 void Server::stall_clock(Duration time) {
     (void)now();  // what is over is counted
     if (stalled_until_ > stalled_from_) return;

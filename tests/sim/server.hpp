@@ -103,10 +103,7 @@ public:
     /// Which writes and syncs are held back: none, those of the hard state, or all.
     enum class DiskHold : std::uint8_t { kNone, kHardState, kAll };
     void hold_disk(DiskHold hold);
-    void pause(Duration time) {
-        paused_until_ = std::max(paused_until_, stage_.queue.now() + time);
-        note_trouble(time);  // jobs that were due meanwhile wait that long, even if it is healed before
-    }
+    void pause(Duration time);
     [[nodiscard]] bool paused() const { return stage_.queue.now() < paused_until_; }
     /// The end of the last fault of its process, clock or disk, as far as it is known now; or its start.
     [[nodiscard]] Time troubled_until() const;

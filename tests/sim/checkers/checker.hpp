@@ -130,6 +130,8 @@ public:
     virtual void on_awaits_sent(ConnectionId, bool) {}
     virtual void on_closed(ConnectionId) {}
     virtual void on_batch_end(const BatchEnd&, const Model&) {}
+    /// The process stands still for a while. Its next batch ends after that.
+    virtual void on_paused(ServerId) {}
     virtual void on_down(ServerId) {}
     virtual void on_recovery(const Recovery&, const Model&) {}
     /// A server other than zabd leads an established epoch.

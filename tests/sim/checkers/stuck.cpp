@@ -9,12 +9,11 @@ namespace zabd::sim {
 void StuckChecker::on_batch_end(const BatchEnd& end, const Model&) {
     const bool progress = std::exchange(durable_, end.disk.log_durable) != end.disk.log_durable;
     const bool member = end.status.state != core::ServerState::kStandalone;
-    if (progress || !member || !has_role(end.status) || durable_ >= end.status.zxid_proposed)
-        return stalled_since_.reset();
-    if (!stalled_since_) stalled_since_ = end.now.monotonic;
-    if (const auto stalled = end.now.monotonic - *stalled_since_; stalled > 2 * sync_limit_ + Millis(1000))
+    if (progress || !member || !has_role(end.status) || durable_ >= end.status.zxid_proposed) return end_stall();
+    if (const auto last = std::exchange(last_stalled_batch_, end.now.monotonic)) stalled_ += end.now.monotonic - *last;
+    if (stalled_ > 2 * sync_limit_ + Millis(1000))
         violated("I-STUCK", fmt::format("server {} serves, and its disk has taken no record for {} ms",
-                                        number(end.server), stalled.count()));
+                                        number(end.server), stalled_.count()));
 }
 
 void StuckChecker::on_packet_sent(ServerId server, ServerId, const wire::QuorumPacket& packet, const DiskFacts&) {

@@ -1,5 +1,6 @@
 // I-STUCK: a server does not go on for ever with what cannot work.
 //   1. A member whose disk takes no more records stops serving: after syncLimit, and at the latest after twice that.
+//      Only the time in which its process runs counts.
 //   2. One write breaks a learner's link to its leader a few times at most.
 #pragma once
 
@@ -17,12 +18,16 @@ public:
 
     void on_batch_end(const BatchEnd& end, const Model& model) override;
     void on_packet_sent(ServerId server, ServerId, const wire::QuorumPacket& packet, const DiskFacts&) override;
-    void on_down(ServerId) override { stalled_since_.reset(); }
+    void on_paused(ServerId) override { last_stalled_batch_.reset(); }
+    void on_down(ServerId) override { end_stall(); }
 
 private:
+    void end_stall() { stalled_ = Millis(0), last_stalled_batch_.reset(); }
+
     const Millis sync_limit_;
     Zxid durable_;
-    std::optional<Instant> stalled_since_;  // by the server's clock
+    Millis stalled_{0};
+    std::optional<Instant> last_stalled_batch_;  // by the server's clock; nullopt after a pause
     bool link_broken_ = false;
     std::map<std::pair<SessionId, Xid>, int> forwarded_;
 };

@@ -55,7 +55,6 @@ void Course::interrupt(const Interruption& interruption) {
     std::erase_if(candidates, [&](const auto* one) { return !serves_as(*one, state); });
     if (candidates.empty()) return;
     auto* member = stage_.random.pick(std::span(candidates));
-    stage_.trace.event("degraded: server {} stalls for {} ms", number(member->id()), length / milliseconds(1));
     stage_.faults.add(Fault::kPause);
     incidents_.push_back({now(), length, member});
     member->pause(length);
