@@ -96,8 +96,7 @@ Invocation CommandLine::parse(const std::vector<std::string>& typed) {
     try {
         app_.parse(std::vector<std::string>(words.rbegin(), words.rend()));  // CLI11 expects them in reverse
     } catch (const CLI::CallForHelp&) {
-        const auto chosen = app_.get_subcommands();
-        return {settings_, nullptr, chosen.empty() ? app_.help() : chosen.front()->help()};
+        return {settings_, nullptr, app_.help()};  // of the command, if one is named
     } catch (const CLI::ParseError& error) {
         throw usage_failure(error);
     }

@@ -76,8 +76,9 @@ void declare_conversions(CLI::App& app, Arguments& arguments) {
         ->add_option("--to", arguments.import.to,
                      "New dataDir for zabd. It must not exist yet, or hold nothing but myid")
         ->required();
-    import->add_flag("!--ignore-digests", arguments.import.check_digests,
-                     "Import the data even if their digest differs from the one that ZooKeeper recorded");
+    import->add_flag_callback(
+        "--ignore-digests", [&arguments] { arguments.import.check_digests = false; },
+        "Import the data even if their digest differs from the one that ZooKeeper recorded");
     auto* export_ = app.add_subcommand("export", "Convert a data directory of zabd for Apache ZooKeeper");
     export_->add_option("--from", arguments.export_.from, "dataDir of zabd. Stop the server first")->required();
     export_->add_option("--log-from", arguments.export_.log_from, "dataLogDir of zabd, if it is set");

@@ -701,6 +701,7 @@ def test_help_and_the_manual_know_every_command(ask):
     for command in COMMANDS:
         assert re.search(rf"^  {command} ", text, re.MULTILINE), command
         assert ask("help", command).out == ask(command, "--help").out + "\n"
+        assert f"Usage: zabctl {command} " in ask("help", command).out
     reference = ask("help", "--markdown").out
     assert {match[1] for match in re.finditer(r"^#### `(\w+)", reference, re.MULTILINE)} == COMMANDS | SHELL_COMMANDS
     manual = os.path.join(os.path.dirname(__file__), "../../docs/zabctl.md")

@@ -82,7 +82,7 @@ class Help : public Command {
         if (name_.empty()) return parsers.help();
         auto* parser = parsers.find(name_);
         if (!parser) throw Failure(kUsage, fmt::format("there is no command '{}'; `help` lists all commands", name_));
-        return parser->help();
+        return parser->help(parser->get_parent()->get_name());
     }
 };
 

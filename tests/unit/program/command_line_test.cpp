@@ -125,6 +125,7 @@ TEST_CASE("import and export are commands of their own", "[server][command_line]
     CHECK(options.check_digests);
     const auto lenient = parse({"import", "--from", "/java", "--to", "/zabd", "--ignore-digests"});
     CHECK_FALSE(std::get<server::ImportOptions>(lenient->conversion).check_digests);
+    CHECK_THAT(parse({"import", "--help"})->answer, Catch::Matchers::ContainsSubstring("--ignore-digests "));
 
     const auto exported = parse({"export", "--from", "/zabd", "--to", "/java"});
     REQUIRE(exported);
