@@ -28,7 +28,7 @@ export class Editor {
         this.notice = h('div.notice', { hidden: true, role: 'status' });
         this.element = h(
             'div.editor',
-            { on: { keydown: (event) => this.#key(event) } },
+            { tabindex: '-1', on: { keydown: (event) => this.#key(event) } },
             this.notice,
             this.body,
             this.trouble,
@@ -37,6 +37,7 @@ export class Editor {
 
     /// Resumes from the draft, or reads the data.
     async open() {
+        this.element.focus(); // until there is a text field
         this.base = this.draft.state ?? (await this.#read());
         const value = this.draft.text ?? this.base.text;
         this.was_json = this.base.format === 'json';
@@ -62,7 +63,7 @@ export class Editor {
     }
 
     #dirty() {
-        return this.text.value !== this.base.text;
+        return this.text?.value !== this.base?.text;
     }
 
     #edited() {
@@ -276,6 +277,8 @@ export class Editor {
             this.forward?.();
         } else if (event.key === 'Escape' && !this.#dirty()) {
             this.closed(false);
+        } else if (!this.text) {
+            event.stopPropagation(); // the key was meant as text, not as a shortcut
         }
     }
 }

@@ -50,6 +50,7 @@ export class NodePanel {
         this.path = path;
         this.format = 'auto';
         this.node = null;
+        this.missing = false;
         this.children?.close();
         this.#endEdit();
         this.#drawWithoutNode(loading('Reading the node'));
@@ -68,8 +69,8 @@ export class NodePanel {
     }
 
     keys = {
-        e: () => this.node && this.who.can_write && this.edit(),
-        n: () => this.node && this.who.can_write && this.create(),
+        e: () => !this.missing && this.who.can_write && this.edit(),
+        n: () => !this.missing && this.who.can_write && this.create(),
         y: async () =>
             note((await copy(this.path)) ? 'Path copied' : 'The browser does not allow copying'),
         u: () => navigate(nodeLink(parentOf(this.path))),
@@ -106,6 +107,7 @@ export class NodePanel {
     #gone() {
         const was = Boolean(this.node);
         this.node = null;
+        this.missing = true;
         this.children?.close();
         this.editor?.compareWith(null);
         this.#drawWithoutNode(
@@ -144,6 +146,7 @@ export class NodePanel {
 
     #draw(node) {
         this.node = node;
+        this.missing = false;
         const write = this.who.can_write;
         const system = isAtOrBelow(this.path, '/zookeeper');
         const own = write && node.readable && !system && this.path !== '/';

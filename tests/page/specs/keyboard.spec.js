@@ -100,6 +100,23 @@ test('a node is edited and left without a mouse', async ({ at }) => {
     await expect(page).toHaveURL(/#\/tree\/app$/);
 });
 
+test('the editor opens while the node still loads, and early text runs no shortcut', async ({ at, page }) => {
+    let answer;
+    const answered = new Promise((resolve) => (answer = resolve));
+    await page.route('**/api/v1/tree/app/flags?*', (route) => answered.then(() => route.continue()));
+    await at('tree/app/flags');
+    await expect(page.getByText('Reading the node')).toBeVisible();
+    await page.keyboard.press('e');
+    await expect(page.getByText('Reading the data')).toBeVisible();
+    await page.keyboard.press('Escape');
+    await expect(page.getByText('Reading the data')).toHaveCount(0);
+    await page.keyboard.type('eun?');
+    answer();
+    await expect(page.getByRole('textbox', { name: 'Data of /app/flags' })).toBeFocused();
+    await expect(page).toHaveURL(/#\/tree\/app\/flags$/);
+    await expect(page.getByRole('dialog')).toHaveCount(0);
+});
+
 test('a form keeps the focus when it is applied, and Escape leaves its field', async ({ at }) => {
     const page = await at('search');
     const pattern = page.getByLabel('Pattern');
