@@ -34,7 +34,8 @@ Result<std::string> ask_role(const std::filesystem::path& data_dir) {
     auto link = LocalLink::connect(kRoleSocket, data_dir);
     if (!link)
         return none(
-            "no server answers: none runs, or it opens its data, is of 0.2.0, or is in another network namespace");
+            "no server answers. Either none is running, or it is still loading its data, runs in another network "
+            "namespace, or is zabd 0.2.0 or earlier");
     link->set_timeout(kRoleWaitMax);
     const auto role = link->receive_text();
     if (!role) return none("its server does not answer");

@@ -188,8 +188,9 @@ Failure refusal_of(const HttpEndpoint& endpoint, unsigned status, const std::str
     const auto reason = body.contains(message) && body[message].is_string() ? body[message].get<std::string>()
                                                                             : fmt::format("status {}", status);
     if (status != 401 && status != 403) return http_failure(status == 400 ? kUsage : kFailed, endpoint, reason);
+    const auto* advice = std::getenv(kTokenVariable) ? "needs another token: check" : "needs a token: set";
     return http_failure(kNotAllowed, endpoint,
-                        fmt::format("needs a token: set the environment variable {} ({})", kTokenVariable, reason));
+                        fmt::format("{} the environment variable {} ({})", advice, kTokenVariable, reason));
 }
 
 constexpr std::uint16_t kHttpPort = 8080;  // the default of admin.serverPort

@@ -49,7 +49,7 @@ void declare(CLI::App& app, Arguments& arguments) {
     app.add_option("-d,--data-dir", arguments.overrides.data_dir,
                    "Directory for zabd's data: checkpoint and transaction log");
     app.add_option("-l,--log-level", arguments.log_level, "Lowest level of messages to log to standard error")
-        ->check(CLI::IsMember({"debug", "info", "warn", "error", "off"}))
+        ->check(CLI::IsMember({"trace", "debug", "info", "warn", "warning", "error", "off"}))
         ->capture_default_str();
     app.add_flag("--check", arguments.check,
                  "Check the configuration as a start would, and exit. Does not check the data for corruption");

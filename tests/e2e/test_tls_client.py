@@ -67,6 +67,12 @@ def assert_named(fault: str, own: pathlib.Path, certificates: Certificates, dire
             assert code != 0 and FAULTS[fault] in printed, fault
 
 
+def test_a_client_without_tls_is_told_of_it(certificates: Certificates, tmp_path: pathlib.Path) -> None:
+    with harness.zabd(tmp_path / "server", secure_settings(certificates)) as server:
+        code, printed = zabctl(f"127.0.0.1:{secure_port(server)}", "--timeout", "1s", "ls", "/")
+    assert code != 0 and "if this is a port for TLS, give --tls-ca" in printed
+
+
 def test_what_fails_is_named(certificates: Certificates, tmp_path: pathlib.Path) -> None:
     """The cases run side by side, because zabctl tries until its timeout."""
     valid, expired = (certificates.authority.issue(name, ["127.0.0.1"], "/CN=own", days).pem

@@ -425,7 +425,8 @@ std::string Election::why_no_leader(Instant now) const {
         text += ", so its vote does not count until it has synchronised with a leader";
         if (disk_is_new_ && !may_form_)
             text +=
-                " (db.autocreate=false). If the ensemble is new, create the file initialize in dataDir and start again";
+                " (db.autocreate=false). If the ensemble is new, create the file initialize in dataDir and start "
+                "again. After zabd recover on another member, start with db.autocreate=true instead";
         text += ".";
     }
     return text + peer_timelines_.why_blocked();

@@ -33,6 +33,14 @@ TEST_CASE("without arguments there is the embedded default", "[server][command_l
     CHECK_FALSE(command->config.words.contains("dump"));
 }
 
+TEST_CASE("--log-level takes the names that the log and the HTTP API use", "[server][command_line]") {
+    for (const auto* level : {"trace", "warn", "warning"}) {
+        const auto command = parse({"--log-level", level});
+        REQUIRE(command);
+        CHECK(command->config.log_level == level);
+    }
+}
+
 TEST_CASE("the command line wins over the file", "[server][command_line]") {
     const auto file = std::filesystem::temp_directory_path() / "zabd-command-line-test.cfg";
     std::ofstream{file} << "dataDir=/a\ndataLogDir=/b\nclientPort=1\n";

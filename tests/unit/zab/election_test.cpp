@@ -292,6 +292,8 @@ TEST_CASE("with db.autocreate=false empty voters form no ensemble", "[zab][elect
         node.wait(Millis(1000));
     }
     CHECK_FALSE(node.election.forms_new());
+    for (const auto* remedy : {"create the file initialize", "After zabd recover"})
+        CHECK(node.election.why_no_leader(node.now).contains(remedy));
 }
 
 TEST_CASE("the only voter needs nobody to form an ensemble", "[zab][election]") {
