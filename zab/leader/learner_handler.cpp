@@ -69,8 +69,10 @@ void LearnerHandler::send_leader_info(Instant now, Instant confirmed_at, Outputs
     ours.forms_new = epoch_.phase() < LeaderEpoch::Phase::kSyncing && epoch_.history_initial() == Zxid{};
     if (info_.recorded) ours.recorded = epoch_.recorded();
     phase_ = Phase::kPromised;
+    // ALIVE comes first. A learner that has only LEADERINFO must take us for a release without heartbeats, so if we
+    // failed just then, it would wait for initLimit.
+    send_alive(now, {confirmed_at}, out);
     send(PacketType::kLeaderInfo, start_of(epoch_.number()), encoded_info(ours), out);
-    send_alive(now, {confirmed_at}, out);  // so that it notices if we fail now
 }
 
 void LearnerHandler::send_key(Outputs& out) const {

@@ -2,6 +2,9 @@
 
 #include "tests/catch.hpp"
 #include "tests/unit/zab/bench.hpp"
+#include "zab/learner/learner.hpp"
+
+#include <span>
 
 namespace zabd::zab {
 namespace {
@@ -15,13 +18,35 @@ TEST_CASE("a learner that is behind the log gets a snapshot, with no ALIVE insid
     late.acknowledge_epoch(Zxid::of(1, 2), false);
     late.begin_sync(bench.now, std::nullopt, bench.out);
     CHECK(bench.count<OpenSnapshot>() == 1);
-    CHECK(bench.sent() == Types{kLeaderInfo, kAlive});
+    CHECK(bench.sent() == Types{kAlive, kLeaderInfo});
 
     late.on(bench.now, SnapshotOpened{late.link(), Bench::kHistoryEnd}, bench.out);
     late.send_alive(bench.now, {bench.now}, bench.out);
     late.on(bench.now, SnapshotStreamed{late.link()}, bench.out);
     CHECK(bench.sent() == Types{kSnap, kNewLeader});
     CHECK(late.why_not_ready(bench.now) == "is still synchronising");
+}
+
+TEST_CASE("Z-82: a learner soon leaves a leader that falls silent after any of its first packets", "[zab][leader]") {
+    LeaderBench leader;
+    leader.join({.server = 2, .zabd = true});
+    leader.connect({.server = 3, .zabd = true, .knows_alive = true})
+        .send_leader_info(leader.now, leader.now, leader.out);
+    REQUIRE(leader.count<SendPacket>() == 2);
+    const auto received = GENERATE(0, 1, 2);
+    CAPTURE(received);
+
+    Bench bench;
+    Learner learner(bench.replica, ServerId{2}, {.zabd_leader = true}, bench.now);
+    learner.on(bench.now, LinkOpened{LinkId{7}, true}, bench.out);
+    for (const auto& output : std::span(leader.out).first(received))
+        learner.on(bench.now, Packet{LinkId{7}, std::get<SendPacket>(output).packet}, bench.out);
+    bench.finish_saves();
+    learner.on_storage_progress(bench.now, bench.out);
+    REQUIRE_FALSE(learner.failure());
+    bench.wait(Millis(1500));
+    learner.tick(bench.now, false, bench.out);
+    CHECK(learner.failure() == "server=2 has sent nothing for more than 1050 ms");
 }
 
 TEST_CASE("a follower that speaks and acknowledges nothing is lost after syncLimit", "[zab][leader]") {
