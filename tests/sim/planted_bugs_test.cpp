@@ -136,7 +136,7 @@ TEST_CASE("each planted bug of an ensemble is found", "[planted-ensemble]") {
         {Bug::kNewLeaderAckedEarly, 30, {"I-LIVE", "I-SOON"}, "Z-26", 3},
         {Bug::kUpToDateEarly, 5, {"I-LIVE", "I-SOON"}, "Z-04", 3},
         {Bug::kProposalAltered, 10, {"I-PREFIX"}, "Z-41", 3},
-        {Bug::kAckInflated, 60, {"I-LIVE"}, "Z-02", 3},
+        {Bug::kAckInflated, 20, {"I-LIVE", "I-SOON"}, "Z-02", 3},
         {Bug::kAckOfDead, 80, {"I-DUR", "I-PREFIX"}, "Z-27", 3},
         {Bug::kCommitBeforeQuorum, 400, {"I-DUR", "I-PREFIX"}, "Z-27", 3},
         {Bug::kCommitDropped, 5, {"I-LIN", "I-LIVE"}, "Z-25", 3},
