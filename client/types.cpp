@@ -5,18 +5,18 @@
 namespace zabd::client {
 
 const AclList& open_acl() {
-    static const auto& kAcl = immortal<AclList>(AclList{{wire::kAllPermissions, {"world", "anyone"}}});
-    return kAcl;
+    static const auto* const kAcl = &immortal<AclList>(AclList{{wire::kAllPermissions, {"world", "anyone"}}});
+    return *kAcl;
 }
 
 const AclList& creator_acl() {
-    static const auto& kAcl = immortal<AclList>(AclList{{wire::kAllPermissions, {"auth", ""}}});
-    return kAcl;
+    static const auto* const kAcl = &immortal<AclList>(AclList{{wire::kAllPermissions, {"auth", ""}}});
+    return *kAcl;
 }
 
 const AclList& read_acl() {
-    static const auto& kAcl = immortal<AclList>(AclList{{wire::kRead, {"world", "anyone"}}});
-    return kAcl;
+    static const auto* const kAcl = &immortal<AclList>(AclList{{wire::kRead, {"world", "anyone"}}});
+    return *kAcl;
 }
 
 const char* name_of(State state) {
