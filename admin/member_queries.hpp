@@ -70,7 +70,9 @@ public:
 
     template <class Request>
     void serve(std::function<boost::asio::awaitable<typename Request::Answer>(Request)> answer) {
-        topics_[Request::kTopic] = [answer](std::string_view bytes) { return answer_as<Request>(answer, bytes); };
+        topics_[Request::kTopic] = [answer = std::move(answer)](std::string_view bytes) {
+            return answer_as<Request>(answer, bytes);
+        };
     }
 
     /// The timeout does not apply to this server's own handler, and that handler's exceptions propagate.

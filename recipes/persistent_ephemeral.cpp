@@ -262,7 +262,7 @@ PersistentEphemeral& PersistentEphemeral::operator=(PersistentEphemeral&& other)
     return *this;
 }
 
-PersistentEphemeral::~PersistentEphemeral() {
+PersistentEphemeral::~PersistentEphemeral() {  // NOLINT(bugprone-exception-escape)
     if (keeper_) keeper_->close_in_background();
 }
 

@@ -64,6 +64,7 @@ asio::awaitable<AuditRequest::Answer> answer_audit(Services& services, DataJobs&
 
     std::vector<json> records;
     std::vector<std::string> paths;
+    paths.reserve(answer.found.records.size());
     for (const auto& record : answer.found.records)
         paths.push_back(audit_field(records.emplace_back(json::parse(record.line)), "path"));
     const auto shown = co_await redact_paths(services.queries, request.visibility, paths);

@@ -45,7 +45,7 @@ asio::awaitable<std::vector<ContenderNodes>> own_contenders(client::Handle owner
     }
     for (const auto& name : names) {
         if (!recipes::is_twin(name)) continue;
-        const auto orphan = path + "/" + name;
+        const auto orphan = fmt::format("{}/{}", path, name);
         const auto [error] = co_await owner.remove(orphan, kAsValue);
         throw_unless_raced(error);
     }
