@@ -168,5 +168,5 @@ def test_man_pages_and_completion_come_from_the_programs(machine: Machine) -> No
     assert completed("zabctl get /al") == ["/alpha"]
     assert completed("zabctl --server 127.0.0.1:2181/alpha get /") == ["/one"]
     assert completed("zabd --che") == ["--check"]
-    assert completed("zabd --log-level w") == ["warn"]
+    assert completed("zabd --log-level w") == ["warn", "warning"]
     assert completed("zabd import --fr") == ["--from"]
