@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import pathlib
 import subprocess
 
@@ -66,10 +65,11 @@ def test_a_branch_is_refused_or_left_to_bash_also_in_a_take_over(login, tmp_path
 
 
 def test_a_script_that_this_user_cannot_read_stops_the_start(login, tmp_path):
-    if os.geteuid() != 0:
-        pytest.skip("needs root, to take a file away from the server")
+    drop_rights = ["setpriv", "--bounding-set=-dac_override,-dac_read_search"]
+    if subprocess.run([*drop_rights, "true"], capture_output=True).returncode != 0:
+        pytest.skip("needs root with CAP_SETPCAP, to take a file away from the server")
     server = harness.zabd(tmp_path)
-    powerless = ["setpriv", "--bounding-set=-dac_override,-dac_read_search", harness.zabd_binary(), "--check"]
+    powerless = [*drop_rights, harness.zabd_binary(), "--check"]
     written(tmp_path / "java.env", "[ -r $ZOOCFGDIR/secure.env ] && . $ZOOCFGDIR/secure.env 2>/dev/null\n")
     for name in ("secure.env", "zookeeper-env.sh"):
         written(tmp_path / name, f"JVMFLAGS='{login}'\n")

@@ -2,7 +2,6 @@
 
 import datetime
 import json
-import os
 import re
 import socket
 
@@ -30,7 +29,8 @@ def test_probes_need_neither_credentials_nor_a_known_name_and_other_routes_do(on
             assert server.http("GET", path, {"Host": "zoo1.example:8080"}).status == 421, path
 
 
-@pytest.mark.skipif(os.geteuid() != 0 or not socket.has_dualstack_ipv6(), reason="needs root and IPv6")
+@pytest.mark.skipif(not namespaces.available() or not socket.has_dualstack_ipv6(),
+                    reason="needs a network of its own, and IPv6")
 def test_the_wildcard_of_ipv4_means_both_families_on_every_port(only_zabd, certificates, tmp_path):
     keys = {**secure_settings(certificates, secureClientPortAddress="0.0.0.0"), "initLimit": 10, "syncLimit": 5,
             "server.1": "0.0.0.0:2888:3888", "server.2": "127.0.0.2:1:2", "server.3": "127.0.0.3:1:2",
