@@ -4,6 +4,7 @@
 
 namespace zabd::client {
 
+// These keep pointers, because g++ 14 warns that a reference would dangle.
 const AclList& open_acl() {
     static const auto* const kAcl = &immortal<AclList>(AclList{{wire::kAllPermissions, {"world", "anyone"}}});
     return *kAcl;

@@ -32,7 +32,7 @@ asio::awaitable<Failure> explain(std::string server, client::Millis timeout) {
                             answer.error        ? answer.error.message()
                             : answer.answered() ? "answers srvr, but opened no session (overloaded?)"
                                                 : "running, but not serving requests (no quorum?)");
-        // A TLS port waits for the rest of what it takes for a record's header.
+        // A TLS port never answers: "srvr" is shorter than the record header that it waits for.
         if (answer.error == asio::error::timed_out) text += " (if this is a port for TLS, give --tls-ca)";
     }
     co_return Failure(kCannotConnect, text + fmt::format(". Set the servers with --server or {}", kServerVariable));
