@@ -293,9 +293,21 @@ def _socket_inodes(pid):
             target = os.readlink(descriptor.path)
             if target.startswith("socket:["):
                 inodes.add(target[len("socket:["):-1])
+    except PermissionError:
+        return _inodes_of_other_user(pid)
     except OSError:
         pass  # the process, or one of its descriptors, has just gone
     return inodes
+
+
+def _inodes_of_other_user(pid):
+    """Without CAP_SYS_PTRACE, as in a container, even root cannot read the descriptors of another user's process.
+    All TCP sockets of that user then count as its own."""
+    try:
+        user = pathlib.Path(f"/proc/{pid}/status").read_text().split("\nUid:")[1].split()[0]
+    except OSError:
+        return set()
+    return {row[9] for row in _tcp_rows(pid) if row[7] == user} if int(user) != os.getuid() else set()
 
 
 def zabd_binary():

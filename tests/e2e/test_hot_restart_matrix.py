@@ -27,6 +27,7 @@ from wire import Op, WatchMode
 from writers import lost
 
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+needs_namespaces = pytest.mark.skipif(not namespaces.available(), reason="needs root with the right to make namespaces")
 ways = pytest.mark.parametrize("way", WAYS)
 from_releases = pytest.mark.parametrize("release", [       # 0.1.0 has no take-over
     "this", *(pytest.param(version, marks=pytest.mark.full) for version in releases.VERSIONS if version != "0.1.0")])
@@ -238,7 +239,7 @@ def test_a_plain_port_that_is_taken_out_of_the_configuration_closes(only_zabd, r
         assert zabd("--status", server.config_file).stdout == "Mode: standalone\n"
 
 
-@needs_root
+@needs_namespaces
 @from_releases
 def test_the_plain_port_is_narrowed_and_widened(only_zabd, release, tmp_path):
     program = Program(tmp_path, release)
@@ -267,7 +268,7 @@ def test_the_plain_port_moves_and_its_clients_stay(only_zabd, tmp_path):
         link.result(Op.CREATE, wire.create("/after"))
 
 
-@needs_root
+@needs_namespaces
 @pytest.mark.parametrize("taken", ["address", "number"])
 def test_the_old_process_keeps_its_port_if_the_new_one_is_taken(only_zabd, taken, tmp_path):
     with namespaces.namespace(), harness.zabd(tmp_path) as server, wire.open_session(server) as link:
@@ -444,7 +445,7 @@ def in_container(tmp_path, program, *first):
         server.kill()
 
 
-@needs_root
+@needs_namespaces
 @pytest.mark.parametrize("first", ["zabd", "docker-init"])
 def test_a_server_with_which_its_container_ends_is_not_replaced(only_zabd, first, tmp_path):
     init = [shutil.copy("/bin/sh", tmp_path / first), "-c", '"$0" "$@"; exit'] if first != "zabd" else []
@@ -457,14 +458,14 @@ def test_a_server_with_which_its_container_ends_is_not_replaced(only_zabd, first
         assert inside.returncode == 1 and "its container ends with it" in inside.stderr
 
 
-@needs_root
+@needs_namespaces
 @from_releases
 def test_a_server_in_another_pid_namespace_is_not_replaced(only_zabd, release, tmp_path):
     with in_container(tmp_path, Program(tmp_path, release).path, "sh", "-c", '"$0" "$@"; exit') as server:
         assert "another PID namespace" in zabd("--take-over", server.config_file, code=1).stderr
 
 
-@needs_root
+@needs_namespaces
 def test_a_process_that_the_server_cannot_see_gets_no_clients(only_zabd, tmp_path):
     with in_container(tmp_path, harness.zabd_binary(), "sh", "-c", '"$0" "$@"; exit') as server:
         with socket.socket(socket.AF_UNIX) as outside:
