@@ -424,6 +424,7 @@ Result<std::optional<std::uint64_t>> LmdbEnvironment::oldest_reader_lag() {
         // Lines are "pid thread transaction" after a header, with "-" for a reader that holds no state.
         std::size_t transaction = 0;
         auto& lowest = *static_cast<std::optional<std::size_t>*>(into);
+        // NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion): LMDB has printed a size_t there.
         if (std::sscanf(line, "%*d %*x %zu", &transaction) == 1)
             lowest = std::min(lowest.value_or(transaction), transaction);
         return 0;
