@@ -3,12 +3,14 @@
 import contextlib
 import pathlib
 import re
+import shutil
 import subprocess
 from collections.abc import Iterator
 
 import pytest
 
-from debian_tree import DebianTree, Machine, package, packages, renumbered
+from debian_tree import REPOSITORY, DebianTree, Machine, package, packages, renumbered
+from production import block
 from waiting import eventually
 
 CONFIGURATION = "etc/zabd/zoo.cfg"
@@ -131,6 +133,21 @@ def test_an_upgrade_with_a_broken_configuration_says_so_and_leaves_the_old_versi
     assert "clientPort" in printed and "systemctl restart zabd" in printed
     assert main_process(machine) == old
     machine.run("zabctl ls /")
+
+
+def test_the_service_runs_in_the_place_of_zookeeper_as_the_manual_says(machine: Machine) -> None:
+    shutil.copytree(REPOSITORY / "tests/vectors/zookeeper-3.8-data/standalone", machine.tree.root / "var/lib/zookeeper")
+    machine.tree.write("etc/zookeeper/conf/zoo.cfg", "dataDir=/var/lib/zookeeper\nclientPort=2181\n")
+    machine.run("useradd --system zookeeper && chown --recursive zookeeper: /var/lib/zookeeper")
+    machine.run("set -e\n" + block("migration.md#use-the-packages-service"))
+    machine.run("systemctl enable --now zabd")
+    nodes = machine.run("zabctl ls /")
+    assert set(re.findall(r"[\w-]+", nodes)) > {"zookeeper"}
+    assert machine.run("stat --format=%U /var/lib/zookeeper/zabd").strip() == "zookeeper"
+    old = main_process(machine)
+    assert "zabd: " not in machine.install(renumbered(package("zabd"), "99"))
+    assert main_process(machine) not in (old, "0")
+    assert machine.run("zabctl ls /") == nodes
 
 
 def test_the_data_stay_when_the_package_goes(machine: Machine) -> None:
