@@ -156,7 +156,7 @@ function clientColumns(who, changed) {
         {
             title: 'Cost',
             right: true,
-            cell: (row) => h('span', { title: 'Estimated time on the server’s main thread' }, micros(row.cost_us), h('span.quiet', ` ${row.share}%`)),
+            cell: (row) => h('span', { title: 'Estimated time on the server’s core thread' }, micros(row.cost_us), h('span.quiet', ` ${row.share}%`)),
         },
         ...(who.can_write ? [{ title: 'Actions', cell: actions }] : []),
     ];
