@@ -63,12 +63,23 @@ sasl_callback_t callback(unsigned long id, Function* function) {
     return {id, reinterpret_cast<int (*)()>(reinterpret_cast<void (*)()>(function)), nullptr};
 }
 
+/// The response with each directive spelled `name=`. Cyrus SASL ignores case, and accepts blanks and any one separator
+/// before the `=`.
+std::string with_plain_names(std::string_view response) {
+    std::string text;
+    for (const char c : lowered(response)) {
+        if (c <= ' ' || c >= 0x7f) continue;
+        if (c == '=' && !text.empty() && (text.back() < 'a' || text.back() > 'z')) text.pop_back();
+        text += c;
+    }
+    return text;
+}
+
 /// If a directive is repeated, Cyrus SASL leaks its first value. An unauthenticated client could exploit that.
 bool repeats_directive(std::string_view response) {
     constexpr std::string_view kCopied[] = {
         "username=", "authzid=", "nonce=", "realm=", "qop=", "digest-uri=", "response=", "cipher=", "charset="};
-    auto text = lowered(response);
-    std::erase_if(text, [](unsigned char c) { return c <= ' ' || c >= 0x7f; });
+    auto text = with_plain_names(response);
     if (const auto own = text.find("cnonce="); own != text.npos) text[own + 1] = '-';  // it is no second nonce
     if (text.contains("cnonce=")) return true;
     return std::ranges::any_of(kCopied, [&](auto name) { return text.find(name) != text.rfind(name); });
