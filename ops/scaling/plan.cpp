@@ -96,7 +96,7 @@ QuorumCheck check_quorum(std::string_view when, const zab::Configuration& member
     std::string unasked;
     for (const auto server : voters) {
         if (down.contains(server)) {
-            absent += (absent.empty() ? "; not serving: " : ", ") + wire::server_key(server);
+            absent += (absent.empty() ? "; not " : ", ") + wire::server_key(server);
             continue;
         }
         serving.insert(server);

@@ -44,7 +44,7 @@ Result<std::vector<Step>> plan(const wire::EnsembleLines& members, const MemberC
 
 struct QuorumCheck {
     bool holds = true;
-    std::string line;  // "a quorum now: 2 of 3 participants serve; not serving: server.1"
+    std::string line;  // "a quorum now: 2 of 3 participants serve; not server.1"
 };
 /// Whether the participants that are not `down` form a quorum. A participant without a client port cannot be probed: it
 /// counts as serving, the report says so, and the leader's own check decides. `tls`: secure ports can be probed too.

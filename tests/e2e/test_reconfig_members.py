@@ -29,8 +29,8 @@ def test_a_dry_run_tells_the_steps_that_the_command_then_takes(ensemble: Changin
     told = json.loads(ensemble.zabctl("--json", "members", "replace", 1, line, "--dry-run"))
     assert told["steps"] == [
         f"server.4 at {ensemble[4].address} answers, and has this ensemble's data",
-        "a quorum now: 2 of 3 participants serve; not serving: server.1",
-        "a quorum after step 1: 2 of 3 participants serve; not serving: server.1",
+        "a quorum now: 2 of 3 participants serve; not server.1",
+        "a quorum after step 1: 2 of 3 participants serve; not server.1",
         "a quorum after step 2: 3 of 3 participants serve",
         f"step 1 would add {as_observer(line)}",
         "step 2 would make server.4 a participant and remove server.1"]
@@ -76,7 +76,7 @@ def test_what_would_go_wrong_is_refused_before_any_change(ensemble: ChangingEnse
         ensemble.zabctl("members", *wrong, code=2)
     ensemble.kill(1)
     ensemble.await_all_in()
-    assert "no quorum after step 1: 1 of 2 participants serve; not serving: server.1" in ensemble.zabctl(
+    assert "no quorum after step 1: 1 of 2 participants serve; not server.1" in ensemble.zabctl(
         "members", "remove", 2, code=1)
     assert ensemble.config() == before
 
