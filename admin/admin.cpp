@@ -20,6 +20,7 @@
 #include "server/config/derived_options.hpp"
 #include "server/config/listeners.hpp"
 #include "server/memory_shell.hpp"
+#include "server/monitor/server_log.hpp"
 #include "server/process.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
@@ -27,7 +28,6 @@
 #include <boost/asio/post.hpp>
 #include <fmt/format.h>
 #include <pthread.h>
-#include <spdlog/spdlog.h>
 
 #include <csignal>
 #include <exception>
@@ -43,7 +43,7 @@ namespace asio = boost::asio;
 constexpr std::chrono::milliseconds kStopMax{200};  // for coroutines to end after their connections are closed
 constexpr std::size_t kMetricsConnectionsMax = 16;
 
-void log_failure(std::string_view why) { spdlog::error("admin: a request failed: {}", printable(why)); }
+void log_failure(std::string_view why) { server::log_error("admin: a request failed: {}", printable(why)); }
 
 /// A quarter of the descriptors is reserved for rejecting excess connections with 503.
 void fit_into(std::size_t descriptors, http::Options& options) {
@@ -136,8 +136,9 @@ struct Admin::Impl final : public server::RuntimeObserver {
             const bool needed = listener->required || (!listening && listening.error().code != ErrorKind::kIo);
             if (!listening && needed) return failure(listening.error().code, "admin: " + listening.error().where);
             if (!listening) {
-                spdlog::warn("admin: {}; continuing without the admin endpoint: set admin.serverPort to a free port",
-                             listening.error().where);
+                server::log_warning(
+                    "admin: {}; continuing without the admin endpoint: set admin.serverPort to a free port",
+                    listening.error().where);
                 endpoint.reset();
             }
         }
@@ -200,7 +201,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
 
     void start(std::uint16_t client_port) {
         if (endpoint && config.requires_authentication() && !config.admin.reads_need_credentials())
-            spdlog::info("admin: clients must authenticate, so HTTP shows nodes only to callers with credentials");
+            server::log_info("admin: clients must authenticate, so HTTP shows nodes only to callers with credentials");
         const bool answers_members = config.admin.enabled && config.ensemble;  // even if our HTTP port was in use
         if (!endpoint && !config.metrics.enabled && !answers_members) return;
         asio::post(io, [this] {

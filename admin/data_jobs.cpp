@@ -1,8 +1,7 @@
 #include "admin/data_jobs.hpp"
 
 #include "base/text.hpp"
-
-#include <spdlog/spdlog.h>
+#include "server/monitor/server_log.hpp"
 
 namespace zabd::admin {
 
@@ -20,7 +19,8 @@ http::Response error_reply(const Error& error) {
 std::optional<http::Response> check_data_access(const Services& services, const Call& call, std::string_view does) {
     if (!services.config.backup.snapshot_enabled)
         return error_reply(503, "Disabled", "this is disabled by admin.snapshot.enabled=false");
-    spdlog::info("user={} address={} {}", printable(call.caller.user), call.request.remote_address, printable(does));
+    server::log_info("user={} address={} {}", printable(call.caller.user), call.request.remote_address,
+                     printable(does));
     return std::nullopt;
 }
 

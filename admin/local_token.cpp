@@ -1,11 +1,11 @@
 #include "admin/local_token.hpp"
 
 #include "ops/local_token.hpp"
+#include "server/monitor/server_log.hpp"
 #include "storage/disk/file.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <spdlog/spdlog.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -55,7 +55,8 @@ server::Config with_local_token(server::Config config) {
     auto token = read_private_token(file);
     if (!token) token = create_private_token(file);
     if (!token) {
-        spdlog::warn("admin: {}; continuing without an operator token, so HTTP refuses writes", token.error().where);
+        server::log_warning("admin: {}; continuing without an operator token, so HTTP refuses writes",
+                            token.error().where);
         config.admin.local_token = false;
         return config;
     }
@@ -73,7 +74,7 @@ std::unique_ptr<server::LocalListener> announce_local_token(boost::asio::io_cont
     auto listener = server::LocalListener::open(io, ops::local_token_socket(config.admin.address, ports.http),
                                                 [text](server::LocalLink link) { (void)link.send(text); });
     if (listener) return std::move(*listener);
-    spdlog::warn("admin: {}; zabctl needs the operator token in ZABD_TOKEN", listener.error().where);
+    server::log_warning("admin: {}; zabctl needs the operator token in ZABD_TOKEN", listener.error().where);
     return nullptr;
 }
 

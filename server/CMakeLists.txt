@@ -1,4 +1,5 @@
-zabd_folder(zabd_server LINK zabd_core zabd_storage zabd_backup zabd_net spdlog::spdlog fmt::fmt re2::re2)
+zabd_folder(zabd_server LINK zabd_core zabd_storage zabd_backup zabd_net spdlog::spdlog fmt::fmt re2::re2
+    nlohmann_json::nlohmann_json)
 
 if(NOT ZABD_SANITIZE)       # see allocator.hpp
     zabd_import_library(jemalloc::jemalloc jemalloc jemalloc/jemalloc.h)

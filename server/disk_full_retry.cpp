@@ -1,9 +1,9 @@
 #include "server/disk_full_retry.hpp"
 
 #include "server/held_signals.hpp"
+#include "server/monitor/server_log.hpp"
 
 #include <fmt/format.h>
-#include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <chrono>
@@ -25,7 +25,7 @@ Result<void> DiskFullRetry::run(std::string_view purpose, const std::function<Re
     HeldSignals signals;
     const ServiceManager::TimeoutExtension extension(service_manager_);
     const auto line = full_disk_line(config_, purpose, done.error());
-    spdlog::error("{}", line);
+    log_error("{}", line);
     service_manager_.status(line);
     while (full()) {
         const auto took = std::chrono::duration_cast<milliseconds>(steady_clock::now() - began);
@@ -33,9 +33,9 @@ Result<void> DiskFullRetry::run(std::string_view purpose, const std::function<Re
         began = steady_clock::now();
         done = attempt();
     }
-    if (done) spdlog::info("disk has space again");
+    if (done) log_info("disk has space again");
     stopped_ = signals.stop_requested();
-    if (stopped_) spdlog::info("stopped while waiting for disk space");
+    if (stopped_) log_info("stopped while waiting for disk space");
     return done;
 }
 

@@ -1,9 +1,9 @@
 #include "server/dynamic_config_writer.hpp"
 
 #include "server/config/dynamic_files.hpp"
+#include "server/monitor/server_log.hpp"
 
 #include <boost/asio/post.hpp>
-#include <spdlog/spdlog.h>
 
 #include <chrono>
 #include <utility>
@@ -37,12 +37,11 @@ void DynamicConfigWriter::write_pending() {
     const auto written = write_now(pending_->config, pending_->lines);
     if (written) {
         pending_.reset();
-        if (std::exchange(logged_full_, false)) spdlog::info("the disk of the members' files has space again");
+        if (std::exchange(logged_full_, false)) log_info("the disk of the members' files has space again");
         return;
     }
     if (!std::exchange(logged_full_, true))
-        spdlog::warn("cannot write the dynamic configuration file: {}; trying again each second",
-                     written.error().where);
+        log_warning("cannot write the dynamic configuration file: {}; trying again each second", written.error().where);
     retry_.expires_after(std::chrono::seconds{1});
     retry_.async_wait([this](const boost::system::error_code& error) {
         if (!error) write_pending();
@@ -55,10 +54,10 @@ Result<void> DynamicConfigWriter::write_now(const Config& config, const Ensemble
     const auto instead = write_dynamic_file(config.data_dir / config.file.filename(), lines);
     if (!instead && instead.error().code == ErrorKind::kNoSpace) return std::unexpected(instead.error());
     if (!instead) {
-        spdlog::warn("cannot write the dynamic configuration file: {}; {}", written.error().where,
-                     instead.error().where);
+        log_warning("cannot write the dynamic configuration file: {}; {}", written.error().where,
+                    instead.error().where);
     } else if (!std::exchange(logged_read_only_, true)) {
-        spdlog::info("{}. The members are in {} instead", written.error().where, instead->string());
+        log_info("{}. The members are in {} instead", written.error().where, instead->string());
     }
     return {};
 }

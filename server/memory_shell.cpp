@@ -1,10 +1,10 @@
 #include "server/memory_shell.hpp"
 
 #include "server/allocator.hpp"
+#include "server/monitor/server_log.hpp"
 #include "server/process.hpp"
 
 #include <fmt/format.h>
-#include <spdlog/spdlog.h>
 
 #include <algorithm>
 
@@ -26,8 +26,8 @@ std::uint64_t MemoryShell::spare_bytes() const {
 }
 
 void MemoryShell::log_limit() const {
-    spdlog::info("memory limit_mib={} tree_mib={} from {}", budget_.limit.bytes >> 20, budget_.state >> 20,
-                 budget_.limit.source);
+    log_info("memory limit_mib={} tree_mib={} from {}", budget_.limit.bytes >> 20, budget_.state >> 20,
+             budget_.limit.source);
 }
 
 bool MemoryShell::fits_twice(std::uint64_t bytes_more) const {

@@ -2,9 +2,9 @@
 
 #include "base/assert.hpp"
 #include "base/text.hpp"
+#include "server/monitor/server_log.hpp"
 
 #include <boost/asio/post.hpp>
-#include <spdlog/spdlog.h>
 
 #include <utility>
 
@@ -103,7 +103,7 @@ void PeerShell::execute(const core::DialLeader& output) {
 void PeerShell::execute(const core::CloseLink& output) {
     if (!links_) return;
     if (!output.reason.empty())
-        spdlog::info("closed link={}: {}", static_cast<std::uint64_t>(output.link), printable(output.reason));
+        log_info("closed link={}: {}", static_cast<std::uint64_t>(output.link), printable(output.reason));
     links_->close(output.link);
     forget(output.link);
 }

@@ -1,11 +1,11 @@
 #include "server/reconfig_shell.hpp"
 
 #include "server/config/listeners.hpp"
+#include "server/monitor/server_log.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <fmt/ranges.h>
-#include <spdlog/spdlog.h>
 
 #include <system_error>
 #include <utility>
@@ -51,11 +51,11 @@ bool ReconfigShell::follow(const zab::Members& members, PeerShell& peers) {
     if (!writer_) writer_.emplace();
     writer_->write(config_, committed.lines);
     const bool member = committed.lines.servers.contains(config_.ensemble->self);
-    spdlog::info("members {}{}", fmt::join(wire::list_items(committed.text), " "),
-                 member ? "" : ". This server is not one of them, and follows without a vote");
+    log_info("members {}{}", fmt::join(wire::list_items(committed.text), " "),
+             member ? "" : ". This server is not one of them, and follows without a vote");
     if (committed.version() == Zxid{} || voters_of_file_.empty()) return true;
     if (std::exchange(voters_of_file_, {}) != committed.membership.voters())
-        spdlog::warn(
+        log_warning(
             "the server lines of {} are overruled: the ensemble has other participants. With "
             "reconfigEnabled=true only a reconfig changes them, such as zabctl members add",
             config_.file.filename().string());

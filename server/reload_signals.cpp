@@ -1,6 +1,7 @@
 #include "server/reload_signals.hpp"
 
-#include <spdlog/spdlog.h>
+#include "server/monitor/server_log.hpp"
+
 #include <sys/wait.h>
 
 namespace zabd::server {
@@ -37,11 +38,11 @@ void ReloadSignals::restart() {
     service_manager_.reloading();
     const auto child = on_restart_();
     if (!child) {
-        spdlog::error("this process goes on: {}", child.error().where);
+        log_error("this process goes on: {}", child.error().where);
         return service_manager_.ready();
     }
     child_ = *child;
-    spdlog::info("began process={} for a hot restart", child_);
+    log_info("began process={} for a hot restart", child_);
     kill_child_after(timeout_);
 }
 
@@ -73,8 +74,8 @@ void ReloadSignals::on_child_end() {
     for (pid_t ended = 0; (ended = ::waitpid(-1, &status, WNOHANG)) > 0;) {
         if (ended != child_) continue;
         const bool exited = WIFEXITED(status);
-        spdlog::error("this process goes on: process={} ended before it took over, {}={}", ended,
-                      exited ? "code" : "signal", exited ? WEXITSTATUS(status) : WTERMSIG(status));
+        log_error("this process goes on: process={} ended before it took over, {}={}", ended,
+                  exited ? "code" : "signal", exited ? WEXITSTATUS(status) : WTERMSIG(status));
         child_ = 0;
         deadline_.cancel();
         service_manager_.ready();

@@ -1,8 +1,7 @@
 #include "server/role_query.hpp"
 
 #include "base/text.hpp"
-
-#include <spdlog/spdlog.h>
+#include "server/monitor/server_log.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -25,7 +24,7 @@ std::unique_ptr<LocalListener> answer_role_queries(boost::asio::io_context& io, 
         if (link.send_text(role())) (void)link.send_text(ids);
     });
     if (listener) return std::move(*listener);
-    spdlog::warn("zabd --status cannot ask this server: {}", listener.error().where);
+    log_warning("zabd --status cannot ask this server: {}", listener.error().where);
     return nullptr;
 }
 

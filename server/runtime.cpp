@@ -39,7 +39,6 @@
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <fmt/format.h>
-#include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <csignal>
@@ -220,7 +219,7 @@ Result<void> Runtime::Impl::listen(hot_restart::IncomingHandover taken) {
     options.io_threads = io_threads(config_, cpu_limit());
     const auto descriptors = descriptor_budget(config_, descriptor_limit(), options.io_threads);
     if (descriptors.overcommitted)
-        spdlog::warn(
+        log_warning(
             "the limit of {} open files is too low for this configuration: connections can take the descriptors of the "
             "log. Raise ulimit -n",
             descriptor_limit());
@@ -300,8 +299,8 @@ Result<void> Runtime::Impl::recover(std::optional<HotStart> hot) {
     storage_.set_spare_memory(memory_.spare_bytes());  // the changes of a preload may need it
     storage_.start();
     const auto status = core_->inspect().status();
-    spdlog::info("recovered zxid={} nodes={} sessions={} log_records={} torn_bytes={}", hex(status.zxid_proposed),
-                 status.nodes, status.sessions, records, storage_.torn_bytes());
+    log_info("recovered zxid={} nodes={} sessions={} log_records={} torn_bytes={}", hex(status.zxid_proposed),
+             status.nodes, status.sessions, records, storage_.torn_bytes());
     memory_.log_limit();
     return {};
 }
@@ -324,7 +323,7 @@ void Runtime::Impl::join_ensemble() {
 /// A member's host name may resolve to its machine only some time after the start, as is usual in containers.
 void Runtime::Impl::warn_of_own_name() {
     for (const auto& warning : loopback_name_warnings(config_))
-        if (name_warnings_.insert(warning).second) spdlog::warn("{}", warning);
+        if (name_warnings_.insert(warning).second) log_warning("{}", warning);
     for (const auto& obstacle : {clients_.server().listen_error(), peers_ ? peers_->obstacle() : std::string()}) {
         if (obstacle.empty()) continue;
         warnings_.warn(LogTopic::kOwnName, "", [&] { return obstacle + ". This member joins once that is resolved"; });
@@ -344,11 +343,11 @@ void Runtime::Impl::start_ticking() {
         update_time();
         service_manager_.ping_watchdog();
         if (storage_.watch().alarmed() && reopen({}))
-            spdlog::error("{}. This server pauses to save its state: do not kill it. Find what changes its files",
-                          storage_.watch().finding());
+            log_error("{}. This server pauses to save its state: do not kill it. Find what changes its files",
+                      storage_.watch().finding());
         storage_.set_spare_memory(memory_.spare_bytes());
         if (core_->inspect().residence() == core::Residence::kAbandoned && reopen({}))
-            spdlog::warn("the snapshot transfer was interrupted, so this member loads its own tree from disk again");
+            log_warning("the snapshot transfer was interrupted, so this member loads its own tree from disk again");
         storage_.on_tick();
         warn_of_own_name();
         move_client_ports();
@@ -549,7 +548,7 @@ Result<void> Runtime::Impl::run() {
                                                    : "looking for a leader");
     signals_.async_wait([this](const error_code& error, int signal) {
         if (error) return;
-        spdlog::info("stopping signal={}", signal);
+        log_info("stopping signal={}", signal);
         shutdown_.cancel_reopening();
         drain();
     });
@@ -620,7 +619,7 @@ void Runtime::Impl::finish() {
     metadata_ = storage_.metadata();
     maintenance_->stop();
     health_.stop();
-    spdlog::info("stopped zxid={}", hex(core_->inspect().status().zxid_applied));
+    log_info("stopped zxid={}", hex(core_->inspect().status().zxid_applied));
     storage_.close();
     if (shutdown_.has_work() && !repairs_->pending()) core_.abandon();  // the work may load another tree
     shutdown_.do_work();
@@ -657,7 +656,7 @@ Result<std::unique_ptr<Runtime>> Runtime::open(const Config& config, std::shared
     if (hot && hot->preloaded) {
         auto runtime = attempt();
         if (runtime) return runtime;
-        spdlog::warn("dropped the preload, so clients wait for a full start: {}", runtime.error().where);
+        log_warning("dropped the preload, so clients wait for a full start: {}", runtime.error().where);
     }
     for (bool first = true;; first = false) {
         if (auto repaired = repairs->execute(config, {}); !repaired) return std::unexpected(repaired.error());

@@ -1,6 +1,6 @@
 #include "server/snapshot_reader.hpp"
 
-#include <spdlog/spdlog.h>
+#include "server/monitor/server_log.hpp"
 
 #include <utility>
 
@@ -50,7 +50,7 @@ void SnapshotReader::read() {
         }
         std::string chunk;
         const auto more = source_->next(chunk, kChunkBytes);
-        if (!more) spdlog::error("cannot read a snapshot for a learner, so its link is closed: {}", more.error().where);
+        if (!more) log_error("cannot read a snapshot for a learner, so its link is closed: {}", more.error().where);
         add(std::move(chunk), !more || !*more, more ? StreamPull::kEnd : StreamPull::kBroken);
         if (!more || !*more) return;
     }

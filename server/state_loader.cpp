@@ -1,8 +1,7 @@
 #include "server/state_loader.hpp"
 
 #include "core/state_machine.hpp"
-
-#include <spdlog/spdlog.h>
+#include "server/monitor/server_log.hpp"
 
 #include <utility>
 
@@ -35,7 +34,7 @@ storage::CheckpointVisitor StateLoader::visitor() {
         return restore(record, std::move(data));
     };
     visitor.on_progress = [](const storage::LoadProgress& progress) {
-        spdlog::info("loading the checkpoint: nodes={} of {}", progress.nodes, progress.nodes_total);
+        log_info("loading the checkpoint: nodes={} of {}", progress.nodes, progress.nodes_total);
     };
     return visitor;
 }

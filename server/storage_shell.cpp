@@ -5,11 +5,11 @@
 #include "server/config/stored_members.hpp"
 #include "server/disk_full_retry.hpp"
 #include "server/maintenance/repairs.hpp"
+#include "server/monitor/server_log.hpp"
 #include "server/process.hpp"
 #include "storage/log/sync_probe.hpp"
 
 #include <boost/asio/post.hpp>
-#include <spdlog/spdlog.h>
 
 #include <chrono>
 #include <filesystem>
@@ -34,10 +34,10 @@ std::int64_t written_at(const std::filesystem::path& file) {
 /// Logs what is new in `now`, and notes it in `logged`.
 void log_rewrites(storage::RewriteStats& logged, const storage::RewriteStats& now) {
     if (now.count != logged.count)
-        spdlog::info("rewrote the checkpoint to free disk space bytes_before={} bytes_after={} took_ms={}",
-                     now.bytes_before, now.bytes_after, now.took.count());
+        log_info("rewrote the checkpoint to free disk space bytes_before={} bytes_after={} took_ms={}",
+                 now.bytes_before, now.bytes_after, now.took.count());
     if (!now.last_error.empty() && (logged.last_error.empty() || now.count != logged.count))
-        spdlog::warn("cannot rewrite the checkpoint to free disk space: {}", now.last_error);
+        log_warning("cannot rewrite the checkpoint to free disk space: {}", now.last_error);
     logged = now;
 }
 
@@ -102,7 +102,7 @@ Result<void> StorageShell::open(const RecoveryCallbacks& callbacks, const storag
     if (loader) pass_state();
     storage_ = std::move(*opened);
     loading_ = storage_.checkpoint.get();
-    if (storage_.initialized) spdlog::info("found the file initialize: this empty server belongs to a new ensemble");
+    if (storage_.initialized) log_info("found the file initialize: this empty server belongs to a new ensemble");
     return {};
 }
 
@@ -118,7 +118,7 @@ void StorageShell::start() {
 }
 
 void StorageShell::start_log_and_checkpoint() {
-    if (const auto warning = large_nodes_.warning()) spdlog::warn("{}", *warning);
+    if (const auto warning = large_nodes_.warning()) log_warning("{}", *warning);
     storage_.checkpoint->start(checkpoint_signal_.begin_source());
     const auto report = log_signal_.begin_source();
     report(storage_.log->progress());  // the first write needs allocated space too
@@ -309,14 +309,14 @@ void StorageShell::report_progress() {
 }
 
 void StorageShell::note_wait(FullDisk::Part part, std::string_view purpose, const std::optional<Error>& lack) {
-    if (full_disk_.set(part, lack.has_value())) spdlog::error("{}", full_disk_line(config_, purpose, *lack));
+    if (full_disk_.set(part, lack.has_value())) log_error("{}", full_disk_line(config_, purpose, *lack));
 }
 
 void StorageShell::report_disk_space() {
     if (full_disk_.set(FullDisk::Part::kLogOrCheckpoint, progress_.out_of_space())) warn_of_log_or_checkpoint_space();
     const auto full = full_disk_.take_change();
     if (!full) return;
-    if (!*full) spdlog::info("disk has space again");
+    if (!*full) log_info("disk has space again");
     feed_.submit(core::DiskFull{*full});
 }
 
@@ -325,12 +325,12 @@ void StorageShell::report_disk_space() {
 void StorageShell::warn_of_log_or_checkpoint_space() const {
     const auto space = progress_.log().free_bytes;
     if (space != storage::kUnlimitedSpace) {
-        return spdlog::error(
+        return log_error(
             "disk full directory={} room_bytes={}: free some space. Writes are refused when the log's space is used up",
             config_.log_dir.string(), space);
     }
-    spdlog::error("disk full directory={}: free some space. Writes are refused when too much waits for the checkpoint",
-                  config_.data_dir.string());
+    log_error("disk full directory={}: free some space. Writes are refused when too much waits for the checkpoint",
+              config_.data_dir.string());
 }
 
 void StorageShell::on_tick() {
@@ -347,15 +347,15 @@ void StorageShell::on_tick() {
     warn_of_slow_syncs(before, now);
     warn_of_checkpoint_corruption();
     log_rewrites(rewrites_logged_, storage_.checkpoint->stats().rewrites);
-    if (now.reads_failed != before.reads_failed) spdlog::error("cannot read the log: {}", now.read_error);
+    if (now.reads_failed != before.reads_failed) log_error("cannot read the log: {}", now.read_error);
 }
 
 void StorageShell::warn_of_fast_syncs() const {
     const auto directory = storage_.directory->log_directory(storage_.hard_state_found.generation);
     const auto took = storage::probe_sync(storage::real_file_system(), directory);
-    if (!took) return spdlog::warn("cannot measure how long an fsync of the log's disk takes: {}", took.error().where);
+    if (!took) return log_warning("cannot measure how long an fsync of the log's disk takes: {}", took.error().where);
     if (*took >= storage::kSyncPlausibleMin) return;
-    spdlog::warn(
+    log_warning(
         "an fsync took {} us: too fast for a disk that survives a power cut. Acknowledged writes may be lost in one. "
         "Check the disk of directory={}",
         took->count(), directory.string());
@@ -364,15 +364,15 @@ void StorageShell::warn_of_fast_syncs() const {
 void StorageShell::warn_of_slow_syncs(const storage::Log::Stats& before, const storage::Log::Stats& now) {
     const milliseconds running{now.sync_us_now / 1000};
     if (running >= config_.slow_sync && milliseconds{before.sync_us_now / 1000} < config_.slow_sync)
-        spdlog::warn("slow disk: a sync of the log has not returned running_ms={}", running.count());
+        log_warning("slow disk: a sync of the log has not returned running_ms={}", running.count());
     if (now.syncs <= before.syncs) return;
     const auto average_us = (now.sync_us_sum - before.sync_us_sum) / (now.syncs - before.syncs);
     const auto slowest_us = now.sync_us_max > before.sync_us_max ? now.sync_us_max : average_us;
     const milliseconds took{slowest_us / 1000};
     if (took < config_.slow_sync) return;
     ++slow_syncs_;
-    spdlog::warn("slow disk: a sync of the log took_ms={} average_ms={} syncs={} since the last check", took.count(),
-                 average_us / 1000, now.syncs - before.syncs);
+    log_warning("slow disk: a sync of the log took_ms={} average_ms={} syncs={} since the last check", took.count(),
+                average_us / 1000, now.syncs - before.syncs);
 }
 
 void StorageShell::warn_of_pressure() {
@@ -380,7 +380,7 @@ void StorageShell::warn_of_pressure() {
     const auto now = std::chrono::steady_clock::now();
     if (pressure_percent_ < kNoticeablePercent || now < pressure_warning_due_) return;
     pressure_warning_due_ = now + std::chrono::minutes(1);
-    spdlog::warn(
+    log_warning(
         "writes are throttled because the checkpoint is behind pending_mib={} pressure_percent={}: give the server "
         "more memory, or a faster disk for directory={}",
         storage_.checkpoint->stats().pending_bytes >> 20, pressure_percent_, config_.data_dir.string());
@@ -390,10 +390,10 @@ void StorageShell::warn_of_checkpoint() {
     constexpr std::uint64_t kReaderLagMax = 10;
     const auto now = storage_.checkpoint->stats();
     if (now.low_on_space && !checkpoint_stats_last_.low_on_space)
-        spdlog::warn("the checkpoint's disk is nearly full: free some space. The checkpoint has size_bytes={}",
-                     now.size_bytes);
+        log_warning("the checkpoint's disk is nearly full: free some space. The checkpoint has size_bytes={}",
+                    now.size_bytes);
     if (now.reader_lag >= kReaderLagMax && checkpoint_stats_last_.reader_lag < kReaderLagMax)
-        spdlog::warn(
+        log_warning(
             "a reader keeps the checkpoint's file growing: end it if it is a backup that hangs. batches_behind={}",
             now.reader_lag);
     checkpoint_stats_last_ = now;
@@ -402,8 +402,8 @@ void StorageShell::warn_of_checkpoint() {
 void StorageShell::warn_of_checkpoint_corruption() {
     if (checkpoint_corruption().empty() || !checkpoint_stats_last_.corruption.empty()) return;
     checkpoint_stats_last_.corruption = checkpoint_corruption();
-    spdlog::error("{}. The checkpoint is not written any more, so the log grows. {}", checkpoint_corruption(),
-                  advice_while_running(config_));
+    log_error("{}. The checkpoint is not written any more, so the log grows. {}", checkpoint_corruption(),
+              advice_while_running(config_));
 }
 
 void StorageShell::add_stats(ServerStats& stats) const {

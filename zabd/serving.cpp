@@ -9,12 +9,12 @@
 #include "server/held_signals.hpp"
 #include "server/hot_restart/processes.hpp"
 #include "server/maintenance/repairs.hpp"
+#include "server/monitor/server_log.hpp"
 #include "server/process.hpp"
 #include "server/runtime.hpp"
 #include "zabd/command_line.hpp"
 #include "zabd/start_check.hpp"
 
-#include <spdlog/spdlog.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -36,7 +36,7 @@ Result<void> migrate_zookeeper_data(const server::Config& config, const server::
     const auto migration = server::check_migration(options);
     if (!migration) return std::unexpected(migration.error());
     if (*migration == server::Migration::kEmptied) {
-        spdlog::warn(
+        server::log_warning(
             "this member starts empty: ZooKeeper's files were migrated before, and are stale. To migrate them again, "
             "remove zabd/ and {}",
             storage::kMigrationMarkerFile);
@@ -51,13 +51,13 @@ Result<void> migrate_zookeeper_data(const server::Config& config, const server::
     if (!migrated) return std::unexpected(migrated.error());
     if (!*migrated) return {};
     const auto& report = **migrated;
-    for (const auto& note : report.notes) spdlog::warn("{}", note);
-    spdlog::info(
+    for (const auto& note : report.notes) server::log_warning("{}", note);
+    server::log_info(
         "migrated the data of ZooKeeper: zxid={} nodes={} sessions={}. Its files in version-2 stay as they are",
         hex(report.zxid), report.nodes, report.sessions);
-    spdlog::info("to go back, stop zabd and start ZooKeeper. {}",
-                 options.member ? "Its leader sends it what was written since"
-                                : "It lacks what was written since, unless you convert that with zabd export");
+    server::log_info("to go back, stop zabd and start ZooKeeper. {}",
+                     options.member ? "Its leader sends it what was written since"
+                                    : "It lacks what was written since, unless you convert that with zabd export");
     return {};
 }
 
@@ -122,11 +122,11 @@ int ServerProcess::run_until_exit() {
 }
 
 ServerProcess::End ServerProcess::check_config() {
-    for (const auto& warning : config_.warnings) spdlog::warn("{}", warning);
+    for (const auto& warning : config_.warnings) server::log_warning("{}", warning);
     auto problems = check_ports(current_config(config_));
     if (!problems) return fail(problems.error(), kExitUnexpected);
     problems_ = std::move(*problems);
-    for (const auto& problem : problems_) spdlog::warn("{}", problem.text);
+    for (const auto& problem : problems_) server::log_warning("{}", problem.text);
     return std::nullopt;
 }
 
@@ -211,7 +211,7 @@ Result<void> ServerProcess::save_only_copy(server::Runtime& runtime, server::Dis
         auto saved = retry.run("write the only intact copy of its data", [&] { return runtime.save_only_copy(); });
         if (saved || saved.error().code == ErrorKind::kCorrupt || runtime.is_stopped()) return saved;
         if (std::exchange(logged, saved.error().where) != saved.error().where)
-            spdlog::error(
+            server::log_error(
                 "cannot save the state, which is only in memory: {}. Fix the cause, and do not stop this server",
                 logged);
         if (signals_.await_stop(std::chrono::seconds(1))) return saved;
@@ -219,12 +219,12 @@ Result<void> ServerProcess::save_only_copy(server::Runtime& runtime, server::Dis
 }
 
 void ServerProcess::print_greeting(std::uint16_t port, const admin::Admin& admin) {
-    for (const auto& note : loopback_notes(config_, admin.port(), admin.metrics_port())) spdlog::info("{}", note);
+    for (const auto& note : loopback_notes(config_, admin.port(), admin.metrics_port())) server::log_info("{}", note);
     const auto text = greeting(current_, port, {.url = admin.url(), .token_file = admin.token_file()});
     if (!config_.log_as_json)  // nobody may be reading
         return cleanup_.add([text] { (void)!TEMP_FAILURE_RETRY(::write(STDOUT_FILENO, text.data(), text.size())); });
     std::istringstream lines(text);
-    for (std::string line; std::getline(lines, line);) spdlog::info("{}", line);
+    for (std::string line; std::getline(lines, line);) server::log_info("{}", line);
 }
 
 ServerProcess::End ServerProcess::hand_over(server::hot_restart::OutgoingHandover outgoing) {
@@ -233,8 +233,8 @@ ServerProcess::End ServerProcess::hand_over(server::hot_restart::OutgoingHandove
     const server::ServiceManager::TimeoutExtension extension(options_.service_manager);
     options_.service_manager.status("hot restart in progress");
     if (const auto replaced = successor.hand_over(handover, config_.hot_restart_timeout, stops_); !replaced) {
-        if (stops_()) return spdlog::info("{}", replaced.error().where), kExitNormal;
-        spdlog::error("this process goes on: {}", replaced.error().where);
+        if (stops_()) return server::log_info("{}", replaced.error().where), kExitNormal;
+        server::log_error("this process goes on: {}", replaced.error().where);
         if (free_memory) free_memory();
         server::hot_restart::await_data_unlocked(config_, stops_);
         incoming_ = {std::move(handover)};
@@ -242,7 +242,7 @@ ServerProcess::End ServerProcess::hand_over(server::hot_restart::OutgoingHandove
     }
     handover = {};  // else a client that the successor disconnects would not notice
     options_.service_manager.set_main_process(successor.process());
-    spdlog::info("hot restart complete: the new process serves the clients");
+    server::log_info("hot restart complete: the new process serves the clients");
     if (stops_()) successor.stop();
     if (free_memory) free_memory();
     return kExitNormal;
@@ -251,7 +251,7 @@ ServerProcess::End ServerProcess::hand_over(server::hot_restart::OutgoingHandove
 }  // namespace
 
 int fail(const Error& error, int code) {
-    spdlog::error("{}", error.where);
+    server::log_error("{}", error.where);
     return error.code == ErrorKind::kBadConfig ? kExitBadConfig : code;
 }
 

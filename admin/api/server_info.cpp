@@ -5,14 +5,13 @@
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
 #include "base/text.hpp"
+#include "server/monitor/server_log.hpp"
 #include "server/process.hpp"
 
 #include <boost/asio/awaitable.hpp>
 #include <nlohmann/json.hpp>
-#include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <filesystem>
 #include <optional>
@@ -100,16 +99,6 @@ asio::awaitable<http::Response> stages(Services& services, Call) {
 // --- settings --------------------------------------------------------------------------------------------------------
 // GET /api/v1/config, GET and PUT /api/v1/log-level, GET /api/v1/whoami.
 
-struct Level {
-    std::string_view name;
-    spdlog::level::level_enum level;
-};
-constexpr std::array kLevels{
-    Level{"trace", spdlog::level::trace}, Level{"debug", spdlog::level::debug}, Level{"info", spdlog::level::info},
-    Level{"warn", spdlog::level::warn},   Level{"error", spdlog::level::err},   Level{"off", spdlog::level::off},
-};
-constexpr std::string_view kNotSettable = "off";  // would hide errors
-
 json config_json(const server::Config& config) {
     auto settings = json::array();
     for (const auto& setting : config.settings) {
@@ -118,23 +107,21 @@ json config_json(const server::Config& config) {
     return {{"file", config.file.string()}, {"settings", std::move(settings)}};
 }
 
-json level_json() {
-    const auto level = std::ranges::find(kLevels, spdlog::get_level(), &Level::level);
-    return {{"level", level == kLevels.end() ? std::string_view{"error"} : level->name}};
-}
+json level_json() { return {{"level", server::log_level_name(server::log_level())}}; }
 
 http::Response set_level(const Call& call) {
     Body body{call.request.body};
     const auto name = body.text("level");
     body.finish();
-    const auto level = std::ranges::find(kLevels, name.value_or(""), &Level::name);
-    if (level == kLevels.end() || level->name == kNotSettable) {
+    const auto level = server::parse_log_level(name.value_or(""));
+    if (!level || level == server::LogLevel::kOff) {  // "off" would hide errors
         throw BadRequest{"level must be trace, debug, info, warn or error"};
     }
-    spdlog::set_level(level->level);
+    server::set_log_level(*level);
     // Log the change even if the new level is higher than info.
-    spdlog::log(std::max(level->level, spdlog::level::info), "log level={} set by user={}", level->name,
-                printable(call.caller.user));
+    const auto user = printable(call.caller.user);
+    server::write_log(std::max(*level, server::LogLevel::kInfo), "log level={} set by user={}",
+                      fmt::make_format_args(*name, user));
     return json_reply(level_json());
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/number.hpp"
 #include "base/pressure.hpp"
+#include "server/monitor/server_log.hpp"
 #include "server/process.hpp"
 #include "storage/disk/file.hpp"
 #include "znode/path.hpp"
@@ -12,7 +13,6 @@
 #include <pthread.h>
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/rotating_file_sink.h>
-#include <spdlog/spdlog.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -331,9 +331,9 @@ void AuditLog::Worker::run() {
 void AuditLog::Worker::reopen_file() {
     try {
         open();
-        spdlog::info("audit log: opened {} anew", config_.file.string());
+        server::log_info("audit log: opened {} anew", config_.file.string());
     } catch (const spdlog::spdlog_ex& error) {
-        spdlog::error("audit log: {}; records still go to the file that was open before", error.what());
+        server::log_error("audit log: {}; records still go to the file that was open before", error.what());
     }
 }
 
@@ -354,10 +354,10 @@ void AuditLog::Worker::write(std::deque<AuditBatch>& batches) {
         write_lines();
         sink_->flush();
         if (lost != dropped_reported_)
-            spdlog::warn("audit log: dropped records count={} total={}", lost - dropped_reported_, lost);
+            server::log_warning("audit log: dropped records count={} total={}", lost - dropped_reported_, lost);
         dropped_reported_ = lost;
         written += count;
-        if (std::exchange(failing_, false)) spdlog::info("audit log: can be written again");
+        if (std::exchange(failing_, false)) server::log_info("audit log: can be written again");
     } catch (const spdlog::spdlog_ex& error) {
         while (!batches.empty()) release_first();
         on_write_failure(error.what(), count);
@@ -380,7 +380,7 @@ void AuditLog::Worker::on_write_failure(const std::string& why, std::uint64_t lo
     dropped += lost;
     sink_.reset();  // after a failed rotation it has no file, and never opens one again
     if (!std::exchange(failing_, true))
-        spdlog::error("audit log: {}; dropping records until the file can be written", why);
+        server::log_error("audit log: {}; dropping records until the file can be written", why);
 }
 
 // --- any thread ------------------------------------------------------------------------------------------------------

@@ -6,8 +6,7 @@
 #include "admin/data_jobs.hpp"
 #include "base/text.hpp"
 #include "server/maintenance/snapshot_commands.hpp"
-
-#include <spdlog/spdlog.h>
+#include "server/monitor/server_log.hpp"
 
 namespace zabd::admin {
 namespace {
@@ -27,8 +26,8 @@ public:
         if (passed_ && now - *passed_ < interval_)
             return reply("rate limit exceeded: one call is allowed per admin.rateLimiterIntervalInMS", 429);
         passed_ = now;
-        spdlog::info("user={} address={} calls the command {}", printable(call.caller.user),
-                     call.request.remote_address, name_);
+        server::log_info("user={} address={} calls the command {}", printable(call.caller.user),
+                         call.request.remote_address, name_);
         return std::nullopt;
     }
 

@@ -1,9 +1,8 @@
 #include "admin/metrics/history_file.hpp"
 
+#include "server/monitor/server_log.hpp"
 #include "storage/disk/crc32c.hpp"
 #include "storage/disk/file.hpp"
-
-#include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <cstring>
@@ -36,7 +35,7 @@ Result<std::string> read_or_quarantine(storage::FileSystem& files, const std::fi
     }
     const auto aside = path.string() + ".unreadable";
     if (auto renamed = files.rename(path, aside); !renamed) return std::unexpected(renamed.error());
-    spdlog::warn("metrics history: {} is corrupt or of another version: renamed to {}", path.string(), aside);
+    server::log_warning("metrics history: {} is corrupt or of another version: renamed to {}", path.string(), aside);
     return {};
 }
 
@@ -77,9 +76,9 @@ void HistoryFile::open(MetricsHistory& history) {
                                    : files.open(path_);
     usable_ = file || (content && content->empty() && file.error().code == ErrorKind::kNoSpace);
     if (!file && usable_) return;  // the first write tries again, and warns
-    if (!file) return spdlog::warn("metrics history: {}; it will not survive a restart", file.error().where);
+    if (!file) return server::log_warning("metrics history: {}; it will not survive a restart", file.error().where);
     if (const auto corrupt = restore(history, *content))
-        spdlog::warn("metrics history: ignored corrupt points count={} in {}", corrupt, path_.string());
+        server::log_warning("metrics history: ignored corrupt points count={} in {}", corrupt, path_.string());
     file_ = std::move(*file);
 }
 
@@ -103,7 +102,7 @@ void HistoryFile::write_now(const MetricsHistory::Entry& entry) {
     // On a full disk, writes to allocated blocks still succeed. So a single success does not mean recovery.
     constexpr unsigned kWritesUntilRecovered = 120;  // one minute
     if (!written && writes_until_recovered_ == 0)
-        spdlog::warn("metrics history: {}; trying again each second", written.error().where);
+        server::log_warning("metrics history: {}; trying again each second", written.error().where);
     if (!written) {
         writes_until_recovered_ = kWritesUntilRecovered;
     } else if (writes_until_recovered_ != 0) {

@@ -1,11 +1,11 @@
 #include "admin/metrics/slow_requests.hpp"
 
 #include "base/text.hpp"
+#include "server/monitor/server_log.hpp"
 
 #include <nlohmann/json.hpp>
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/rotating_file_sink.h>
-#include <spdlog/spdlog.h>
 
 #include <fstream>
 #include <optional>
@@ -65,7 +65,8 @@ public:
             failing_ = false;
         } catch (const spdlog::spdlog_ex& error) {
             sink_.reset();  // after a failed rotation it has no file, and never opens one again
-            if (!std::exchange(failing_, true)) spdlog::warn("slow requests: {}; keeping them in memory", error.what());
+            if (!std::exchange(failing_, true))
+                server::log_warning("slow requests: {}; keeping them in memory", error.what());
         }
     }
 

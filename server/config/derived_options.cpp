@@ -108,12 +108,13 @@ net::ServerOptions net_options(const Config& config) {
 
 namespace {
 
-void log_warning(const std::string& text) { spdlog::warn("{}", text); }
+/// This directory is a layer below monitor/server_log.hpp.
+void report_warning(const std::string& text) { spdlog::warn(text); }
 
 }  // namespace
 
 tls::EndpointOptions endpoint_options(const tls::Options& tls, std::uint32_t ticket_seconds) {
-    return {.tls = tls, .ticket_lifetime = std::chrono::seconds(ticket_seconds), .on_warning = log_warning};
+    return {.tls = tls, .ticket_lifetime = std::chrono::seconds(ticket_seconds), .on_warning = report_warning};
 }
 
 tls::EndpointOptions client_tls_options(const Config& config, const DescriptorBudget& budget, unsigned cpus) {
@@ -122,7 +123,7 @@ tls::EndpointOptions client_tls_options(const Config& config, const DescriptorBu
             .ticket_lifetime = std::chrono::seconds(config.tls_ticket_seconds),
             .threads = std::min((cpus + 1) / 2, budget.handshake_threads),
             .niceness = kNiceness,
-            .on_warning = log_warning};
+            .on_warning = report_warning};
 }
 
 }  // namespace zabd::server

@@ -4,10 +4,10 @@
 #include "server/allocator.hpp"
 #include "server/hot_restart/processes.hpp"
 #include "server/hot_restart/protocol.hpp"
+#include "server/monitor/server_log.hpp"
 #include "storage/data_dir.hpp"
 
 #include <fmt/format.h>
-#include <spdlog/spdlog.h>
 #include <unistd.h>
 
 #include <csignal>
@@ -75,7 +75,7 @@ public:
         if (preloaded) return std::make_unique<PreloadedState>(std::move(*preloaded));
         release_free_memory();
         if (!refusal() && !stops_())
-            spdlog::info("no preload, so clients wait for a full start: {}", preloaded.error().where);
+            log_info("no preload, so clients wait for a full start: {}", preloaded.error().where);
         link_.reset();
         return nullptr;
     }
@@ -97,8 +97,8 @@ private:
                                        .on_record = std::bind_front(&StateLoader::apply, loader.get()),
                                        .check_cancelled = [this] { return check_lease(); }});
         if (!files) return std::unexpected(files.error());
-        spdlog::info("preloaded zxid={} checkpoint_zxid={} took_ms={}", hex(loader->zxid()),
-                     hex(files->checkpoint.zxid), (std::chrono::steady_clock::now() - began) / milliseconds{1});
+        log_info("preloaded zxid={} checkpoint_zxid={} took_ms={}", hex(loader->zxid()), hex(files->checkpoint.zxid),
+                 (std::chrono::steady_clock::now() - began) / milliseconds{1});
         return PreloadedState{std::move(*files), std::move(loader)};
     }
 
@@ -138,11 +138,11 @@ Result<std::optional<IncomingHandover>> Predecessor::ask(const Config& config, c
 Result<std::optional<IncomingHandover>> Predecessor::ask_for_clients(const Config& config,
                                                                      const std::function<bool()>& stops) {
     const auto holder = storage::lock_holder(config.data_dir);
-    if (!holder) return spdlog::info("no server runs with this data directory: starting one"), std::nullopt;
+    if (!holder) return log_info("no server runs with this data directory: starting one"), std::nullopt;
     if (const auto why = why_unsupported(*holder); !why.empty()) return aborted(why);  // 0.2.0 would agree
     auto link = LocalLink::connect(kSocket, config.data_dir);
     if (!link)
-        return spdlog::info("process={} does not answer in this network namespace: starting if it ends", *holder),
+        return log_info("process={} does not answer in this network namespace: starting if it ends", *holder),
                std::nullopt;
     const auto peer = link->peer();
     if (auto trusted = check_peer(peer, *holder); !trusted) return std::unexpected(trusted.error());
@@ -162,13 +162,12 @@ Result<std::optional<IncomingHandover>> Predecessor::ask_for_clients(const Confi
         case LocalLink::Failure::kOutOfDescriptors:
             return aborted("this process's limit of open files is too low for its clients");
         case LocalLink::Failure::kTimedOut:
-            spdlog::error(
-                "process={} has neither handed over nor refused in {} ms: killing it. Its clients connect again",
-                peer.process, timeout.count());
+            log_error("process={} has neither handed over nor refused in {} ms: killing it. Its clients connect again",
+                      peer.process, timeout.count());
             ::kill(peer.process, SIGKILL);
             break;
         case LocalLink::Failure::kClosed:
-            spdlog::warn("process={} has ended before it handed over. Its clients connect again", peer.process);
+            log_warning("process={} has ended before it handed over. Its clients connect again", peer.process);
             break;
         case LocalLink::Failure::kStopped: break;
     }

@@ -1,6 +1,6 @@
 #include "server/hot_restart/preload_lease.hpp"
 
-#include <spdlog/spdlog.h>
+#include "server/monitor/server_log.hpp"
 
 #include <utility>
 
@@ -17,7 +17,7 @@ PreloadLease::PreloadLease(Successor successor, const Config& config, StorageShe
 
 bool PreloadLease::advance(const std::string& objection) {
     if (const auto why = objection.empty() ? why_it_ends() : objection; !why.empty()) {
-        spdlog::info("this process goes on, and ends the preload of process={}: {}", process(), why);
+        log_info("this process goes on, and ends the preload of process={}: {}", process(), why);
         successor_.deny_preload(why);
         release();
         return false;

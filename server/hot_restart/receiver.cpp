@@ -1,9 +1,9 @@
 #include "server/hot_restart/receiver.hpp"
 
 #include "base/assert.hpp"
+#include "server/monitor/server_log.hpp"
 
 #include <fmt/format.h>
-#include <spdlog/spdlog.h>
 
 #include <utility>
 #include <vector>
@@ -62,7 +62,7 @@ Result<std::optional<HotRestartReceiver>> adopt_clients(IncomingHandover taken, 
         const auto id = server.adopt(std::move(connection), client.address);
         driver.restore(core::ClientInherited{id, std::move(client)});
     }
-    spdlog::info("took over clients={} of {}", handover.clients.size(), handed);
+    log_info("took over clients={} of {}", handover.clients.size(), handed);
     if (!receiver) server.resume(std::move(handover.listening));
     return receiver;
 }

@@ -4,9 +4,8 @@
 #include "server/config/listeners.hpp"
 #include "server/hot_restart/protocol.hpp"
 #include "server/memory_shell.hpp"
+#include "server/monitor/server_log.hpp"
 #include "server/process.hpp"
-
-#include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <utility>
@@ -47,13 +46,13 @@ HotRestartSender::State HotRestartSender::advance(Zxid checkpointed, const std::
 }
 
 HotRestartSender::State HotRestartSender::refuse(const std::string& why) {
-    spdlog::warn("this process goes on: {}", why);
+    log_warning("this process goes on: {}", why);
     successor_.refuse(why);
     if (listening_.empty()) return State::kDeclined;
     server_.resume(std::exchange(listening_, {}));
     if (const auto secure = listener_to_open(config_, Listener::Kind::kSecureClient))
         if (auto opened = server_.listen_secure(secure->address, secure->port); !opened)
-            spdlog::error("{}", opened.error().where);
+            log_error("{}", opened.error().where);
     return State::kDeclined;
 }
 
@@ -77,7 +76,7 @@ OutgoingHandover HotRestartSender::collect() && {
         handover.clients.push_back({std::move(*connection), std::move(*client)});
     }
     if (const auto others = connections.size() - handover.clients.size(); others != 0)
-        spdlog::info("clients={} cannot be handed over, and have to connect again", others);
+        log_info("clients={} cannot be handed over, and have to connect again", others);
     return {std::move(successor_), std::move(handover)};
 }
 

@@ -1,6 +1,6 @@
 #include "server/hot_restart/shell.hpp"
 
-#include <spdlog/spdlog.h>
+#include "server/monitor/server_log.hpp"
 
 #include <utility>
 
@@ -58,7 +58,7 @@ void HotRestartShell::begin_handover(Successor successor, const std::string& obj
     if (const auto why = why_busy(successor); !why.empty()) return successor.refuse(why);
     if (const auto could = check_reopening(); !could)
         return successor.refuse("it could not resume if this process failed: " + could.error().where);
-    spdlog::info("process={} requests a hot restart", successor.process());
+    log_info("process={} requests a hot restart", successor.process());
     sender_.emplace(std::move(successor), has_preload(), config_, core_, server_);
     feed_.submit(core::FlushImages{});
     feed_.finish_batch();

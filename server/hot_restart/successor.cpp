@@ -2,9 +2,9 @@
 
 #include "base/assert.hpp"
 #include "server/hot_restart/processes.hpp"
+#include "server/monitor/server_log.hpp"
 
 #include <fmt/format.h>
-#include <spdlog/spdlog.h>
 #include <unistd.h>
 
 #include <span>
@@ -94,7 +94,7 @@ SuccessorListener::SuccessorListener(boost::asio::io_context& io, const std::fil
             LocalListener::open(io, kSocket, data_dir, if_eligible(service_manager, std::move(on_handover)))) {
         handovers_ = std::move(*opened);
     } else {
-        spdlog::warn("hot restart is unavailable: {}", opened.error().where);
+        log_warning("hot restart is unavailable: {}", opened.error().where);
     }
     preloads_ = LocalListener::open(io, kPreloadSocket, data_dir, if_eligible(service_manager, std::move(on_preload)))
                     .value_or(nullptr);

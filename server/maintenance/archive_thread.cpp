@@ -4,13 +4,13 @@
 #include "base/result.hpp"
 #include "base/text.hpp"
 #include "net/descriptor.hpp"
+#include "server/monitor/server_log.hpp"
 #include "storage/disk/file.hpp"
 
 #include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
 #include <spawn.h>
-#include <spdlog/spdlog.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -159,7 +159,7 @@ backup::ArchiverOptions ArchiveThread::options() {
         return run_archive_command(config_.backup.archive_command, directory / name.text(), access_.stopping());
     };
     const auto on_gap = [this](const std::string& why) {
-        spdlog::warn("the archive has a gap {}. It continues with a new base backup", why);
+        log_warning("the archive has a gap {}. It continues with a new base backup", why);
         const std::lock_guard lock(mutex_);
         ++stats_.gaps;
     };
@@ -228,10 +228,10 @@ void ArchiveThread::conclude(Task& task, const Result<void>& outcome, Millis pau
     task.due = now + (outcome ? pause : std::max(task.retry, kRetryFirst));
     if (failed && (!failure_logged_ || now - *failure_logged_ >= kLinePause)) {
         failure_logged_ = now;
-        spdlog::error("cannot archive, and will try again: {}", outcome.error().where);
+        log_error("cannot archive, and will try again: {}", outcome.error().where);
     }
     if (outcome && log_.retry == Millis(0) && !archiver.base_is_due() && std::exchange(failure_logged_, {}))
-        spdlog::info("the archive is up to date again");
+        log_info("the archive is up to date again");
 
     const std::lock_guard lock(mutex_);
     stats_.failures += failed ? 1 : 0;

@@ -1,9 +1,9 @@
 #include "server/maintenance/maintenance_shell.hpp"
 
 #include "base/text.hpp"
+#include "server/monitor/server_log.hpp"
 
 #include <boost/asio/post.hpp>
-#include <spdlog/spdlog.h>
 
 #include <utility>
 
@@ -25,7 +25,7 @@ void MaintenanceShell::finish_archive(Zxid applied, std::function<void()> done) 
     archive_deadline_.expires_after(kArchiveAtStopMax);
     archive_deadline_.async_wait([this, applied, why, done = std::move(done)](const boost::system::error_code&) {
         if (const auto archived = archive_->zxid(); archived.value_or(Zxid{}) < applied)
-            spdlog::error(
+            log_error(
                 "the archive lacks the transactions {}up to zxid={}: {}. They are in this server's data: keep those",
                 archived ? "after zxid=" + hex(*archived) + " " : "", hex(applied), *why);
         done();
@@ -45,7 +45,7 @@ void MaintenanceShell::add_stats(ServerStats& stats) const {
 }
 
 void MaintenanceShell::stop() {
-    if (archive_ && !archive_->stop()) spdlog::warn("the archive does not answer: continuing without waiting for it");
+    if (archive_ && !archive_->stop()) log_warning("the archive does not answer: continuing without waiting for it");
     scrubber_.reset();
 }
 

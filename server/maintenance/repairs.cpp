@@ -3,10 +3,10 @@
 #include "base/text.hpp"
 #include "server/config/stored_members.hpp"
 #include "server/maintenance/stored_state.hpp"
+#include "server/monitor/server_log.hpp"
 #include "storage/disk/file_watch.hpp"
 
 #include <fmt/format.h>
-#include <spdlog/spdlog.h>
 
 namespace zabd::server {
 namespace {
@@ -94,15 +94,15 @@ Result<void> Repairs::act_on(zab::Findings found, const Config& config, storage:
                        former.error().where);
     if (found.fault != zab::Fault::kCorrupt) ++count_;
     if (repair == kRefetch) {
-        spdlog::error("{}{} Moved log and checkpoint to {}; the leader will send new ones",
-                      found.fault == zab::Fault::kCorrupt ? "the data is corrupt: " : "", why_, former->string());
+        log_error("{}{} Moved log and checkpoint to {}; the leader will send new ones",
+                  found.fault == zab::Fault::kCorrupt ? "the data is corrupt: " : "", why_, former->string());
     } else if (found.copy == zab::IntactCopy::kInFiles) {
-        spdlog::error(
+        log_error(
             "the data was corrupt: {} That part was not needed: the state at zxid={} is written anew. Check the "
             "disk. The former files are in {}",
             why_, hex(history.zxid), former->string());
     } else {
-        spdlog::warn(
+        log_warning(
             "{} The state at zxid={} is written anew from memory, with proposals={}. Any former files are in {}", why_,
             hex(history.zxid), history.tail.size(), former->string());
     }

@@ -5,10 +5,9 @@
 #include "backup/forks.hpp"
 #include "server/config/stored_members.hpp"
 #include "server/maintenance/archive_thread.hpp"
+#include "server/monitor/server_log.hpp"
 #include "zab/branches.hpp"
 #include "zab/ensemble_id.hpp"
-
-#include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <thread>
@@ -43,8 +42,8 @@ void RollbackCheck::await_catalog() {
     if (reading.wait_until(deadline_) == std::future_status::ready) {
         catalog_ = reading.get();
     } else {
-        spdlog::warn("{}: could not be read within {} s, so this start does not check for rolled-back data",
-                     config_.backup.archive_directory.string(), kArchiveWaitMax.count());
+        log_warning("{}: could not be read within {} s, so this start does not check for rolled-back data",
+                    config_.backup.archive_directory.string(), kArchiveWaitMax.count());
     }
 }
 

@@ -5,10 +5,9 @@
 #include "core/imported_state.hpp"
 #include "server/data_access.hpp"
 #include "server/maintenance/repairs.hpp"
+#include "server/monitor/server_log.hpp"
 #include "server/storage_shell.hpp"
 #include "storage/disk/file.hpp"
-
-#include <spdlog/spdlog.h>
 
 #include <cerrno>
 #include <system_error>
@@ -42,7 +41,7 @@ public:
                 if (!seen_.contains(&child)) add(tree_.path_of(child), "extra");
             });
         }
-        spdlog::warn("repaired: of the nodes not written after zxid={}, {} differed{}", hex(zxid_), count_, names_);
+        log_warning("repaired: of the nodes not written after zxid={}, {} differed{}", hex(zxid_), count_, names_);
     }
 
 private:
@@ -139,10 +138,10 @@ void Scrubber::report(const Result<void>& outcome) {
     if (found_corruption(outcome)) {
         const auto advice =
             access_.ask([&config = config_](QueryContext&, StorageShell&) { return advice_while_running(config); });
-        spdlog::error("the scrubber found corruption: {}. {}", outcome.error().where, advice.value_or(""));
+        log_error("the scrubber found corruption: {}. {}", outcome.error().where, advice.value_or(""));
     } else if (!outcome) {
         if (outcome.error().code != ErrorKind::kInUse)
-            spdlog::warn("the scrubber cannot read: {}", outcome.error().where);
+            log_warning("the scrubber cannot read: {}", outcome.error().where);
         return;
     }
     const std::lock_guard lock(mutex_);

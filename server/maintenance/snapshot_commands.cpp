@@ -4,10 +4,9 @@
 #include "backup/zookeeper_snapshot.hpp"
 #include "base/text.hpp"
 #include "server/allocator.hpp"
+#include "server/monitor/server_log.hpp"
 #include "server/process.hpp"
 #include "wire/ensemble_key.hpp"
-
-#include <spdlog/spdlog.h>
 
 #include <future>
 #include <numeric>
@@ -63,10 +62,10 @@ Result<void> replace_data(const Config& config, const backup::NewHistory& histor
     const auto ensemble = history.marks().ensemble;
     const bool joined_meanwhile = (*directory)->ensemble() == ensemble;
     if (auto written = joined_meanwhile ? Result<void>() : history.write(**directory); !written) return written;
-    spdlog::warn("restored a snapshot, and {}", history.text());
-    if (const auto warning = history.warning(); !warning.empty()) spdlog::warn("{}", warning);
+    log_warning("restored a snapshot, and {}", history.text());
+    if (const auto warning = history.warning(); !warning.empty()) log_warning("{}", warning);
     if (const auto& aside = (*directory)->quarantine(); !aside.empty())
-        spdlog::info("the former data are in {}", aside.string());
+        log_info("the former data are in {}", aside.string());
     if (auto noted = note_restore(config, ensemble.value_or(0)); !noted) return std::unexpected(noted.error());
     return {};
 }
@@ -84,7 +83,7 @@ Result<void> close_and_do(DataAccess& access, const std::function<Result<void>()
     });
     done.reset();
     auto result = begun ? outcome.get() : begun;
-    if (!result) spdlog::error("cannot restore a snapshot: {}", result.error().where);
+    if (!result) log_error("cannot restore a snapshot: {}", result.error().where);
     return result;
 }
 
@@ -92,7 +91,7 @@ Result<void> restore_state(const Config& config, const HardState& own, core::Imp
                            const WhenClosed& when_closed) {
     const auto joined = has_joined_restored(config, own, state);
     if (!joined) return std::unexpected(joined.error());
-    if (*joined) return spdlog::info("this member has the snapshot already, from its leader"), Result<void>();
+    if (*joined) return log_info("this member has the snapshot already, from its leader"), Result<void>();
 
     auto wishes = backup::default_history_options();
     wishes.epoch_replaced = own.current_epoch;

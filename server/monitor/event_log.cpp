@@ -3,8 +3,7 @@
 #include "base/text.hpp"
 #include "server/config/derived_options.hpp"
 #include "server/monitor/refused_clients.hpp"
-
-#include <spdlog/spdlog.h>
+#include "server/monitor/server_log.hpp"
 
 namespace zabd::server {
 namespace {
@@ -26,8 +25,8 @@ void log_event(const core::Event& event) {
     using enum core::Event::Kind;
     const auto detail = printable(event.detail);
     switch (event.kind) {
-        case kSessionExpired: return spdlog::info("session expired session={}", hex(event.session));
-        case kSessionRefused: return spdlog::debug("session refused session={} {}", hex(event.session), detail);
+        case kSessionExpired: return log_info("session expired session={}", hex(event.session));
+        case kSessionRefused: return log_debug("session refused session={} {}", hex(event.session), detail);
         case kPasswordRefused:
         case kClientAhead:
         case kTooManyLogins:
@@ -35,16 +34,16 @@ void log_event(const core::Event& event) {
         case kReconfigRefused:
         case kPeerRefused:
         case kAuthenticationRefused: return;  // at a limited rate
-        case kEpochAdvanced: return spdlog::info("epoch advanced zxid={}", hex(event.zxid));
-        case kReaped: return spdlog::debug("reaped zxid={} path={}", hex(event.zxid), detail);
-        case kCompacted: return spdlog::info("compacted the tree: its free memory goes back to the system");
+        case kEpochAdvanced: return log_info("epoch advanced zxid={}", hex(event.zxid));
+        case kReaped: return log_debug("reaped zxid={} path={}", hex(event.zxid), detail);
+        case kCompacted: return log_info("compacted the tree: its free memory goes back to the system");
         case kSlowRequest:
-            return spdlog::warn("slow request session={} zxid={} {}", hex(event.session), hex(event.zxid), detail);
+            return log_warning("slow request session={} zxid={} {}", hex(event.session), hex(event.zxid), detail);
         case kRole:
-        case kPeer: return spdlog::info("{}", detail);
-        case kWarning: return spdlog::warn("{}", printable_advice(event.detail));
-        case kAlarm: return spdlog::error("{}", printable_advice(event.detail));
-        case kUnserved: return spdlog::warn("clients are not served: {}", event.detail);  // no text from outside
+        case kPeer: return log_info("{}", detail);
+        case kWarning: return log_warning("{}", printable_advice(event.detail));
+        case kAlarm: return log_error("{}", printable_advice(event.detail));
+        case kUnserved: return log_warning("clients are not served: {}", event.detail);  // no text from outside
     }
 }
 

@@ -30,7 +30,7 @@ class Text {
 public:
     template <class... Args>
     Text& add(fmt::format_string<Args...> format, Args&&... args) {
-        fmt::format_to(std::back_inserter(text_), format, std::forward<Args>(args)...);
+        text_ += fmt::format(format, std::forward<Args>(args)...);
         return *this;
     }
     std::string release() { return std::move(text_); }

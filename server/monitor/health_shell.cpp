@@ -1,7 +1,8 @@
 #include "server/monitor/health_shell.hpp"
 
+#include "server/monitor/server_log.hpp"
+
 #include <fmt/format.h>
-#include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -93,7 +94,7 @@ void HealthShell::begin_check(const ServerStats& stats) {
     try {
         running_ = std::async(std::launch::async, check);
     } catch (const std::system_error& error) {
-        spdlog::debug("no thread to check the files: {}", error.what());
+        log_debug("no thread to check the files: {}", error.what());
     }
 }
 
@@ -101,7 +102,7 @@ void HealthShell::collect_check() {
     if (!running_.valid() || running_.wait_for(Millis(0)) != std::future_status::ready) return;
     auto files = running_.get();
     if (!files.restart_error.empty() && (!files_ || files_->restart_error != files.restart_error))
-        spdlog::warn("a restart now would report: {}", files.restart_error);
+        log_warning("a restart now would report: {}", files.restart_error);
     files_ = std::move(files);
 }
 

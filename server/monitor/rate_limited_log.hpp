@@ -5,8 +5,7 @@
 
 #include "base/time.hpp"
 #include "server/monitor/log_rate_limiter.hpp"
-
-#include <spdlog/spdlog.h>
+#include "server/monitor/server_log.hpp"
 
 #include <functional>
 #include <string>
@@ -19,11 +18,11 @@ public:
     /// `text` must return text from outside already escaped (printable() in base/text.hpp).
     void warn(LogTopic kind, std::string_view subject, const std::function<std::string()>& text) {
         if (const auto line = limit_.add(kind, subject, instant_of(std::chrono::steady_clock::now()), text))
-            spdlog::warn("{}", *line);
+            log_warning("{}", *line);
     }
     /// Logs the counts that are due. Call it about every tick.
     void log_counts() {
-        for (const auto& line : limit_.due(instant_of(std::chrono::steady_clock::now()))) spdlog::warn("{}", line);
+        for (const auto& line : limit_.due(instant_of(std::chrono::steady_clock::now()))) log_warning("{}", line);
     }
 
 private:

@@ -1,5 +1,6 @@
 #include "server/runtime.hpp"
 
+#include "server/monitor/server_log.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 #include "wire/connect.hpp"
@@ -9,7 +10,6 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/read.hpp>
 #include <boost/asio/write.hpp>
-#include <spdlog/spdlog.h>
 
 #include <map>
 #include <optional>
@@ -27,7 +27,7 @@ namespace {
 class Running {
 public:
     explicit Running(const Config& config) {
-        spdlog::set_level(spdlog::level::off);
+        set_log_level(LogLevel::kOff);
         auto opened = Runtime::open(config);
         REQUIRE(opened);
         runtime_ = std::move(*opened);

@@ -1,8 +1,7 @@
 #include "server/snapshot_reader.hpp"
 
+#include "server/monitor/server_log.hpp"
 #include "tests/catch.hpp"
-
-#include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <atomic>
@@ -74,7 +73,7 @@ TEST_CASE("a snapshot is pulled to its end, in order", "[server][snapshot_reader
 }
 
 TEST_CASE("one that breaks says so behind what was whole", "[server][snapshot_reader]") {
-    spdlog::set_level(spdlog::level::off);
+    set_log_level(LogLevel::kOff);
     std::atomic<int> given = 0;
     SnapshotReader reader(std::make_unique<Numbers>(2, true, given), [] {});
     std::string text;

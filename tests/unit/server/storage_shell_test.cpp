@@ -1,6 +1,7 @@
 #include "server/storage_shell.hpp"
 
 #include "server/maintenance/repairs.hpp"
+#include "server/monitor/server_log.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 #include "tests/waiting.hpp"
@@ -8,7 +9,6 @@
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
-#include <spdlog/spdlog.h>
 
 #include <fstream>
 #include <optional>
@@ -27,7 +27,7 @@ class Disk final : public CoreFeed {
 public:
     explicit Disk(const std::filesystem::path& directory, bool member = false, Zxid committed = {})
         : config_(config_in(directory, member)) {
-        spdlog::set_level(spdlog::level::off);
+        set_log_level(LogLevel::kOff);
         const auto on_state = [this](core::Recovered found) {
             recovered.emplace(std::move(found));
             records.clear();
