@@ -3,7 +3,20 @@
 #include "base/text.hpp"
 #include "server/monitor/server_log.hpp"
 
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
 namespace zabd::admin {
+namespace {
+
+boost::asio::awaitable<void> as_coroutine(std::move_only_function<void()> job) { co_return job(); }
+
+}  // namespace
+
+boost::asio::awaitable<void> DataJobs::run_on_worker(std::move_only_function<void()> job) {
+    if (!thread_) thread_.emplace(1);
+    return boost::asio::co_spawn(*thread_, as_coroutine(std::move(job)), boost::asio::use_awaitable);
+}
 
 unsigned status_of(const Error& error) {
     if (error.code == ErrorKind::kBadConfig) return 400;

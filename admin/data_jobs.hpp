@@ -6,10 +6,9 @@
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
 
-#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/thread_pool.hpp>
-#include <boost/asio/use_awaitable.hpp>
 
+#include <functional>
 #include <memory>
 #include <optional>
 
@@ -20,17 +19,14 @@ public:
     /// Runs `job` on the worker. The coroutine resumes with its result on the admin thread.
     template <class Job, class Answer = std::invoke_result_t<Job&>>
     boost::asio::awaitable<Answer> run(Job job) {
-        if (!thread_) thread_.emplace(1);
-        auto task = call<Job, Answer>(std::move(job));
-        auto answer = co_await boost::asio::co_spawn(*thread_, std::move(task), boost::asio::use_awaitable);
-        co_return std::move(*answer);
+        std::optional<Answer> answer;
+        auto running = run_on_worker([&] { answer.emplace(job()); });
+        co_await std::move(running);
+        co_return *std::move(answer);
     }
 
 private:
-    template <class Job, class Answer>
-    static boost::asio::awaitable<std::optional<Answer>> call(Job job) {
-        co_return job();
-    }
+    boost::asio::awaitable<void> run_on_worker(std::move_only_function<void()> job);
 
     std::optional<boost::asio::thread_pool> thread_;
 };

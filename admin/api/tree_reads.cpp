@@ -282,13 +282,19 @@ asio::awaitable<http::Response> get_tree(Services& services, Call call) {
 }  // namespace
 
 asio::awaitable<core::TreeAnswer> TreeReader::look_up(core::TreeQuery query) const {
-    auto begin = [caller = caller_, continues = std::exchange(begun_, true), query = std::move(query)](
-                     server::QueryContext& context, auto done) mutable {
+    core::TreeAnswer answer;
+    auto begin = [&answer, caller = caller_, continues = std::exchange(begun_, true), query = std::move(query)](
+                     server::QueryContext& context, Resume resume) mutable {
+        auto done = [&answer, resume = std::move(resume)](core::TreeAnswer found) mutable {
+            answer = std::move(found);
+            resume();
+        };
         context.look_up(caller, std::move(query), continues, std::move(done));
     };
     // Some clients half-close right after the request. So a closed socket counts as a disconnect only after a delay.
     const auto prompt_until = std::chrono::steady_clock::now() + std::chrono::seconds(5);
-    auto answer = co_await ask_and_wait<core::TreeAnswer>(queries_, std::move(begin));
+    auto lookup = begin_on_core(queries_, std::move(begin));
+    co_await std::move(lookup);
     if (std::chrono::steady_clock::now() > prompt_until && hung_up_())
         std::visit([](auto& unwanted) { unwanted = {.error = wire::ErrorCode::kThrottledOp}; }, answer);
     co_return answer;

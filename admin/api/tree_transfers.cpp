@@ -12,6 +12,8 @@
 #include "ops/subtree/subtree.hpp"
 #include "znode/path.hpp"
 
+#include <boost/asio/post.hpp>
+#include <boost/asio/use_awaitable.hpp>
 #include <fmt/format.h>
 
 #include <algorithm>
