@@ -1,5 +1,6 @@
 #include "admin/body.hpp"
 
+#include "admin/json_text.hpp"
 #include "base/number.hpp"
 
 #include <algorithm>
@@ -42,7 +43,7 @@ private:
 
 json parsed(std::string_view text) {
     Strict strict;
-    auto body = json::parse(text, std::ref(strict), /*allow_exceptions=*/false);
+    auto body = parse_json(text, std::ref(strict));
     if (body.is_discarded()) throw BadRequest{"the body is not JSON"};
     if (!body.is_object()) throw BadRequest{"the body must be a JSON object"};
     return body;

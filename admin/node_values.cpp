@@ -1,5 +1,6 @@
 #include "admin/node_values.hpp"
 
+#include "admin/json_text.hpp"
 #include "base/base64.hpp"
 #include "base/utf8.hpp"
 #include "wire/acl_text.hpp"
@@ -40,7 +41,7 @@ bool showable(char32_t character) {
 bool is_document(std::string_view data) {
     const auto first = data.find_first_not_of(" \t\r\n");
     if (first == std::string_view::npos || (data[first] != '{' && data[first] != '[')) return false;
-    return json::accept(data);
+    return is_valid_json(data);
 }
 
 Format best_for(std::string_view data, Format wanted) {
@@ -49,7 +50,7 @@ Format best_for(std::string_view data, Format wanted) {
             if (is_document(data)) return Format::kJson;
             return all_characters(data, showable) ? Format::kText : Format::kHex;
         case Format::kJson:
-            if (json::accept(data)) return Format::kJson;
+            if (is_valid_json(data)) return Format::kJson;
             [[fallthrough]];
         case Format::kText: return is_utf8(data) ? Format::kText : Format::kHex;
         case Format::kHex:
@@ -125,7 +126,7 @@ json json_of(const EncodedValue& value) {
 std::optional<std::string> bytes_of(std::string_view value, Format format) {
     switch (format) {
         case Format::kAuto: return std::nullopt;
-        case Format::kJson: return json::accept(value) ? std::optional<std::string>(value) : std::nullopt;
+        case Format::kJson: return is_valid_json(value) ? std::optional<std::string>(value) : std::nullopt;
         case Format::kText: break;
         case Format::kHex: return from_hex(value);
         case Format::kBase64: return from_base64(value);

@@ -1,5 +1,6 @@
 #include "admin/reply.hpp"
 
+#include "admin/json_text.hpp"
 #include "client/error.hpp"
 
 #include <fmt/format.h>
@@ -54,7 +55,7 @@ Refusal refusal_of(wire::ErrorCode error) {
 http::Response json_reply(const json& body, unsigned status) {
     http::Response response;
     response.status = status;
-    response.body = body.dump(-1, ' ', false, json::error_handler_t::replace);
+    response.body = json_text(body);
     response.body.push_back('\n');
     return response;
 }

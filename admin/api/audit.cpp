@@ -4,6 +4,7 @@
 #include "admin/audit/audit_pages.hpp"
 #include "admin/body.hpp"
 #include "admin/data_jobs.hpp"
+#include "admin/json_text.hpp"
 #include "admin/path_visibility.hpp"
 #include "admin/reply.hpp"
 #include "base/number.hpp"
@@ -66,12 +67,12 @@ asio::awaitable<AuditRequest::Answer> answer_audit(Services& services, DataJobs&
     std::vector<std::string> paths;
     paths.reserve(answer.found.records.size());
     for (const auto& record : answer.found.records)
-        paths.push_back(audit_field(records.emplace_back(json::parse(record.line)), "path"));
+        paths.push_back(audit_field(records.emplace_back(parse_json(record.line)), "path"));
     const auto shown = co_await redact_paths(services.queries, request.visibility, paths);
     for (std::size_t i = 0; i < records.size(); ++i) {
         if (shown[i] == paths[i]) continue;
         records[i]["path"] = shown[i];
-        answer.found.records[i].line = records[i].dump();
+        answer.found.records[i].line = json_text(records[i]);
     }
     co_return answer;
 }
@@ -98,7 +99,7 @@ AuditQuery audit_query_of(const http::Request& request) {
 
 /// Null: the line is not a flat JSON object, as the records are.
 json record_in(const AuditRecord& record) {
-    auto object = json::parse(record.line, nullptr, false);
+    auto object = parse_json(record.line);
     return object.is_object() && std::ranges::all_of(object, &json::is_primitive) ? std::move(object) : json();
 }
 

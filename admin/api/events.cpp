@@ -2,6 +2,7 @@
 #include "admin/api/tree_reads.hpp"
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
+#include "admin/json_text.hpp"
 #include "admin/metrics/sampler.hpp"
 #include "admin/node_poller.hpp"
 #include "admin/reply.hpp"
@@ -93,7 +94,7 @@ public:
 private:
     void add(std::string_view event, const json& data) {
         text_.append("event: ").append(event).append("\ndata: ");
-        text_ += data.dump(-1, ' ', false, json::error_handler_t::replace);
+        text_ += json_text(data);
         text_ += "\n\n";
     }
 
@@ -188,7 +189,7 @@ private:
             if (text_.size() + event.path.size() > bytes_max_) count = kEventsMax;
             if (count == kEventsMax) break;
             const json data{{"path", event.path}, {"type", name_of(event.type)}};
-            if (!sent.insert(data.dump()).second) continue;
+            if (!sent.insert(json_text(data)).second) continue;
             add("node", data);
             ++count;
         }

@@ -5,6 +5,7 @@
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
 #include "admin/client_info.hpp"
+#include "admin/json_text.hpp"
 #include "admin/locks/lock_layouts.hpp"
 #include "admin/locks/wait_cycles.hpp"
 #include "admin/reply.hpp"
@@ -231,7 +232,7 @@ public:
         auto key = json::array({call.caller.user});
         for (const auto& [name, value] : call.request.query) key.push_back({name, value});
         for (const auto& id : call.caller.identities) key.push_back({id.scheme, id.id, nullptr});
-        return key.dump(-1, ' ', false, json::error_handler_t::replace);
+        return json_text(key);
     }
     [[nodiscard]] const http::Response* find(const std::string& key) {
         std::erase_if(cached_, [now = Clock::now()](const Cached& cached) { return now - cached.at >= kAgeMax; });

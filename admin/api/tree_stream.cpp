@@ -1,6 +1,7 @@
 // GET /api/v1/tree/PATH?recursive=true: streams a subtree, one line of JSON per node.
 #include "admin/api/tree_reads.hpp"
 #include "admin/body.hpp"
+#include "admin/json_text.hpp"
 #include "admin/reply.hpp"
 
 #include <nlohmann/json.hpp>
@@ -46,7 +47,7 @@ void append_line(std::string& text, const core::NodeView& node, const ExportOpti
         line["data"] = none ? json(nullptr) : json_of(encode_value(node.data.view(), wanted.format, wanted.data_max));
     }
     if (wanted.acl) line["acl"] = json_of(node.acl);
-    text += line.dump(-1, ' ', false, json::error_handler_t::replace);
+    text += json_text(line);
     text.push_back('\n');
 }
 
@@ -79,7 +80,7 @@ asio::awaitable<void> write_nodes(TreeReader reader, ExportOptions wanted, std::
         for (const auto& node : slice.nodes) append_line(text, node, wanted);
         nodes += slice.nodes.size();
         query.cursor = slice.next;
-        if (query.cursor.empty()) text += json{{"end", true}, {"nodes", nodes}}.dump() + "\n";
+        if (query.cursor.empty()) text += json_text({{"end", true}, {"nodes", nodes}}) + "\n";
     }
 }
 

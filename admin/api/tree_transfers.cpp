@@ -7,6 +7,7 @@
 #include "admin/api/tree_reads.hpp"
 #include "admin/body.hpp"
 #include "admin/caller_sessions.hpp"
+#include "admin/json_text.hpp"
 #include "admin/reply.hpp"
 #include "client/client.hpp"
 #include "ops/subtree/subtree.hpp"
@@ -228,7 +229,7 @@ asio::awaitable<http::Response> transfer(Services& services, Call call, Transfer
 
 http::Response failure_with_effect(const std::error_code& error, std::string_view path, std::string_view effect) {
     const auto response = failure_reply(error, path);
-    auto body = json::parse(response.body);
+    auto body = parse_json(response.body);
     auto& message = body["error"]["message"].get_ref<std::string&>();
     message = fmt::format("{}; {}", message.substr(0, message.rfind(fmt::format("; {}", kUnchanged))), effect);
     return json_reply(body, response.status);

@@ -5,6 +5,7 @@
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
 #include "admin/caller_sessions.hpp"
+#include "admin/json_text.hpp"
 #include "admin/reply.hpp"
 #include "client/as_value.hpp"
 #include "client/client.hpp"
@@ -391,7 +392,7 @@ http::Response multi_failure_reply(const std::error_code& error, const std::vect
     if (failed == results.end() || results.size() != asked.size()) return failure_reply(error, "");
     const auto index = static_cast<std::size_t>(failed - results.begin());
     const auto reply = failure_reply(error, asked[index].path);
-    auto answer = json::parse(reply.body);
+    auto answer = parse_json(reply.body);
     answer["error"]["operation"] = index;
     return json_reply(answer, reply.status);
 }

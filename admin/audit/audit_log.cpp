@@ -1,5 +1,6 @@
 #include "admin/audit/audit_log.hpp"
 
+#include "admin/json_text.hpp"
 #include "base/number.hpp"
 #include "base/pressure.hpp"
 #include "server/monitor/server_log.hpp"
@@ -198,7 +199,7 @@ private:
     }
 
     void add_if_wanted(std::string_view line, const File& file, std::uint64_t end) {
-        const auto record = json::parse(line, nullptr, false);
+        const auto record = parse_json(line);
         if (!record.is_object()) return;
         found_.reached = audit_field(record, "time");
         const auto is = [&](const char* field, const std::string& wanted) {

@@ -1,5 +1,6 @@
 #include "admin/metrics/slow_requests.hpp"
 
+#include "admin/json_text.hpp"
 #include "base/text.hpp"
 #include "server/monitor/server_log.hpp"
 
@@ -21,11 +22,11 @@ std::string line_of(const SlowRequest& request) {
                               {"session", request.session},
                               {"zxid", request.zxid},
                               {"detail", request.detail}};
-    return line.dump() + "\n";
+    return json_text(line) + "\n";
 }
 
 std::optional<SlowRequest> parse(const std::string& text) {
-    const auto line = nlohmann::json::parse(text, nullptr, false);
+    const auto line = parse_json(text);
     try {
         return SlowRequest{.at = WallTime{line.at("at_ms").get<std::int64_t>()},
                            .session = line.at("session"),
