@@ -13,6 +13,7 @@
 #include <boost/asio/strand.hpp>
 #include <boost/system/error_code.hpp>
 
+#include <functional>
 #include <system_error>
 #include <tuple>
 #include <type_traits>
@@ -38,15 +39,8 @@ void call(boost::asio::any_completion_handler<void(Error, Results...)> handler, 
 
 /// Queues `task` for `executor`. Unless `executor` is the client's strand, the task runs outside of the strand, so that
 /// a handler on a pool of threads does not keep the client waiting.
-template <class Task>
 void run_soon(const boost::asio::any_completion_executor& executor, const boost::asio::any_io_executor& strand,
-              Task task) {
-    using Strand = boost::asio::strand<boost::asio::any_io_executor>;
-    const auto* own = strand.target<Strand>();
-    boost::asio::post(own ? own->get_inner_executor() : strand, [executor, task = std::move(task)]() mutable {
-        boost::asio::dispatch(executor, std::move(task));
-    });
-}
+              std::move_only_function<void()> task);
 
 template <class Error, class... Results>
 void complete(boost::asio::any_completion_handler<void(Error, Results...)> handler,

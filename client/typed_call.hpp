@@ -38,18 +38,16 @@ public:
 /// Converts an error to the exception that a coroutine throws. Its text names the operation.
 class ErrorAsFailure {
 public:
-    explicit ErrorAsFailure(const Request& request)
-        : description_{
-              .op = request.op, .path = request.path, .operations = request.operations, .timeout = request.timeout} {}
+    explicit ErrorAsFailure(const Request& request);
 
     [[nodiscard]] std::exception_ptr operator()(std::error_code error, const Engine* engine,
                                                 const auto&... result) const {
-        if (!error) return nullptr;
-        return std::make_exception_ptr(
-            Failure(for_handler(error), text_of(description_, engine, error, failed_index(result...))));
+        return error ? to_exception(error, engine, failed_index(result...)) : nullptr;
     }
 
 private:
+    [[nodiscard]] std::exception_ptr to_exception(std::error_code error, const Engine* engine,
+                                                  std::optional<std::size_t> failed) const;
     static std::optional<std::size_t> failed_index(const auto&... /*result*/) { return std::nullopt; }
     static std::optional<std::size_t> failed_index(const std::vector<MultiResult>& results) {
         return failed_operation(results);
@@ -97,19 +95,16 @@ void refuse(const Engine::Executor& executor, const Request& request,
     complete(std::move(handler), executor, error, Results()...);
 }
 
+/// Submits the request, and lets the slot cancel it.
+void submit_call(const std::shared_ptr<Engine>& engine, Request&& request, std::unique_ptr<Call> call,
+                 boost::asio::cancellation_slot slot);
+
 template <class Signature>
 void submit_as(const std::shared_ptr<Engine>& engine, Request request,
                boost::asio::any_completion_handler<Signature> handler) {
-    std::shared_ptr<Protocol::Number> number;
-    if (auto slot = boost::asio::get_associated_cancellation_slot(handler); slot.is_connected()) {
-        number = std::make_shared<Protocol::Number>(0);
-        slot.assign([engine = std::weak_ptr(engine), number](boost::asio::cancellation_type) {
-            if (const auto self = engine.lock())
-                self->cancel(number, boost::system::error_code(boost::asio::error::operation_aborted));
-        });
-    }
-    auto call = std::make_unique<TypedCall<Signature>>(engine, request, std::move(handler));
-    engine->submit(std::move(request), std::move(call), number);
+    const auto slot = boost::asio::get_associated_cancellation_slot(handler);
+    std::unique_ptr<Call> call(new TypedCall<Signature>(engine, request, std::move(handler)));
+    submit_call(engine, std::move(request), std::move(call), slot);
 }
 
 }  // namespace zabd::client
