@@ -13,8 +13,7 @@ if(NOT PROJECT_IS_TOP_LEVEL)
 endif()
 
 # --- Options ---------------------------------------------------------------------------------------------------------
-# A plain `cmake -B build` makes the programs and the libraries. The presets (CMakePresets.json) are for the checks: they
-# add the tests, and make warnings errors.
+# A plain `cmake -B build` makes the programs and the libraries. The presets (CMakePresets.json) add the tests.
 
 option(ZABD_TESTS "Configure tests and benchmarks, which need more packages than the programs (scripts/setup)" OFF)
 option(ZABD_OPTIMIZE_TESTS "Optimize the tests themselves, which take long to compile and not to run" OFF)
@@ -31,6 +30,13 @@ set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
+
+# Warnings are errors with the compiler that checks every change, Debian 12's, and its default flags. Other compilers may
+# know more warnings, which must not stop a user. The choice is the same for all scripts, so that they share their objects.
+if(NOT DEFINED CMAKE_COMPILE_WARNING_AS_ERROR AND NOT CMAKE_CXX_FLAGS
+        AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" STREQUAL "GNU 12.2.0")
+    set(CMAKE_COMPILE_WARNING_AS_ERROR ON)
+endif()
 
 # One compiler or linker for each processor, as far as the memory goes. The fastest build takes 3 GiB for each: it compiles
 # whole directories, and g++ does not collect its garbage below 1 GiB, which saves a fifth of its time. A slower one takes half.
@@ -62,11 +68,12 @@ find_program(ZABD_CCACHE ccache)
 mark_as_advanced(ZABD_CCACHE)
 if(ZABD_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
     # ccache refuses precompiled headers unless told that __TIME__ and the like do not matter in them.
-    set(ccache_settings CCACHE_SLOPPINESS=pch_defines,time_macros)
+    # In its depend mode, it does not run the preprocessor a second time.
+    set(ccache_settings CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=true)
     if(NOT ZABD_SANITIZE)       # the packages are built in another directory, of the objects that the tests have used
         list(APPEND ccache_settings CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=true)
     endif()
-    set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env ${ccache_settings} ${ZABD_CCACHE})
+    set(CMAKE_CXX_COMPILER_LAUNCHER env ${ccache_settings} ${ZABD_CCACHE})
 endif()
 
 # --- Dependencies: scripts/setup has their lowest versions and their packages -----------------------------------------
@@ -131,35 +138,19 @@ endif()
 
 # --- One target per directory; the LINK lines are the dependency diagram of docs/architecture.md -----------------------
 
-# zabd_folder(<target> LINK <targets that its headers and sources may include>... [EXCEPT <sources of another target>...])
-function(zabd_folder target)
-    cmake_parse_arguments(PARSE_ARGV 1 ARG "" "" "LINK;EXCEPT")
-    file(GLOB_RECURSE sources RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS *.cpp)
-    file(GLOB subfolders RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */CMakeLists.txt)      # targets of their own
-    foreach(list ${subfolders})
-        cmake_path(GET list PARENT_PATH subfolder)
-        list(FILTER sources EXCLUDE REGEX "^${subfolder}/")
-    endforeach()
-    list(REMOVE_ITEM sources main.cpp ${ARG_EXCEPT})
-    add_library(${target} STATIC ${sources})
-    target_link_libraries(${target} PUBLIC $<BUILD_INTERFACE:zabd_options> ${ARG_LINK})
-    zabd_group_files(${target})
-endfunction()
+include(scripts/targets.cmake)
 
-# Compiles the files of a target as one. Most of the time goes into the templates of Asio, JSON and fmt, and is then spent
-# once. What the files have in their unnamed namespaces must have different names. scripts/tidy without --quick reads each
-# file by itself, so that none lacks an #include.
-function(zabd_group_files target)
-    if(ZABD_GROUPS)
-        set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE ${zabd_group_size})
-        # g++ warns of types in unnamed namespaces if they are used in an included file, as each file of a group is.
-        target_compile_options(${target} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
-    endif()
-endfunction()
+set(zabd_common_libraries zabd_asio fmt::fmt nlohmann_json::nlohmann_json)
+set(zabd_common_headers
+    <boost/asio/any_completion_handler.hpp> <boost/asio/as_tuple.hpp> <boost/asio/co_spawn.hpp>
+    <boost/asio/io_context.hpp> <boost/asio/ip/tcp.hpp> <boost/asio/steady_timer.hpp> <boost/asio/use_awaitable.hpp>
+    <boost/container/small_vector.hpp> <boost/unordered/unordered_flat_map.hpp> <fmt/format.h> <nlohmann/json.hpp>)
+zabd_precompile(zabd_cold HEADERS ${zabd_common_headers} LINK ${zabd_common_libraries}
+    OPTIONS -fPIC $<IF:$<CONFIG:Release>,-Og,-O0>)      # some cold code is in the shared library
 
 # Ninja compiles in this order. The slowest come first, so that no processor is idle at the end.
-set(folders admin zabctl server core recipes client storage zabd zab znode net backup tls admin/http ops/past wire
-    ops/subtree simple ops/scaling ops sasl dns base session testing)
+set(folders core storage client zabctl server admin zab znode recipes backup net ops zabd tls admin/http wire simple
+    sasl dns base session testing)
 foreach(folder ${folders})
     if(ZABD_FUZZ)
         add_subdirectory(${folder} EXCLUDE_FROM_ALL)
@@ -169,19 +160,16 @@ foreach(folder ${folders})
 endforeach()
 
 if(ZABD_SANITIZE)       # optimizing these takes longer than all that the tests do with them
-    foreach(target admin asio client dns http net ops past program recipes sasl scaling server simple subtree testing
-            tls zabctl)
+    foreach(target client contenders net recipes server testing)
+        zabd_use_headers(zabd_${target} zabd_cold)
+    endforeach()
+    foreach(target asio sasl simple)
         target_compile_options(zabd_${target} PRIVATE -O0)
     endforeach()
 elseif(CMAKE_CXX_COMPILER_ID STREQUAL GNU)      # each request passes through many small functions of these
     foreach(target core zab znode)
         target_compile_options(zabd_${target} PRIVATE -finline-limit=200 --param=inline-unit-growth=150)
     endforeach()
-    foreach(target admin ops scaling past subtree)  # -Os compiles faster, and no client's request passes through them
-        target_compile_options(zabd_${target} PRIVATE $<$<CONFIG:Release>:-Os>)
-    endforeach()
-    set_source_files_properties(admin/audit/audit_records.cpp DIRECTORY admin       # except for its audit record
-        PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O2>)
 endif()
 
 # Short fuzzing uses the sanitizer build, and needs to know which branches were taken. ZABD_FUZZ also traces
@@ -216,7 +204,7 @@ if(NOT ZABD_FUZZ AND NOT ZABD_SANITIZE)
     install(FILES README.md CONTRIBUTING.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
     install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR})       # where README links to them
 
-    set(libraries base wire asio dns tls sasl client contenders recipes testing)
+    set(libraries base wire asio sasl client contenders recipes testing dns tls)      # cold code last: see zabd_link_first()
     set(include_dir ${CMAKE_INSTALL_INCLUDEDIR}/zabd)
     foreach(library ${libraries})
         set_target_properties(zabd_${library} PROPERTIES EXPORT_NAME ${library})

@@ -1,6 +1,10 @@
-zabd_folder(zabd_admin
-    LINK zabd_server zabd_past zabd_scaling zabd_http zabd_client zabd_recipes
-    nlohmann_json::nlohmann_json prometheus-cpp::core re2::re2)
+zabd_folder(zabd_admin COLD
+    LINK zabd_server zabd_ops zabd_http zabd_contenders nlohmann_json::nlohmann_json prometheus-cpp::core re2::re2)
+# Called for each audited write, and for each node of an export.
+zabd_unit(zabd_admin hot audit/audit_log audit/audit_records json_text node_values)
+zabd_unit(zabd_admin tree COLD api/tree_* api/limits api/lock_grants api/long_polls api/past locks/lock_claim caller_sessions)
+zabd_unit(zabd_admin commands COLD commands/* metrics/* api/backup api/openapi api/server_info)
+zabd_unit(zabd_admin clients COLD api/audit api/load api/locks api/sessions api/slow_requests api/top api/watches client_info)
 
 # Embeds the OpenAPI description as a C++ string.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS api/openapi.json)
@@ -9,7 +13,6 @@ file(CONFIGURE OUTPUT openapi_json.cpp CONTENT "#include \"admin/api/openapi_jso
 namespace zabd::admin {
 std::string_view openapi_json() { return R\"openapi(@openapi_json@)openapi\"; }
 }  // namespace zabd::admin\n" @ONLY)
-target_sources(zabd_admin PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/openapi_json.cpp)
 set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/openapi_json.cpp PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings)
 
 # Embeds the files of the admin UI in the program, so that it needs no directory for them and UI and API always have
@@ -24,6 +27,6 @@ add_custom_command(OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/page_files.cpp
         -P ${CMAKE_CURRENT_SOURCE_DIR}/embed_page.cmake
     DEPENDS ${page_paths} embed_page.cmake VERBATIM)
 # A target of its own: with a generated source, zabd_admin would be compiled only after all that it links.
-add_library(zabd_page_files STATIC ${CMAKE_CURRENT_BINARY_DIR}/page_files.cpp)
+add_library(zabd_page_files STATIC ${CMAKE_CURRENT_BINARY_DIR}/page_files.cpp ${CMAKE_CURRENT_BINARY_DIR}/openapi_json.cpp)
 target_link_libraries(zabd_page_files PRIVATE zabd_options)
 target_link_libraries(zabd_admin PRIVATE zabd_page_files)

@@ -1,1 +1,1 @@
-zabd_folder(zabd_ops LINK zabd_zab zabd_client)
+zabd_folder(zabd_ops COLD LINK zabd_backup zabd_client nlohmann_json::nlohmann_json)

@@ -1,7 +1,10 @@
-# Only the parsing of node names. Link lines for earlier releases name this library.
-set(names contenders.cpp queue_entries.cpp)
-add_library(zabd_contenders STATIC ${names})
-target_link_libraries(zabd_contenders PUBLIC $<BUILD_INTERFACE:zabd_options> zabd_wire)
+# The lock, and the parsers of the recipes' node names: all that the server and zabctl use. Link lines for earlier
+# releases name this library.
+set(lock_sources attempts.cpp contenders.cpp grant.cpp grant_monitor.cpp lock.cpp lock_algorithm.cpp lock_queue.cpp
+    own_node.cpp paths.cpp queue_entries.cpp sequence_reset.cpp waiting.cpp within.cpp)
+add_library(zabd_contenders STATIC ${lock_sources})
+target_link_libraries(zabd_contenders PUBLIC zabd_client)
+zabd_group_files(zabd_contenders)
 
-zabd_folder(zabd_recipes EXCEPT ${names} LINK zabd_contenders zabd_client)
+zabd_folder(zabd_recipes EXCEPT ${lock_sources} LINK zabd_contenders)
 target_link_libraries(zabd_recipes PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)

@@ -15,7 +15,7 @@ namespace zabd::recipes {
 namespace {
 
 constexpr std::string_view kBase = "queue-";
-constexpr std::size_t kNumberDigits = 10;  // at least; the server pads with zeros to this width, sign included
+constexpr std::size_t kEntryNumberDigits = 10;  // at least; the server pads with zeros to this width, sign included
 constexpr std::size_t kPriorityDigits = 8;
 
 constexpr std::uint32_t kVersion = 0x00010001;
@@ -109,7 +109,7 @@ std::optional<QueueEntry> parse_entry(QueueForm form, std::string_view name) {
     auto rest = name.substr(kBase.size());
     const auto rank = parse_rank(form, rest);
     const auto number = parse_number<std::int32_t>(rest);
-    if (!rank || !number || rest.size() < kNumberDigits) return std::nullopt;
+    if (!rank || !number || rest.size() < kEntryNumberDigits) return std::nullopt;
     return QueueEntry{.name = std::string(name), .rank = *rank, .number = *number};
 }
 

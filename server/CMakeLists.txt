@@ -1,5 +1,11 @@
 zabd_folder(zabd_server LINK zabd_core zabd_storage zabd_backup zabd_net spdlog::spdlog fmt::fmt re2::re2
     nlohmann_json::nlohmann_json)
+zabd_unit(zabd_server config COLD config/*)
+zabd_unit(zabd_server maintenance COLD convert/* maintenance/* data_access restore)
+zabd_unit(zabd_server system COLD
+    dynamic_config_writer held_signals local_socket process reconfig_shell reload_signals role_query service_manager
+    hot_restart/inherited_port hot_restart/pre* hot_restart/processes hot_restart/successor
+    monitor/four_letter_words monitor/metric* monitor/refused_clients monitor/server_log monitor/word_handler)
 
 if(NOT ZABD_SANITIZE)       # see allocator.hpp
     zabd_import_library(jemalloc::jemalloc jemalloc jemalloc/jemalloc.h)
@@ -13,6 +19,9 @@ execute_process(COMMAND git --git-dir=${PROJECT_SOURCE_DIR}/.git rev-parse --sho
 if(failed)
     set(commit "")
 endif()
-string(TIMESTAMP built_on "%Y-%m-%d %H:%M UTC" UTC)
+if(NOT zabd_built_on_${commit})     # once for each commit: a new time would relink the server and most tests
+    string(TIMESTAMP now "%Y-%m-%d %H:%M UTC" UTC)
+    set(zabd_built_on_${commit} ${now} CACHE INTERNAL "")
+endif()
 set_source_files_properties(version.cpp PROPERTIES COMPILE_DEFINITIONS
-    "ZABD_VERSION=\"${PROJECT_VERSION}\";ZABD_COMMIT=\"${commit}\";ZABD_BUILT_ON=\"${built_on}\"")
+    "ZABD_VERSION=\"${PROJECT_VERSION}\";ZABD_COMMIT=\"${commit}\";ZABD_BUILT_ON=\"${zabd_built_on_${commit}}\"")

@@ -1,1 +1,3 @@
-zabd_folder(zabd_tls LINK zabd_base zabd_asio zabd_dns OpenSSL::SSL)
+zabd_folder(zabd_tls COLD LINK zabd_base zabd_asio zabd_dns OpenSSL::SSL)
+# Requests pass through this file. It is no zabd_unit(), because the shared library needs all objects in one target.
+set_source_files_properties(stream.cpp PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O2> SKIP_PRECOMPILE_HEADERS ON)

@@ -1,10 +1,9 @@
 zabd_import_library(edit::edit edit histedit.h)
 
-zabd_folder(zabd_zabctl
-    LINK zabd_scaling zabd_past zabd_client zabd_recipes
-    CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto edit::edit)
-target_compile_options(zabd_zabctl PUBLIC $<$<CONFIG:Release>:-Og>)   # builds faster; speed does not matter here
-set_source_files_properties(version.cpp PROPERTIES COMPILE_DEFINITIONS "ZABD_VERSION=\"${PROJECT_VERSION}\"")
+zabd_folder(zabd_zabctl COLD
+    LINK zabd_ops zabd_contenders CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto edit::edit)
+set_source_files_properties(version.cpp PROPERTIES COMPILE_DEFINITIONS "ZABD_VERSION=\"${PROJECT_VERSION}\""
+    SKIP_PRECOMPILE_HEADERS ON)
 
-add_executable(zabctl main.cpp)
+add_executable(zabctl $<TARGET_OBJECTS:zabd_zabctl>)        # with main.cpp, so that CLI11 is compiled once
 target_link_libraries(zabctl PRIVATE zabd_zabctl)

@@ -12,9 +12,8 @@
 #include <string>
 #include <vector>
 
+namespace zabd::zabctl {
 namespace {
-
-using namespace zabd::zabctl;
 
 /// For bash_completion: zabctl --complete -- WORD... Fails if none of what zabctl knows is expected there.
 constexpr auto kComplete = "--complete";
@@ -37,7 +36,7 @@ void hide_credentials(const std::vector<std::string>& words, char** arguments) {
     }
 }
 
-int run(const std::vector<std::string>& words) {
+int run_program(const std::vector<std::string>& words) {
     if (!words.empty() && words.front() == kComplete) return print_completions(words);
     CommandLine command_line(CommandLine::Place::kProcess, Settings{});
     const auto invocation = command_line.parse(words);
@@ -51,13 +50,16 @@ int run(const std::vector<std::string>& words) {
 }
 
 }  // namespace
+}  // namespace zabd::zabctl
 
-int main(int argument_count, char** arguments) {
+// The report of a failure throws only when memory is exhausted, and then the process may end.
+int main(int argument_count, char** arguments) {  // NOLINT(bugprone-exception-escape)
+    using namespace zabd::zabctl;
     std::setlocale(LC_ALL, "");  // the terminal's encoding, for the line editor
     const std::vector<std::string> words(arguments + 1, arguments + argument_count);
     hide_credentials(words, arguments + 1);
     try {
-        return run(words);
+        return run_program(words);
     } catch (...) {
         const auto failure = failure_of(std::current_exception());
         const bool json = std::find(words.begin(), words.end(), "--json") != words.end();

@@ -2,13 +2,15 @@
 
 set(ZABD_FUZZ_SECONDS 3 CACHE STRING "How long each target runs in ctest")
 
+zabd_precompile(zabd_fuzz_headers OPTIONS ${zabd_branch_counters})
+
 file(GLOB sources CONFIGURE_DEPENDS *_fuzz.cpp)
 foreach(source ${sources})
     cmake_path(GET source STEM target)
     string(REPLACE "_fuzz" "" name ${target})
     add_executable(${target} ${source})
     target_link_libraries(${target} PRIVATE zabd_server zabd_http)
-    target_compile_options(${target} PRIVATE ${zabd_branch_counters})
+    zabd_use_headers(${target} zabd_fuzz_headers)
     target_link_options(${target} PRIVATE -fsanitize=fuzzer)
 
     set(found ${PROJECT_BINARY_DIR}/found/${name})

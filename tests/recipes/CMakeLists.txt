@@ -7,4 +7,4 @@ zabd_catch_program(zabd-recipes-tests ${sources} LINK zabd_simple fmt::fmt)
 # One that contends together with programs of other libraries (tests/e2e/test_recipes_interop.py).
 add_executable(zabd-recipes-contender contender.cpp)
 target_link_libraries(zabd-recipes-contender PRIVATE zabd_recipes fmt::fmt)
-target_compile_options(zabd-recipes-contender PRIVATE -O0)
+zabd_use_headers(zabd-recipes-contender zabd_test_headers)

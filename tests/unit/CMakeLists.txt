@@ -2,11 +2,8 @@
 
 add_custom_target(unit-tests)       # scripts/test builds and runs these before anything else
 
-# [.] are the measurements. [sweep] repeats with many cases what other tests do with a few.
-set(left_out "~[.]")
-if(zabd_sanitizes_briefly OR ZABD_SANITIZE STREQUAL thread)
-    string(APPEND left_out "~[sweep]")
-endif()
+# [.] are the measurements. [sweep] repeats with many cases what other tests do with a few: see the end of this file.
+set(left_out "~[.]~[sweep]")
 
 # zabd_unit_test(<name> <program> <its arguments>...)
 function(zabd_unit_test name program)
@@ -18,12 +15,12 @@ endfunction()
 foreach(folder storage znode core server admin net zab client wire recipes session base backup ops sasl program)
     file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.cpp)
     zabd_catch_program(zabd_unit_${folder} ${sources} LINK zabd_${folder})
+    zabd_link_first(zabd_unit_${folder} ${folder})
     if(NOT folder STREQUAL storage)
         zabd_unit_test(${folder} zabd_unit_${folder} ${left_out})
     endif()
 endforeach()
 target_link_libraries(zabd_unit_znode PRIVATE ZLIB::ZLIB)     # the digest's CRC-32 by another library
-target_link_libraries(zabd_unit_ops PRIVATE zabd_past zabd_scaling)
 
 zabd_catch_program(zabd_unit_layering layering_test.cpp)
 zabd_unit_test(layering zabd_unit_layering)
@@ -34,4 +31,11 @@ zabd_unit_test(zabctl zabd_unit_zabctl)
 # These take as long as all others together, so they run in two halves.
 zabd_unit_test(storage-checkpoint zabd_unit_storage "[checkpoint],[snapshot]")
 zabd_unit_test(storage zabd_unit_storage "~[checkpoint]~[snapshot]${left_out}")
-set_tests_properties(unit/storage unit/storage-checkpoint unit/zab PROPERTIES COST 100)     # ctest begins with these
+set_tests_properties(unit/storage unit/storage-checkpoint PROPERTIES COST 100)     # ctest begins with these
+
+if(NOT zabd_sanitizes_briefly AND NOT ZABD_SANITIZE STREQUAL thread)
+    foreach(folder storage zab)
+        zabd_unit_test(${folder}-sweeps zabd_unit_${folder} [sweep])
+        set_tests_properties(unit/${folder}-sweeps PROPERTIES LABELS unit-full)
+    endforeach()
+endif()

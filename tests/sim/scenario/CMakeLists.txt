@@ -4,6 +4,7 @@ file(GLOB sources CONFIGURE_DEPENDS *.cpp)
 add_executable(zabd-scenarios ${sources})
 target_link_libraries(zabd-scenarios PRIVATE zabd_sim)
 zabd_group_files(zabd-scenarios)
+zabd_use_headers(zabd-scenarios zabd_cold)
 
 add_test(NAME sim/scenarios COMMAND zabd-scenarios ${CMAKE_CURRENT_SOURCE_DIR}/../scenarios)
 set_tests_properties(sim/scenarios PROPERTIES LABELS sim TIMEOUT 300)

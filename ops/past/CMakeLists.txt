@@ -1,1 +1,0 @@
-zabd_folder(zabd_past LINK zabd_backup zabd_subtree)

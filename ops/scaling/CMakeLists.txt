@@ -1,1 +1,0 @@
-zabd_folder(zabd_scaling LINK zabd_ops)
