@@ -51,7 +51,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="scripts/bench timings", description=__doc__)
     parser.add_argument("--tests", default="", metavar="REGEX", help="only matching paths, such as test_limits")
     pattern = parser.parse_args().tests
-    subprocess.run(["cmake", "--build", BUILD, "--target", "all", "tests/bench/all"], stdout=sys.stderr, check=True)
+    subprocess.run([ROOT / "scripts/build", "--preset", "release", "all", "tests/bench/all"], check=True)
     with tempfile.NamedTemporaryFile("r") as records:
         environment = {**os.environ, "ZABD_TIMINGS": records.name}
         codes = [subprocess.call(command, env=environment, stdout=sys.stderr) for command in commands(pattern)]

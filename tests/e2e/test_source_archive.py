@@ -1,5 +1,6 @@
-"""The build and its scripts work without git, below an odd path, in a small container, and without sudo."""
+"""The build and its scripts work without git, below an odd path, in a small container, without sudo, and at once."""
 
+import fcntl
 import json
 import os
 import pathlib
@@ -11,8 +12,12 @@ import pytest
 
 import harness
 import sources
+from waiting import SECONDS, eventually
 
 GIB = 1 << 30
+SETUP = sources.ROOT / "scripts/setup"
+
+needs_dpkg = pytest.mark.skipif(not shutil.which("dpkg"), reason="needs Debian's dpkg")
 
 
 def write(root, files):
@@ -59,6 +64,42 @@ def test_the_build_is_planned_below_an_odd_path_and_within_the_memory(unpacked, 
     assert "/admin/api/" in "".join(groups) and "/admin/http/" not in "".join(groups)
 
 
+def compile_commands(build):
+    return {job["file"]: job["command"] for job in json.loads((build / "compile_commands.json").read_text())}
+
+
+def test_the_tests_reuse_the_objects_of_the_first_command(unpacked):
+    build = unpacked / "build/release"
+    harness.run("cmake", "-G", "Ninja", "-S", unpacked, "-B", build)
+    first = compile_commands(build)
+    harness.run("cmake", "-S", unpacked, "--preset", "release")
+    assert first.items() < compile_commands(build).items()
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("compiler, stops", [("g++", True), ("clang++-19", False)])
+def test_a_warning_stops_only_the_compiler_that_checks_every_change(unpacked, compiler, stops):
+    harness.run("cmake", "-S", unpacked, "--preset", "release", f"-DCMAKE_CXX_COMPILER={compiler}")
+    assert {"-Werror" in line.split() for line in compile_commands(unpacked / "build/release").values()} == {stops}
+
+
+@pytest.mark.parametrize("second", [["zabctl/zabctl"], ["--preset", "release"]], ids=["program", "tests"])
+def test_two_builds_wait_for_each_other(unpacked, tmp_path, second):
+    with_programs(unpacked / "scripts", {"setup": ""})
+    calls = tmp_path / "calls"
+    calls.touch()
+    environment = with_programs(tmp_path / "bin", {"cmake": f'echo "$*" >>"{calls}"; [ "$1" != --build ] || cat'})
+    script = unpacked / "scripts/build"
+    with subprocess.Popen([script, "zabd/zabd"], env=environment, stdin=subprocess.PIPE) as building:
+        eventually(lambda: "--build" in calls.read_text())
+        before = calls.read_text()
+        waiting = subprocess.Popen([script, *second], env=environment, stdin=subprocess.DEVNULL, stderr=subprocess.PIPE)
+        assert b"waiting for another build" in waiting.stderr.readline()
+        assert calls.read_text() == before
+    waiting.communicate(timeout=SECONDS)
+    assert (building.returncode, waiting.returncode, calls.read_text().count("--build")) == (0, 0, 2)
+
+
 @pytest.mark.parametrize("cgroups, limits, expected", [
     ("0::/", {"memory.max": "max", "cpu.max": "max 100000"}, "16 65536"),
     ("0::/", {"memory.max": 2 * GIB, "cpu.max": "150000 100000"}, "2 2048"),
@@ -75,7 +116,15 @@ def test_the_capacity_is_the_lowest_limit(tmp_path, cgroups, limits, expected):
     assert harness.run(sources.ROOT / "scripts/capacity", tmp_path, env=environment).strip() == expected
 
 
-@pytest.mark.skipif(not shutil.which("dpkg"), reason="needs Debian's dpkg")
+def system_without(missing):
+    """Programs for with_programs(): all other packages are installed, and apt offers this one."""
+    installed = set(re.findall(r"[a-z][a-z0-9.+-]+", SETUP.read_text())) - {missing}
+    return {"id": "echo 1000", "sudo": 'exec "$@"',
+            "dpkg-query": f"printf 'installed %s 99999999\\n' {' '.join(installed)}",
+            "apt-cache": f"printf '{missing}:\\n  Candidate: 99\\n'"}
+
+
+@needs_dpkg
 @pytest.mark.parametrize("missing, sudo, broken, code, said", [
     ("ccache", "exit 1", "none", 0, "packages are installed"),
     ("liblmdb-dev", "exit 1", "none", 0, "These are missing:\n    LMDB"),
@@ -83,12 +132,33 @@ def test_the_capacity_is_the_lowest_limit(tmp_path, cgroups, limits, expected):
     ("liblmdb-dev", 'exec "$@"', "liblmdb-dev", 1, "setup: failed: apt-get install"),
 ], ids=["optional-missing", "sudo-refuses", "optional-fails", "required-fails"])
 def test_the_setup_fails_only_if_a_required_package_fails_to_install(tmp_path, missing, sudo, broken, code, said):
-    setup = sources.ROOT / "scripts/setup"
-    installed = set(re.findall(r"[a-z][a-z0-9.+-]+", setup.read_text())) - {missing}
     environment = with_programs(tmp_path, {
-        "id": "echo 1000", "sudo": sudo,
-        "dpkg-query": f"printf 'installed %s 99999999\\n' {' '.join(installed)}",
-        "apt-cache": f"printf '{missing}:\\n  Candidate: 99\\n'",
-        "apt-get": f'case "$*" in *{broken}*) exit 100; esac'})
-    done = subprocess.run([setup, "test"], env=environment, capture_output=True, text=True)
+        **system_without(missing), "sudo": sudo, "apt-get": f'case "$*" in *{broken}*) exit 100; esac'})
+    done = subprocess.run([SETUP, "test"], env=environment, capture_output=True, text=True)
     assert done.returncode == code and said in done.stdout + done.stderr, done
+
+
+@needs_dpkg
+@pytest.mark.parametrize("lock", ["var/lib/apt/lists/lock", "var/lib/dpkg/lock-frontend"])
+def test_the_setup_waits_for_another_apt(tmp_path, lock):
+    """With the real apt, in a system of its own that has no sources. Its `check` takes the same lock as `install`."""
+    root = tmp_path / "system"
+    write(root, {lock: "", "var/lib/dpkg/none": "", "var/lib/apt/lists/partial/none": "", "var/cache/apt/none": "",
+                 "apt.conf": f'Dir "{root}";'})
+    apt = f'[ "$1" = update ] || set check; APT_CONFIG="{root}/apt.conf" exec {shutil.which("apt-get")} "$1"'
+    environment = with_programs(tmp_path / "bin", {**system_without("liblmdb-dev"), "apt-get": apt})
+    with open(root / lock, "w") as held:
+        fcntl.lockf(held, fcntl.LOCK_EX)
+        setup = subprocess.Popen([SETUP, "build"], env=environment, stdout=subprocess.PIPE, text=True)
+        assert any("setup: waiting" in line and f"process {os.getpid()}" in line for line in setup.stdout)
+    assert "setup: done" in setup.communicate(timeout=SECONDS)[0] and setup.returncode == 0
+
+
+@needs_dpkg
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+def test_the_image_installs_its_tool_before_it_builds_and_reports_a_failure(unpacked, tmp_path):
+    with_programs(unpacked / "scripts", {"package": "echo building; exit 7"})
+    environment = with_programs(tmp_path / "bin", {**system_without("mmdebstrap"), "apt-get": "", "mmdebstrap": ""})
+    done = subprocess.run([unpacked / "scripts/image"], env=environment, capture_output=True, text=True)
+    assert re.search("installing mmdebstrap\n.*building", done.stdout, re.DOTALL), done
+    assert (done.returncode, done.stderr) == (1, f"image: {unpacked}/scripts/package failed with exit code 7\n")
