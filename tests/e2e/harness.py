@@ -9,6 +9,7 @@ that it keeps over restarts. Servers that a test leaves behind are killed when P
 """
 
 import atexit
+import itertools
 import os
 import pathlib
 import random
@@ -30,6 +31,7 @@ STOP_SECONDS = SECONDS
 # port of a server while it restarts.
 PORTS = range(12000, 32000)
 PORTS_AT_ONCE = 100
+LISTENING = "0A"        # the state of a socket in /proc/net/tcp
 
 # Apache ZooKeeper reads these from Java system properties of the same name, never from zoo.cfg.
 BARE_PROPERTIES = ("jute.maxbuffer", "readonlymode.enabled", "znode.container.", "java.security.", "zookeeper.")
@@ -262,28 +264,33 @@ class Server:
 
 def listens(pid, port):
     """Whether the process has a TCP socket that listens on `port`, as /proc tells."""
-    return any(tcp_sockets(pid, port))
+    # A table begins with the listening sockets. Beside other tests, thousands of connections follow them.
+    rows = (row for table in _tcp_tables(pid) for row in itertools.takewhile(lambda row: row[3] == LISTENING, table))
+    return any(_own_rows(pid, port, rows))
 
 
 def connection_count(pid, port):
     """How many connections that came to `port` the process has open."""
-    return sum(not listening for listening in tcp_sockets(pid, port))
+    return sum(row[3] != LISTENING for row in _own_rows(pid, port, itertools.chain(*_tcp_tables(pid))))
 
 
-def tcp_sockets(pid, port):
-    """For each TCP socket of the process that is bound to `port`, whether it listens."""
+def _own_rows(pid, port, rows):
     own = _socket_inodes(pid)
     if not own:  # it is still starting, and reading the tables again and again would take a processor from it
         return []
-    return [row[3] == "0A" for row in _tcp_rows(pid) if int(row[1].rsplit(":", 1)[1], 16) == port and row[9] in own]
+    return (row for row in rows if int(row[1].rsplit(":", 1)[1], 16) == port and row[9] in own)
 
 
-def _tcp_rows(pid):
-    for table in ("tcp", "tcp6"):
-        try:
-            yield from (line.split() for line in pathlib.Path(f"/proc/{pid}/net/{table}").read_text().splitlines()[1:])
-        except OSError:
-            pass  # the process has just gone
+def _tcp_tables(pid):
+    return [_tcp_rows(f"/proc/{pid}/net/{table}") for table in ("tcp", "tcp6")]
+
+
+def _tcp_rows(path):
+    try:
+        with open(path, "rb", buffering=256) as table:      # the kernel searches only for as many rows as are read
+            yield from (line.decode().split() for line in itertools.islice(table, 1, None))
+    except OSError:
+        pass  # the process has just gone
 
 
 def _socket_inodes(pid):
@@ -307,7 +314,8 @@ def _inodes_of_other_user(pid):
         user = pathlib.Path(f"/proc/{pid}/status").read_text().split("\nUid:")[1].split()[0]
     except OSError:
         return set()
-    return {row[9] for row in _tcp_rows(pid) if row[7] == user} if int(user) != os.getuid() else set()
+    rows = itertools.chain(*_tcp_tables(pid))
+    return {row[9] for row in rows if row[7] == user} if int(user) != os.getuid() else set()
 
 
 def zabd_binary():

@@ -1,6 +1,7 @@
 """One start of a server on data that may be corrupt or unfinished, and what came of it."""
 
 import dataclasses
+import os
 import pathlib
 import re
 import shutil
@@ -10,6 +11,7 @@ from waiting import eventually
 
 RECOVERED = re.compile(r"recovered (zxid=\S+) (nodes=\d+) ")
 NO_DATA = ("lock", "lock.mdb", "figures", "slow-requests")
+ZEROS = bytes(1 << 16)
 
 
 @dataclasses.dataclass
@@ -42,5 +44,17 @@ def data_files(directory: pathlib.Path) -> dict[pathlib.Path, bytes]:
 
 def put_back(copy: pathlib.Path, directory: pathlib.Path) -> None:
     shutil.rmtree(directory, ignore_errors=True)
-    shutil.copytree(copy, directory, ignore=lambda place, names: [
+    shutil.copytree(copy, directory, copy_function=_copy_file, ignore=lambda place, names: [
         name for name in names if pathlib.Path(place, name).is_socket()])
+
+
+def _copy_file(source: str, target: str) -> None:
+    """Allocates the zeros instead of writing them. They are most of a log segment, and a start would sync them."""
+    with open(source, "rb") as original, open(target, "wb") as copy:
+        while piece := original.read(len(ZEROS)):
+            if piece != ZEROS:
+                copy.seek(original.tell() - len(piece))
+                copy.write(piece)
+        if original.tell() > 0:
+            os.posix_fallocate(copy.fileno(), 0, original.tell())
+    shutil.copystat(source, target)

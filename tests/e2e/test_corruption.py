@@ -1,11 +1,13 @@
 """Each file of a data directory is damaged in turn. The server then serves everything, or leaves it to its leader, or
 refuses and changes nothing; and zabd recover saves what is whole, and says what is not."""
 
+import os
 import pathlib
 import re
 import shutil
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from functools import partial
 
 import pytest
 
@@ -24,25 +26,32 @@ pytestmark = pytest.mark.usefixtures("only_zabd")
 
 BLOCK = 4096
 STRIDE = 29  # unless --stride says otherwise
-ORIGINS = [f"{origin}{role}" for origin in ("", "adopted-", "restored-") for role in ("lone", "member")]
+ORIGINS = [pytest.param(f"{origin}{role}", marks=pytest.mark.full if origin else ())
+           for origin in ("", "adopted-", "restored-") for role in ("lone", "member")]
 
 
-def damages(file, content, killed) -> Iterator[tuple[str, bytes | None]]:
+def overwrite(at: int, piece: bytes, path: pathlib.Path) -> None:
+    with open(path, "r+b") as opened:
+        opened.seek(at)
+        opened.write(piece)
+
+
+def damages(file, content, killed) -> Iterator[tuple[str, Callable[[pathlib.Path], None]]]:
     """Leaves out what no start can notice (docs/storage.md): after a crash, damage to the last batch of the log, and a
     cut in a segment that 0.2.0 made."""
-    blocks = [at for at in range(0, len(content), BLOCK) if any(content[at:at + BLOCK])]
+    blocks = [at for at in range(0, len(content), BLOCK) if not bytes(BLOCK).startswith(content[at:at + BLOCK])]
     if killed and file.suffix == ".log":
         last_batch = max((at for at in blocks if content.startswith(b"zbat", at)), default=len(content))
         blocks = [at for at in blocks if at < last_batch]
-    yield "missing", None
+    yield "missing", os.unlink
     if not (killed and file.suffix == ".log" and not any(content[32:44])):
-        yield "cut", content[:len(content.rstrip(b"\0")) // 2]
+        yield "cut", partial(os.truncate, length=len(content.rstrip(b"\0")) // 2)
     for at in blocks:
         block = content[at:at + BLOCK]
         used = [place for place, byte in enumerate(block) if byte]
         for place in sorted({used[len(used) // 8], used[len(used) // 2]}):
-            yield f"bit at {at + place}", content[:at + place] + bytes([block[place] ^ 4]) + content[at + place + 1:]
-        yield f"zeros at {at}", content[:at] + bytes(len(block)) + content[at + BLOCK:]
+            yield f"bit at {at + place}", partial(overwrite, at + place, bytes([block[place] ^ 4]))
+        yield f"zeros at {at}", partial(overwrite, at, bytes(len(block)))
 
 
 def sweep(server, tmp_path, lone, killed, stride):
@@ -53,10 +62,10 @@ def sweep(server, tmp_path, lone, killed, stride):
     files = {path: content for path, content in data_files(data).items() if "zabd" in path.relative_to(data).parts}
     cases = [(path, *damage) for path, content in files.items() for damage in damages(path, content, killed)]
     assert len(cases) > 30
-    for path, what, content in cases[::stride]:
+    for path, what, damage in cases[::stride]:
         print(path.relative_to(data), what)
         put_back(whole, data)
-        path.unlink() if content is None else path.write_bytes(content)
+        damage(path)
         before = data_files(data)
         start = start_once(server, lone)
         if start.state is None:

@@ -224,7 +224,7 @@ def test_all_die_at_once(three, write_under):
 
 def test_a_minority_serves_nobody(three):
     leader = three.leader()
-    session = wire.open_session(three[leader])
+    session = wire.open_session(three[leader], timeout_ms=10000)       # it is held for half of that
     three.kill(*others(three, leader))
     assert session.closed_by_server()
     three.eventually(lambda: three.mode(leader) is None, "still serves")

@@ -11,7 +11,7 @@ import pytest
 import namespaces
 import wire
 from ensemble import FAST_DETECTION
-from histories import finish, playing
+from histories import TIMEOUT_MS, finish, playing
 from namespaces import NamespaceEnsemble
 from wire import Op
 
@@ -30,7 +30,7 @@ def test_an_old_leader_on_the_small_side_of_a_partition_acknowledges_nothing(pla
     ensemble, load = play(5)
     leader, (companion, *_) = ensemble.await_roles()
     small, large = [leader, companion], ensemble.others(leader, companion)
-    with ensemble.between_elections(wire.open_session, ensemble[leader]) as connection:
+    with ensemble.between_elections(lambda: wire.open_session(ensemble[leader], timeout_ms=TIMEOUT_MS)) as connection:
         ensemble.partition(small, large)
         parted = time.monotonic()
         connection.send(Op.CREATE, wire.create("/lost"))

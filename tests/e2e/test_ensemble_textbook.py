@@ -44,8 +44,8 @@ def await_leader_among(ensemble, numbers):
 
 
 def session_at(ensemble, number):
-    """For writes later, when opening one is a write too many."""
-    return ensemble.between_elections(wire.open_session, ensemble[number])
+    """For writes later, when opening one is a write too many. Without a quorum they wait for half its timeout."""
+    return ensemble.between_elections(lambda: wire.open_session(ensemble[number], timeout_ms=TIMEOUT_MS))
 
 
 def send_creates(connection, path, count=20):

@@ -370,7 +370,7 @@ void Server::step(const core::Input& input) {
     // Some laps are slow: they take up to a whole batch of a crowded server.
     for (auto lap = core_->step(input, outputs_); lap != core::Lap::kRunning; ++laps_)
         lap = core_->step(core::TimeSpent{Duration(laps_ % 7 == 0 ? laps_ % 23 : 0)}, outputs_);
-    if (!recovering_) oracle_.stepped(core_->inspect().status().zxid_applied);
+    if (!recovering_) oracle_.stepped(core_->inspect().zxid_applied());
     execute_all();
 }
 
