@@ -129,7 +129,7 @@ class Stage(contextlib.ExitStack):
     def _program(self, contestant: str) -> pathlib.Path:
         if contestant in IO_THREADS:
             return (self._arguments.zabd or self._programs.zabd).resolve()
-        return releases.program_of(contestant, self._directory / contestant, "--optimized")
+        return releases.program_of(contestant, "--optimized")
 
     def _production_settings(self, kind: str, archive: pathlib.Path) -> dict[str, object]:
         """Those of docs/production.md that bear on requests, and limits for tenants."""

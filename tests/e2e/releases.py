@@ -1,6 +1,6 @@
 """What earlier releases left in tests/releases, and how to start today's server on it. Of a folder there:
 
-    commit                from which its server is built; the first two releases have a package, zabd_*.deb, instead
+    commit                from which its server is built
     lone.tar.xz           data directory of a lone server that was killed under load, with a session open
     member.tar.xz         the same of a member of an ensemble
     adopted-*.tar.xz      the same two, of servers that took over ZooKeeper's directories in place
@@ -41,22 +41,48 @@ from mixed import SETTINGS
 from waiting import eventually
 
 ROOT = pathlib.Path(__file__).parent.parent / "releases"
-VERSIONS = sorted(path.name for path in ROOT.glob("[0-9]*"))
+VERSIONS = sorted((path.name for path in ROOT.glob("[0-9]*")), key=lambda name: [int(n) for n in name.split(".")])
 NO_HISTORY = 3      # exit code of tests/releases/build
+BINARIES_COMMIT = (ROOT / "0.4.0/commit").read_text().strip()     # has the packages and programs of 0.1.0 and 0.2.0
 
 CONFIG: dict[str, object] = {**SETTINGS, "4lw.commands.whitelist": "*"}
 
 
-def program_of(release: str, directory: pathlib.Path, *build_options: str) -> pathlib.Path:
-    """The zabd of a release, such as "0.2.0". A package is unpacked in `directory`. Only for tests marked `full`."""
-    if package := next((ROOT / release).glob("zabd_*.deb"), None):
-        harness.run("dpkg-deb", "--extract", package, directory)
-        return directory / "usr/bin/zabd"
+def since(first: str) -> list[Any]:
+    """Parameters for a test: that release and all later ones. The last is for scripts/test --full."""
+    *older, previous = VERSIONS[VERSIONS.index(first):]
+    return [*(pytest.param(version, marks=pytest.mark.older_release) for version in older),
+            pytest.param(previous, marks=pytest.mark.full)]
+
+
+def program_of(release: str, *build_options: str) -> pathlib.Path:
+    """The zabd of a release, such as "0.2.0". Its first build takes minutes, so a test takes the release from since(),
+    or has the mark `older_release`."""
     built = subprocess.run([ROOT / "build", *build_options, release], capture_output=True, text=True)
     if built.returncode == NO_HISTORY:
         pytest.skip(built.stderr)
     assert built.returncode == 0, built.stderr
     return pathlib.Path(built.stdout.rstrip("\n"))
+
+
+def binary_of(release: str, name: str, directory: pathlib.Path) -> pathlib.Path:
+    """Copies a file that was built for 0.1.0 or 0.2.0 from the repository's history into the directory."""
+    shown = subprocess.run(["git", f"--git-dir={ROOT}/../../.git", "cat-file", "blob",
+                            f"{BINARIES_COMMIT}:tests/releases/{release}/{name}"], capture_output=True)
+    if shown.returncode != 0:
+        pytest.skip(f"needs a clone with the whole history: {shown.stderr.decode()}")
+    (directory / name).write_bytes(shown.stdout)
+    return directory / name
+
+
+def package_of(release: str, directory: pathlib.Path) -> pathlib.Path:
+    return binary_of(release, f"zabd_{release}_amd64.deb", directory)
+
+
+def packaged_programs(release: str, directory: pathlib.Path) -> pathlib.Path:
+    """Unpacks that package in the directory. Returns the folder with zabd and zabctl."""
+    harness.run("dpkg-deb", "--extract", package_of(release, directory), directory)
+    return directory / "usr/bin"
 
 
 def lone_server(directory: pathlib.Path, archive: pathlib.Path) -> harness.Server:

@@ -237,10 +237,10 @@ def test_members_answer_without_a_quorum_unless_their_endpoint_is_switched_off(t
         ensemble.kill_all()
 
 
-@pytest.mark.full
+@pytest.mark.older_release
 def test_zookeeper_and_an_earlier_release_are_named_and_sent_nothing(tmp_path):
     ensemble = Members(tmp_path / "ensemble", voters=4, kinds={3: "zookeeper"}, config=CONFIG)
-    ensemble[4].use_program(releases.program_of("0.2.0", tmp_path / "release"))
+    ensemble[4].use_program(releases.program_of("0.2.0"))
     with ensemble, ensemble.client_at(2) as client:
         for route in ROUTES:
             ensemble.await_missing(1, route, dict.fromkeys((3, 4), "it is ZooKeeper, or zabd before 0.3.0"))

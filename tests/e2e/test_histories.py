@@ -334,10 +334,9 @@ def test_a_single_copy_that_all_go_on_from_is_reported(tmp_path):
         ensemble[1].await_in_log(f"error.*most voters have no data: server=2 server=3.*zxid={zxid:#x}.*are lost")
 
 
-@pytest.mark.full
-@pytest.mark.parametrize("release", ["0.2.0", "0.3.0"])
+@pytest.mark.parametrize("release", releases.since("0.2.0"))
 def test_two_releases_share_a_restored_history_and_its_archive(release, tmp_path):
-    old, archive = releases.program_of(release, tmp_path / "old"), tmp_path / "archive"
+    old, archive = releases.program_of(release), tmp_path / "archive"
     releases.unpack(releases.ROOT / "0.2.0/backup.tar.xz", tmp_path / "backup")
     ensemble = Ensemble(tmp_path, config=archiving(archive, baseIntervalSeconds=1))
     zabd("restore", "--from", tmp_path / "backup", "--to", *(one.data_dir for one in ensemble.members.values()))

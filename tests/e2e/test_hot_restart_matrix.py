@@ -29,8 +29,7 @@ from writers import lost
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
 needs_namespaces = pytest.mark.skipif(not namespaces.available(), reason="needs root with the right to make namespaces")
 ways = pytest.mark.parametrize("way", WAYS)
-from_releases = pytest.mark.parametrize("release", [       # 0.1.0 has no take-over
-    "this", *(pytest.param(version, marks=pytest.mark.full) for version in releases.VERSIONS if version != "0.1.0")])
+from_releases = pytest.mark.parametrize("release", ["this", *releases.since("0.2.0")])      # 0.1.0 has no take-over
 SOMEBODY = ["setpriv", "--reuid=54321", "--regid=54322", "--groups=54323"]
 
 
@@ -42,7 +41,7 @@ class Program:
         if release == "this":
             self.upgrade()
         else:
-            self.path.symlink_to(releases.program_of(release, directory / release))
+            self.path.symlink_to(releases.program_of(release))
 
     def upgrade(self):
         self.path.unlink(missing_ok=True)
@@ -189,7 +188,7 @@ def test_a_take_over_does_not_wait_for_a_reader_of_the_output(only_zabd, tmp_pat
         link.result(Op.CREATE, wire.create("/after"))
 
 
-@pytest.mark.full
+@pytest.mark.older_release
 def test_a_server_of_0_2_0_that_waits_for_its_archive_is_killed(only_zabd, tmp_path):
     program = Program(tmp_path, "0.2.0")
     server = harness.zabd(tmp_path / "server", {**archiving(tmp_path / "archive"), "zabd.takeOverTimeoutMs": 1000})

@@ -143,8 +143,8 @@ def old_chart(cluster: Kubernetes, tmp_path_factory: pytest.TempPathFactory) -> 
     directory, kept = tmp_path_factory.mktemp("0.2.0"), releases.ROOT / "0.2.0"
     with tarfile.open(kept / "deploy.tar.xz") as archive:
         archive.extractall(directory)
-    releases.program_of("0.2.0", directory)
-    cluster.network.add_image("zabd:0.2.0", *directory.glob("usr/bin/zab*"), *directory.glob("deploy/container/*"))
+    programs = releases.packaged_programs("0.2.0", directory)
+    cluster.network.add_image("zabd:0.2.0", *programs.glob("zab*"), *directory.glob("deploy/container/*"))
     return directory / "deploy/kubernetes/helm/zabd"
 
 

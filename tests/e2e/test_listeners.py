@@ -49,11 +49,11 @@ def drop_plain_port(server: harness.Server) -> None:
     server.config_file.write_text(re.sub(r"(?m)^clientPort.*\n", "", server.config_file.read_text()))
 
 
-@pytest.mark.parametrize("release", ["this", pytest.param("0.3.0", marks=pytest.mark.full)])
+@pytest.mark.parametrize("release", ["this", *releases.since("0.3.0")])
 def test_tls_only_has_no_other_port_through_hot_restarts(release, certificates, tmp_path):
     keys = secure_settings(certificates, secureClientPortAddress=harness.HOST)
     server, port = harness.zabd(tmp_path, keys), int(keys["secureClientPort"])
-    other = harness.zabd_binary() if release == "this" else releases.program_of(release, tmp_path)
+    other = harness.zabd_binary() if release == "this" else releases.program_of(release)
     drop_plain_port(server)
     server.use_program(other)
     server.launch()
@@ -222,11 +222,11 @@ def test_a_member_moves_to_tls_by_its_line(certificates: Certificates, tmp_path:
         eventually(lambda: f"secureClientPort={port}\n" in member.config_file.read_text())
 
 
-@pytest.mark.full
+@pytest.mark.older_release
 def test_no_line_gets_a_secure_port_beside_an_earlier_release(certificates: Certificates, tmp_path: pathlib.Path):
     with ChangingEnsemble(tmp_path, {1: ZABD}, **stores(certificates)) as ensemble:
         old = ensemble.newcomer(2, starts=False)
-        ensemble[2].use_program(releases.program_of("0.3.0", tmp_path))
+        ensemble[2].use_program(releases.program_of("0.3.0"))
         ensemble.launch(2)
         ensemble.await_all_in()
         ensemble.zabctl("members", "add", old)

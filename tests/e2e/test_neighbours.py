@@ -124,12 +124,12 @@ def test_a_large_session_ends_under_one_zxid_also_after_a_kill(tmp_path: pathlib
         assert ensemble.tree(1) == before
 
 
-@pytest.mark.full
+@pytest.mark.older_release
 @pytest.mark.parametrize("old_leads", (False, True))
 def test_a_large_session_ends_beside_a_member_of_0_2_0(tmp_path: pathlib.Path, old_leads: bool) -> None:
     ensemble = Ensemble(tmp_path / "ensemble", config=SETTINGS)
     old = 3 if old_leads else 1
-    ensemble[old].use_program(releases.program_of("0.2.0", tmp_path))
+    ensemble[old].use_program(releases.program_of("0.2.0"))
     with ensemble:
         while (ensemble.await_all_in() == old) != old_leads:
             ensemble.stop(leader := ensemble.leader())

@@ -89,7 +89,7 @@ def test_files_that_are_overruled_give_a_warning(tmp_path):
         ensemble[1].await_in_log("warning the server lines of zoo.cfg are overruled")
 
 
-@pytest.mark.full
+@pytest.mark.older_release
 def test_a_standalone_server_of_0_2_0_hands_over_to_an_ensemble_of_one(tmp_path):
     """It needs no port for others, and its archive goes on."""
     archive = tmp_path / "archive"
@@ -97,7 +97,7 @@ def test_a_standalone_server_of_0_2_0_hands_over_to_an_ensemble_of_one(tmp_path)
     ensemble = Ensemble(tmp_path / "ensemble", voters=1, standaloneEnabled="false", config={
         "server.1": "10.99.0.1:2888:3888", "zabd.archive.directory": archive, "zabd.archive.logIntervalMs": 50})
     server = ensemble[1]
-    server.use_program(releases.program_of("0.2.0", tmp_path))
+    server.use_program(releases.program_of("0.2.0"))
     with server, wire.RawConnection(server.host, server.port) as connection:
         assert ensemble.mode(1) == "standalone"
         session = connection.connect()
@@ -110,6 +110,6 @@ def test_a_standalone_server_of_0_2_0_hands_over_to_an_ensemble_of_one(tmp_path)
             back.result(Op.SET_DATA, wire.set_data("/own", b"kept"))
         assert server.stop() == 0
         harness.run(harness.zabd_binary(), "restore", "--from", archive, "--to", tmp_path / "restored")
-        server.use_program(releases.program_of("0.2.0", tmp_path))
+        server.use_program(releases.program_of("0.2.0"))
         with wire.open_session(server.start()) as again:
             assert again.result(Op.GET_DATA, wire.get_data("/own"))[0] == b"kept"

@@ -121,10 +121,10 @@ def test_a_removed_member_neither_gets_nor_gives_keys(certificates: Certificates
         assert not any(new_tickets_hold())
 
 
-@pytest.mark.full
+@pytest.mark.older_release
 def test_beside_a_member_of_0_3_0(certificates: Certificates, tmp_path: pathlib.Path) -> None:
     ensemble = with_tls(Ensemble(tmp_path / "ensemble"), certificates)
-    earlier = releases.program_of("0.3.0", tmp_path / "release")
+    earlier = releases.program_of("0.3.0")
     ensemble[3].use_program(earlier)
     with ensemble:
         clients = holders(ensemble[1], certificates, certificates.app)

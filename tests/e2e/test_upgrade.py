@@ -14,9 +14,9 @@ from split import SplitEnsemble
 pytestmark = pytest.mark.full
 
 
-@pytest.fixture(scope="module", params=releases.VERSIONS)
-def old_program(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
-    return releases.program_of(request.param, tmp_path_factory.mktemp(request.param))
+@pytest.fixture(scope="module", params=releases.since("0.1.0"))
+def old_program(request: pytest.FixtureRequest) -> pathlib.Path:
+    return releases.program_of(request.param)
 
 
 @pytest.mark.parametrize("leader_first", (False, True), ids=("the-leader-last", "the-leader-first"))

@@ -1,30 +1,28 @@
-"""The Debian package of each earlier release (tests/releases) is upgraded to this one."""
+"""The Debian packages of earlier releases (tests/releases) are upgraded to this one."""
 
 import pathlib
-import shutil
 
 import pytest
 
 import harness
+import releases
 import wire
-from debian_tree import REPOSITORY, DebianTree, package
+from debian_tree import DebianTree, package
 from every_kind import LIVES_MS, tree_of, write_every_kind
 from mixed import SETTINGS, differences
 from namespaces import network_of
 from wire import Op
 
-RELEASES = sorted(path.parent for path in (REPOSITORY / "tests/releases").glob("*/zabd_*.deb"))
-assert RELEASES
 AWAIT_SERVICE = "until zabctl ls /; do sleep 0.1; done"
 
 
-@pytest.mark.parametrize("release", RELEASES, ids=lambda path: path.name)
-def test_an_upgrade_keeps_data_sessions_and_configuration(release: pathlib.Path, tmp_path: pathlib.Path) -> None:
+@pytest.mark.parametrize("release", [pytest.param("0.1.0", marks=pytest.mark.long), "0.2.0"])
+def test_an_upgrade_keeps_data_sessions_and_configuration(release: str, tmp_path: pathlib.Path) -> None:
     server = harness.Server(tmp_path, [], {"clientPort": 2181})     # the address of the one in the machine
-    old, new = next(release.glob("zabd_*.deb")), package("zabd")
+    old, new = releases.package_of(release, tmp_path), package("zabd")
     with DebianTree() as tree:
         tree.fetch(old, new)
-        shutil.copy(release / "program", tree.root / "usr/local/bin")
+        releases.binary_of(release, "program", tree.root / "usr/local/bin").chmod(0o755)
         with tree.booted() as machine, network_of(machine.process):
             machine.install(old)
             configuration = tree.root / "etc/zabd/zoo.cfg"
@@ -32,14 +30,14 @@ def test_an_upgrade_keeps_data_sessions_and_configuration(release: pathlib.Path,
                 file.writelines(f"{key}={value}\n" for key, value in SETTINGS.items())
             configured = configuration.read_text()
             machine.run(f"systemctl restart zabd; {AWAIT_SERVICE}")
-            assert f"zabd {release.name} " in machine.run("zabd --version")
+            assert f"zabd {release} " in machine.run("zabd --version")
 
             with wire.open_session(server, timeout_ms=LIVES_MS) as link:
                 write_every_kind(link)
                 before = tree_of(server)
                 machine.install(new)
                 machine.run(AWAIT_SERVICE)
-            assert f"zabd {release.name} " not in machine.run("zabd --version")
+            assert f"zabd {release} " not in machine.run("zabd --version")
             assert configuration.read_text() == configured
             found = differences(before, tree_of(server))
             assert found == [], "\n".join(found)
@@ -47,12 +45,13 @@ def test_an_upgrade_keeps_data_sessions_and_configuration(release: pathlib.Path,
             with wire.open_session(server, timeout_ms=LIVES_MS, **session) as link:
                 link.result(Op.CLOSE_SESSION)
             assert "/leased" not in tree_of(server)
-            assert machine.run("program 127.0.0.1:2181") == (release / "program.expected").read_text()
+            assert machine.run("program 127.0.0.1:2181") == (releases.ROOT / release / "program.expected").read_text()
 
 
-def test_the_check_and_the_successor_of_0_2_0_get_the_flags_of_a_restart() -> None:
+@pytest.mark.long
+def test_the_check_and_the_successor_of_0_2_0_get_the_flags_of_a_restart(tmp_path: pathlib.Path) -> None:
     """0.2.0 takes no notice of the script, and the JAAS file is named in the service's environment alone."""
-    old, new = next((REPOSITORY / "tests/releases/0.2.0").glob("zabd_*.deb")), package("zabd")
+    old, new = releases.package_of("0.2.0", tmp_path), package("zabd")
     files = {
         "etc/zabd/jaas.conf": 'Server { DigestLoginModule required user_app="secret"; };',
         "etc/zabd/java.env": "if true; then LOGIN=$(echo -Dzookeeper.sessionRequireClientSASLAuth=true); fi\n"

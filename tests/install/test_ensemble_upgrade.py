@@ -7,11 +7,11 @@ import pytest
 
 import containers
 import harness
+import releases
 from certificates import Authority
-from debian_tree import REPOSITORY, DebianTree, package, renumbered
+from debian_tree import DebianTree, package, renumbered
 from histories import Load, read_all
 
-OLD = next((REPOSITORY / "tests/releases/0.2.0").glob("zabd_*.deb"))
 NUMBERS = (1, 2, 3)
 KEEP_CONFIGURATION = "-o Dpkg::Options::=--force-confold"
 CONFIGURATION = """\
@@ -36,9 +36,9 @@ def address_of(number):
     return f"{containers.SUBNET}.{number}"
 
 
-def boot(stack, number, authority):
+def boot(stack, number, authority, old):
     tree = stack.enter_context(DebianTree())
-    tree.fetch(OLD, package("zabd"))
+    tree.fetch(old, package("zabd"))
     tree.write("etc/hosts", "127.0.0.1 localhost\n" + "".join(f"{address_of(n)} zoo{n}\n" for n in NUMBERS))
     tree.write("etc/zabd/zoo.cfg", CONFIGURATION)
     tree.write("etc/zabd/own.pem", authority.issue(f"zoo{number}", hosts=[f"zoo{number}"]).pem.read_text())
@@ -57,13 +57,13 @@ def srvr(number):
 
 @pytest.mark.long
 def test_three_members_are_upgraded_one_right_after_the_other(tmp_path):
-    authority = Authority(tmp_path, "authority")
+    authority, old = Authority(tmp_path, "authority"), releases.package_of("0.2.0", tmp_path)
     with contextlib.ExitStack() as stack:
-        machines = {number: boot(stack, number, authority) for number in NUMBERS}
+        machines = {number: boot(stack, number, authority, old) for number in NUMBERS}
         stack.enter_context(containers.network())
         for number, machine in machines.items():
             containers.connect(int(machine.process), number)
-            machine.install(OLD, options=KEEP_CONFIGURATION)
+            machine.install(old, options=KEEP_CONFIGURATION)
         servers = {number: types.SimpleNamespace(host=address_of(number), port=2181) for number in NUMBERS}
         clients = {**{number: [server] for number, server in servers.items()}, "rover": list(servers.values())}
         with Load(clients, seed=1, timeouts_ms=dict.fromkeys(clients, 30000)) as load:

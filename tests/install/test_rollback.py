@@ -3,16 +3,18 @@
 import pytest
 
 import production
-from debian_tree import REPOSITORY, package
+import releases
+from debian_tree import package
 from production import as_app, block, check_service, filled, lasting_session
 
-OLD = max((REPOSITORY / "tests/releases").glob("*/zabd_*.deb"))
+OLD = "0.2.0"
 
 
 @pytest.mark.long
 @pytest.mark.production
-def test_an_upgrade_is_rolled_back_with_its_data_and_sessions(tmp_path):
-    with production.site(tmp_path, OLD, package("zabd")) as site:
+def test_an_upgrade_is_rolled_back_with_its_data_and_sessions(tmp_path, tmp_path_factory):
+    old = releases.package_of(OLD, tmp_path_factory.mktemp(OLD))
+    with production.site(tmp_path, old, package("zabd")) as site:
         def upgrade():
             for member in site.members:
                 assert "zabd: " not in member.machine.install(package("zabd"))
@@ -27,7 +29,7 @@ def test_an_upgrade_is_rolled_back_with_its_data_and_sessions(tmp_path):
             for member in site.members:
                 member.type("mkdir earlier; mv zabd_*.deb earlier")
                 member.type(block("upgrading.md#rollback-or-downgrade"))
-                assert OLD.parent.name in member.type(f"/proc/{member.service('MainPID')}/exe --version")
+                assert OLD in member.type(f"/proc/{member.service('MainPID')}/exe --version")
                 check_service(site)
                 assert "SIGKILL" not in member.log()
             upgrade()
