@@ -22,7 +22,7 @@ LOG_LINES_SHOWN = 25
 
 def pytest_addoption(parser):
     parser.addoption("--server", choices=("zabd", "zookeeper", "zabd-ensemble"), default="zabd",
-                     help="the server under test; zabd-ensemble for tests/e2e/clients alone")
+                     help="the server under test; zabd-ensemble, whose leader is killed repeatedly, for tests/e2e/clients alone")
     parser.addoption("--zookeeper", choices=("3.8", "3.9"), default="3.8", help="the version of ZooKeeper's servers")
     parser.addoption("--kill-every", type=float, default=0.5,
                      help="seconds of peace before zabd-ensemble loses its leader")
@@ -30,7 +30,8 @@ def pytest_addoption(parser):
     parser.addoption("--operations", type=int, default=20000, help="length of the differential test")
     parser.addoption("--stride", type=int, help="the sweeps of damage and interruption take every n-th case")
     parser.addoption("--rounds", type=int, default=None,
-                     help="of the kill -9 test (default 50, ZooKeeper 4), of the ensemble's nemesis (4) and rollover (20)")
+                     help="of the kill -9 test (default 50, ZooKeeper 4), of the ensemble's nemesis (4) and rollover (20); "
+                          "in some tests it also adds harder cases")
 
 
 def pytest_configure(config):

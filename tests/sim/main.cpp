@@ -194,6 +194,7 @@ int main(int argc, char** argv) {
                  "an operator copies, rolls back, empties and swaps disks, and starts members alone")
         ->excludes("--servers", "--restore", "--reconfigure", "--crowded", "--aged", "--degraded", "--no-faults",
                    "--floors");
+    app.footer("Exit codes: 1 a broken invariant, 3 I-LIVE, 4 a failed assertion, 5 a fault was too rare (--floors)");
     CLI11_PARSE(app, argc, argv);
     for (const auto& [bug, name] : kBugs)
         if (planted == name) options.planted.bug = bug;

@@ -5,7 +5,7 @@
 // Disks     of an ensemble are lost or corrupted only for a minority of the voters. A disk is lost again only after a
 //           leader has restored its history; otherwise no server could promise anything. A disk is set back to an older
 //           image only while all other disks hold what it held. Then no new fault begins until that server has caught
-//           up.
+//           up. A standalone server never gets a lost or stale disk, because it cannot detect one.
 #pragma once
 
 #include "tests/sim/server.hpp"

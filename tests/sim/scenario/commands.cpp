@@ -27,6 +27,11 @@ const std::string_view kGrammar =
                                  multi (REQUEST, ...), close
   NAME: moves to N; NAME: falls silent; NAME: sets PATH N times
   show packets [A->B|A-B]; forget packets; show servers; show log N; show sessions N; show votes
+
+A request waits up to 200 ms of virtual time. A later answer appears below the command during which it came.
+With `java N`, that voter is a model of ZooKeeper 3.8, which has no clients and cannot be an observer. With
+`before 3.8.5` it acknowledges NEWLEADER before the history is durable. `window` is how many transactions it keeps for
+learners, and `node` how long each node of a snapshot takes.
 )";
 
 namespace {
