@@ -31,13 +31,6 @@ set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
-# Warnings are errors with the compiler that checks every change, Debian 12's, and its default flags. Other compilers may
-# know more warnings, which must not stop a user. The choice is the same for all scripts, so that they share their objects.
-if(NOT DEFINED CMAKE_COMPILE_WARNING_AS_ERROR AND NOT CMAKE_CXX_FLAGS
-        AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" STREQUAL "GNU 12.2.0")
-    set(CMAKE_COMPILE_WARNING_AS_ERROR ON)
-endif()
-
 # One compiler or linker for each processor, as far as the memory goes. The fastest build takes 3 GiB for each: it compiles
 # whole directories, and g++ does not collect its garbage below 1 GiB, which saves a fifth of its time. A slower one takes half.
 execute_process(COMMAND ${PROJECT_SOURCE_DIR}/scripts/capacity OUTPUT_VARIABLE capacity COMMAND_ERROR_IS_FATAL ANY)
@@ -63,6 +56,14 @@ endif()
 set_property(GLOBAL APPEND PROPERTY JOB_POOLS compilers=${compilers})
 set(CMAKE_JOB_POOL_COMPILE compilers)
 set(CMAKE_JOB_POOL_LINK compilers)
+
+# Warnings are errors in the very build that checks every change. Another compiler, processor, flag or grouping of files
+# may bring other warnings, which must not stop a user. No script chooses otherwise, so all share their objects.
+set(build "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION} ${CMAKE_SYSTEM_PROCESSOR} ${CMAKE_BUILD_TYPE}")
+if(build STREQUAL "GNU 12.2.0 x86_64 Release" AND NOT CMAKE_CXX_FLAGS AND ZABD_GROUPS AND zabd_group_size EQUAL 0
+        AND NOT DEFINED CMAKE_COMPILE_WARNING_AS_ERROR)
+    set(CMAKE_COMPILE_WARNING_AS_ERROR ON)
+endif()
 
 find_program(ZABD_CCACHE ccache)
 mark_as_advanced(ZABD_CCACHE)
@@ -146,7 +147,7 @@ set(zabd_common_headers
     <boost/asio/io_context.hpp> <boost/asio/ip/tcp.hpp> <boost/asio/steady_timer.hpp> <boost/asio/use_awaitable.hpp>
     <boost/container/small_vector.hpp> <boost/unordered/unordered_flat_map.hpp> <fmt/format.h> <nlohmann/json.hpp>)
 zabd_precompile(zabd_cold HEADERS ${zabd_common_headers} LINK ${zabd_common_libraries}
-    OPTIONS -fPIC $<IF:$<CONFIG:Release>,-Og,-O0>)      # some cold code is in the shared library
+    OPTIONS -fPIC $<IF:$<CONFIG:Debug>,-O0,-Og>)      # some cold code is in the shared library
 
 # Ninja compiles in this order. The slowest come first, so that no processor is idle at the end.
 set(folders core storage client zabctl server admin zab znode recipes backup net ops zabd tls admin/http wire simple

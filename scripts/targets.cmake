@@ -2,7 +2,8 @@
 #
 # Unity builds   The files of a target are compiled as one, so each template is instantiated once. Names in anonymous
 #                namespaces must therefore differ within a directory and its subdirectories.
-# Cold code      Code through which no client's request passes is compiled with -Og, from precompiled headers.
+# Cold code      What costs the requests of the client port no time, such as HTTP and configuration, is compiled with -Og
+#                from precompiled headers.
 # Units          A large directory is divided, so that an edit recompiles only a part of it.
 #
 # The first two hide a missing #include. scripts/tidy without --quick reads each file by itself, and finds it.
@@ -26,10 +27,10 @@ function(zabd_folder target)
 endfunction()
 
 # zabd_unit(<target> <name> [COLD] <patterns of source files>...)
-# Compiles these files of the target apart from the others. A file belongs to the first unit that names it. Only the
-# release build is divided, because each unit instantiates the common templates again.
+# Compiles these files of the target apart from the others. A file belongs to the first unit that names it. The builds
+# of type Debug, as with sanitizers, are not divided, because each unit instantiates the common templates again.
 function(zabd_unit target name)
-    if(NOT CMAKE_BUILD_TYPE STREQUAL Release)
+    if(CMAKE_BUILD_TYPE STREQUAL Debug)
         return()
     endif()
     cmake_parse_arguments(PARSE_ARGV 2 ARG "COLD" "" "")
@@ -88,7 +89,7 @@ endfunction()
 # Of a template or inline function, the linker keeps the first copy. So these libraries must precede the program's cold or
 # unoptimized code, or they would run its slow copies.
 function(zabd_link_first program)
-    if(CMAKE_BUILD_TYPE STREQUAL Release)
+    if(NOT CMAKE_BUILD_TYPE STREQUAL Debug)
         list(TRANSFORM ARGN REPLACE "(.+)" "$<TARGET_OBJECTS:zabd_\\1>" OUTPUT_VARIABLE objects)
         target_link_options(${program} PRIVATE ${objects})
     endif()

@@ -77,8 +77,10 @@ def test_the_tests_reuse_the_objects_of_the_first_command(unpacked):
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("compiler, stops", [("g++", True), ("clang++-19", False)])
-def test_a_warning_stops_only_the_compiler_that_checks_every_change(unpacked, compiler, stops):
+@pytest.mark.parametrize("compiler, mib, stops", [("g++", 8192, True), ("g++", 4096, False),
+                                                  ("clang++-19", 8192, False)])
+def test_a_warning_stops_only_the_build_that_checks_every_change(unpacked, compiler, mib, stops):
+    with_programs(unpacked / "scripts", {"capacity": f"echo 2 {mib}"})
     harness.run("cmake", "-S", unpacked, "--preset", "release", f"-DCMAKE_CXX_COMPILER={compiler}")
     assert {"-Werror" in line.split() for line in compile_commands(unpacked / "build/release").values()} == {stops}
 

@@ -2,9 +2,6 @@
 
 add_custom_target(unit-tests)       # scripts/test builds and runs these before anything else
 
-# [.] are the measurements. [sweep] repeats with many cases what other tests do with a few: see the end of this file.
-set(left_out "~[.]~[sweep]")
-
 # zabd_unit_test(<name> <program> <its arguments>...)
 function(zabd_unit_test name program)
     add_dependencies(unit-tests ${program})
@@ -16,8 +13,8 @@ foreach(folder storage znode core server admin net zab client wire recipes sessi
     file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.cpp)
     zabd_catch_program(zabd_unit_${folder} ${sources} LINK zabd_${folder})
     zabd_link_first(zabd_unit_${folder} ${folder})
-    if(NOT folder STREQUAL storage)
-        zabd_unit_test(${folder} zabd_unit_${folder} ${left_out})
+    if(NOT folder MATCHES "^(storage|zab)$")
+        zabd_unit_test(${folder} zabd_unit_${folder})
     endif()
 endforeach()
 target_link_libraries(zabd_unit_znode PRIVATE ZLIB::ZLIB)     # the digest's CRC-32 by another library
@@ -28,9 +25,11 @@ zabd_unit_test(layering zabd_unit_layering)
 zabd_catch_program(zabd_unit_zabctl zabctl/stop_schedule_test.cpp LINK zabd_base)      # needs only a header of zabctl
 zabd_unit_test(zabctl zabd_unit_zabctl)
 
+# [.] are the measurements. A [sweep] repeats with many cases what other tests do with a few, and is left to --full.
+zabd_unit_test(zab zabd_unit_zab "~[.]~[sweep]")
 # These take as long as all others together, so they run in two halves.
 zabd_unit_test(storage-checkpoint zabd_unit_storage "[checkpoint],[snapshot]")
-zabd_unit_test(storage zabd_unit_storage "~[checkpoint]~[snapshot]${left_out}")
+zabd_unit_test(storage zabd_unit_storage "~[checkpoint]~[snapshot]~[.]~[sweep]")
 set_tests_properties(unit/storage unit/storage-checkpoint PROPERTIES COST 100)     # ctest begins with these
 
 if(NOT zabd_sanitizes_briefly AND NOT ZABD_SANITIZE STREQUAL thread)
