@@ -83,7 +83,7 @@ def assert_every_port_answers(server, keys, certificates, path):
 
 @ways
 @from_releases
-@pytest.mark.parametrize("kind", ["standalone", "addresses", "names"])
+@pytest.mark.parametrize("kind", ["standalone", pytest.param("addresses", marks=pytest.mark.full), "names"])
 def test_with_every_port_and_feature(only_zabd, kind, release, way, certificates, tmp_path):
     program = Program(tmp_path, release)
     if kind == "standalone":
