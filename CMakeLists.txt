@@ -5,7 +5,7 @@ if(POLICY CMP0167)
     cmake_policy(SET CMP0167 NEW)       # Boost is found by its own CMake files
 endif()
 
-include(simple/library.cmake)
+include(recipes/simple/library.cmake)
 
 if(NOT PROJECT_IS_TOP_LEVEL)
     include(client/subproject.cmake)        # the libraries for C++ programs alone
@@ -150,14 +150,17 @@ zabd_precompile(zabd_cold HEADERS ${zabd_common_headers} LINK ${zabd_common_libr
     OPTIONS -fPIC $<IF:$<CONFIG:Debug>,-O0,-Og>)      # some cold code is in the shared library
 
 # Ninja compiles in this order. The slowest come first, so that no processor is idle at the end.
-set(folders core storage client zabctl server admin zab znode recipes backup net ops zabd tls admin/http wire simple
-    sasl dns base session testing)
+set(folders core storage client ops/zabctl server server/admin zab znode recipes storage/backup net ops server/program
+    net/tls net/http wire recipes/simple net/sasl net/dns base session client/testing)
 foreach(folder ${folders})
     if(ZABD_FUZZ)
         add_subdirectory(${folder} EXCLUDE_FROM_ALL)
     else()
         add_subdirectory(${folder})
     endif()
+endforeach()
+foreach(program zabd zabctl)        # where users' scripts expect them
+    set_target_properties(${program} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/${program})
 endforeach()
 
 if(ZABD_SANITIZE)       # optimizing these takes longer than all that the tests do with them
@@ -199,7 +202,8 @@ include(GNUInstallDirs)
 if(NOT ZABD_FUZZ AND NOT ZABD_SANITIZE)
     install(TARGETS zabd zabctl)
     foreach(program zabd zabctl)
-        install(FILES ${program}/bash_completion DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions
+        get_target_property(folder ${program} SOURCE_DIR)
+        install(FILES ${folder}/bash_completion DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions
             RENAME ${program})
     endforeach()
     install(FILES README.md CONTRIBUTING.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
@@ -234,9 +238,13 @@ if(NOT ZABD_FUZZ AND NOT ZABD_SANITIZE)
     zabd_simple_library(zabd_simple_shared)
     target_include_directories(zabd_simple_shared INTERFACE $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
     install(TARGETS zabd_simple_shared EXPORT zabd-targets)
-    install(FILES simple/zabd.hpp DESTINATION ${include_dir})
-    install(DIRECTORY base wire client recipes testing DESTINATION ${include_dir} FILES_MATCHING PATTERN "*.hpp")
-    install(CODE "set(headers \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/${include_dir}\")\nset(sources \"\${headers}\")
+    install(FILES recipes/simple/zabd.hpp DESTINATION ${include_dir})
+    foreach(folder base wire client recipes client/testing)
+        file(GLOB headers CONFIGURE_DEPENDS ${folder}/*.hpp)
+        cmake_path(GET folder FILENAME name)
+        install(FILES ${headers} DESTINATION ${include_dir}/${name})
+    endforeach()
+    install(CODE "set(headers \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/${include_dir}\")
         set(boost_version ${Boost_VERSION})")
     install(SCRIPT client/name_headers.cmake)
     install(EXPORT zabd-targets NAMESPACE zabd:: DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/zabd)
@@ -247,7 +255,7 @@ if(NOT ZABD_FUZZ AND NOT ZABD_SANITIZE)
         DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/zabd)
     file(RELATIVE_PATH up /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)       # so that an installation may be moved
     configure_file(client/zabd.pc.in zabd.pc @ONLY)
-    configure_file(simple/zabd-simple.pc.in zabd-simple.pc @ONLY)
+    configure_file(recipes/simple/zabd-simple.pc.in zabd-simple.pc @ONLY)
     install(FILES ${CMAKE_CURRENT_BINARY_DIR}/zabd.pc ${CMAKE_CURRENT_BINARY_DIR}/zabd-simple.pc
         DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
 endif()

@@ -2,7 +2,7 @@
 
 #include "client/as_value.hpp"
 #include "client/process.hpp"
-#include "dns/lookup.hpp"
+#include "net/dns/lookup.hpp"
 
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>

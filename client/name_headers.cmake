@@ -1,5 +1,5 @@
-# Writes the headers of ${sources} to ${headers}, as users' programs include them. Runs at installation, where both are the
-# same directory, and when a parent project is configured. ${boost_version} is that of the library, such as 1.81.0.
+# Writes our headers to ${headers}, as users' programs include them. Runs at installation, and when a parent project is
+# configured. ${boost_version} is that of the library, such as 1.81.0. Lists the originals in ${copied}.
 
 function(zabd_write_if_changed file text)        # what includes a header is compiled again when its time has changed
     if(EXISTS "${file}")
@@ -15,14 +15,18 @@ math(EXPR boost_hundreds "${CMAKE_MATCH_1} * 1000 + ${CMAKE_MATCH_2}")
 configure_file("${CMAKE_CURRENT_LIST_DIR}/requirements.hpp.in" "${headers}/requirements.hpp" @ONLY)
 
 # Here our headers include each other as "client/types.hpp"; where users have files of their own, they must say whose.
-foreach(folder base wire client recipes testing)
-    file(GLOB names RELATIVE "${sources}" "${sources}/${folder}/*.hpp")
+cmake_path(GET CMAKE_CURRENT_LIST_DIR PARENT_PATH root)
+set(copied "")
+foreach(folder base wire client recipes client/testing)
+    file(GLOB names RELATIVE "${root}" "${root}/${folder}/*.hpp")
+    list(APPEND copied ${names})
     foreach(name ${names})
-        file(READ "${sources}/${name}" text)
-        string(REGEX REPLACE "#include \"(base|wire|client|recipes|testing)/" "#include \"zabd/\\1/" text "${text}")
-        if(folder MATCHES "client|recipes|testing" AND NOT text MATCHES "zabd/requirements")
+        file(READ "${root}/${name}" text)
+        string(REGEX REPLACE "#include \"(base|wire|client|recipes)/" "#include \"zabd/\\1/" text "${text}")
+        if(folder MATCHES "client|recipes")
             string(REPLACE "#pragma once\n" "#pragma once\n#include \"zabd/requirements.hpp\"\n" text "${text}")
         endif()
+        string(REPLACE client/testing/ testing/ name ${name})
         zabd_write_if_changed("${headers}/${name}" "${text}")
     endforeach()
 endforeach()

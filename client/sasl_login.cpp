@@ -2,7 +2,7 @@
 
 #include "base/assert.hpp"
 #include "client/request_maker.hpp"
-#include "sasl/exchange.hpp"
+#include "net/sasl/exchange.hpp"
 #include "wire/jute.hpp"
 #include "wire/requests.hpp"
 

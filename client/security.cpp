@@ -2,9 +2,9 @@
 
 #include "client/as_value.hpp"
 #include "client/process.hpp"
-#include "sasl/exchange.hpp"
-#include "tls/context.hpp"
-#include "tls/stream.hpp"
+#include "net/sasl/exchange.hpp"
+#include "net/tls/context.hpp"
+#include "net/tls/stream.hpp"
 
 #include <sys/socket.h>
 #include <unistd.h>

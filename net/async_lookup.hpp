@@ -1,7 +1,7 @@
 // A dns::Lookup on an event loop. Destroying the object, or stop(), cancels it.
 #pragma once
 
-#include "dns/lookup.hpp"
+#include "net/dns/lookup.hpp"
 #include "net/timer.hpp"
 
 #include <chrono>

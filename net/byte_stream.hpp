@@ -5,7 +5,7 @@
 // Errors    would_block, eof, or a connection error. A successful call clears `error`.
 #pragma once
 
-#include "tls/stream.hpp"
+#include "net/tls/stream.hpp"
 
 #include <boost/system/error_code.hpp>
 

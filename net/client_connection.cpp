@@ -3,7 +3,7 @@
 #include "base/assert.hpp"
 #include "base/big_endian.hpp"
 #include "base/host_port.hpp"
-#include "tls/first_byte.hpp"
+#include "net/tls/first_byte.hpp"
 
 #include <boost/asio/post.hpp>
 #include <sys/epoll.h>

@@ -15,7 +15,7 @@
 #include "net/io_scheduler.hpp"
 #include "net/listener.hpp"
 #include "net/outbox.hpp"
-#include "tls/endpoint.hpp"
+#include "net/tls/endpoint.hpp"
 #include "wire/frame.hpp"
 
 #include <boost/asio/io_context.hpp>

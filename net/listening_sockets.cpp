@@ -1,7 +1,7 @@
 #include "net/listening_sockets.hpp"
 
 #include "base/host_port.hpp"
-#include "dns/lookup.hpp"
+#include "net/dns/lookup.hpp"
 #include "wire/server_lines.hpp"
 
 #include <boost/asio/ip/tcp.hpp>

@@ -1,7 +1,7 @@
 #include "net/peer_authentication.hpp"
 
 #include "base/text.hpp"
-#include "sasl/principal.hpp"
+#include "net/sasl/principal.hpp"
 
 #include <utility>
 

@@ -6,7 +6,7 @@
 #include "net/async_lookup.hpp"
 #include "net/peer_authentication.hpp"
 #include "net/timer.hpp"
-#include "tls/endpoint.hpp"
+#include "net/tls/endpoint.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>

@@ -7,7 +7,7 @@
 #include "net/peer_dial.hpp"
 #include "net/peer_socket.hpp"
 #include "net/timer.hpp"
-#include "tls/stream.hpp"
+#include "net/tls/stream.hpp"
 #include "wire/election_packets.hpp"
 #include "wire/frame.hpp"
 #include "wire/jute.hpp"

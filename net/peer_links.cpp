@@ -8,8 +8,8 @@
 #include "net/peer_election.hpp"
 #include "net/peer_listeners.hpp"
 #include "net/peer_quorum.hpp"
-#include "tls/endpoint.hpp"
-#include "tls/stream.hpp"
+#include "net/tls/endpoint.hpp"
+#include "net/tls/stream.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>

@@ -29,7 +29,7 @@
 
 #include "base/ids.hpp"
 #include "base/result.hpp"
-#include "sasl/options.hpp"
+#include "net/sasl/options.hpp"
 #include "wire/election_packets.hpp"
 #include "wire/server_lines.hpp"
 

@@ -4,7 +4,7 @@
 // Threads   Used on the thread of the io_context. The destructor waits for the step that runs.
 #pragma once
 
-#include "sasl/exchange.hpp"
+#include "net/sasl/exchange.hpp"
 
 #include <functional>
 #include <memory>

@@ -1,16 +1,16 @@
 zabd_folder(zabd_server LINK zabd_core zabd_storage zabd_backup zabd_net spdlog::spdlog fmt::fmt re2::re2
     nlohmann_json::nlohmann_json)
 zabd_unit(zabd_server config COLD config/*)
-zabd_unit(zabd_server maintenance COLD convert/* maintenance/* data_access restore)
+zabd_unit(zabd_server maintenance COLD convert/* maintenance/* data/data_access data/restore)
 zabd_unit(zabd_server system COLD
-    dynamic_config_writer held_signals local_socket process reconfig_shell reload_signals role_query service_manager
+    system/* ensemble/dynamic_config_writer ensemble/reconfig_shell
     hot_restart/inherited_port hot_restart/pre* hot_restart/processes hot_restart/successor
     monitor/four_letter_words monitor/metric* monitor/refused_clients monitor/server_log monitor/word_handler)
 
-if(NOT ZABD_SANITIZE)       # see allocator.hpp
+if(NOT ZABD_SANITIZE)       # see memory/allocator.hpp
     zabd_import_library(jemalloc::jemalloc jemalloc jemalloc/jemalloc.h)
     target_link_libraries(zabd_server PUBLIC jemalloc::jemalloc)
-    set_source_files_properties(allocator.cpp PROPERTIES COMPILE_DEFINITIONS ZABD_JEMALLOC)
+    set_source_files_properties(memory/allocator.cpp PROPERTIES COMPILE_DEFINITIONS ZABD_JEMALLOC)
 endif()
 
 # What `zabd --version` prints. The commit is empty in a source archive, also one inside another repository.

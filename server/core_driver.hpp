@@ -9,10 +9,10 @@
 #include "base/assert.hpp"
 #include "base/time.hpp"
 #include "core/core.hpp"
-#include "server/allocator.hpp"
+#include "server/memory/allocator.hpp"
 #include "server/monitor/stage_sampler.hpp"
 #include "server/monitor/turn_meter.hpp"
-#include "server/process.hpp"
+#include "server/system/process.hpp"
 
 #include <algorithm>
 #include <chrono>

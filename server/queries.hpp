@@ -8,7 +8,7 @@
 
 #include "core/core.hpp"
 #include "net/descriptor.hpp"
-#include "server/local_client.hpp"
+#include "server/clients/local_client.hpp"
 #include "server/monitor/four_letter_words.hpp"
 #include "wire/member_message.hpp"
 

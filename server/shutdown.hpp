@@ -8,7 +8,7 @@
 #pragma once
 
 #include "base/assert.hpp"
-#include "server/data_access.hpp"
+#include "server/data/data_access.hpp"
 
 #include <chrono>
 #include <utility>

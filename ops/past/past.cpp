@@ -1,10 +1,10 @@
 #include "ops/past/past.hpp"
 
-#include "backup/replay.hpp"
-#include "backup/time_search.hpp"
 #include "base/text.hpp"
 #include "ops/past/change_list.hpp"
 #include "ops/subtree/transaction.hpp"
+#include "storage/backup/replay.hpp"
+#include "storage/backup/time_search.hpp"
 #include "wire/jute.hpp"
 #include "znode/acl_rules.hpp"
 #include "znode/path.hpp"

@@ -7,8 +7,8 @@
 //           zxid_at(), Replay and Source.
 #pragma once
 
-#include "backup/history_chain.hpp"
-#include "backup/source.hpp"
+#include "storage/backup/history_chain.hpp"
+#include "storage/backup/source.hpp"
 #include "wire/acl.hpp"
 #include "wire/stat.hpp"
 

@@ -1,6 +1,6 @@
 // How the process's memory and file descriptors are divided, so that no part can take what another one needs.
 //
-// Pure      the limits of the process are arguments (server/process.hpp finds them).
+// Pure      the limits of the process are arguments (server/system/process.hpp finds them).
 #pragma once
 
 #include "server/config/config.hpp"
@@ -19,7 +19,7 @@ struct MemoryLimit {
 };
 
 /// The fixed part of the memory budget, in bytes: the limits that other members or clients rely on, and those of two
-/// caches. All other limits adapt to the free memory (server/memory_account.hpp).
+/// caches. All other limits adapt to the free memory (server/memory/memory_account.hpp).
 struct MemoryBudget {
     MemoryLimit limit;
     std::uint64_t state = 0;    // tree, ACLs and sessions

@@ -9,11 +9,11 @@
 #include "base/ids.hpp"
 #include "base/result.hpp"
 #include "core/options.hpp"
-#include "sasl/options.hpp"
-#include "sasl/principal.hpp"
+#include "net/sasl/options.hpp"
+#include "net/sasl/principal.hpp"
+#include "net/tls/options.hpp"
 #include "server/config/server_list.hpp"
 #include "storage/checkpoint/writer.hpp"
-#include "tls/options.hpp"
 #include "znode/limit_rules.hpp"
 
 #include <chrono>

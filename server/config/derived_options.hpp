@@ -3,9 +3,9 @@
 
 #include "core/options.hpp"
 #include "net/client_server.hpp"
+#include "net/tls/endpoint.hpp"
 #include "server/config/budgets.hpp"
 #include "server/config/config.hpp"
-#include "tls/endpoint.hpp"
 
 namespace zabd::server {
 

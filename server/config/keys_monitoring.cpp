@@ -3,8 +3,8 @@
 #include "base/base64.hpp"
 #include "base/host_port.hpp"
 #include "base/text.hpp"
+#include "net/tls/endpoint.hpp"
 #include "server/config/key_values.hpp"
-#include "tls/endpoint.hpp"
 #include "znode/acl_rules.hpp"
 
 #include <fmt/format.h>

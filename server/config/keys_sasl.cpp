@@ -1,6 +1,6 @@
 #include "server/config/keys_sasl.hpp"
 
-#include "sasl/jaas.hpp"
+#include "net/sasl/jaas.hpp"
 #include "server/config/key_sources.hpp"
 #include "server/config/key_values.hpp"
 #include "server/config/name_rules.hpp"

@@ -2,9 +2,9 @@
 
 #include "base/host_port.hpp"
 #include "base/properties.hpp"
-#include "sasl/jaas.hpp"
+#include "net/sasl/jaas.hpp"
+#include "net/tls/endpoint.hpp"
 #include "server/config/key_values.hpp"
-#include "tls/endpoint.hpp"
 
 #include <fmt/format.h>
 

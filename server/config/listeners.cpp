@@ -2,10 +2,10 @@
 
 #include "base/host_port.hpp"
 #include "base/text.hpp"
-#include "dns/lookup.hpp"
+#include "net/dns/lookup.hpp"
 #include "net/listener.hpp"
 #include "net/listening_sockets.hpp"
-#include "tls/endpoint.hpp"
+#include "net/tls/endpoint.hpp"
 
 #include <fmt/format.h>
 

@@ -7,8 +7,8 @@
 
 #include "base/result.hpp"
 #include "core/ensemble/listeners.hpp"
+#include "net/tls/self_test.hpp"
 #include "server/config/config.hpp"
-#include "tls/self_test.hpp"
 
 #include <optional>
 #include <set>

@@ -10,7 +10,7 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "sasl/principal.hpp"
+#include "net/sasl/principal.hpp"
 
 #include <string_view>
 

@@ -32,7 +32,7 @@ struct Handover {
     Zxid zxid;  // the last transaction whose events the clients have got
     std::vector<HandedClient> clients;
     wire::RecordedEpochs recorded{};  // after the clients. 0.2.0 neither writes nor reads them
-    std::string ticket_keys{};        // secret (tls/ticket_keys.hpp). Last, where 0.3.0 does not look
+    std::string ticket_keys{};        // secret (net/tls/ticket_keys.hpp). Last, where 0.3.0 does not look
 };
 
 [[nodiscard]] std::string encoded_handover(const Handover& handover);

@@ -1,9 +1,9 @@
 #include "server/hot_restart/predecessor.hpp"
 
 #include "base/text.hpp"
-#include "server/allocator.hpp"
 #include "server/hot_restart/processes.hpp"
 #include "server/hot_restart/protocol.hpp"
+#include "server/memory/allocator.hpp"
 #include "server/monitor/server_log.hpp"
 #include "storage/data_dir.hpp"
 

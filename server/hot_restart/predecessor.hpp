@@ -5,9 +5,9 @@
 
 #include "base/result.hpp"
 #include "server/config/config.hpp"
+#include "server/data/state_loader.hpp"
 #include "server/hot_restart/handover.hpp"
-#include "server/local_socket.hpp"
-#include "server/state_loader.hpp"
+#include "server/system/local_socket.hpp"
 
 #include <functional>
 #include <optional>

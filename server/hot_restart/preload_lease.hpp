@@ -8,9 +8,9 @@
 #pragma once
 
 #include "server/config/config.hpp"
+#include "server/data/storage_shell.hpp"
 #include "server/hot_restart/successor.hpp"
-#include "server/memory_shell.hpp"
-#include "server/storage_shell.hpp"
+#include "server/memory/memory_shell.hpp"
 
 #include <chrono>
 #include <string>

@@ -3,9 +3,9 @@
 #include "base/assert.hpp"
 #include "server/config/listeners.hpp"
 #include "server/hot_restart/protocol.hpp"
-#include "server/memory_shell.hpp"
+#include "server/memory/memory_shell.hpp"
 #include "server/monitor/server_log.hpp"
-#include "server/process.hpp"
+#include "server/system/process.hpp"
 
 #include <algorithm>
 #include <utility>

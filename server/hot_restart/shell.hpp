@@ -5,9 +5,9 @@
 // Threads   the core thread only.
 #pragma once
 
+#include "server/data/storage_shell.hpp"
 #include "server/hot_restart/preload_lease.hpp"
 #include "server/hot_restart/sender.hpp"
-#include "server/storage_shell.hpp"
 
 #include <functional>
 #include <optional>

@@ -4,8 +4,8 @@
 #include "base/result.hpp"
 #include "server/hot_restart/handover.hpp"
 #include "server/hot_restart/protocol.hpp"
-#include "server/local_socket.hpp"
-#include "server/service_manager.hpp"
+#include "server/system/local_socket.hpp"
+#include "server/system/service_manager.hpp"
 
 #include <chrono>
 #include <csignal>

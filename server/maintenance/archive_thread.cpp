@@ -1,10 +1,10 @@
 #include "server/maintenance/archive_thread.hpp"
 
-#include "backup/recovery_target.hpp"
 #include "base/result.hpp"
 #include "base/text.hpp"
 #include "net/descriptor.hpp"
 #include "server/monitor/server_log.hpp"
+#include "storage/backup/recovery_target.hpp"
 #include "storage/disk/file.hpp"
 
 #include <fcntl.h>

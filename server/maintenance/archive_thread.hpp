@@ -1,4 +1,4 @@
-// The thread that keeps the archive (backup/archiver.hpp) up to date.
+// The thread that keeps the archive (storage/backup/archiver.hpp) up to date.
 //
 // Errors    are logged and counted, and never stop the server. WAL archiving and base backups are retried
 //           independently.
@@ -6,9 +6,9 @@
 //           Only the destructor waits for a directory that hangs.
 #pragma once
 
-#include "backup/archiver.hpp"
-#include "server/data_access.hpp"
+#include "server/data/data_access.hpp"
 #include "server/maintenance/revocable_files.hpp"
+#include "storage/backup/archiver.hpp"
 
 #include <future>
 

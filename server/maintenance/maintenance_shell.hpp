@@ -1,7 +1,7 @@
 // Background maintenance of a running server's data: owns the threads of the archiver and the scrubber.
 #pragma once
 
-#include "server/data_access.hpp"
+#include "server/data/data_access.hpp"
 #include "server/maintenance/archive_thread.hpp"
 #include "server/maintenance/repairs.hpp"
 #include "server/maintenance/scrubber.hpp"

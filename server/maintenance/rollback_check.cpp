@@ -1,11 +1,11 @@
 #include "server/maintenance/rollback_check.hpp"
 
-#include "backup/archiver.hpp"
-#include "backup/catalog.hpp"
-#include "backup/forks.hpp"
 #include "server/config/stored_members.hpp"
 #include "server/maintenance/archive_thread.hpp"
 #include "server/monitor/server_log.hpp"
+#include "storage/backup/archiver.hpp"
+#include "storage/backup/catalog.hpp"
+#include "storage/backup/forks.hpp"
 #include "zab/branches.hpp"
 #include "zab/ensemble_id.hpp"
 

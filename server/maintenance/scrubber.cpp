@@ -1,12 +1,12 @@
 #include "server/maintenance/scrubber.hpp"
 
-#include "backup/file_stream.hpp"
 #include "base/text.hpp"
 #include "core/imported_state.hpp"
-#include "server/data_access.hpp"
+#include "server/data/data_access.hpp"
+#include "server/data/storage_shell.hpp"
 #include "server/maintenance/repairs.hpp"
 #include "server/monitor/server_log.hpp"
-#include "server/storage_shell.hpp"
+#include "storage/backup/file_stream.hpp"
 #include "storage/disk/file.hpp"
 
 #include <cerrno>

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "core/imported_state.hpp"
-#include "server/data_access.hpp"
+#include "server/data/data_access.hpp"
 
 #include <thread>
 

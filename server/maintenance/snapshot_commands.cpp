@@ -1,11 +1,11 @@
 #include "server/maintenance/snapshot_commands.hpp"
 
-#include "backup/new_history.hpp"
-#include "backup/zookeeper_snapshot.hpp"
 #include "base/text.hpp"
-#include "server/allocator.hpp"
+#include "server/memory/allocator.hpp"
 #include "server/monitor/server_log.hpp"
-#include "server/process.hpp"
+#include "server/system/process.hpp"
+#include "storage/backup/new_history.hpp"
+#include "storage/backup/zookeeper_snapshot.hpp"
 #include "wire/ensemble_key.hpp"
 
 #include <future>

@@ -3,7 +3,7 @@
 // Threads   one at a time, and not the core thread: all calls block, and use temporary files in the data directory.
 #pragma once
 
-#include "server/data_access.hpp"
+#include "server/data/data_access.hpp"
 #include "storage/disk/file.hpp"
 
 #include <string>
@@ -42,7 +42,7 @@ struct RestoredSnapshot {
     std::shared_ptr<void> pause{};  // the HTTP endpoint stays open for a moment while this lives, for the answer
 };
 
-/// Begins a new history with this snapshot (backup/new_history.hpp). A member never loads a state while it takes part
+/// Begins a new history with this snapshot (storage/backup/new_history.hpp). A member never loads a state while it takes part
 /// in its ensemble (hazard Z-52): the server closes its data, replaces them, and starts again. If the snapshot does not
 /// fit into memory beside the tree, it is loaded only after that tree is gone.
 RestoredSnapshot restore_snapshot(const Config& config, DataAccess& access, SnapshotUpload& upload);

@@ -1,8 +1,8 @@
 #include "server/maintenance/stored_state.hpp"
 
-#include "backup/file_reader.hpp"
 #include "base/text.hpp"
-#include "server/restore.hpp"
+#include "server/data/restore.hpp"
+#include "storage/backup/file_reader.hpp"
 #include "storage/checkpoint/salvage.hpp"
 #include "storage/log/salvage.hpp"
 

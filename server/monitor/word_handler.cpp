@@ -1,7 +1,7 @@
 #include "server/monitor/word_handler.hpp"
 
 #include "server/monitor/four_letter_words.hpp"
-#include "server/process.hpp"
+#include "server/system/process.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -4,7 +4,7 @@
 //     zabd-bench-locks SERVERS SESSION_MS CONTENDERS WARM_UP SECONDS   prints the hand-overs per second
 //
 // Each contender has a thread and a session of its own, and releases the lock as soon as it has it.
-#include "simple/zabd.hpp"
+#include "recipes/simple/zabd.hpp"
 
 #include <atomic>
 #include <chrono>

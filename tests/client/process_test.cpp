@@ -2,7 +2,7 @@
 #include "client/background.hpp"
 #include "client/blocking.hpp"
 #include "client/security.hpp"
-#include "testing/server.hpp"
+#include "client/testing/server.hpp"
 #include "tests/client/support.hpp"
 
 #include <boost/asio/post.hpp>

@@ -11,8 +11,7 @@ import pytest
 from sources import ROOT, grep
 
 PAGES = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", *sorted((ROOT / "docs").glob("*.md"))]
-PROGRAM_FOLDERS = ("admin", "base", "core", "net", "tls", "sasl", "server", "storage", "wire", "zab", "zabd",
-                   "znode", "backup", "dns")
+PROGRAM_FOLDERS = ("base", "core", "net", "server", "session", "storage", "wire", "zab", "znode")
 FRAGMENT_MIN = 6
 
 each_page = pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)

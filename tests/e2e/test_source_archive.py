@@ -61,7 +61,8 @@ def test_the_build_is_planned_below_an_odd_path_and_within_the_memory(unpacked, 
     files = [pathlib.Path(job["file"]) for job in json.loads((build / "compile_commands.json").read_text())]
     groups = [file.read_text() for file in files if "zabd_admin.dir" in file.parts]
     assert (len(groups) == 1) == whole_folders
-    assert "/admin/api/" in "".join(groups) and "/admin/http/" not in "".join(groups)
+    server = "".join(file.read_text() for file in files if "zabd_server.dir" in file.parts)
+    assert "/server/clients/" in server and "/server/admin/" not in server
 
 
 def compile_commands(build):

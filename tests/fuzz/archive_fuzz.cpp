@@ -1,11 +1,11 @@
 // Any files as an archive: verify, a search for a time and a restore end with an answer or an error, never more.
 //
 // Input     files, each after its length. Their checksums are made to fit, so that the checks behind them are reached.
-#include "backup/replay.hpp"
-#include "backup/time_search.hpp"
-#include "backup/verify.hpp"
 #include "base/assert.hpp"
 #include "base/big_endian.hpp"
+#include "storage/backup/replay.hpp"
+#include "storage/backup/time_search.hpp"
+#include "storage/backup/verify.hpp"
 #include "storage/disk/crc32c.hpp"
 #include "tests/fuzz/input.hpp"
 #include "tests/unit/storage/memory_file_system.hpp"

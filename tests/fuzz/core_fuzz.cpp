@@ -7,7 +7,7 @@
 //           everybody falls silent, every session ends.
 #include "base/assert.hpp"
 #include "core/core.hpp"
-#include "server/restore.hpp"
+#include "server/data/restore.hpp"
 #include "tests/fuzz/input.hpp"
 #include "wire/connect.hpp"
 #include "wire/frame.hpp"

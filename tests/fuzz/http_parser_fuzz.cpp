@@ -1,6 +1,6 @@
 // Any bytes as a request: the same parts or the same refusal, however they are cut up on their way, within the bounds.
-#include "admin/http/parser.hpp"
 #include "base/assert.hpp"
+#include "net/http/parser.hpp"
 
 #include <cstddef>
 #include <cstdint>

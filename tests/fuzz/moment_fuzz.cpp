@@ -1,9 +1,9 @@
 // Any text as a moment, or as the name of a file of an archive: what is understood can be written, and reads as the
 // same.
-#include "backup/format.hpp"
-#include "backup/recovery_target.hpp"
 #include "base/assert.hpp"
 #include "base/lineage.hpp"
+#include "storage/backup/format.hpp"
+#include "storage/backup/recovery_target.hpp"
 
 #include <cstddef>
 #include <cstdint>

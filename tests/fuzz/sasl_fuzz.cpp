@@ -1,9 +1,9 @@
 // Any bytes as a client's SASL token, as a principal, as a login packet between servers, and as a JAAS file. Nobody logs
 // in without the password.
 #include "base/assert.hpp"
-#include "sasl/exchange.hpp"
-#include "sasl/jaas.hpp"
-#include "sasl/principal.hpp"
+#include "net/sasl/exchange.hpp"
+#include "net/sasl/jaas.hpp"
+#include "net/sasl/principal.hpp"
 #include "wire/quorum_auth.hpp"
 
 #include <cstddef>

@@ -1,7 +1,7 @@
 // Any bytes as a JKS store: its contents, or an error. And as a certificate, whose subject is spelled.
 #include "base/assert.hpp"
-#include "tls/store_contents.hpp"
-#include "tls/subject.hpp"
+#include "net/tls/store_contents.hpp"
+#include "net/tls/subject.hpp"
 
 #include <cstddef>
 #include <cstdint>

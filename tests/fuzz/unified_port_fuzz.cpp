@@ -2,9 +2,9 @@
 // is never taken for TLS if its first frame could be valid; a handshake of such bytes ends, and fails.
 #include "base/assert.hpp"
 #include "net/descriptor.hpp"
-#include "tls/context.hpp"
-#include "tls/first_byte.hpp"
-#include "tls/stream.hpp"
+#include "net/tls/context.hpp"
+#include "net/tls/first_byte.hpp"
+#include "net/tls/stream.hpp"
 
 #include <cstddef>
 #include <cstdint>

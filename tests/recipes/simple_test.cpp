@@ -1,5 +1,5 @@
 // <zabd/zabd.hpp>. tests/e2e/test_simple_library.py has what needs the shared library.
-#include "simple/zabd.hpp"
+#include "recipes/simple/zabd.hpp"
 #include "tests/recipes/support.hpp"
 
 #include <condition_variable>

@@ -1,8 +1,8 @@
 // The archive of a simulated history, on a disk that fills up, fails and loses its power. Whatever is restored from it must
 // be the model's state.
-#include "backup/archiver.hpp"
-#include "backup/replay.hpp"
-#include "backup/verify.hpp"
+#include "storage/backup/archiver.hpp"
+#include "storage/backup/replay.hpp"
+#include "storage/backup/verify.hpp"
 #include "tests/catch.hpp"
 #include "tests/sim/disk.hpp"
 #include "tests/sim/world.hpp"

@@ -1,7 +1,7 @@
 #include "tests/sim/images.hpp"
 
 #include "base/assert.hpp"
-#include "server/restore.hpp"
+#include "server/data/restore.hpp"
 
 #include <fmt/format.h>
 

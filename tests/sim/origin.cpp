@@ -1,8 +1,8 @@
 #include "tests/sim/origin.hpp"
 
-#include "backup/file_reader.hpp"
-#include "backup/new_history.hpp"
 #include "base/assert.hpp"
+#include "storage/backup/file_reader.hpp"
+#include "storage/backup/new_history.hpp"
 #include "tests/sim/workload.hpp"
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // How a world begins that was restored or recovered from another one. The state and the epochs of the new history come
-// from the production code (backup/new_history.hpp); the model does the same by its own rules.
+// from the production code (storage/backup/new_history.hpp); the model does the same by its own rules.
 #pragma once
 
 #include "core/imported_state.hpp"

@@ -36,18 +36,18 @@ const std::map<std::string, Folder> kFolders{
     {"storage",
      {.pure = false,
       .may_include = {"base", "wire", "storage/disk", "storage/log", "storage/checkpoint", "storage/zookeeper"}}},
-    {"backup",
+    {"storage/backup",
      {.pure = false,
       .may_include = {"base", "wire", "zab", "core", "storage", "storage/disk", "storage/checkpoint",
                       "storage/zookeeper"}}},
-    {"dns", {.pure = false, .may_include = {}}},
-    {"tls", {.pure = false, .may_include = {"base", "dns"}}},
-    {"sasl", {.pure = false, .may_include = {"base"}}},
-    {"net", {.pure = false, .may_include = {"base", "wire", "dns", "tls", "sasl"}}},
+    {"net/dns", {.pure = false, .may_include = {}}},
+    {"net/tls", {.pure = false, .may_include = {"base", "net/dns"}}},
+    {"net/sasl", {.pure = false, .may_include = {"base"}}},
+    {"net", {.pure = false, .may_include = {"base", "wire", "net/dns", "net/tls", "net/sasl"}}},
     {"server/config",
      {.pure = false,
-      .may_include = {"base", "wire", "zab", "core", "net", "storage/disk", "storage/log", "storage/checkpoint", "tls",
-                      "sasl", "znode", "dns"}}},
+      .may_include = {"base", "wire", "zab", "core", "net", "storage/disk", "storage/log", "storage/checkpoint",
+                      "net/tls", "net/sasl", "znode", "net/dns"}}},
     {"server/convert",
      {.pure = false,
       .may_include = {"base", "wire", "znode", "core", "storage", "storage/disk", "storage/checkpoint",
@@ -57,39 +57,43 @@ const std::map<std::string, Folder> kFolders{
     {"server",
      {.pure = false,
       .may_include = {"base", "wire", "core", "storage", "storage/log", "storage/checkpoint", "net", "server/config",
-                      "server/convert", "server/hot_restart", "storage/disk", "backup", "tls", "sasl", "zab", "dns"}}},
-    {"client", {.pure = false, .may_include = {"base", "wire", "dns", "tls", "sasl"}}},
+                      "server/convert", "server/hot_restart", "storage/disk", "storage/backup", "net/tls", "net/sasl",
+                      "zab", "net/dns"}}},
+    {"client", {.pure = false, .may_include = {"base", "wire", "net/dns", "net/tls", "net/sasl"}}},
     {"recipes", {.pure = false, .may_include = {"base", "client"}}},
-    {"simple", {.pure = false, .may_include = {"client", "recipes"}}},
+    {"recipes/simple", {.pure = false, .may_include = {"client", "recipes"}}},
     {"ops", {.pure = false, .may_include = {"base", "wire", "zab", "client"}}},
     {"ops/scaling", {.pure = false, .may_include = {"base", "wire", "zab", "client", "ops"}}},
-    {"ops/past", {.pure = false, .may_include = {"base", "wire", "znode", "backup", "client", "ops/subtree"}}},
+    {"ops/past", {.pure = false, .may_include = {"base", "wire", "znode", "storage/backup", "client", "ops/subtree"}}},
     {"ops/subtree", {.pure = false, .may_include = {"base", "wire", "znode", "client"}}},
-    {"testing", {.pure = false, .may_include = {"client"}}},
-    {"admin/http", {.pure = false, .may_include = {"base", "net", "tls"}}},
-    {"admin",
+    {"client/testing", {.pure = false, .may_include = {"client"}}},
+    {"net/http", {.pure = false, .may_include = {"base", "net", "net/tls"}}},
+    {"server/admin",
      {.pure = false,
       .may_include = {"base", "wire", "znode", "core", "storage/disk", "server", "server/config", "client", "recipes",
-                      "admin/http", "ops", "net"}}},
-    {"admin/api",
+                      "net/http", "ops", "net"}}},
+    {"server/admin/api",
      {.pure = false,
-      .may_include = {"base", "znode", "zab", "core", "server", "server/config", "recipes", "client", "admin/http",
-                      "admin", "backup", "wire", "ops", "ops/past", "ops/scaling", "ops/subtree", "tls"}}},
-    {"zabd",
+      .may_include = {"base", "znode", "zab", "core", "server", "server/config", "recipes", "client", "net/http",
+                      "server/admin", "storage/backup", "wire", "ops", "ops/past", "ops/scaling", "ops/subtree",
+                      "net/tls"}}},
+    {"server/program",
      {.pure = false,
       .may_include = {"base", "storage", "net", "server", "server/config", "server/convert", "server/hot_restart",
-                      "backup", "admin/http", "admin", "tls", "wire", "zab"}}},
-    {"zabctl",
+                      "storage/backup", "net/http", "server/admin", "net/tls", "wire", "zab"}}},
+    {"ops/zabctl",
      {.pure = false,
-      .may_include = {"base", "zab", "sasl", "client", "recipes", "backup", "wire", "ops", "ops/past", "ops/scaling",
-                      "ops/subtree", "znode"}}},
+      .may_include = {"base", "zab", "net/sasl", "client", "recipes", "storage/backup", "wire", "ops", "ops/past",
+                      "ops/scaling", "ops/subtree", "znode"}}},
 };
 
 /// These subdirectories only group files by subject. They are not layers, so the rules of their parent apply.
 const std::set<std::string> kSubjectDirectories{
-    "core/clients",   "core/ensemble", "core/inspect", "server/monitor", "server/maintenance", "admin/audit",
-    "admin/commands", "admin/metrics", "admin/locks",  "admin/page",     "zabctl/commands",    "zabctl/job",
-    "zabctl/shell",   "zab/election",  "zab/leader",   "zab/learner",
+    "core/clients",        "core/ensemble",         "core/inspect",         "server/monitor",     "server/maintenance",
+    "server/admin/audit",  "server/admin/commands", "server/admin/metrics", "server/admin/locks", "server/admin/page",
+    "ops/zabctl/commands", "ops/zabctl/job",        "ops/zabctl/shell",     "zab/election",       "zab/leader",
+    "zab/learner",         "server/clients",        "server/ensemble",      "server/data",        "server/memory",
+    "server/system",
 };
 
 const std::set<std::string> kStandardNotForPure{
@@ -175,17 +179,16 @@ void check_words(const std::string& path, const std::string& text, Findings& fin
     }
 }
 
-/// A file's namespace is the name of its top folder, or of a folder below that. What `base` has is for all, and
-/// `zabd::zabd` would hide the name `zabd`.
+/// A file's namespace is a part of its path: `zabd::ops::past` in ops/past, `zabd::tls` in net/tls.
 void check_namespace(const std::string& path, const std::string& text, Findings& findings) {
-    static const std::map<std::string, std::string> kOthers{{"base", ""}, {"zabd", "::program"}};
+    static const std::map<std::string, std::string> kOthers{{"base", ""}, {"net/http", "::admin::http"}};
     constexpr std::string_view kEnd = "\n}  // namespace zabd";
     const auto end = text.rfind(kEnd);
     if (end == std::string::npos) return;
     const auto name = text.substr(end + kEnd.size(), text.find('\n', end + 1) - end - kEnd.size());
-    const auto other = kOthers.find(path.substr(0, path.find('/')));
+    const auto other = kOthers.find(folder_of(path));
     const auto as_path = std::regex_replace(name, std::regex("::"), "/") + "/";
-    if (other != kOthers.end() ? name != other->second : name.empty() || !("/" + path).starts_with(as_path))
+    if (other != kOthers.end() ? name != other->second : name.empty() || !("/" + path).contains(as_path))
         findings.push_back(path + ": the namespace zabd" + name + " is not its folder's");
 }
 
@@ -270,8 +273,9 @@ TEST_CASE("a breach of the layers is told with file and line", "[layering]") {
         {"core/a.cpp", "\n\nrand();", "core/a.cpp:3: rand is not for a pure folder"},
         {"core/clients/a.cpp", "rand();", "core/clients/a.cpp:1: rand is not for a pure folder"},
         {"wire/a.hpp", "#include \"wire/a.hpp\"", "wire/a.hpp:1: wire/a.hpp closes a cycle"},
-        {"admin/http/a.hpp", "\n}  // namespace zabd::admin::http\n", ""},
-        {"admin/a.hpp", "\n}  // namespace zabd::net\n", "admin/a.hpp: the namespace zabd::net is not its folder's"},
+        {"net/http/a.hpp", "\n}  // namespace zabd::admin::http\n", ""},
+        {"server/admin/a.hpp", "\n}  // namespace zabd::net\n",
+         "server/admin/a.hpp: the namespace zabd::net is not its folder's"},
         {"misc/a.hpp", "", "misc/a.hpp: its folder is not in the table of layers"},
     }));
     CAPTURE(c.path, c.text);

@@ -1,4 +1,4 @@
-#include "admin/access.hpp"
+#include "server/admin/access.hpp"
 
 #include "tests/catch.hpp"
 

@@ -1,4 +1,4 @@
-#include "admin/audit/audit_pages.hpp"
+#include "server/admin/audit/audit_pages.hpp"
 
 #include "tests/catch.hpp"
 

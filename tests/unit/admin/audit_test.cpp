@@ -1,4 +1,4 @@
-#include "admin/audit/audit_log.hpp"
+#include "server/admin/audit/audit_log.hpp"
 #include "tests/catch.hpp"
 
 #include <nlohmann/json.hpp>

@@ -1,5 +1,5 @@
 // Requests are taken apart strictly: what is not understood is refused, with words that say what.
-#include "admin/body.hpp"
+#include "server/admin/body.hpp"
 
 #include "tests/catch.hpp"
 

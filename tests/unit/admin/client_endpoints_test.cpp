@@ -1,4 +1,4 @@
-#include "admin/client_endpoints.hpp"
+#include "server/admin/client_endpoints.hpp"
 
 #include "tests/catch.hpp"
 

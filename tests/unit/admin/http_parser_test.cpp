@@ -1,4 +1,4 @@
-#include "admin/http/parser.hpp"
+#include "net/http/parser.hpp"
 #include "tests/catch.hpp"
 
 #include <functional>

@@ -1,7 +1,7 @@
 // The server with real sockets, in the test's own thread.
-#include "admin/http/http.hpp"
+#include "net/http/http.hpp"
 
-#include "admin/http/connection.hpp"
+#include "net/http/connection.hpp"
 #include "tests/catch.hpp"
 #include "tests/waiting.hpp"
 

@@ -1,6 +1,6 @@
-#include "admin/metrics/load_history.hpp"
+#include "server/admin/metrics/load_history.hpp"
 
-#include "admin/metrics/stages.hpp"
+#include "server/admin/metrics/stages.hpp"
 #include "tests/catch.hpp"
 
 namespace zabd::admin {

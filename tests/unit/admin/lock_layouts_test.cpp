@@ -1,4 +1,4 @@
-#include "admin/locks/lock_layouts.hpp"
+#include "server/admin/locks/lock_layouts.hpp"
 
 #include "tests/catch.hpp"
 

@@ -1,4 +1,4 @@
-#include "admin/metrics/metrics_history.hpp"
+#include "server/admin/metrics/metrics_history.hpp"
 
 #include "tests/catch.hpp"
 

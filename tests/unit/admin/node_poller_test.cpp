@@ -1,5 +1,5 @@
 // From looks at a tree to events, with a tree of its own behind the looks.
-#include "admin/node_poller.hpp"
+#include "server/admin/node_poller.hpp"
 
 #include "tests/catch.hpp"
 

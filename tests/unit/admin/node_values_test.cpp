@@ -1,5 +1,5 @@
 // Bytes shown and taken back: detection, cutting, and that nothing is changed on the way.
-#include "admin/node_values.hpp"
+#include "server/admin/node_values.hpp"
 
 #include "base/utf8.hpp"
 #include "tests/catch.hpp"

@@ -1,4 +1,4 @@
-#include "admin/reply.hpp"
+#include "server/admin/reply.hpp"
 
 #include "tests/catch.hpp"
 

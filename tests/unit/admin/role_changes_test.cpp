@@ -1,4 +1,4 @@
-#include "admin/metrics/role_changes.hpp"
+#include "server/admin/metrics/role_changes.hpp"
 
 #include "tests/catch.hpp"
 

@@ -1,4 +1,4 @@
-#include "admin/router.hpp"
+#include "server/admin/router.hpp"
 
 #include "tests/catch.hpp"
 

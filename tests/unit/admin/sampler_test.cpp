@@ -1,4 +1,4 @@
-#include "admin/metrics/sampler.hpp"
+#include "server/admin/metrics/sampler.hpp"
 
 #include "tests/catch.hpp"
 

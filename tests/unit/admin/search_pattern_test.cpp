@@ -1,7 +1,7 @@
 // What searches find, and that no pattern takes long.
-#include "admin/search_pattern.hpp"
+#include "server/admin/search_pattern.hpp"
 
-#include "admin/body.hpp"
+#include "server/admin/body.hpp"
 #include "tests/catch.hpp"
 #include "tests/timings.hpp"
 

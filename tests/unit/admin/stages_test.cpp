@@ -1,4 +1,4 @@
-#include "admin/metrics/stages.hpp"
+#include "server/admin/metrics/stages.hpp"
 
 #include "tests/catch.hpp"
 

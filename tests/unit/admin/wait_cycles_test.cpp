@@ -1,4 +1,4 @@
-#include "admin/locks/wait_cycles.hpp"
+#include "server/admin/locks/wait_cycles.hpp"
 
 #include "tests/catch.hpp"
 

@@ -1,4 +1,4 @@
-#include "backup/new_history.hpp"
+#include "storage/backup/new_history.hpp"
 
 #include "tests/catch.hpp"
 

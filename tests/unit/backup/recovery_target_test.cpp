@@ -1,4 +1,4 @@
-#include "backup/recovery_target.hpp"
+#include "storage/backup/recovery_target.hpp"
 
 #include "tests/catch.hpp"
 

@@ -1,4 +1,4 @@
-#include "backup/time_crossings.hpp"
+#include "storage/backup/time_crossings.hpp"
 
 #include "tests/catch.hpp"
 

@@ -1,6 +1,6 @@
 #include "client/sasl_login.hpp"
 
-#include "sasl/exchange.hpp"
+#include "net/sasl/exchange.hpp"
 #include "tests/catch.hpp"
 #include "wire/requests.hpp"
 

@@ -1,4 +1,4 @@
-#include "dns/lookup.hpp"
+#include "net/dns/lookup.hpp"
 
 #include "tests/catch.hpp"
 #include "tests/unit/net/mock_name.hpp"

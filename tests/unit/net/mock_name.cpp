@@ -1,6 +1,6 @@
 #include "tests/unit/net/mock_name.hpp"
 
-#include "dns/lookup.hpp"
+#include "net/dns/lookup.hpp"
 #include "tests/catch.hpp"
 #include "tests/mock_resolver.hpp"
 #include "tests/waiting.hpp"

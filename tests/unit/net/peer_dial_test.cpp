@@ -1,6 +1,6 @@
 #include "net/peer_dial.hpp"
 
-#include "dns/lookup.hpp"
+#include "net/dns/lookup.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/net/mock_name.hpp"
 #include "tests/unit/net/peer_mesh.hpp"

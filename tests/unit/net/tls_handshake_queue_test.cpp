@@ -1,5 +1,5 @@
+#include "net/tls/handshake_queue.hpp"
 #include "tests/catch.hpp"
-#include "tls/handshake_queue.hpp"
 
 #include <vector>
 

@@ -1,5 +1,5 @@
+#include "net/tls/ticket_keys.hpp"
 #include "tests/catch.hpp"
-#include "tls/ticket_keys.hpp"
 
 namespace zabd::tls {
 namespace {

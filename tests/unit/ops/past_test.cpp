@@ -1,9 +1,9 @@
 #include "ops/past/past.hpp"
 
-#include "backup/catalog.hpp"
-#include "backup/format.hpp"
-#include "backup/history_chain.hpp"
 #include "ops/past/change_list.hpp"
+#include "storage/backup/catalog.hpp"
+#include "storage/backup/format.hpp"
+#include "storage/backup/history_chain.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/storage/memory_file_system.hpp"
 #include "wire/jute.hpp"

@@ -1,4 +1,4 @@
-#include "zabd/command_line.hpp"
+#include "server/program/command_line.hpp"
 
 #include "server/version.hpp"
 #include "tests/catch.hpp"

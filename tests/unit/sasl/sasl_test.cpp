@@ -1,6 +1,6 @@
-#include "sasl/exchange.hpp"
-#include "sasl/jaas.hpp"
-#include "sasl/principal.hpp"
+#include "net/sasl/exchange.hpp"
+#include "net/sasl/jaas.hpp"
+#include "net/sasl/principal.hpp"
 #include "tests/catch.hpp"
 
 using namespace zabd::sasl;

@@ -1,8 +1,8 @@
 #include "server/config/budgets.hpp"
 
 #include "server/config/derived_options.hpp"
-#include "server/memory_account.hpp"
-#include "server/process.hpp"
+#include "server/memory/memory_account.hpp"
+#include "server/system/process.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 

@@ -1,4 +1,4 @@
-#include "server/client_shell.hpp"
+#include "server/clients/client_shell.hpp"
 
 #include "tests/catch.hpp"
 

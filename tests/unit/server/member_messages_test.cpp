@@ -1,4 +1,4 @@
-#include "server/member_messages.hpp"
+#include "server/ensemble/member_messages.hpp"
 
 #include "tests/catch.hpp"
 #include "wire/member_report.hpp"

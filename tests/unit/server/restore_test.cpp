@@ -1,4 +1,4 @@
-#include "server/restore.hpp"
+#include "server/data/restore.hpp"
 
 #include "tests/catch.hpp"
 

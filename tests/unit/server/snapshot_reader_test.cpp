@@ -1,4 +1,4 @@
-#include "server/snapshot_reader.hpp"
+#include "server/ensemble/snapshot_reader.hpp"
 
 #include "server/monitor/server_log.hpp"
 #include "tests/catch.hpp"

@@ -1,4 +1,4 @@
-#include "server/storage_progress.hpp"
+#include "server/data/storage_progress.hpp"
 
 #include "tests/catch.hpp"
 

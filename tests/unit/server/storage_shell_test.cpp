@@ -1,4 +1,4 @@
-#include "server/storage_shell.hpp"
+#include "server/data/storage_shell.hpp"
 
 #include "server/maintenance/repairs.hpp"
 #include "server/monitor/server_log.hpp"

@@ -1,7 +1,7 @@
 // The archived data directories of Apache ZooKeeper 3.8.0, and the trees that they hold.
 #pragma once
 
-#include "server/restore.hpp"
+#include "server/data/restore.hpp"
 #include "storage/recovery.hpp"
 #include "tests/catch.hpp"
 #include "wire/jute.hpp"

@@ -1,4 +1,4 @@
-#include "zabctl/job/stop_schedule.hpp"
+#include "ops/zabctl/job/stop_schedule.hpp"
 
 #include "tests/catch.hpp"
 

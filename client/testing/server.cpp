@@ -1,0 +1,169 @@
+#include "client/testing/server.hpp"
+
+#include "client/blocking.hpp"
+
+#include <fcntl.h>
+#include <spawn.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <csignal>
+#include <cstdlib>
+#include <fstream>
+#include <sstream>
+#include <stdexcept>
+#include <string_view>
+#include <system_error>
+#include <tuple>
+#include <utility>
+
+namespace zabd::testing {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr auto kSettings =
+    "tickTime=100\n"
+    "minSessionTimeout=100\n"
+    "maxSessionTimeout=60000\n"
+    "clientPort=2181\n"  // overridden by --port
+    "clientPortAddress=127.0.0.1\n"
+    "admin.enableServer=false\n";
+
+/// A shell that starts the server, prints the server's process id, and kills the server when its own input ends. The
+/// kernel closes that input when the test ends, even after a crash, so no server is left running.
+constexpr auto kKeeper = R"(sh -c 'echo $$; exec "$@"' sh "$@" & exec >/dev/null 2>&1; read -r end; kill -9 $!; wait)";
+
+struct Pipe {
+    Pipe() {
+        std::array<int, 2> ends{};
+        if (::pipe2(ends.data(), O_CLOEXEC) != 0) throw std::system_error(errno, std::generic_category(), "pipe");
+        std::tie(out, in) = std::pair(ends[0], ends[1]);
+    }
+    Pipe(const Pipe&) = delete;
+    Pipe& operator=(const Pipe&) = delete;
+    ~Pipe() {
+        if (out >= 0) ::close(out);
+        if (in >= 0) ::close(in);
+    }
+    int out = -1;  // the end to read from
+    int in = -1;   // the end to write to
+};
+
+fs::path make_directory() {
+    auto name = (fs::temp_directory_path() / "zabd-test-XXXXXX").string();
+    if (::mkdtemp(name.data()) == nullptr) throw std::system_error(errno, std::generic_category(), name);
+    return name;
+}
+
+std::string program() {
+    const char* named = std::getenv("ZABD");
+    return named == nullptr ? "zabd" : named;
+}
+
+}  // namespace
+
+Server::Server(const std::string& settings) : directory_(make_directory()) {
+    owner_.claim();
+    std::ofstream(directory_ / "zoo.cfg") << kSettings << "dataDir=" << (directory_ / "data").string() << '\n'
+                                          << settings << '\n';
+    try {
+        start();
+    } catch (...) {
+        fs::remove_all(directory_);
+        throw;
+    }
+}
+
+Server::~Server() {
+    if (owner_.inherited()) return;
+    stop();
+    std::error_code ignored;
+    fs::remove_all(directory_, ignored);
+}
+
+void Server::start() {
+    if (life_ >= 0) return;
+    Pipe life;
+    Pipe output;
+    const auto log = directory_ / "log";
+    posix_spawn_file_actions_t actions;
+    ::posix_spawn_file_actions_init(&actions);
+    ::posix_spawn_file_actions_adddup2(&actions, life.out, STDIN_FILENO);
+    ::posix_spawn_file_actions_adddup2(&actions, output.in, STDOUT_FILENO);
+    ::posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, log.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
+    const auto config = directory_ / "zoo.cfg";
+    std::array<std::string, 8> words{"sh", "-c", kKeeper, "sh", program(), config.string(), "--port", port_};
+    std::array<char*, words.size() + 1> arguments{};
+    std::ranges::transform(words, arguments.begin(), [](std::string& word) { return word.data(); });
+    const int error = ::posix_spawn(&keeper_, "/bin/sh", &actions, nullptr, arguments.data(), environ);
+    ::posix_spawn_file_actions_destroy(&actions);
+    if (error != 0) throw std::system_error(error, std::generic_category(), "/bin/sh");
+    life_ = client::open_private([&] { return std::exchange(life.in, -1); });
+    ::close(std::exchange(output.in, -1));  // so that read() reports the end when the server ends
+    read_address(output.out);
+}
+
+/// Reads two lines: the server's process id, and "zabd 1.2.3 listens on 127.0.0.1:40123, ...".
+void Server::read_address(int output) {
+    std::string text;
+    std::array<char, 512> buffer{};
+    constexpr std::string_view kBefore = " listens on ";
+    for (;;) {
+        const auto begin = text.find(kBefore);
+        const auto end = text.find(',', begin);
+        if (begin != std::string::npos && end != std::string::npos) {
+            address_ = text.substr(begin + kBefore.size(), end - begin - kBefore.size());
+            port_ = address_.substr(address_.rfind(':') + 1);
+            server_ = static_cast<pid_t>(std::stol(text));
+            return;
+        }
+        const auto size = ::read(output, buffer.data(), buffer.size());
+        if (size < 0 && errno == EINTR) continue;
+        if (size <= 0) break;
+        text.append(buffer.data(), static_cast<std::size_t>(size));
+    }
+    stop();
+    throw std::runtime_error("zabd::testing::Server: " + program() + " did not start: " + log_text());
+}
+
+std::string Server::log_text() const {
+    std::ostringstream text;
+    text << std::ifstream(directory_ / "log").rdbuf();
+    return text.str();
+}
+
+void Server::stop() {
+    if (life_ < 0) return;
+    client::forget_private(life_);
+    ::close(std::exchange(life_, -1));
+    while (::waitpid(keeper_, nullptr, 0) < 0 && errno == EINTR) {
+    }
+    server_ = -1;
+}
+
+void Server::pause() { signal(SIGSTOP); }
+
+void Server::resume() { signal(SIGCONT); }
+
+void Server::signal(int number) const {
+    if (server_ > 0) ::kill(server_, number);
+}
+
+void Server::expire(const client::Handle& client) const {
+    const client::Options options{.session = client.session(), .renew_session = false};
+    if (options.session->id == SessionId::kNone) {
+        throw std::runtime_error("zabd::testing::Server: the client has no session to expire");
+    }
+    try {
+        // Repeated, because the client may resume its session before this connection has closed it.
+        for (;;) client::BlockingClient(address_, options).close();
+    } catch (const boost::system::system_error& over) {
+        if (over.code() != client::Errc::kSessionExpired) throw;
+    }
+}
+
+}  // namespace zabd::testing

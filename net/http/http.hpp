@@ -1,0 +1,132 @@
+// An HTTP/1.1 server, with or without TLS. It passes every request to one handler and sends the handler's response.
+//
+// Threads   Everything, including the handler's coroutines, runs on the one thread of the io_context, so no locks are
+//           needed.
+// Order     Each connection serves one request, answered with `Connection: close`. This prevents request smuggling,
+//           where a proxy and this server disagree about where a request ends.
+// Strict    Ambiguous requests are refused with 400: no Host header or two, both Content-Length and Transfer-Encoding,
+//           a % without two hexadecimal digits, a NUL in the path.
+// Bounds    Options limits the size of head and body and the number of connections (431, 413, 503). A request that
+//           is not complete in time, or a client that does not accept data in time, is disconnected.
+// Bodies    The handler is called after the head, and reads the body if it accepts the request.
+// Errors    An exception of the handler is answered with 500 and reported to Options::on_failure. If the client
+//           disconnects, the handler's coroutine ends at its next write.
+#pragma once
+
+#include "base/result.hpp"
+#include "net/http/memory.hpp"
+#include "net/tls/endpoint.hpp"
+
+#include <boost/asio/awaitable.hpp>
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace boost::asio {
+class io_context;
+}
+
+namespace zabd::admin::http {
+
+/// A larger body counts as a file upload, which has only an idle timeout and no deadline.
+inline constexpr std::size_t kPlainBodyBytesMax = 2 << 20;
+
+/// The client has disconnected or timed out, or its chunks are malformed or too large. The server responds if it can.
+struct BrokenBody {};
+
+struct Request {
+    std::string method;                             // "GET"
+    std::string path;                               // percent-decoded; begins with /, contains no NUL
+    std::multimap<std::string, std::string> query;  // percent-decoded
+    std::map<std::string, std::string> headers;     // names in lower case; repeated ones are joined by commas
+    std::string body;                               // complete only after read_body()
+    std::string remote_address;  // IP address of the socket; behind a trusted proxy, dispatch() sets the caller's
+    bool tls = false;
+    std::vector<std::string> certificate{};  // mTLS: spellings of the verified client's subject, if any
+    /// Whether the client has closed its side of the connection by now. Does not wait.
+    std::function<bool()> hung_up = [] { return false; };
+
+    std::uint64_t body_bytes = 0;      // as Content-Length says
+    bool chunked = false;              // then body_bytes is 0
+    std::uint64_t body_bytes_max = 0;  // a handler may lower it before it reads
+    std::function<boost::asio::awaitable<bool>(std::string&, std::uint64_t bytes_max)> body_source{};
+    std::shared_ptr<Reservation> memory = std::make_shared<Reservation>();  // until the answer is sent
+
+    /// Appends the next bytes of the body, perhaps none. False: there are no more. Throws BrokenBody.
+    boost::asio::awaitable<bool> read_more(std::string& into) const { return body_source(into, body_bytes_max); }
+    /// Reads the rest of `body`, reserving memory for `copies` copies as it grows. Throws BrokenBody or NoMemory.
+    boost::asio::awaitable<void> read_body(std::size_t copies = 1);
+    /// The first parameter of that name; nullopt: there is none.
+    [[nodiscard]] std::optional<std::string> parameter(std::string_view name) const;
+    /// The header's value; empty if there is none.
+    [[nodiscard]] std::string_view header(std::string_view lower_case_name) const;
+};
+
+/// Writes the body of a response piece by piece.
+class Stream {
+public:
+    virtual ~Stream() = default;
+    /// Sends the bytes as one chunk and returns when the socket has accepted them. Throws system_error if the client is
+    /// gone, or accepts nothing for Options::write_timeout.
+    virtual boost::asio::awaitable<void> write(std::string_view bytes) = 0;
+};
+
+struct Response {
+    unsigned status = 200;
+    std::string content_type = "application/json";
+    std::string body;
+    std::vector<std::pair<std::string, std::string>> headers;  // besides Content-Type, Content-Length, Connection, Date
+    /// If set, it writes the body in chunks, and `body` is ignored.
+    std::function<boost::asio::awaitable<void>(Stream&)> stream;
+};
+
+using Handler = std::function<boost::asio::awaitable<Response>(Request)>;
+
+struct Options {
+    std::size_t head_bytes_max = 8 << 10;
+    std::size_t body_bytes_max = kPlainBodyBytesMax;
+    /// Returns the memory budget of all requests, given the bytes in use. Called for each new request.
+    std::function<std::size_t(std::size_t)> memory_bytes_max = [](std::size_t) { return MemoryPool{}.bytes_max; };
+    std::size_t connections_max = 256;
+    /// Further connections are closed at once. One takes two descriptors during its TLS handshake.
+    std::size_t descriptors_max = 640;
+    /// Applies separately to the TLS handshake, the head, a wait for memory, and the body.
+    std::chrono::milliseconds request_timeout{10'000};
+    std::chrono::milliseconds write_timeout{30'000};  // how long a write may make no progress
+    std::optional<tls::EndpointOptions> tls;
+    bool plain_too = false;  // also accept plaintext on the TLS port
+    /// Called with the text of an exception that a handler threw. May be empty; must not throw.
+    std::function<void(std::string_view)> on_failure;
+};
+
+class Server {
+public:
+    /// `io` must outlive the server and run on one thread.
+    Server(boost::asio::io_context& io, Options options, Handler handler);
+    ~Server();
+
+    /// Binds and listens; `port` 0 selects a free port. Call it again to serve a further address with the same handler.
+    /// ErrorKind::kIo names the address and the cause, ErrorKind::kBadConfig the certificate or key file and the cause.
+    Result<void> listen(const std::string& address, std::uint16_t port);
+    /// The port of the first address.
+    [[nodiscard]] std::uint16_t port() const;
+    /// Null without TLS.
+    [[nodiscard]] const tls::Endpoint* tls() const;
+    /// Stops listening and closes all connections.
+    void stop();
+
+private:
+    struct Impl;
+    std::shared_ptr<Impl> impl_;
+};
+
+}  // namespace zabd::admin::http

@@ -1,0 +1,43 @@
+#include "net/tls/certificate.hpp"
+
+#include "base/host_port.hpp"
+
+#include <openssl/err.h>
+#include <openssl/x509v3.h>
+
+#include <algorithm>
+#include <ctime>
+
+namespace zabd::tls {
+
+std::chrono::sys_seconds expiry_of(const X509* certificate) {
+    std::tm time{};
+    ::ASN1_TIME_to_tm(::X509_get0_notAfter(certificate), &time);
+    return std::chrono::sys_seconds(std::chrono::seconds(::timegm(&time)));
+}
+
+bool is_valid_now(const X509* certificate) {
+    return ::X509_cmp_current_time(::X509_get0_notBefore(certificate)) < 0 &&
+           ::X509_cmp_current_time(::X509_get0_notAfter(certificate)) > 0;
+}
+
+bool is_for_host(X509* certificate, const std::string& host) {
+    if (is_ip_address(host)) return ::X509_check_ip_asc(certificate, host.c_str(), 0) == 1;
+    return ::X509_check_host(certificate, host.c_str(), host.size(), 0, nullptr) == 1;
+}
+
+bool is_for_any_host(X509* certificate, std::span<const std::string> hosts) {
+    return std::ranges::any_of(hosts, [&](const auto& host) { return is_for_host(certificate, host); });
+}
+
+bool is_root(X509* certificate) { return (::X509_get_extension_flags(certificate) & EXFLAG_SS) != 0; }
+
+bool is_signed_by(X509* certificate, const X509* issuer) {
+    if (::X509_NAME_cmp(::X509_get_issuer_name(certificate), ::X509_get_subject_name(issuer)) != 0) return false;
+    ::ERR_set_mark();  // an error that stays in the thread's list would fail the handshake under way
+    const bool verified = ::X509_verify(certificate, ::X509_get0_pubkey(issuer)) == 1;
+    ::ERR_pop_to_mark();
+    return verified;
+}
+
+}  // namespace zabd::tls

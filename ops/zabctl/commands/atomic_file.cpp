@@ -1,0 +1,99 @@
+#include "ops/zabctl/commands/atomic_file.hpp"
+
+#include "ops/zabctl/command_failure.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <iostream>
+#include <utility>
+
+namespace zabd::zabctl {
+
+namespace fs = std::filesystem;
+
+AtomicFile::AtomicFile(std::string name) : name_(std::move(name)), target_(name_) {
+    std::error_code unknown;
+    const auto status = fs::status(target_, unknown);
+    const bool link_to_nothing = !fs::exists(status) && fs::is_symlink(fs::symlink_status(target_, unknown));
+    if (link_to_nothing || (fs::exists(status) && !fs::is_regular_file(status))) {
+        stream_.open(target_, std::ios::binary);
+        check();
+        return;
+    }
+    if (fs::exists(status)) {
+        if (::access(target_.c_str(), W_OK) != 0) fail(std::strerror(errno));
+        target_ = fs::canonical(target_);
+    }
+    open_temporary(target_.has_parent_path() ? target_.parent_path() : ".");
+    copy_mode_of_target();
+}
+
+AtomicFile::AtomicFile() : name_("standard output") { open_temporary(fs::temp_directory_path()); }
+
+AtomicFile::~AtomicFile() {
+    if (file_ >= 0) ::close(file_);
+    std::error_code gone;
+    if (!temporary_.empty()) fs::remove(temporary_, gone);
+}
+
+void AtomicFile::open_temporary(const fs::path& directory) {
+    auto name = (directory / ".zabctl-XXXXXX").string();
+    file_ = ::mkstemp(name.data());
+    if (file_ < 0) fail(fmt::format("cannot create a file in {}: {}", directory.string(), std::strerror(errno)));
+    temporary_ = name;
+    stream_.open(temporary_, std::ios::binary);
+    check();
+}
+
+/// mkstemp() creates a file that only its owner may access.
+void AtomicFile::copy_mode_of_target() const {
+    struct ::stat old{};
+    if (::stat(target_.c_str(), &old) == 0) {
+        const bool same_owner = ::fchown(file_, old.st_uid, old.st_gid) == 0;
+        ::fchmod(file_, same_owner ? old.st_mode & 07777 : old.st_mode & 0777);
+    } else {
+        const auto mask = ::umask(0);
+        ::umask(mask);
+        ::fchmod(file_, 0666 & ~mask);
+    }
+}
+
+bool AtomicFile::is_terminal() const {
+    std::error_code unknown;
+    if (!fs::is_character_file(target_, unknown)) return false;
+    const int device = ::open(target_.c_str(), O_WRONLY | O_NOCTTY | O_CLOEXEC);
+    if (device < 0) return false;
+    const bool terminal = ::isatty(device) == 1;
+    ::close(device);
+    return terminal;
+}
+
+void AtomicFile::check() const {
+    if (!stream_) fail(std::strerror(errno));
+}
+
+void AtomicFile::commit() {
+    stream_.close();
+    check();
+    if (temporary_.empty()) return;
+    if (target_.empty()) {
+        std::ifstream whole(temporary_, std::ios::binary);
+        if (whole.peek() != std::ifstream::traits_type::eof()) std::cout << whole.rdbuf() << std::flush;
+        if (!std::cout) fail(std::strerror(errno));
+        return;
+    }
+    if (::fsync(file_) != 0 || ::rename(temporary_.c_str(), target_.c_str()) != 0) fail(std::strerror(errno));
+    temporary_.clear();
+}
+
+void AtomicFile::fail(const std::string& why) const {
+    throw Failure(kFailed, fmt::format("cannot write {}: {}", name_, why));
+}
+
+}  // namespace zabd::zabctl

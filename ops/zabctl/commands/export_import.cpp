@@ -1,0 +1,259 @@
+// `export` and `import`: subtrees as JSON lines, one node per line, parents before their children:
+//
+//     {"path": "/child", "data": "text", "acl": ["world:anyone:r"]}
+//
+// Paths are relative to the exported root, whose path is "". An open ACL (world:anyone:cdrwa) is omitted. Null data are
+// empty, with "null": true. Containers and TTL nodes have "kind", and the latter "ttl_ms".
+// Memory holds one batch of nodes and the names that a Walk keeps, however large the tree is.
+// `import` also reads the export of the HTTP endpoint. It reads its input twice, first only to check it.
+#include "ops/subtree/export_reader.hpp"
+#include "ops/zabctl/command.hpp"
+#include "ops/zabctl/commands/atomic_file.hpp"
+#include "ops/zabctl/concurrently.hpp"
+#include "ops/zabctl/output.hpp"
+#include "ops/zabctl/remote_tree.hpp"
+#include "ops/zabctl/subtree.hpp"
+#include "wire/hidden_digests.hpp"
+#include "znode/path.hpp"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
+#include <fstream>
+#include <iostream>
+#include <optional>
+#include <sstream>
+
+namespace zabd::zabctl {
+namespace {
+
+namespace asio = boost::asio;
+
+// --- export ---
+
+Json exported_line(const ops::subtree::FoundNode& node, const std::string& relative) {
+    Json line{{"path", relative}};
+    put_data(line, node.data.value_or(""));
+    if (!node.data) line["null"] = true;
+    if (node.acl != client::open_acl()) line["acl"] = json_of(node.acl);
+    if (node.kind == znode::Kind::kContainer) line["kind"] = "container";
+    if (node.kind == znode::Kind::kTtl) line["kind"] = "ttl", line["ttl_ms"] = node.ttl_ms;
+    return line;
+}
+
+class Export : public Command {
+    std::string path_;
+    std::string file_;
+    bool strict_ = false;
+    bool to_terminal_ = false;
+    std::size_t nodes_ = 0;
+    std::size_t acls_hidden_ = 0;
+    SkippedNodes skipped_;
+
+    void declare(CLI::App& app) override {
+        path_argument(app, path_);
+        app.add_option(
+               "-o,--output", file_,
+               "Write to a file instead of standard output; it is created or replaced only when the export is complete")
+            ->type_name("FILE");
+        app.add_flag("--strict", strict_, "Write nothing if an ACL forbids reading any node");
+    }
+
+    asio::awaitable<void> run(Context& context) override {
+        auto* client = co_await context.client();
+        std::optional<AtomicFile> file;
+        if (!file_.empty()) {
+            file.emplace(file_);
+        } else if (strict_) {
+            file.emplace();
+        }
+        to_terminal_ = file_.empty() ? ::isatty(STDOUT_FILENO) == 1 : file->is_terminal();
+        RemoteTree tree(context, *client);
+        co_await write(tree, file ? file->stream() : std::cout, context.output);
+        if (file) file->commit();
+        if (!std::cout.flush()) throw Failure(kFailed, fmt::format("cannot write: {}", std::strerror(errno)));
+        context.output.message(fmt::format("zabctl: {} nodes exported", nodes_));
+        if (acls_hidden_ != 0) {
+            context.output.message(
+                fmt::format("zabctl: warning: the server hid the password digests in the ACLs of {} nodes, because "
+                            "this session may not change these ACLs; after an import, no user matches such an entry",
+                            acls_hidden_));
+        }
+        skipped_.report();
+    }
+
+    asio::awaitable<void> write(RemoteTree& tree, std::ostream& out, const Output& output) {
+        Walk walk(tree.writer(), path_, strict_ ? Unreadable::kFail : Unreadable::kSkip);
+        Progress progress(output, "nodes exported");
+        while (const auto written = co_await write_batch(tree, walk, out)) {
+            if (!out) throw Failure(kFailed, fmt::format("cannot write {}: {}", file_, std::strerror(errno)));
+            nodes_ += *written;
+            progress.add(*written);
+        }
+    }
+
+    /// Returns the number of lines written; nullopt at the end of the walk.
+    asio::awaitable<std::optional<std::size_t>> write_batch(RemoteTree& tree, Walk& walk, std::ostream& out) {
+        std::vector<std::string> batch;
+        while (batch.size() < kConcurrent) {
+            const auto visit = co_await walk.next();
+            if (!visit) break;
+            if (is_system_path(visit->path)) continue;
+            batch.push_back(visit->path);
+        }
+        if (batch.empty()) co_return std::nullopt;
+        std::size_t written = 0;
+        for (const auto& node : co_await tree.read_each(std::move(batch))) {
+            if (node.error && node.error != client::Errc::kNoNode) skip(node);
+            if (node.error || node.stat.ephemeral_owner != 0) continue;
+            const auto line = exported_line(node, relative(node.path)).dump();
+            out << (to_terminal_ ? json_for_terminal(line) : line) << '\n';
+            acls_hidden_ += wire::hides_digests(node.acl) ? 1 : 0;
+            ++written;
+        }
+        co_return written;
+    }
+
+    void skip(const ops::subtree::FoundNode& node) {
+        if (strict_ || node.path == path_ || node.error != client::Errc::kNoAuth)
+            throw failure_of(node.error, node.path);
+        skipped_.add(node.path);
+    }
+
+    /// When "/" is exported, skip /zookeeper, which every server creates itself.
+    [[nodiscard]] bool is_system_path(const std::string& path) const {
+        return path_ == "/" && (path == "/zookeeper" || path.starts_with("/zookeeper/"));
+    }
+
+    [[nodiscard]] std::string relative(const std::string& path) const {
+        return path.substr(path_ == "/" ? (path == "/" ? 1 : 0) : path_.size());
+    }
+};
+
+// --- import ---
+
+/// The nodes of an export that has been checked to its end.
+class CheckedExport {
+public:
+    /// "-": standard input. What cannot be read twice, such as a pipe, is kept in memory.
+    explicit CheckedExport(const std::string& name) {
+        if (name != "-") file_.open(name, std::ios::binary);
+        if (!file_) throw Failure(kFailed, fmt::format("cannot read {}: {}", name, std::strerror(errno)));
+        in_ = name == "-" ? &std::cin : &file_;
+        if (in_->tellg() < 0) {
+            copy_ << in_->rdbuf();
+            copy_.clear();
+            in_ = &copy_;
+        }
+        const auto start = in_->tellg();
+        while (next()) continue;
+        in_->clear();
+        in_->seekg(start);
+        reader_ = {};
+        checked_ = true;
+    }
+
+    /// nullopt: the end.
+    std::optional<ops::subtree::ExportedNode> next() {
+        for (std::string line; std::getline(*in_, line);) {
+            auto node = reader_.read_line(line);
+            if (!node) refuse(node.error().where);
+            if (*node) return std::move(*node);
+        }
+        if (in_->bad()) refuse(fmt::format("cannot read the export: {}", std::strerror(errno)));
+        if (const auto whole = reader_.finish(); !whole) refuse(whole.error().where);
+        return std::nullopt;
+    }
+
+private:
+    [[noreturn]] void refuse(const std::string& why) const {
+        throw Failure(kFailed,
+                      why + (checked_ ? "; the file has changed during the import" : "; nothing was imported"));
+    }
+
+    std::ifstream file_;
+    std::stringstream copy_;
+    std::istream* in_ = nullptr;
+    ops::subtree::ExportReader reader_;
+    bool checked_ = false;
+};
+
+class Import : public Command {
+    std::string path_;
+    std::string file_ = "-";
+    ops::subtree::Existing existing_ = ops::subtree::Existing::kFail;
+    std::size_t batch_ = SIZE_MAX;
+    std::size_t acls_hidden_ = 0;
+
+    void declare(CLI::App& app) override {
+        path_argument(app, path_);
+        app.add_option("-f,--file", file_,
+                       "File written by `export`, the admin UI or the HTTP API; - means standard input")
+            ->type_name("FILE")
+            ->capture_default_str();
+        app.add_option("--existing", existing_,
+                       "What to do with nodes that already exist: fail, skip or overwrite (default: fail)")
+            ->transform(CLI::CheckedTransformer(ops::subtree::kExistingNames).description(""))
+            ->type_name("WHAT");
+        app.add_option("-b,--batch", batch_, "Maximum number of nodes per transaction (default: all, if they fit)")
+            ->type_name("N")
+            ->check(above_zero());
+    }
+
+    asio::awaitable<void> run(Context& context) override {
+        if (!znode::valid_path(path_)) throw failure_of(make_error_code(client::Errc::kBadArguments), path_);
+        CheckedExport in(file_);
+        auto* client = co_await context.client();
+        const auto parent = path_.substr(0, path_.rfind('/'));
+        if (!parent.empty()) co_await at(parent, client->ensure_path(parent));
+        RemoteTree tree(context, *client, batch_);
+        ops::subtree::Written written;
+        {
+            Progress progress(context.output, "nodes imported");
+            for (auto nodes = next_nodes(in); !nodes.empty(); nodes = next_nodes(in)) {
+                progress.add(nodes.size());
+                co_await reported_as("imported",
+                                     ops::subtree::import_nodes(tree, std::move(nodes), existing_, written));
+            }
+        }
+        context.output.show({{"path", path_}, {"imported", written.nodes}, {"skipped", written.skipped}},
+                            fmt::format("{} nodes imported, {} skipped", written.nodes, written.skipped));
+        if (written.ephemerals != 0)
+            context.output.message(fmt::format("zabctl: {} ephemeral nodes were left out", written.ephemerals));
+        if (acls_hidden_ != 0) {
+            context.output.message(
+                fmt::format("zabctl: warning: the export lacks the password digests in the ACLs of {} nodes; no user "
+                            "matches such an entry",
+                            acls_hidden_));
+        }
+    }
+
+    /// Reads more nodes than fit into one transaction, or all remaining nodes.
+    std::vector<ops::subtree::ExportedNode> next_nodes(CheckedExport& in) {
+        constexpr std::size_t kHeldBytes = 4 << 20;
+        std::vector<ops::subtree::ExportedNode> nodes;
+        for (std::size_t bytes = 0; bytes < kHeldBytes;) {
+            auto node = in.next();
+            if (!node) break;
+            acls_hidden_ += node->kind != znode::Kind::kEphemeral && wire::hides_digests(node->acl) ? 1 : 0;
+            node->path = node->path_below(path_);
+            bytes += sizeof *node + node->path.size() + node->bytes().size() + node->acl.size() * sizeof(wire::Acl);
+            nodes.push_back(std::move(*node));
+        }
+        return nodes;
+    }
+};
+
+}  // namespace
+
+CommandFamily export_import_commands() {
+    return {"Export and import",
+            {
+                entry<Export>("export", "Exports a subtree as JSON lines"),
+                entry<Import>("import", "Creates a subtree from an export"),
+            }};
+}
+
+}  // namespace zabd::zabctl

@@ -1,0 +1,123 @@
+#include "ops/zabctl/command.hpp"
+#include "ops/zabctl/commands/operations.hpp"
+#include "ops/zabctl/remote_tree.hpp"
+
+namespace zabd::zabctl {
+namespace {
+
+namespace asio = boost::asio;
+
+class Create : public Command {
+    CreateOperation operation_;
+    bool parents_ = false;
+
+    void declare(CLI::App& app) override {
+        operation_.declare(app);
+        app.add_flag("-p,--parents", parents_, "Also create missing parent nodes");
+    }
+
+    asio::awaitable<void> run(Context& context) override {
+        client::AclList acl;
+        const auto options = operation_.options(acl);
+        const auto data = operation_.data.read();
+        auto* client = co_await context.client();
+        const auto& path = operation_.path;
+        const auto parent = path.substr(0, path.rfind('/'));
+        if (parents_ && !parent.empty()) co_await at(parent, client->ensure_path(parent));
+        const auto created = co_await at(path, client->create(path, data, options));
+        context.output.show({{"path", created.path}, {"stat", json_of(created.stat)}},
+                            operation_.result_text(created.path));
+        if (operation_.ephemeral && !context.shell) {
+            context.output.message("zabctl: the node is ephemeral, and this session ends now: the node is deleted");
+        }
+    }
+};
+
+class Set : public Command {
+    SetOperation operation_;
+    bool with_stat_ = false;
+
+    void declare(CLI::App& app) override {
+        operation_.declare(app);
+        stat_flag(app, with_stat_);
+    }
+
+    asio::awaitable<void> run(Context& context) override {
+        const auto data = operation_.data.read();
+        client::VersionOptions options;
+        options.version = operation_.version;
+        auto* client = co_await context.client();
+        const auto stat = co_await at(operation_.path, client->set(operation_.path, data, options));
+        const Json value{{"path", operation_.path}, {"stat", json_of(stat)}};
+        if (with_stat_) {
+            context.output.show(value, text_of(stat));
+        } else {
+            context.output.show(value);
+        }
+    }
+};
+
+class Delete : public Command {
+    DeleteOperation operation_;
+
+    void declare(CLI::App& app) override { operation_.declare(app); }
+
+    asio::awaitable<void> run(Context& context) override {
+        client::VersionOptions options;
+        options.version = operation_.version;
+        auto* client = co_await context.client();
+        co_await at(operation_.path, client->remove(operation_.path, options));
+        context.output.show({{"path", operation_.path}});
+    }
+};
+
+class DeleteAll : public Command {
+    std::string path_;
+    std::size_t batch_ = SIZE_MAX;
+
+    void declare(CLI::App& app) override {
+        path_argument(app, path_);
+        app.add_option("-b,--batch", batch_, "Maximum number of nodes per transaction (default: all, if they fit)")
+            ->type_name("N")
+            ->check(above_zero());
+    }
+
+    asio::awaitable<void> run(Context& context) override {
+        auto* client = co_await context.client();
+        RemoteTree tree(context, *client, batch_);
+        const ops::subtree::Condition any;
+        const auto deleted = co_await reported_as("deleted", ops::subtree::remove_all(tree, path_, any));
+        context.output.show({{"path", path_}, {"deleted", deleted}});
+    }
+};
+
+class Sync : public Command {
+    std::string path_ = "/";
+
+    void declare(CLI::App& app) override { optional_path_argument(app, path_); }
+
+    asio::awaitable<void> run(Context& context) override {
+        auto* client = co_await context.client();
+        co_await at(path_, client->sync(path_));
+        context.output.show({{"path", path_}}, "Sync is OK");
+    }
+};
+
+}  // namespace
+
+CommandFamily write_commands() {
+    return {"Writing",
+            {
+                entry<Create>("create", "Creates a node"),
+                entry<Set>("set", "Sets a node's data"),
+                edit_command(),
+                cp_command(),
+                mv_command(),
+                entry<Delete>("delete", "Deletes a node without children"),
+                entry<DeleteAll>("deleteall", "Deletes a node and all its descendants"),
+                multi_command(),
+                entry<Sync>("sync", "Waits until the server has caught up with the leader"),
+            }};
+}
+
+}  // namespace zabd::zabctl

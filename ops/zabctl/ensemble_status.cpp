@@ -1,0 +1,99 @@
+#include "ops/zabctl/ensemble_status.hpp"
+
+#include "ops/zabctl/concurrently.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace zabd::zabctl {
+namespace {
+
+namespace asio = boost::asio;
+
+bool is_at(const wire::EnsembleServer& member, const client::Host& host) {
+    return host == ops::client_host(member, true) || host == ops::client_host(member);
+}
+
+/// Matches by server ID, else by client address. The host name alone is used only if the member has no known client
+/// port.
+std::optional<ServerId> member_id(const ServerStatus& server, const wire::EnsembleLines& members) {
+    if (server.probe.answer && server.probe.answer->id) return server.probe.answer->id;
+    std::vector<ServerId> fitting;
+    for (const auto& [id, member] : members.servers) {
+        if (ops::client_host(member, true) ? is_at(member, server.host) : server.host.name == member.host)
+            fitting.push_back(id);
+    }
+    return fitting.size() == 1 ? std::optional(fitting.front()) : std::nullopt;
+}
+
+/// Whether the server at a member's address is provably not the server from --server that claims the member's ID.
+bool is_another(const ops::Probe& member, const ops::Probe& named) {
+    if (!member.answer || !named.answer) return false;
+    const auto &one = *member.answer, &other = *named.answer;
+    return one.role != other.role || (one.health && other.health && one.health->history != other.health->history);
+}
+
+asio::awaitable<std::vector<ServerStatus>> probe_hosts(Context& context, std::vector<client::Host> hosts) {
+    const auto tls = context.client_options().tls;
+    std::vector<asio::awaitable<ops::Probe>> questions;
+    questions.reserve(hosts.size());
+    for (const auto& host : hosts) questions.push_back(ops::probe_health(host, status_timeout(context), tls));
+    auto probes = co_await all(std::move(questions));
+    std::vector<ServerStatus> servers(hosts.size());
+    for (std::size_t i = 0; i < hosts.size(); ++i) servers[i] = {std::move(hosts[i]), std::move(probes[i])};
+    co_return servers;
+}
+
+}  // namespace
+
+client::Millis status_timeout(const Context& context) {
+    return std::min(context.settings.timeout, client::Millis(3'000));
+}
+
+asio::awaitable<std::vector<ServerStatus>> probe_named(Context& context) {
+    return probe_hosts(context, parse_server(context.settings.server).hosts);
+}
+
+asio::awaitable<void> probe_others(Context& context, const wire::EnsembleLines& members,
+                                   std::vector<ServerStatus>& servers) {
+    const bool tls = context.client_options().tls.has_value();
+    std::vector<client::Host> hosts;
+    for (const auto& member : members.servers) {
+        if (tls && !member.second.secure_client) continue;
+        const auto host = ops::client_host(member.second, tls);
+        const auto is_it = [&](const auto& one) { return is_at(member.second, one.host); };
+        if (host && !wire::is_wildcard(host->name) && std::ranges::none_of(servers, is_it)) hosts.push_back(*host);
+    }
+    auto others = co_await probe_hosts(context, std::move(hosts));
+    // A named server may be a member under another name, or a copy of it.
+    std::erase_if(others, [&](const ServerStatus& other) {
+        const auto id = member_id(other, members);
+        return id && std::ranges::any_of(servers, [&](const ServerStatus& named) {
+                   return member_id(named, members) == id && !is_another(other.probe, named.probe);
+               });
+    });
+    std::ranges::move(others, std::back_inserter(servers));
+}
+
+std::vector<client::Host> client_hosts(const wire::EnsembleLines& members, bool tls) {
+    std::vector<client::Host> hosts;
+    for (const auto& [id, member] : members.servers)
+        if (const auto host = ops::client_host(member, tls)) hosts.push_back(*host);
+    return hosts;
+}
+
+ops::Survey survey_of(const wire::EnsembleLines& members, const std::vector<ServerStatus>& servers) {
+    std::vector<ops::Survey::Server> asked;
+    asked.reserve(servers.size());
+    for (const auto& server : servers) {
+        auto id = member_id(server, members);
+        const auto is_original = [&](const ServerStatus& one) {
+            return is_at(members.servers.at(*id), one.host) && is_another(one.probe, server.probe);
+        };
+        if (id && members.servers.contains(*id) && std::ranges::any_of(servers, is_original)) id.reset();
+        asked.push_back({text_of(server.host), id, server.probe.answer});
+    }
+    return ops::Survey(std::move(asked));
+}
+
+}  // namespace zabd::zabctl

@@ -1,0 +1,37 @@
+// Asks the servers of an ensemble for their health, with four-letter words. Needs no session and no quorum.
+#pragma once
+
+#include "client/hosts.hpp"
+#include "ops/survey.hpp"
+#include "ops/zabctl/context.hpp"
+#include "wire/server_lines.hpp"
+
+#include <boost/asio/awaitable.hpp>
+
+#include <vector>
+
+namespace zabd::zabctl {
+
+struct ServerStatus {
+    client::Host host;
+    ops::Probe probe;
+
+    /// Whether the server serves at least reads.
+    [[nodiscard]] bool serves() const { return probe.answer && !probe.answer->looking(); }
+};
+
+/// A short timeout, so that one unreachable server does not delay the output for long.
+[[nodiscard]] client::Millis status_timeout(const Context& context);
+
+/// Asks the servers in --server.
+boost::asio::awaitable<std::vector<ServerStatus>> probe_named(Context& context);
+/// Probes and appends the members that are not in `servers`, if their server lines have a client address.
+boost::asio::awaitable<void> probe_others(Context& context, const wire::EnsembleLines& members,
+                                          std::vector<ServerStatus>& servers);
+
+/// The client addresses in the server lines. With `tls`, a member's secure port is preferred.
+[[nodiscard]] std::vector<client::Host> client_hosts(const wire::EnsembleLines& members, bool tls = false);
+
+[[nodiscard]] ops::Survey survey_of(const wire::EnsembleLines& members, const std::vector<ServerStatus>& servers);
+
+}  // namespace zabd::zabctl

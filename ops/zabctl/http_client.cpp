@@ -1,0 +1,323 @@
+#include "ops/zabctl/http_client.hpp"
+
+#include "base/base64.hpp"
+#include "base/host_port.hpp"
+#include "base/number.hpp"
+#include "base/text.hpp"
+#include "client/as_value.hpp"
+#include "client/background.hpp"
+#include "client/four_letter_word.hpp"
+#include "client/security.hpp"
+#include "ops/local_token.hpp"
+#include "ops/zabctl/command_failure.hpp"
+#include "ops/zabctl/context.hpp"
+
+#include <boost/asio/connect.hpp>
+#include <boost/asio/error.hpp>
+#include <boost/asio/local/stream_protocol.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/beast/core/flat_buffer.hpp>
+#include <boost/beast/http/basic_dynamic_body.hpp>
+#include <boost/beast/http/empty_body.hpp>
+#include <boost/beast/http/parser.hpp>
+#include <boost/beast/http/write.hpp>
+#include <fmt/format.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+#include <limits>
+#include <optional>
+#include <sstream>
+#include <string>
+#include <utility>
+
+namespace zabd::zabctl {
+namespace {
+
+namespace asio = boost::asio;
+namespace http = boost::beast::http;
+using client::kAsValue;
+
+constexpr std::size_t kHttpPieceBytes = 256 << 10;
+
+Failure http_failure(ExitCode code, const HttpEndpoint& endpoint, std::string_view why) {
+    return {code,
+            fmt::format("{}://{}: {}", endpoint.tls ? "https" : "http", text_of(endpoint.host), for_terminal(why))};
+}
+
+/// Finds the operator token of a server that this user runs without a configuration file (ops/local_token.hpp).
+/// `ip_address` is the peer address of the HTTP connection. Returns an empty string for any other server. Blocks for at
+/// most the endpoint's timeout.
+std::string local_token(const HttpEndpoint& endpoint, const std::string& ip_address) {
+    using Local = boost::asio::local::stream_protocol;
+    Local::iostream link;
+    link.expires_after(endpoint.timeout);
+    link.connect(Local::endpoint('\0' + ops::local_token_socket(ip_address, endpoint.host.port)));
+    ucred peer{};
+    socklen_t size = sizeof peer;
+    if (!link || ::getsockopt(link.socket().native_handle(), SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0 ||
+        peer.uid != ::geteuid())
+        return {};
+
+    std::string answer;
+    std::getline(link, answer, '\0');
+    std::string_view directory = answer;
+    const auto client_port = take_number_before<std::uint16_t>(' ', directory);
+    // If the named server is down or behind a tunnel, another one may have its HTTP port here.
+    if (!client_port || (endpoint.client_port && endpoint.client_port != client_port)) return {};
+    std::string token;
+    std::ifstream(std::filesystem::path(directory) / ops::kLocalTokenFile) >> token;
+    return token;
+}
+
+/// HTTP/1.0, so that the server closes the connection after its answer.
+std::string request_for(const HttpEndpoint& endpoint, const std::string& ip_address, const std::string& target) {
+    http::request<http::empty_body> request(http::string_to_verb(endpoint.method), endpoint.prefix + target, 10);
+    request.set(http::field::host, text_of(endpoint.host));
+    if (request.method() != http::verb::get) {
+        request.content_length(0);
+        request.set("X-Zabd-Request", "1");
+    }
+    if (const auto local = local_token(endpoint, ip_address); !local.empty()) {  // such a server accepts nothing else
+        request.set(http::field::authorization, "Bearer " + local);
+    } else if (const char* token = std::getenv(kTokenVariable)) {
+        request.set(http::field::authorization, "Bearer " + std::string(token, std::strcspn(token, "\r\n")));
+    } else if (const char* user = std::getenv(kUserVariable)) {
+        request.set(http::field::authorization, "Basic " + base64_of(user));
+    }
+    std::ostringstream bytes;
+    bytes << request.base();
+    return std::move(bytes).str();
+}
+
+class HttpConnection {
+public:
+    HttpConnection(const asio::any_io_executor& executor, const HttpEndpoint& endpoint)
+        : endpoint_(endpoint), channel_(std::make_shared<client::Channel>(executor)), deadline_(executor) {}
+
+    asio::awaitable<void> send_request(std::string target) {
+        auto lookup = client::resolve(endpoint_.host, [] { return false; }, endpoint_.timeout);
+        const auto found = co_await std::move(lookup);
+        check(found.error);
+        renew_deadline();
+        auto [error, address] = co_await asio::async_connect(channel_->socket(), found.endpoints, kAsValue);
+        check(error);
+        channel_->socket().non_blocking(true);
+        if (endpoint_.tls) {
+            const auto encrypted = co_await channel_->encrypt(*endpoint_.tls, endpoint_.host.name);
+            if (!encrypted) throw http_failure(kCannotConnect, endpoint_, "TLS: " + encrypted.error().where);
+        }
+        const auto request = request_for(endpoint_, address.address().to_string(), target);
+        channel_->write_some(request, error);  // any valid request fits into the empty send buffer
+        check(error);
+    }
+
+    /// Valid until the next call. Empty at the end.
+    asio::awaitable<std::string_view> receive() {
+        for (;;) {
+            renew_deadline();
+            boost::system::error_code error;
+            const auto count = channel_->read_some(buffer_, error);
+            if (count != 0 || error == asio::error::eof) co_return std::string_view(buffer_.data(), count);
+            if (error != asio::error::would_block) check(error);
+            const auto [ended] = co_await channel_->socket().async_wait(asio::socket_base::wait_read, kAsValue);
+            check(ended);
+        }
+    }
+
+private:
+    void renew_deadline() {
+        deadline_.expires_after(endpoint_.timeout);
+        deadline_.async_wait([channel = channel_](const boost::system::error_code& cancelled) {
+            if (!cancelled) channel->close();
+        });
+    }
+
+    void check(const boost::system::error_code& error) {
+        if (!error) return;
+        const bool aborted = error == asio::error::operation_aborted;
+        if (aborted && channel_->socket().is_open()) throw boost::system::system_error(error);  // Ctrl-C
+        auto why = aborted ? "no answer within --timeout" : channel_->explain(error);
+        if (endpoint_.loopback_only && !is_loopback(endpoint_.host.name))
+            why += "; it listens only on loopback (admin.serverAddress)";
+        throw http_failure(kCannotConnect, endpoint_, why + ". Set the server's HTTP endpoint with --http");
+    }
+
+    const HttpEndpoint& endpoint_;
+    std::shared_ptr<client::Channel> channel_;
+    asio::steady_timer deadline_;
+    std::string buffer_ = std::string(kHttpPieceBytes, '\0');
+};
+
+/// Parses a response incrementally. The body may have any length.
+class ResponseReader {
+public:
+    ResponseReader() {
+        parser_.header_limit(kHttpPieceBytes);
+        parser_.body_limit(std::numeric_limits<std::uint64_t>::max());
+    }
+
+    /// Returns the next part of the body, which is valid until the next call. nullopt: the bytes are not HTTP.
+    std::optional<std::string_view> read(std::string_view bytes) {
+        auto& body = parser_.get().body();
+        body.clear();
+        unparsed_ += bytes;
+        boost::system::error_code error;
+        while (!error && !unparsed_.empty() && !done()) unparsed_.erase(0, parser_.put(asio::buffer(unparsed_), error));
+        if (error && error != http::error::need_more) return std::nullopt;
+        return std::string_view(static_cast<const char*>(body.data().data()), body.size());
+    }
+
+    /// 0: the head is not complete.
+    [[nodiscard]] unsigned status() const { return parser_.is_header_done() ? parser_.get().result_int() : 0; }
+    [[nodiscard]] bool done() const { return parser_.is_done(); }
+
+private:
+    http::response_parser<http::basic_dynamic_body<boost::beast::flat_buffer>> parser_;
+    std::string unparsed_;
+};
+
+Failure refusal_of(const HttpEndpoint& endpoint, unsigned status, const std::string& text) {
+    const auto body = Json::parse(text, nullptr, false);
+    const Json::json_pointer message("/error/message");
+    const auto reason = body.contains(message) && body[message].is_string() ? body[message].get<std::string>()
+                                                                            : fmt::format("status {}", status);
+    if (status != 401 && status != 403) return http_failure(status == 400 ? kUsage : kFailed, endpoint, reason);
+    const auto* advice = std::getenv(kTokenVariable) ? "needs another token: check" : "needs a token: set";
+    return http_failure(kNotAllowed, endpoint,
+                        fmt::format("{} the environment variable {} ({})", advice, kTokenVariable, reason));
+}
+
+constexpr std::uint16_t kHttpPort = 8080;  // the default of admin.serverPort
+constexpr std::size_t kAdmnBytesMax = 4096;
+
+HttpEndpoint given_endpoint(const Settings& settings, std::string given) {
+    const bool tls = given.starts_with("https://");
+    if (tls || given.starts_with("http://")) given.erase(0, given.find("//") + 2);
+    const auto host = given.substr(0, given.find('/'));
+    HttpEndpoint endpoint{.host = parse_server(host.empty() ? settings.server : host).hosts.front(),
+                          .timeout = settings.timeout};
+    if (const auto path = trimmed(std::string_view(given).substr(host.size()), "/"); !path.empty())
+        endpoint.prefix = '/' + std::string(path);
+    const std::uint16_t proxy_port = tls ? 443 : 80;
+    if (!host.contains(':')) endpoint.host.port = endpoint.prefix.empty() ? kHttpPort : proxy_port;
+    if (tls) endpoint.tls = settings.tls.value_or(client::Tls{});
+    return endpoint;
+}
+
+/// The servers of --server, beginning with the one that the shell is connected to.
+std::vector<client::Host> servers_to_ask(Context& context) {
+    auto hosts = parse_server(context.settings.server).hosts;
+    if (const auto* connected = context.connected_client())
+        std::ranges::stable_partition(hosts, [&](const auto& host) { return text_of(host) == connected->server(); });
+    return hosts;
+}
+
+/// nullopt: the server cannot be reached. Empty: it does not know the word, and has closed the connection.
+asio::awaitable<std::optional<std::string>> ask_admn(const Context& context, client::Host host) {
+    const std::string word = "admn";
+    const auto tls = context.client_options().tls;
+    const auto timeout = context.settings.timeout;
+    const auto answer = co_await client::send_four_letter_word(host, word, timeout, tls, kAdmnBytesMax);
+    if (!answer.error || answer.error == asio::error::connection_reset) co_return answer.text;
+    if (tls && answer.error != asio::error::timed_out) {
+        // --tls-ca may be meant for the endpoint alone. An answer without TLS must not turn TLS off, though.
+        const std::optional<client::Tls> none;
+        const auto plain = co_await client::send_four_letter_word(host, word, timeout, none, kAdmnBytesMax);
+        if (client::fields_of(plain.text, ": ")["Protocols"].contains("https")) co_return plain.text;
+    }
+    co_return std::nullopt;
+}
+
+HttpEndpoint advertised_endpoint(const Context& context, const client::Host& server, const std::string& answer) {
+    auto fields = client::fields_of(answer, ": ");
+    const auto& protocols = fields["Protocols"];
+    if (protocols == "none") {
+        throw Failure(kCannotConnect,
+                      fmt::format("{} has no HTTP endpoint: admin.enableServer is false, or the port was taken. Set "
+                                  "that of another member with --http",
+                                  text_of(server)));
+    }
+    const auto port = parse_number<std::uint16_t>(fields["Port"]).value_or(kHttpPort);
+    HttpEndpoint endpoint{.host = {server.name, port}, .timeout = context.settings.timeout, .client_port = server.port};
+    const auto tls = context.client_options().tls;
+    if (protocols == "https" || (protocols.contains("https") && tls)) endpoint.tls = tls.value_or(client::Tls{});
+    endpoint.loopback_only = fields["Loopback only"] == "true";
+    return endpoint;
+}
+
+}  // namespace
+
+std::string url_escaped(std::string_view text) {
+    std::string url;
+    for (const unsigned char letter : text)
+        url += std::isalnum(letter) || letter == '/' ? std::string(1, static_cast<char>(letter))
+                                                     : fmt::format("%{:02X}", letter);
+    return url;
+}
+
+asio::awaitable<void> http_read(HttpEndpoint endpoint, std::string target,
+                                std::function<void(std::string_view)> on_body) {
+    const auto executor = co_await asio::this_coro::executor;
+    HttpConnection connection(executor, endpoint);
+    co_await connection.send_request(std::move(target));
+
+    ResponseReader response;
+    std::string refusal;
+    while (!response.done() && refusal.size() < kHttpPieceBytes) {
+        const auto bytes = co_await connection.receive();
+        const auto body = response.read(bytes);
+        if (bytes.empty() || !body) break;
+        if (response.status() == 200) {
+            on_body(*body);
+        } else {
+            refusal += *body;
+        }
+    }
+    if (response.status() == 0)
+        throw http_failure(kCannotConnect, endpoint, "no HTTP response. Set the server's HTTP endpoint with --http");
+    if (response.status() != 200) throw refusal_of(endpoint, response.status(), refusal);
+}
+
+asio::awaitable<Json> http_get(HttpEndpoint endpoint, std::string target) {
+    std::string text;
+    auto reading = http_read(endpoint, std::move(target), [&text](std::string_view piece) { text += piece; });
+    co_await std::move(reading);
+    auto body = Json::parse(text, nullptr, false);
+    if (!body.is_object()) throw http_failure(kFailed, endpoint, "the response is incomplete, or is not from zabd");
+    co_return body;
+}
+
+CLI::Option* http_option(CLI::App& app, std::string& given) {
+    return app
+        .add_option("--http", given,
+                    "HTTP endpoint of the server; prefix it with https:// for TLS (default: ask the server)")
+        ->type_name("HOST:PORT");
+}
+
+asio::awaitable<HttpEndpoint> http_endpoint(Context& context, std::string given) {
+    if (!given.empty()) co_return given_endpoint(context.settings, given);
+    const auto servers = servers_to_ask(context);
+    for (const auto& server : servers) {
+        const auto answer = co_await ask_admn(context, server);
+        if (!answer) continue;
+        if (server != servers.front())
+            context.output.message(
+                fmt::format("zabctl: {} does not answer; asking {}", text_of(servers.front()), text_of(server)));
+        co_return advertised_endpoint(context, server, *answer);
+    }
+    // Never fall back to plaintext: a host that has failed TLS verification must not get the token.
+    if (context.client_options().tls) {
+        throw Failure(kCannotConnect, fmt::format("{} does not answer with TLS and a trusted certificate. Set the "
+                                                  "server's HTTP endpoint with --http",
+                                                  text_of(servers.front())));
+    }
+    co_return advertised_endpoint(context, servers.front(), {});
+}
+
+}  // namespace zabd::zabctl

@@ -1,0 +1,73 @@
+#include "ops/zabctl/job/job.hpp"
+
+#include "ops/zabctl/command_failure.hpp"
+#include "ops/zabctl/job/job_signals.hpp"
+
+#include <boost/asio/use_awaitable.hpp>
+#include <fmt/format.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <thread>
+
+namespace zabd::zabctl {
+
+namespace asio = boost::asio;
+
+namespace {
+
+Failure cannot_run(const std::string& program, int error) {
+    return {kCannotRun, fmt::format("cannot run {}: {}", program, std::strerror(error))};
+}
+
+}  // namespace
+
+Job::Job(const asio::any_io_executor& executor, const JobOptions& options)
+    : program_(options.words.front()), socket_(executor) {
+    std::array<int, 2> ends{};
+    if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) < 0) throw cannot_run(program_, errno);
+    socket_.assign(ends[0]);
+    sigset_t all;
+    sigset_t before;
+    ::sigfillset(&all);
+    ::pthread_sigmask(SIG_SETMASK, &all, &before);
+    supervisor_ = ::fork();
+    if (supervisor_ == 0) supervise(ends[1], options);
+    const int error = errno;
+    if (supervisor_ > 0) JobSignals::forward_to(supervisor_, ends[0]);
+    ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
+    ::close(ends[1]);
+    if (supervisor_ < 0) throw cannot_run(program_, error);
+}
+
+Job::~Job() {
+    JobSignals::forward_to(0, -1);
+    ::kill(supervisor_, SIGKILL);
+    while (::waitpid(supervisor_, nullptr, 0) < 0 && errno == EINTR) {
+    }
+    while (!reported_ && !processes_.empty()) {
+        processes_.send(SIGKILL);
+        std::this_thread::sleep_for(Millis(20));
+        while (::waitpid(-1, nullptr, WNOHANG) > 0) {
+        }
+    }
+}
+
+asio::awaitable<void> Job::ended() { co_await socket_.async_wait(socket_.wait_read, asio::use_awaitable); }
+
+std::optional<int> Job::result() {
+    JobReport report;
+    if (::recv(socket_.native_handle(), &report, sizeof report, MSG_DONTWAIT) != sizeof report)
+        throw Failure(kFailed, fmt::format("killed {}, because its supervisor has died", program_));
+    if (report.start_error != 0) throw cannot_run(program_, report.start_error);
+    reported_ = true;
+    return report.lost ? std::nullopt : std::optional(report.exit_code);
+}
+
+void Job::send(const JobMessage& message) { message.send(socket_.native_handle()); }
+
+}  // namespace zabd::zabctl

@@ -1,0 +1,46 @@
+// zabctl's side of a job that runs under a supervisor (supervisor.hpp).
+//
+// Lifetime  No process of the job outlives this object, even if the supervisor was killed. So destroy it before the
+//           lock is released.
+#pragma once
+
+#include "ops/zabctl/job/descendants.hpp"
+#include "ops/zabctl/job/supervisor.hpp"
+
+#include <boost/asio/any_io_executor.hpp>
+#include <boost/asio/awaitable.hpp>
+#include <boost/asio/posix/stream_descriptor.hpp>
+
+#include <optional>
+#include <string>
+
+namespace zabd::zabctl {
+
+class Job {
+public:
+    /// Throws Failure (kCannotRun).
+    Job(const boost::asio::any_io_executor& executor, const JobOptions& options);
+    ~Job();
+    Job(const Job&) = delete;
+    Job& operator=(const Job&) = delete;
+
+    void renew(JobLease lease) { send({.kind = JobMessage::Kind::kRenew, .lease = lease}); }
+    void revoke() { send({.kind = JobMessage::Kind::kRevoke}); }
+
+    /// May be called again after it was cancelled.
+    boost::asio::awaitable<void> ended();
+    /// Call it once, after ended(). Returns the command's exit code, or nullopt if the lease ended first. Throws Failure
+    /// if the command did not start, or the supervisor was killed.
+    [[nodiscard]] std::optional<int> result();
+
+private:
+    void send(const JobMessage& message);
+
+    std::string program_;
+    Descendants processes_;
+    boost::asio::posix::stream_descriptor socket_;
+    pid_t supervisor_ = 0;
+    bool reported_ = false;  // the supervisor has seen the last process end
+};
+
+}  // namespace zabd::zabctl

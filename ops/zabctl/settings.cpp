@@ -1,0 +1,161 @@
+#include "ops/zabctl/settings.hpp"
+
+#include "base/config_number.hpp"
+#include "base/properties.hpp"
+#include "base/text.hpp"
+#include "net/sasl/jaas.hpp"
+#include "ops/zabctl/command_failure.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+#include <fstream>
+#include <map>
+#include <sstream>
+
+namespace zabd::zabctl {
+namespace {
+
+constexpr std::string_view kOwnKeys[] = {"server",        "auth",         "tls-ca",          "tls-cert",
+                                         "tls-key",       "tls-password", "tls-server-name", "sasl-user",
+                                         "sasl-password", "kerberos",     "keytab",          "server-principal"};
+
+std::string variable(const char* name) {
+    const char* value = std::getenv(name);
+    return value == nullptr ? "" : value;
+}
+
+std::string default_config_file() {
+    const auto directory = variable("XDG_CONFIG_HOME");
+    return (directory.empty() ? variable("HOME") + "/.config" : directory) + "/zabctl.conf";
+}
+
+/// Our keys, and those of ZooKeeper's Java client.
+class StoredKeys {
+public:
+    void add(const std::string& key, const std::string& value) { values_[key] = value; }
+
+    void add_flags(const std::string& flags) {
+        std::istringstream words(flags);
+        for (std::string word; words >> word;)
+            if (const auto equals = word.find('='); word.starts_with("-D") && equals != std::string::npos)
+                values_[word.substr(2, equals - 2)] = word.substr(equals + 1);
+    }
+
+    /// False: it cannot be read.
+    bool add_file(const std::string& file) {
+        const std::ifstream in(file);
+        if (!in) return false;
+        std::ostringstream text;
+        text << in.rdbuf();
+        const auto properties = parse_properties(without_byte_order_mark(text.view()), file);
+        if (!properties) throw Failure(kUsage, properties.error().where);
+        for (const auto& [key, value, line] : *properties) {
+            const bool for_java = key.contains('.');
+            if (!for_java && std::ranges::find(kOwnKeys, key) == std::end(kOwnKeys))
+                throw Failure(kUsage, file + ':' + std::to_string(line) + ": unknown key");
+            values_[key] = value;
+        }
+        return true;
+    }
+
+    [[nodiscard]] std::string get(const std::string& key, const std::string& otherwise = {}) const {
+        const auto found = values_.find(key);
+        return found == values_.end() ? otherwise : found->second;
+    }
+    [[nodiscard]] const std::map<std::string, std::string>& all() const { return values_; }
+    [[nodiscard]] bool is(const std::string& key, std::string_view value) const {
+        return equal_but_for_case(get(key), value);
+    }
+    /// For keys that turn a protection on: a comment after the value must not leave it off.
+    [[nodiscard]] bool is_on(const std::string& key) const {
+        return equal_but_for_case(without_trailing_comment(get(key)), "true");
+    }
+
+private:
+    std::map<std::string, std::string> values_;
+};
+
+std::string password_of(const StoredKeys& keys, const std::string& store) {
+    const auto file = keys.get(store + ".passwordPath");
+    if (file.empty()) return keys.get(store + ".password");
+    std::string line;
+    if (!std::getline(std::ifstream(file), line)) throw Failure(kUsage, file + ": cannot be read, or is empty");
+    return std::string(trimmed(line, "\r"));
+}
+
+std::optional<client::Tls> tls_of(const StoredKeys& keys) {
+    const bool own =
+        !keys.get("tls-ca").empty() || !keys.get("tls-cert").empty() || !keys.get("tls-server-name").empty();
+    if (!own && !keys.is_on("zookeeper.client.secure")) return std::nullopt;
+    return client::Tls{.ca = keys.get("tls-ca", keys.get("zookeeper.ssl.trustStore.location")),
+                       .certificate = keys.get("tls-cert", keys.get("zookeeper.ssl.keyStore.location")),
+                       .key = keys.get("tls-key"),
+                       .password = keys.get("tls-password", password_of(keys, "zookeeper.ssl.keyStore")),
+                       .ca_password = password_of(keys, "zookeeper.ssl.trustStore"),
+                       .server_name = keys.get("tls-server-name"),
+                       .check_server_name = !keys.is("zookeeper.ssl.hostnameVerification", "false")};
+}
+
+client::Sasl login_in_jaas(const StoredKeys& keys) {
+    const auto file = keys.get("java.security.auth.login.config");
+    if (file.empty() || keys.is("zookeeper.sasl.client", "false")) return {};
+    auto jaas = sasl::read_jaas(file);
+    if (!jaas) throw Failure(kUsage, jaas.error().where);
+    const auto section = (*jaas)[keys.get("zookeeper.sasl.clientconfig", "Client")].expanded(keys.all());
+    if (!section) throw Failure(kUsage, section.error().where);
+    const auto login = section->for_client();
+    if (!login.kerberos) return {.user = login.user, .password = login.password};
+    const auto& [principal, keytab, ticket_cache] = *login.kerberos;
+    return {.kerberos = true, .user = principal, .keytab = keytab, .ticket_cache = ticket_cache};
+}
+
+std::optional<client::Sasl> sasl_of(const StoredKeys& keys) {
+    client::Sasl login{.kerberos = keys.is_on("kerberos") || !keys.get("keytab").empty(),
+                       .user = keys.get("sasl-user"),
+                       .password = keys.get("sasl-password"),
+                       .keytab = keys.get("keytab")};
+    if (!login.kerberos && login.user.empty()) login = login_in_jaas(keys);
+    if (!login.kerberos && login.user.empty()) return std::nullopt;
+    const auto realm = keys.get("zookeeper.server.realm");
+    const auto usual =
+        keys.get("zookeeper.sasl.client.username", "zookeeper") + "/_HOST" + (realm.empty() ? "" : '@' + realm);
+    login.server_principal = keys.get("server-principal", keys.get("zookeeper.server.principal", usual));
+    return login;
+}
+
+/// 0 if it is not set.
+std::size_t jute_maxbuffer_of(const StoredKeys& keys) {
+    const auto text = keys.get("jute.maxbuffer", "0");
+    const auto bytes = config_number(trimmed(text), Octal::kAfterZero);
+    if (!bytes || *bytes < 0) throw Failure(kUsage, "jute.maxbuffer=" + printable(text) + " is not a number of bytes");
+    return static_cast<std::size_t>(*bytes);
+}
+
+}  // namespace
+
+AuthArguments parse_identity(const std::string& word) {
+    const auto colon = word.find(':');
+    if (colon == std::string::npos || colon == 0)
+        throw Failure(kUsage, "--auth: expected scheme:credentials, such as digest:bob:secret");
+    return {word.substr(0, colon), word.substr(colon + 1)};
+}
+
+Settings stored_settings(const std::string& file, const std::map<std::string, std::string>& given) {
+    StoredKeys keys;
+    keys.add_flags(variable("CLIENT_JVMFLAGS"));
+    if (!keys.add_file(file.empty() ? default_config_file() : file) && !file.empty())
+        throw Failure(kUsage, file + ": cannot be read");
+    for (const auto& [key, value] : given)
+        if (!value.empty()) keys.add(key, value);
+    if (const auto kerberos = keys.get("java.security.krb5.conf"); !kerberos.empty())
+        ::setenv("KRB5_CONFIG", kerberos.c_str(), 1);
+    Settings settings;
+    settings.server = keys.get("server", settings.server);
+    if (const auto auth = keys.get("auth"); !auth.empty()) settings.identities.push_back(parse_identity(auth));
+    settings.tls = tls_of(keys);
+    settings.sasl = sasl_of(keys);
+    settings.request_bytes_max = std::max(settings.request_bytes_max, jute_maxbuffer_of(keys));
+    return settings;
+}
+
+}  // namespace zabd::zabctl

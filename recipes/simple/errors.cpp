@@ -1,0 +1,37 @@
+// The errors of client and recipes as one Error.
+#include "client/error.hpp"
+#include "recipes/lock_queue.hpp"
+#include "recipes/simple/access.hpp"
+
+#include <system_error>
+#include <utility>
+
+namespace zabd::simple {
+namespace {
+
+constexpr bool same_number(Errc outer, auto inner) { return std::to_underlying(outer) == std::to_underlying(inner); }
+
+static_assert(same_number(Errc::kNotSent, client::Errc::kNotSent));
+static_assert(same_number(Errc::kRequestTooLarge, client::Errc::kRequestTooLarge));
+static_assert(same_number(Errc::kMixedContenders, recipes::LockErrc::kMixedContenders));
+static_assert(same_number(Errc::kContenderGone, recipes::LockErrc::kContenderGone));
+static_assert(same_number(Errc::kLimitDiffers, recipes::LockErrc::kLimitDiffers));
+static_assert(same_number(Errc::kFenced, recipes::LockErrc::kFenced));
+
+std::error_code code_of_client(Errc code) { return {std::to_underlying(code), client::category()}; }
+
+}  // namespace
+
+bool Error::is_retryable() const noexcept {
+    return code_ == Errc::kContenderGone || client::is_retryable(code_of_client(code_));
+}
+
+bool Error::may_have_been_applied() const noexcept { return client::may_have_been_applied(code_of_client(code_)); }
+
+void rethrow_as_error(const boost::system::system_error& failure) {
+    const std::error_code error = failure.code();
+    const bool ours = error.category() == client::category() || error.category() == recipes::lock_category();
+    throw Error(ours ? static_cast<Errc>(error.value()) : Errc::kSystemError, failure.what());
+}
+
+}  // namespace zabd::simple

@@ -1,0 +1,158 @@
+// Routes about this server: disk usage (/api/v1/storage), write latency by stage (/stages), and its settings.
+#include "base/text.hpp"
+#include "server/admin/ask.hpp"
+#include "server/admin/body.hpp"
+#include "server/admin/metrics/stages.hpp"
+#include "server/admin/reply.hpp"
+#include "server/admin/services.hpp"
+#include "server/monitor/server_log.hpp"
+#include "server/system/process.hpp"
+
+#include <boost/asio/awaitable.hpp>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <optional>
+#include <utility>
+
+namespace zabd::admin {
+namespace {
+
+namespace asio = boost::asio;
+namespace fs = std::filesystem;
+using boost::asio::awaitable;
+using nlohmann::json;
+
+// --- storage ---------------------------------------------------------------------------------------------------------
+
+/// Number of log segments; null: the directory cannot be read.
+json segment_count(const server::Config& config) {
+    std::error_code error;
+    std::uint64_t count = 0;
+    for (fs::directory_iterator log{config.log_dir / "zabd", error}, end; !error && log != end; log.increment(error)) {
+        const auto name = log->path().filename().string();
+        if (name != "log" && !name.starts_with("log.")) continue;
+        for (fs::directory_iterator segment{log->path(), error}; !error && segment != end; segment.increment(error)) {
+            if (segment->path().extension() != ".tmp") ++count;
+        }
+    }
+    return error ? json() : json(count);
+}
+
+json disk_of(const server::Config& config) {
+    std::error_code error;
+    const auto space = fs::space(config.log_dir, error);
+    if (error) return {{"free_bytes", nullptr}, {"size_bytes", nullptr}};
+    return {{"free_bytes", space.available}, {"size_bytes", space.capacity}};
+}
+
+struct Stored {
+    server::ServerStats stats;
+    core::Status status;
+};
+
+asio::awaitable<http::Response> storage(Services& services, Call) {
+    auto query = [](server::QueryContext& context) {
+        return Stored{context.stats(), context.core().inspect().status()};
+    };
+    const auto stored = co_await ask(services.queries, std::move(query));
+    const auto& stats = stored.stats;
+    const bool checkpointed = stats.zxid_checkpointed != Zxid{} && stats.checkpoint_at != 0;
+    const auto age_ms = std::max<std::int64_t>(static_cast<std::int64_t>(server::wall_now()) - stats.checkpoint_at, 0);
+    json body;
+    body["data_dir"] = services.config.data_dir.string();
+    body["log_dir"] = services.config.log_dir.string();
+    body["log"] = {{"bytes", stats.log_bytes},
+                   {"segments", segment_count(services.config)},
+                   {"last_zxid", hex(stats.zxid_durable)}};
+    body["checkpoint"] = {{"bytes", stats.checkpoint_bytes},
+                          {"zxid", checkpointed ? json(hex(stats.zxid_checkpointed)) : json()},
+                          {"age_ms", checkpointed ? json(age_ms) : json()}};
+    body["syncs"] = {{"count", stats.syncs},
+                     {"avg_us", stats.syncs == 0 ? 0 : stats.sync_us_sum / stats.syncs},
+                     {"max_us", stats.sync_us_max}};
+    body["disk"] = disk_of(services.config);
+    body["memory"] = {{"resident_bytes", server::resident_bytes()},
+                      {"approximate_data_bytes", stored.status.approximate_bytes}};
+    co_return json_reply(body);
+}
+
+// --- stages ----------------------------------------------------------------------------------------------------------
+
+asio::awaitable<http::Response> stages(Services& services, Call) {
+    json list = json::array();
+    for (std::size_t stage = 0; stage < kStages.size(); ++stage) {
+        const auto counts = services.stages.counts(stage);
+        list.push_back({{"stage", kStages[stage]},
+                        {"count", counts.count},
+                        {"p50_us", counts.quantile(0.5)},
+                        {"p99_us", counts.quantile(0.99)},
+                        {"max_us", counts.max_us}});
+    }
+    json body;
+    body["stages"] = std::move(list);
+    co_return json_reply(body);
+}
+
+// --- settings --------------------------------------------------------------------------------------------------------
+// GET /api/v1/config, GET and PUT /api/v1/log-level, GET /api/v1/whoami.
+
+json config_json(const server::Config& config) {
+    auto settings = json::array();
+    for (const auto& setting : config.settings) {
+        settings.push_back({{"key", setting.key}, {"value", setting.value}, {"source", setting.source}});
+    }
+    return {{"file", config.file.string()}, {"settings", std::move(settings)}};
+}
+
+json level_json() { return {{"level", server::log_level_name(server::log_level())}}; }
+
+http::Response set_level(const Call& call) {
+    Body body{call.request.body};
+    const auto name = body.text("level");
+    body.finish();
+    const auto level = server::parse_log_level(name.value_or(""));
+    if (!level || level == server::LogLevel::kOff) {  // "off" would hide errors
+        throw BadRequest{"level must be trace, debug, info, warn or error"};
+    }
+    server::set_log_level(*level);
+    // Log the change even if the new level is higher than info.
+    const auto user = printable(call.caller.user);
+    server::write_log(std::max(*level, server::LogLevel::kInfo), "log level={} set by user={}",
+                      fmt::make_format_args(*name, user));
+    return json_reply(level_json());
+}
+
+json caller_json(const Caller& caller, const server::AdminConfig& admin) {
+    const bool is_operator = caller.role == AccessRole::kOperator;
+    return {{"role", is_operator ? "operator" : "reader"},
+            {"user", caller.user},
+            {"can_write", is_operator},
+            {"credentials_configured", admin.has_credentials()}};
+}
+
+}  // namespace
+
+void add_server_info_routes(Router& router, Services& services) {
+    using Answer = asio::awaitable<http::Response> (*)(Services&, Call);
+    const auto add = [&](const char* path, Answer answer) {
+        router.add({"GET", path, AccessRole::kMonitor,
+                    [&services, answer](Call call) { return answer(services, std::move(call)); }});
+    };
+    add("/api/v1/storage", storage);
+    add("/api/v1/stages", stages);
+    const auto* config = &services.config;
+    router.add({"GET", "/api/v1/config", AccessRole::kReader,
+                [config](Call) -> awaitable<http::Response> { co_return json_reply(config_json(*config)); }});
+    router.add({"GET", "/api/v1/log-level", AccessRole::kReader,
+                [](Call) -> awaitable<http::Response> { co_return json_reply(level_json()); }});
+    router.add({"PUT", "/api/v1/log-level", AccessRole::kOperator,
+                [](Call call) -> awaitable<http::Response> { co_return set_level(call); }});
+    router.add({"GET", "/api/v1/whoami", AccessRole::kReader, [config](Call call) -> awaitable<http::Response> {
+                    co_return json_reply(caller_json(call.caller, config->admin));
+                }});
+}
+
+}  // namespace zabd::admin

@@ -1,0 +1,285 @@
+#include "server/admin/caller_sessions.hpp"
+
+#include "client/as_value.hpp"
+#include "client/client.hpp"
+#include "core/inspect/inspect.hpp"
+#include "net/descriptor.hpp"
+#include "server/admin/ask.hpp"
+#include "server/admin/body.hpp"
+#include "server/admin/node_values.hpp"
+#include "server/admin/reply.hpp"
+#include "wire/jute.hpp"
+
+#include <boost/asio/io_context.hpp>
+#include <fmt/format.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <utility>
+
+namespace zabd::admin {
+namespace {
+
+namespace asio = boost::asio;
+using client::kAsValue;
+using Clock = std::chrono::steady_clock;
+
+constexpr const char* kSecretHeader = "x-zabd-session";
+
+[[noreturn]] void fail_not_serving(std::string_view why) { throw RequestFailed{error_reply(503, "NotServing", why)}; }
+
+int socket_to_core(server::Queries& queries, const Caller& caller) {
+    std::array<int, 2> ends{};
+    if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0) return -1;
+    queries.ask([caller, socket = net::Descriptor(ends[0])](server::QueryContext& context) mutable {
+        context.connect(caller, std::move(socket));
+    });
+    return ends[1];
+}
+
+/// The server checks a new session's identities and tenant limits at its first request. That request should not be a
+/// write, whose outcome would be unknown if the server then closed the connection.
+void require_admitted(const std::error_code& first_result) {
+    if (first_result == client::Errc::kSessionClosedRequireAuth || first_result == client::Errc::kAuthFailed)
+        throw RequestFailed{error_reply(wire::ErrorCode::kSessionClosedRequireAuth, "")};
+    if (first_result)
+        fail_not_serving("the server did not admit the session: it has lost its quorum, or a limit is reached");
+}
+
+/// Member order matters: the client is destroyed before the slot is released.
+struct Attachment {
+    std::shared_ptr<void> slot;
+    CallerClient client;
+};
+
+}  // namespace
+
+std::optional<SessionSecret> SessionSecret::parse(std::string_view text) {
+    const auto bytes = bytes_of(text, Format::kHex);
+    if (!bytes) return std::nullopt;
+    wire::Decoder in(*bytes);
+    SessionSecret secret;
+    secret.session.id = static_cast<SessionId>(in.get_long());
+    secret.timeout = client::Millis(in.get_int());
+    if (in.failed() || in.rest().size() != secret.session.password.size()) return std::nullopt;
+    if (secret.session.id == SessionId::kNone || secret.timeout <= client::Millis(0)) return std::nullopt;
+    std::ranges::copy(in.rest(), secret.session.password.begin());
+    return secret;
+}
+
+std::string SessionSecret::text() const {
+    std::string bytes;
+    wire::Encoder out(bytes);
+    out.put_long(static_cast<std::int64_t>(session.id));
+    out.put_int(static_cast<std::int32_t>(timeout.count()));
+    bytes.append(session.password.data(), session.password.size());
+    return encode_value(bytes, Format::kHex, bytes.size()).value;
+}
+
+struct CallerSessions::Slots {
+    [[nodiscard]] bool is_free(SessionId id, const std::string& address) const {
+        std::size_t own = 0;
+        for (const auto& [session, from] : taken) {
+            if (session == id && (id != SessionId::kNone || from == address)) return false;
+            own += from == address ? 1 : 0;
+        }
+        return taken.size() < kAttachedMax && own < kAttachedMax / 2;
+    }
+
+    std::multimap<SessionId, std::string> taken;  // with the caller's address
+    // Cancelled when a slot is released; also expires periodically, so that waiters check their deadlines.
+    asio::steady_timer freed;
+};
+
+CallerSessions::CallerSessions(asio::io_context& io, const server::Config& config, server::Queries& queries,
+                               std::size_t shared_max)
+    : config_(config),
+      queries_(queries),
+      executor_(io.get_executor()),
+      shared_max_(shared_max),
+      idle_timer_(io),
+      slots_(std::make_shared<Slots>(Slots{.taken = {}, .freed = asio::steady_timer(io)})) {
+    close_idle_later();
+}
+
+void CallerSessions::stop() {
+    idle_timer_.cancel();
+    shared_.clear();
+}
+
+/// Fails fast without a quorum. The client would notice only after its timeout.
+asio::awaitable<core::Status> CallerSessions::require_serving() const {
+    auto query = [](server::QueryContext& context) { return context.core().inspect().status(); };
+    auto status = co_await ask(queries_, query);
+    if (!status.serving) fail_not_serving("this server has no quorum: try another member");
+    co_return status;
+}
+
+CallerClient CallerSessions::connect(const Caller& caller, client::Options options) const {
+    options.operation_timeout = kOperationMax;
+    options.connect_timeout = kOperationMax / 2;
+    options.backoff_max = client::Millis{500};
+    options.request_bytes_max = config_.frame_bytes_max;
+    options.open_socket = [&queries = queries_, caller] { return socket_to_core(queries, caller); };
+    return std::make_shared<client::Client>(executor_, "localhost", options);
+}
+
+// --- shared sessions -------------------------------------------------------------------------------------------------
+
+asio::awaitable<CallerClient> CallerSessions::shared(const Caller& caller) {
+    const auto status = co_await require_serving();
+    if (!shared_.contains(caller.identities)) {
+        // On a full disk, keep the space reserved for sessions for clients that can still read.
+        if (!status.has_space_for_writes) throw RequestFailed{error_reply(wire::ErrorCode::kSystemError, "")};
+        evict_if_full();
+        shared_.emplace(caller.identities, std::make_shared<Shared>(Shared{connect(caller, {})}));
+    }
+    const auto session = shared_.at(caller.identities);
+    session->used = Clock::now();
+    auto client = session->client;
+    if (session->admitted) co_return client;
+    const auto [error] = co_await client->sync("/", kAsValue);
+    if (error) std::erase_if(shared_, [&](const auto& entry) { return entry.second == session; });
+    require_admitted(error);
+    session->admitted = true;
+    co_return client;
+}
+
+void CallerSessions::evict_if_full() {
+    if (shared_.size() < shared_max_) return;
+    const auto need = [](const auto& entry) { return std::pair(entry.second->client.use_count(), entry.second->used); };
+    const auto spare = std::ranges::min_element(shared_, {}, need);
+    if (spare->second->client.use_count() > 1) fail_not_serving("too many different callers write at once: try again");
+    shared_.erase(spare);
+}
+
+void CallerSessions::close_idle_later() {
+    idle_timer_.expires_after(kIdleMax / 6);
+    idle_timer_.async_wait([this](const boost::system::error_code& cancelled) {
+        if (cancelled) return;
+        std::erase_if(shared_, [](const auto& entry) {
+            return entry.second->client.use_count() == 1 && Clock::now() - entry.second->used >= kIdleMax;
+        });
+        close_idle_later();
+    });
+}
+
+asio::awaitable<CallerClient> CallerSessions::named_or_shared(const Call& call) {
+    return names_session(call.request) ? attach(call) : shared(call.caller);
+}
+
+asio::awaitable<CallerClient> CallerSessions::shared_only(const Call& call) {
+    if (names_session(call.request))
+        throw BadRequest{"this write cannot be made in a session: leave out the header X-Zabd-Session"};
+    return shared(call.caller);
+}
+
+// --- owned sessions --------------------------------------------------------------------------------------------------
+
+asio::awaitable<CallerClient> CallerSessions::open(const Call& call, client::Millis timeout) {
+    co_await require_serving();
+    const auto slot = co_await acquire_slot(SessionId::kNone, call.caller.address);
+    co_await check_session_limit(call.caller.address);
+    timeout = std::min(std::max(timeout, config_.session_timeout_min), config_.session_timeout_max);
+    auto client = connect(call.caller, {.session_timeout = timeout, .renew_session = false});
+    const auto [error] = co_await client->sync("/", kAsValue);
+    require_admitted(error);
+    opened_.emplace(client->session().id, call.caller.address);  // after session(), it outlives its client
+    co_return client;
+}
+
+asio::awaitable<CallerClient> CallerSessions::try_attach(const Call& call, SessionSecret secret) {
+    co_await require_serving();
+    const auto attachment = std::make_shared<Attachment>();
+    attachment->slot = co_await acquire_slot(secret.session.id, call.caller.address);
+    // The caller may have retried at another member long ago, so this request may be stale.
+    if (call.request.hung_up()) fail_not_serving("the caller has closed its connection; nothing was done");
+    const auto timeout = std::min(std::max(secret.timeout, config_.session_timeout_min), config_.session_timeout_max);
+    attachment->client =
+        connect(call.caller, {.session_timeout = timeout, .session = secret.session, .renew_session = false});
+    static_cast<void>(attachment->client->session());  // from now on its destructor leaves the session open
+    const auto [error] = co_await attachment->client->connected(kOperationMax, kAsValue);
+    if (error == client::Errc::kSessionExpired) co_return nullptr;
+    if (error) fail_not_serving("this server did not confirm the session in time: try another member");
+    co_return CallerClient(attachment, attachment->client.get());
+}
+
+asio::awaitable<CallerClient> CallerSessions::attach(const Call& call) {
+    const auto secret = require_session(call.request);
+    auto client = co_await try_attach(call, secret);
+    if (!client) throw RequestFailed{session_ended_reply()};
+    co_return client;
+}
+
+/// Client::close() does not report success, and it fails if the owner reconnects meanwhile. So check and retry.
+asio::awaitable<bool> CallerSessions::close(const Call& call, SessionSecret secret) {
+    constexpr int kAttemptsMax = 8;
+    for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
+        const auto client = co_await try_attach(call, secret);
+        if (!client) co_return attempt != 0;
+        co_await client->close(kAsValue);
+        const bool open = co_await is_open(secret.session.id);
+        if (!open) co_return true;
+    }
+    throw RequestFailed{
+        error_reply(504, "Timeout", "the session is still open: its client resumed it after every attempt")};
+}
+
+asio::awaitable<std::shared_ptr<void>> CallerSessions::acquire_slot(SessionId id, std::string address) {
+    const auto deadline = Clock::now() + kOperationMax;
+    while (!slots_->is_free(id, address)) {
+        if (Clock::now() >= deadline) fail_not_serving("too many session requests are in flight: try again");
+        if (slots_->freed.expiry() <= Clock::now()) slots_->freed.expires_after(kOperationMax / 10);
+        co_await slots_->freed.async_wait(kAsValue);
+    }
+    const auto slot = slots_->taken.emplace(id, address);
+    co_return std::shared_ptr<void>(this, [weak = std::weak_ptr(slots_), slot](void*) {
+        const auto slots = weak.lock();
+        if (!slots) return;
+        slots->taken.erase(slot);
+        slots->freed.cancel();
+    });
+}
+
+asio::awaitable<void> CallerSessions::check_session_limit(std::string address) {
+    const auto max = config_.connections_per_address_max;
+    const auto within_limit = [&] {
+        const auto count = std::ranges::count_if(opened_, [&](const auto& entry) { return entry.second == address; });
+        return opened_.size() + slots_->taken.count(SessionId::kNone) <= kOpenedMax &&
+               (max == 0 || std::cmp_less(count, max));
+    };
+    if (within_limit()) co_return;
+    auto query = [opened = opened_](server::QueryContext& context) mutable {
+        std::erase_if(opened,
+                      [&](const auto& entry) { return context.core().inspect().session(entry.first).has_value(); });
+        return std::move(opened);
+    };
+    const auto ended = co_await ask(queries_, std::move(query));
+    for (const auto& entry : ended) opened_.erase(entry.first);
+    if (within_limit()) co_return;
+    const auto why = fmt::format(
+        "this server opens at most {} sessions over HTTP, and maxClientCnxns={} for one address", kOpenedMax, max);
+    throw RequestFailed{error_reply(503, "TooManySessions", why)};
+}
+
+asio::awaitable<bool> CallerSessions::is_open(SessionId id) const {
+    return ask(queries_,
+               [id](server::QueryContext& context) { return context.core().inspect().session(id).has_value(); });
+}
+
+bool names_session(const http::Request& request) { return request.headers.contains(kSecretHeader); }
+
+SessionSecret require_session(const http::Request& request) {
+    const auto secret = SessionSecret::parse(request.header(kSecretHeader));
+    if (!secret) throw BadRequest{"this needs the header X-Zabd-Session with a secret from POST /api/v1/sessions"};
+    return *secret;
+}
+
+http::Response session_ended_reply() {
+    return error_reply(410, "SessionExpired",
+                       "the session has ended, with its locks and ephemeral nodes, or the secret is wrong");
+}
+
+}  // namespace zabd::admin

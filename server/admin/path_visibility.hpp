@@ -1,0 +1,43 @@
+// Redacts the paths that a caller sees outside the tree: in sessions, watches, metrics and logs.
+//
+// Readers   see the prefix of a path that their permissions let them discover by listing nodes. The rest is replaced by
+//           "/…" (core::kHiddenRest).
+// Operators see every path. They may take a backup, which has them all.
+#pragma once
+
+#include "core/inspect/inspect.hpp"
+#include "server/admin/router.hpp"
+#include "server/queries.hpp"
+#include "wire/acl.hpp"
+
+#include <boost/asio/awaitable.hpp>
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace zabd::admin {
+
+struct PathVisibility {
+    bool everything = false;
+    std::vector<wire::Id> identities{};
+
+    [[nodiscard]] static PathVisibility of(const Caller& caller) {
+        if (caller.role == AccessRole::kOperator) return {.everything = true};
+        return {.identities = caller.identities};
+    }
+    /// Call on the core thread, in a query.
+    [[nodiscard]] std::string redact(const core::Core& core, std::string path) const {
+        return everything ? std::move(path) : core.inspect().shown_path(path, identities);
+    }
+
+    friend bool operator==(const PathVisibility&, const PathVisibility&) = default;
+    static void fields(auto& self, auto&& visit) { visit(self.everything, self.identities); }
+};
+
+/// PathVisibility::redact() for many paths, in order. Queries the core in slices.
+[[nodiscard]] boost::asio::awaitable<std::vector<std::string>> redact_paths(server::Queries& queries,
+                                                                            PathVisibility visibility,
+                                                                            std::vector<std::string> paths);
+
+}  // namespace zabd::admin

@@ -1,0 +1,76 @@
+// Finds the handler for a request, and the role that the caller needs.
+//
+// Access    is checked before any handler runs: Host header, credentials, role and CSRF protection (access.hpp). A
+//           handler sees authorised calls only.
+// Threads   Used on the admin thread only.
+#pragma once
+
+#include "net/http/http.hpp"
+#include "server/clients/local_client.hpp"
+
+#include <boost/asio/awaitable.hpp>
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace zabd::admin {
+
+/// kMonitor is for routes that show no data or paths of nodes. Where clients must authenticate, only those
+/// stay open to callers without credentials. Elsewhere it is the same as kReader.
+enum class AccessRole { kNobody, kMonitor, kReader, kOperator };
+
+/// The authenticated caller of a request.
+struct Caller : server::LocalClient {
+    AccessRole role = AccessRole::kNobody;
+    std::string user;  // as in the audit log: "digest:ben", "token:operator", "anonymous"
+};
+
+struct Call {
+    http::Request request;
+    Caller caller;
+    std::string rest;  // the part matched by * in the pattern: "/a/b" in "/api/v1/tree/a/b", "" in "/api/v1/tree"
+};
+
+using Handler = std::function<boost::asio::awaitable<http::Response>(Call)>;
+
+struct Route {
+    std::string method;   // GET also serves HEAD
+    std::string pattern;  // exact, or ending in *: "/api/v1/tree*"; the longest match wins
+    AccessRole needs = AccessRole::kReader;
+    Handler handler;
+    std::size_t file_bytes_max = 0;  // above 0: the body is a file upload, not JSON
+    bool is_probe = false;           // public and read-only, so any Host header is accepted
+    bool accepts_any_type = false;   // the body is a value, whatever its Content-Type says
+    bool streams_body = false;       // the handler reads it
+    std::size_t work_bytes = 0;      // memory reserved before the handler runs
+};
+
+/// Memory reservations for Router::add_list(): for one page of entries, and for a scan of tens of thousands.
+inline constexpr std::size_t kPageWorkBytes = 1 << 20;
+inline constexpr std::size_t kScanWorkBytes = 6 << 20;
+
+class Router {
+public:
+    void add(Route route) { routes_.push_back(std::move(route)); }
+    /// For a route whose handler collects a bounded list over several queries.
+    void add_list(std::size_t work_bytes, Route route) { route.work_bytes = work_bytes, add(std::move(route)); }
+    /// For health checks, which send no credentials and may use any Host header.
+    void add_probe(std::string path, Handler handler) {
+        add({"GET", std::move(path), AccessRole::kNobody, std::move(handler), 0, true});
+    }
+    [[nodiscard]] const std::vector<Route>& routes() const { return routes_; }
+
+    struct Found {
+        const Route* route = nullptr;
+        std::vector<std::string> allowed;  // the allowed methods if the path exists, but not for this method
+        std::string rest;
+    };
+    [[nodiscard]] Found find(std::string_view method, std::string_view path) const;
+
+private:
+    std::vector<Route> routes_;
+};
+
+}  // namespace zabd::admin

@@ -1,0 +1,99 @@
+#include "server/clients/client_shell.hpp"
+
+#include "base/assert.hpp"
+#include "wire/frame.hpp"
+
+namespace zabd::server {
+
+void ClientShell::open(boost::asio::io_context& io, const net::ServerOptions& options) {
+    ZABD_ASSERT(!server_);
+    server_.emplace(io, options, *this);
+    core_.follow_send_buffers(
+        [this] { return core::SendBufferUse{server_->queued_bytes_total(), server_->queued_bytes_max()}; });
+    listings_.emplace(io, core_, *server_);
+}
+
+void ClientShell::close() {
+    lookups_.clear();
+    listings_.reset();
+    core_.follow_send_buffers({});
+    server_.reset();
+}
+
+void ClientShell::connect(const LocalClient& client, net::Descriptor socket) {
+    if (!server_->accepts()) return;
+    net::ConnectionImage fresh;
+    fresh.socket = std::move(socket);
+    const auto connection = server_->adopt(std::move(fresh), client.address);
+    core_.submit(core::ClientOpened{connection, client.address, 0, client.identities});
+}
+
+void ClientShell::look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler) {
+    const ConnectionId connection{++lookup_id_last_};
+    lookups_.emplace(connection, std::move(handler));
+    core_.submit(core::Lookup{{connection, client.address, 0, client.identities}, std::move(query), continues});
+    feed_.finish_batch();
+}
+
+void ClientShell::execute(core::LookupAnswered& output) {
+    const auto waiting = lookups_.extract(output.connection);
+    ZABD_ASSERT(!waiting.empty());
+    waiting.mapped()(std::move(*output.answer));
+}
+
+void ClientShell::execute(core::CheckSaslToken& output) {
+    if (core_->inspect().is_connected(output.connection)) security_.execute(output);  // it may have just closed
+}
+
+void ClientShell::add_stats(ServerStats& stats) const {
+    stats.words_received = words_received_;
+    stats.words_sent = words_sent_;
+    stats.bytes_received = bytes_received_;
+    const auto counts = server_->stats();
+    stats.connections_rejected = counts.rejected;
+    stats.connections_expired = counts.expired;
+    stats.connections_full = counts.full;
+    stats.tls_handshakes = counts.handshakes;
+    stats.plaintext_local = counts.plaintext_local;
+    stats.plaintext_remote = counts.plaintext_remote;
+    stats.io_threads = counts.io_threads;
+    stats.transfers_offloaded = counts.transfers_offloaded;
+    stats.io_uring = server_->uses_io_uring();
+}
+
+void ClientShell::on_open(ConnectionId connection, std::string_view address, std::uint16_t port) {
+    core_.submit(core::ClientOpened{connection, address, port});
+}
+
+void ClientShell::on_certificate(ConnectionId connection, std::string_view subject) {
+    core_.submit(core::ClientCertificate{connection, subject});
+}
+
+void ClientShell::on_frame(ConnectionId connection, std::string_view frame) {
+    bytes_received_ += wire::kFramePrefixBytes + frame.size();
+    core_.submit_frame({connection, frame});
+}
+
+void ClientShell::on_sent(ConnectionId connection, std::size_t bytes) {
+    core_.submit(core::SentToClient{connection, bytes});
+}
+
+void ClientShell::on_closed(ConnectionId connection) {
+    security_.on_closed(connection);
+    core_.submit(core::ClientClosed{connection});
+}
+
+void ClientShell::on_word(ConnectionId connection, net::Word word, std::string_view argument) {
+    ++words_received_;
+    bytes_received_ += word.size() + argument.size();
+    feed_.execute_outputs();
+    if (auto listing = words_.listing(connection, word)) {
+        listings_->add(connection, std::move(listing));
+    } else {
+        server_->send(connection, words_.answer(connection, word, argument));
+        server_->close_after_send(connection);
+    }
+    ++words_sent_;
+}
+
+}  // namespace zabd::server

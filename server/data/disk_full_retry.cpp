@@ -1,0 +1,48 @@
+#include "server/data/disk_full_retry.hpp"
+
+#include "server/monitor/server_log.hpp"
+#include "server/system/held_signals.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+
+namespace zabd::server {
+
+Result<void> DiskFullRetry::run(std::string_view purpose, const std::function<Result<void>()>& attempt) {
+    using std::chrono::steady_clock;
+    constexpr milliseconds kPauseMin{1000};
+    constexpr int kPausePerAttempt = 4;
+    std::error_code ignored;
+    const bool waits = config_.ensemble || std::filesystem::exists(config_.data_dir / "zabd" / "format", ignored);
+    auto began = steady_clock::now();
+    auto done = attempt();
+    const auto full = [&] { return !done && done.error().code == ErrorKind::kNoSpace; };
+    if (!waits || !full()) return done;
+
+    HeldSignals signals;
+    const ServiceManager::TimeoutExtension extension(service_manager_);
+    const auto line = full_disk_line(config_, purpose, done.error());
+    log_error("{}", line);
+    service_manager_.status(line);
+    while (full()) {
+        const auto took = std::chrono::duration_cast<milliseconds>(steady_clock::now() - began);
+        if (signals.await_stop(std::max(kPauseMin, kPausePerAttempt * took))) break;
+        began = steady_clock::now();
+        done = attempt();
+    }
+    if (done) log_info("disk has space again");
+    stopped_ = signals.stop_requested();
+    if (stopped_) log_info("stopped while waiting for disk space");
+    return done;
+}
+
+std::string full_disk_line(const Config& config, std::string_view purpose, const Error& error) {
+    const bool of_log = error.where.starts_with((config.log_dir.lexically_normal() / "zabd").string());
+    return fmt::format("disk full directory={}: free some space. This server waits to {} ({})",
+                       (of_log ? config.log_dir : config.data_dir).string(), purpose, error.where);
+}
+
+}  // namespace zabd::server

@@ -1,0 +1,441 @@
+#include "server/data/storage_shell.hpp"
+
+#include "base/assert.hpp"
+#include "base/text.hpp"
+#include "server/config/stored_members.hpp"
+#include "server/data/disk_full_retry.hpp"
+#include "server/maintenance/repairs.hpp"
+#include "server/monitor/server_log.hpp"
+#include "server/system/process.hpp"
+#include "storage/log/sync_probe.hpp"
+
+#include <boost/asio/post.hpp>
+
+#include <chrono>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+namespace zabd::server {
+
+namespace asio = boost::asio;
+
+namespace {
+
+/// When the file was last written, in wall ms. 0: unknown.
+std::int64_t written_at(const std::filesystem::path& file) {
+    std::error_code error;
+    const auto time = std::filesystem::last_write_time(file, error);
+    if (error) return 0;
+    const auto wall = std::chrono::file_clock::to_sys(time).time_since_epoch();
+    return std::chrono::duration_cast<milliseconds>(wall).count();
+}
+
+/// Logs what is new in `now`, and notes it in `logged`.
+void log_rewrites(storage::RewriteStats& logged, const storage::RewriteStats& now) {
+    if (now.count != logged.count)
+        log_info("rewrote the checkpoint to free disk space bytes_before={} bytes_after={} took_ms={}",
+                 now.bytes_before, now.bytes_after, now.took.count());
+    if (!now.last_error.empty() && (logged.last_error.empty() || now.count != logged.count))
+        log_warning("cannot rewrite the checkpoint to free disk space: {}", now.last_error);
+    logged = now;
+}
+
+}  // namespace
+
+Result<void> check_directories(const Config& config) {
+    if (config.create_directories) return {};
+    for (const auto& directory : {config.data_dir, config.log_dir}) {
+        std::error_code error;
+        if (std::filesystem::is_directory(directory, error)) continue;
+        return failure(ErrorKind::kIo,
+                       directory.string() + ": is not a directory. Create it, or remove datadir.autocreate=false");
+    }
+    return {};
+}
+
+StorageShell::StorageShell(asio::io_context& io, const Config& config, CoreFeed& feed)
+    : io_(io),
+      config_(config),
+      feed_(feed),
+      log_signal_(io, [this](const auto& progress) { on_log_progress(progress); }),
+      checkpoint_signal_(io, [this](const auto& progress) { on_checkpoint_progress(progress); }),
+      commit_timer_(io) {}
+
+// --- start -----------------------------------------------------------------------------------------------------------
+
+Result<void> StorageShell::open(const RecoveryCallbacks& callbacks, const storage::CheckpointTriggers& triggers,
+                                HotStart hot) {
+    if (auto usable = check_directories(config_); !usable) return usable;
+    const auto* preloaded = hot.preloaded ? &hot.preloaded->files : nullptr;
+    auto loader = preloaded ? std::move(hot.preloaded->loader) : std::make_unique<StateLoader>(config_.frame_bytes_max);
+    if (loader->zxid() > hot.committed)
+        return failure(ErrorKind::kIo, "zxid=" + hex(loader->zxid()) + " is not known to be committed");
+    storage::RecoveredState found;
+    const auto on_state = [&](const storage::RecoveredState& state, storage::Checkpoint& into) {
+        if (auto fitting = check_stored_members(config_, state.hard_state.members); !fitting) return fitting;
+        found = state;
+        loading_ = &into;
+        return preloaded ? Result<void>() : loader->end_checkpoint(found.checkpoint, found.hard_state);
+    };
+    const auto pass_state = [&] {
+        large_nodes_ = loader->large_nodes();
+        auto recovered = std::exchange(loader, nullptr)->finish(found, *loading_);
+        recovered.hard_state.members = members_at_start(config_, found.hard_state, recovered.state.tree);
+        callbacks.on_state(std::move(recovered));
+    };
+    const auto on_record = [&](LogRecord record) {
+        if (record.zxid <= hot.committed) return loader->apply(std::move(record));
+        if (loader) pass_state();
+        callbacks.on_record({record.zxid, std::move(record.txn)});
+    };
+    auto opened = storage::open_storage(
+        {.data_root = config_.data_dir,
+         .log_root = config_.log_dir,
+         .segment_bytes = config_.log_segment_bytes,
+         .retain_bytes = config_.ensemble ? config_.log_retain_bytes : 0,
+         .pacing = config_.log_pacing,
+         .checkpoint = triggers,
+         .member = config_.ensemble.has_value()},
+        {.state = loader->visitor(), .on_state = on_state, .on_record = on_record, .preloaded = preloaded});
+    if (!opened) return std::unexpected(opened.error());
+    if (loader) pass_state();
+    storage_ = std::move(*opened);
+    loading_ = storage_.checkpoint.get();
+    if (storage_.initialized) log_info("found the file initialize: this empty server belongs to a new ensemble");
+    return {};
+}
+
+void StorageShell::start() {
+    hard_state_ = storage_.hard_state_found;
+    progress_ = {storage_.log_found.zxid_last, storage_.checkpoint_found.zxid};
+    log_begin_reported_ = storage_.log_found.zxid_begin;
+    const auto directory = storage_.directory->checkpoint_directory(storage_.hard_state_found.generation);
+    checkpoint_at_ = written_at(directory / "data.mdb");
+    start_log_and_checkpoint();
+    watch().start();
+    warn_of_fast_syncs();
+}
+
+void StorageShell::start_log_and_checkpoint() {
+    if (const auto warning = large_nodes_.warning()) log_warning("{}", *warning);
+    storage_.checkpoint->start(checkpoint_signal_.begin_source());
+    const auto report = log_signal_.begin_source();
+    report(storage_.log->progress());  // the first write needs allocated space too
+    storage_.log->start(report);
+}
+
+// --- outputs ---------------------------------------------------------------------------------------------------------
+
+void StorageShell::execute(core::AppendToLog& output) {
+    if (log_stopped_) return;  // as if the process had ended before: the record is never acknowledged
+    if (installing_) return void(deferred_.emplace_back(std::move(output)));
+    storage_.log->append(output.zxid, std::move(output.txn));
+    zxid_appended_ = output.zxid;
+    ++unflushed_;
+}
+
+void StorageShell::execute(core::PutCheckpoint& output) {
+    if (installing_) return void(deferred_.emplace_back(std::move(output)));
+    auto& checkpoint = storage_.checkpoint ? *storage_.checkpoint : *loading_;
+    const bool hurried = std::exchange(zxid_put_, output.images.zxid) < zxid_hurried_;
+    if (!checkpoint.put(std::move(output.images))) progress_.set_checkpoint_behind();
+    if (hurried) checkpoint.request_flush();
+    if (storage_.checkpoint) measure_pressure();
+}
+
+/// On a full disk, slowing down would not help.
+void StorageShell::measure_pressure() {
+    pressure_percent_ = progress_.checkpoint().out_of_space ? 0 : storage_.checkpoint->stats().pressure_percent;
+}
+
+void StorageShell::execute(core::TruncateLog& output) {
+    if (log_stopped_) return;
+    if (installing_) return void(deferred_.emplace_back(output));
+    truncations_pending_.push_back(output.up_to);
+    storage_.log->truncate(output.up_to);
+}
+
+void StorageShell::execute(core::ReadLog& output) {
+    auto done = [this, tag = output.tag](storage::Log::Records records) {
+        asio::post(io_, [this, tag, records = std::move(records)]() mutable {
+            if (watch().alarmed()) return;
+            feed_.submit(core::LogRead{tag, std::move(records)});
+            feed_.finish_batch();
+        });
+    };
+    if (log_stopped_ || installing_) return done({});
+    storage_.log->read(output.after, output.bytes_max, std::move(done));
+}
+
+void StorageShell::execute(core::SaveHardState& output) {
+    if (installing_) return void(deferred_.emplace_back(output));
+    static_cast<HardState&>(hard_state_) = output.state;
+    storage_.hard_state->update(
+        [state = output.state](storage::StoredHardState& stored) { static_cast<HardState&>(stored) = state; },
+        [this] {
+            asio::post(io_, [this] {
+                feed_.submit(core::HardStateSaved{});
+                feed_.finish_batch();
+            });
+        });
+}
+
+/// A single record may wait briefly for a second one, so that both share an fsync (storage/log/commit_delay.hpp).
+void StorageShell::flush(bool may_fsync_inline) {
+    if (unflushed_ == 1 && commit_delay_.waiting()) return;
+    const bool single = unflushed_ == 1 && progress_.log().zxid_durable == zxid_flushed_;
+    if (!single || !config_.log_pacing || !commit_delay_.begin()) return flush_now(may_fsync_inline);
+    const auto log = storage_.log->stats();
+    const std::chrono::microseconds fsync(log.sync_us_sum / std::max<std::uint64_t>(log.syncs, 1));
+    commit_timer_.expires_after(storage::CommitDelay::length(fsync));
+    commit_timer_.async_wait([this](const boost::system::error_code& error) {
+        if (!error && commit_delay_.waiting()) flush_now(false);
+    });
+}
+
+void StorageShell::flush_now(bool may_fsync_inline) {
+    if (commit_delay_.waiting()) commit_delay_.end(unflushed_ > 1);
+    unflushed_ = 0;
+    zxid_flushed_ = zxid_appended_;
+    if (log_stopped_) return;  // it has flushed itself
+    if (const auto progress = storage_.log->flush(may_fsync_inline)) on_log_progress(*progress);
+}
+
+void StorageShell::request_log_segment() {
+    if (!log_stopped_ && !installing_ && !std::exchange(segment_requested_, true)) storage_.log->request_next_segment();
+}
+
+void StorageShell::open_snapshot(OnSnapshot ready) {
+    if (installing_) return asio::post(io_, [ready = std::move(ready)] { ready(nullptr); });
+    storage_.checkpoint->open_snapshot([this, ready = std::move(ready)](auto source) {
+        asio::post(io_, [ready, source = std::move(source)]() mutable { ready(std::move(source)); });
+    });
+}
+
+// --- installing ------------------------------------------------------------------------------------------------------
+
+void StorageShell::execute(core::PutInstall& output) {
+    if (output.begins) large_nodes_ = LargeNodes(config_.frame_bytes_max);
+    large_nodes_.add(output.images);
+    storage_.installer->put(std::move(output.images), output.begins);
+}
+
+void StorageShell::execute(core::FinishInstall& output) {
+    ZABD_ASSERT(!installing_);
+    installing_ = true;
+    log_signal_.begin_source();  // ignore reports of the old log and checkpoint from now on
+    checkpoint_signal_.begin_source();
+    storage_.installer->finish(output.zxid, [this](storage::Installed done) {
+        asio::post(io_, [this, done = std::move(done)]() mutable { on_installed(std::move(done)); });
+    });
+}
+
+void StorageShell::on_installed(storage::Installed installed) {
+    const auto zxid = installed.zxid;
+    std::swap(storage_.log, installed.log);
+    std::swap(storage_.checkpoint, installed.checkpoint);
+    storage_.installer->retire(std::move(installed.log), std::move(installed.checkpoint));
+    installing_ = false;
+    ++hard_state_.generation;
+    progress_ = {zxid, zxid};
+    checkpoint_at_ = static_cast<std::int64_t>(wall_now());
+    rewrites_logged_ = {};
+    log_begin_reported_ = zxid;
+    zxid_discarded_ = {};
+    truncations_pending_.clear();
+    truncations_reported_ = 0;
+    start_log_and_checkpoint();
+    for (auto& output : std::exchange(deferred_, {})) std::visit([this](auto& one) { execute(one); }, output);
+    flush_now(false);
+    feed_.submit(core::SnapshotInstalled{zxid});
+    feed_.finish_batch();
+}
+
+// --- progress --------------------------------------------------------------------------------------------------------
+
+void StorageShell::on_log_progress(const storage::LogProgress& progress) {
+    progress_.update(progress);
+    segment_requested_ = false;
+    report_truncations(progress.truncations);
+    report_log_begin(progress.zxid_begin);
+    report_progress();
+}
+
+void StorageShell::report_truncations(std::uint64_t count) {
+    while (truncations_reported_ < count) {
+        feed_.submit(core::LogTruncated{truncations_pending_.front()});
+        truncations_pending_.erase(truncations_pending_.begin());
+        ++truncations_reported_;
+    }
+}
+
+void StorageShell::report_log_begin(Zxid zxid) {
+    if (zxid > std::exchange(log_begin_reported_, zxid)) feed_.submit(core::LogBegins{zxid});
+}
+
+void StorageShell::on_checkpoint_progress(const storage::CheckpointProgress& progress) {
+    const auto before = progress_.checkpoint().zxid_durable;
+    progress_.update(progress);
+    measure_pressure();
+    if (progress.zxid_durable != before) {
+        checkpoint_at_ = static_cast<std::int64_t>(wall_now());
+        discard_log();
+        warn_of_checkpoint();
+    }
+    report_progress();
+}
+
+/// Lets the log remove records that are in the checkpoint, except those that a learner still needs (hazard Z-22).
+void StorageShell::discard_log() {
+    const bool may_hold = !full_disk_.full() && log_stats_last_.size_bytes >> 20 < config_.backup.log_mebibytes_max;
+    const auto zxid = std::min(
+        {progress_.checkpoint().zxid_durable, feed_.log_needed(), may_hold ? log_holds_.lowest() : kZxidUnknown});
+    if (log_stopped_ || installing_ || zxid <= zxid_discarded_) return;
+    zxid_discarded_ = zxid;
+    storage_.log->discard_through(zxid);
+}
+
+void StorageShell::report_progress() {
+    if (watch().alarmed()) return;
+    report_disk_space();
+    if (const auto report = progress_.report()) {
+        feed_.submit(report->space);
+        feed_.submit(report->durable);
+    } else {
+        feed_.submit(core::LogReportsDelayed{});
+    }
+    feed_.finish_batch();
+}
+
+void StorageShell::note_wait(FullDisk::Part part, std::string_view purpose, const std::optional<Error>& lack) {
+    if (full_disk_.set(part, lack.has_value())) log_error("{}", full_disk_line(config_, purpose, *lack));
+}
+
+void StorageShell::report_disk_space() {
+    if (full_disk_.set(FullDisk::Part::kLogOrCheckpoint, progress_.out_of_space())) warn_of_log_or_checkpoint_space();
+    const auto full = full_disk_.take_change();
+    if (!full) return;
+    if (!*full) log_info("disk has space again");
+    feed_.submit(core::DiskFull{*full});
+}
+
+// --- warnings and metrics --------------------------------------------------------------------------------------------
+
+void StorageShell::warn_of_log_or_checkpoint_space() const {
+    const auto space = progress_.log().free_bytes;
+    if (space != storage::kUnlimitedSpace) {
+        return log_error(
+            "disk full directory={} room_bytes={}: free some space. Writes are refused when the log's space is used up",
+            config_.log_dir.string(), space);
+    }
+    log_error("disk full directory={}: free some space. Writes are refused when too much waits for the checkpoint",
+              config_.data_dir.string());
+}
+
+void StorageShell::on_tick() {
+    if (watch().alarmed()) return;
+    const auto now = storage_.log->stats();
+    const auto before = std::exchange(log_stats_last_, now);
+    if (!progress_.report()) feed_.submit(core::LogReportsDelayed{});
+    note_wait(FullDisk::Part::kHardState, "save its epochs and members", storage_.hard_state->disk_full_error());
+    note_wait(FullDisk::Part::kInstall, "install its leader's snapshot", storage_.installer->disk_full_error());
+    report_disk_space();
+    discard_log();
+    measure_pressure();
+    warn_of_pressure();
+    warn_of_slow_syncs(before, now);
+    warn_of_checkpoint_corruption();
+    log_rewrites(rewrites_logged_, storage_.checkpoint->stats().rewrites);
+    if (now.reads_failed != before.reads_failed) log_error("cannot read the log: {}", now.read_error);
+}
+
+void StorageShell::warn_of_fast_syncs() const {
+    const auto directory = storage_.directory->log_directory(storage_.hard_state_found.generation);
+    const auto took = storage::probe_sync(storage::real_file_system(), directory);
+    if (!took) return log_warning("cannot measure how long an fsync of the log's disk takes: {}", took.error().where);
+    if (*took >= storage::kSyncPlausibleMin) return;
+    log_warning(
+        "an fsync took {} us: too fast for a disk that survives a power cut. Acknowledged writes may be lost in one. "
+        "Check the disk of directory={}",
+        took->count(), directory.string());
+}
+
+void StorageShell::warn_of_slow_syncs(const storage::Log::Stats& before, const storage::Log::Stats& now) {
+    const milliseconds running{now.sync_us_now / 1000};
+    if (running >= config_.slow_sync && milliseconds{before.sync_us_now / 1000} < config_.slow_sync)
+        log_warning("slow disk: a sync of the log has not returned running_ms={}", running.count());
+    if (now.syncs <= before.syncs) return;
+    const auto average_us = (now.sync_us_sum - before.sync_us_sum) / (now.syncs - before.syncs);
+    const auto slowest_us = now.sync_us_max > before.sync_us_max ? now.sync_us_max : average_us;
+    const milliseconds took{slowest_us / 1000};
+    if (took < config_.slow_sync) return;
+    ++slow_syncs_;
+    log_warning("slow disk: a sync of the log took_ms={} average_ms={} syncs={} since the last check", took.count(),
+                average_us / 1000, now.syncs - before.syncs);
+}
+
+void StorageShell::warn_of_pressure() {
+    constexpr int kNoticeablePercent = 30;
+    const auto now = std::chrono::steady_clock::now();
+    if (pressure_percent_ < kNoticeablePercent || now < pressure_warning_due_) return;
+    pressure_warning_due_ = now + std::chrono::minutes(1);
+    log_warning(
+        "writes are throttled because the checkpoint is behind pending_mib={} pressure_percent={}: give the server "
+        "more memory, or a faster disk for directory={}",
+        storage_.checkpoint->stats().pending_bytes >> 20, pressure_percent_, config_.data_dir.string());
+}
+
+void StorageShell::warn_of_checkpoint() {
+    constexpr std::uint64_t kReaderLagMax = 10;
+    const auto now = storage_.checkpoint->stats();
+    if (now.low_on_space && !checkpoint_stats_last_.low_on_space)
+        log_warning("the checkpoint's disk is nearly full: free some space. The checkpoint has size_bytes={}",
+                    now.size_bytes);
+    if (now.reader_lag >= kReaderLagMax && checkpoint_stats_last_.reader_lag < kReaderLagMax)
+        log_warning(
+            "a reader keeps the checkpoint's file growing: end it if it is a backup that hangs. batches_behind={}",
+            now.reader_lag);
+    checkpoint_stats_last_ = now;
+}
+
+void StorageShell::warn_of_checkpoint_corruption() {
+    if (checkpoint_corruption().empty() || !checkpoint_stats_last_.corruption.empty()) return;
+    checkpoint_stats_last_.corruption = checkpoint_corruption();
+    log_error("{}. The checkpoint is not written any more, so the log grows. {}", checkpoint_corruption(),
+              advice_while_running(config_));
+}
+
+void StorageShell::add_stats(ServerStats& stats) const {
+    const auto checkpoint = storage_.checkpoint->stats();
+    stats.checkpoint_bytes = checkpoint.size_bytes;
+    stats.checks.corrupt = stats.checks.corrupt || !checkpoint.corruption.empty();
+    stats.checkpoint_write_ms = checkpoint.write_ms;
+    const auto log = storage_.log->stats();
+    stats.log_bytes = log.size_bytes;
+    stats.syncs = log.syncs;
+    stats.sync_us_sum = log.sync_us_sum;
+    stats.sync_records = log.sync_records;
+    stats.sync_us_min = log.sync_us_min;
+    stats.sync_us_max = log.sync_us_max;
+    stats.sync_us_max_recent = log.sync_us_max_recent;
+    stats.sync_us_now = log.sync_us_now;
+    stats.slow_syncs = slow_syncs_;
+    stats.zxid_durable = progress_.log().zxid_durable;
+    stats.zxid_checkpointed = progress_.checkpoint().zxid_durable;
+    stats.checkpoint_at = checkpoint_at_;
+    stats.disk_full = full_disk_.full();
+}
+
+// --- end -------------------------------------------------------------------------------------------------------------
+
+void StorageShell::stop_log() {
+    storage_.log->stop();
+    log_stopped_ = true;
+    progress_.clear_checkpoint_behind();
+    log_signal_.deliver();
+}
+
+void StorageShell::stop_checkpoint() { storage_.checkpoint->stop(); }
+
+}  // namespace zabd::server

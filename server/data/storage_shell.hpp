@@ -1,0 +1,183 @@
+// Connects the core with its disk: executes its outputs for the log, the checkpoint and the hard state, and passes
+// their results to it.
+//
+// Order     Outputs for the log are executed in order, and so are those for the hard state. While a snapshot is being
+//           installed, later outputs wait: they belong to the new log and checkpoint.
+// Threads   All calls come on the core thread. Results of the storage's threads are passed to the core there.
+// Errors    open() returns them. If the disk fails later, the process stops. If it is full, the work waits; that is
+//           logged and reported to the core. After watch() has raised an alarm, the core gets no more progress reports
+//           of the transaction log.
+#pragma once
+
+#include "server/config/config.hpp"
+#include "server/convert/large_nodes.hpp"
+#include "server/core_feed.hpp"
+#include "server/data/full_disk.hpp"
+#include "server/data/log_holds.hpp"
+#include "server/data/progress_signal.hpp"
+#include "server/data/state_loader.hpp"
+#include "server/data/storage_progress.hpp"
+#include "server/monitor/four_letter_words.hpp"
+#include "storage/log/commit_delay.hpp"
+#include "storage/recovery.hpp"
+#include "storage/repair.hpp"
+
+#include <boost/asio/steady_timer.hpp>
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+namespace zabd::server {
+
+/// ErrorKind::kIo if a directory does not exist and datadir.autocreate forbids to create it.
+Result<void> check_directories(const Config& config);
+
+/// Callbacks of StorageShell::open(), for the owner that creates the core.
+struct RecoveryCallbacks {
+    /// Receives the state of the checkpoint, or that at HotStart::committed.
+    std::function<void(core::Recovered)> on_state;
+    /// Receives each record of the log after that state, in order. The core's PutCheckpoint outputs may be passed
+    /// to execute() at once.
+    std::function<void(core::LogRecovered)> on_record;
+};
+
+class StorageShell {
+public:
+    /// All arguments must outlive the object.
+    StorageShell(boost::asio::io_context& io, const Config& config, CoreFeed& feed);
+
+    /// Opens and locks the data directory, and reads the checkpoint and the log. With a preload, an error may only mean
+    /// that the preload is stale.
+    Result<void> open(const RecoveryCallbacks& callbacks, const storage::CheckpointTriggers& triggers,
+                      HotStart hot = {});
+    /// Starts the threads of the storage. From now on the core gets inputs from here.
+    void start();
+
+    void execute(core::AppendToLog& output);
+    void execute(core::PutCheckpoint& output);
+    void execute(core::TruncateLog& output);
+    void execute(core::ReadLog& output);
+    void execute(core::SaveHardState& output);
+    void execute(core::PutInstall& output);
+    void execute(core::FinishInstall& output);
+    void execute(core::DropInstall&) { storage_.installer->drop(); }
+    [[nodiscard]] std::uint64_t install_queue_bytes() const { return storage_.installer->queued_bytes(); }
+    [[nodiscard]] Zxid zxid_durable() const { return installing_ ? Zxid{} : progress_.log().zxid_durable; }
+    /// How many appended records need a flush().
+    [[nodiscard]] std::size_t unflushed() const { return unflushed_; }
+    /// Hands them to the log as one group commit, at once or after a storage::CommitDelay. `may_fsync_inline`: if the
+    /// last fsync was fast, this thread may write and fsync them itself (see Log::flush).
+    void flush(bool may_fsync_inline);
+    /// See core::Inspector::wants_log_segment().
+    void request_log_segment();
+
+    /// Receives a view of the newest checkpoint, on the core thread. nullptr: none can be opened now.
+    using OnSnapshot = std::function<void(std::unique_ptr<storage::SnapshotSource>)>;
+    void open_snapshot(OnSnapshot ready);
+    /// As Log::read(). While the log is replaced, `done` is dropped.
+    void read_log(Zxid after, std::size_t bytes_max, std::function<void(storage::Log::Records)> done) {
+        if (!log_stopped_ && !installing_) storage_.log->read(after, bytes_max, std::move(done));
+    }
+    [[nodiscard]] storage::Log::Stats log_stats() const { return storage_.log->stats(); }
+    [[nodiscard]] Zxid log_begin() const { return log_begin_reported_; }
+    /// Thread-safe. Holds do not count while the disk is full or the log is larger than the configuration allows.
+    [[nodiscard]] LogHolds& log_holds() { return log_holds_; }
+    /// Requests a checkpoint now. The request also covers images up to this zxid that the core still holds back for the
+    /// log.
+    void hurry_checkpoint(Zxid up_to) { zxid_hurried_ = up_to, storage_.checkpoint->request_flush(); }
+    /// Do not keep the reference: installing a snapshot replaces the checkpoint.
+    [[nodiscard]] storage::Checkpoint& checkpoint() const { return *storage_.checkpoint; }
+    void set_spare_memory(std::uint64_t bytes) { storage_.checkpoint->set_spare_memory(bytes); }
+    /// See core::Backpressure.
+    [[nodiscard]] int pressure_percent() const { return pressure_percent_; }
+    [[nodiscard]] Zxid zxid_checkpointed() const { return progress_.checkpoint().zxid_durable; }
+    /// No checkpoint was written yet: the state is the log, applied to an empty tree.
+    [[nodiscard]] bool log_has_all() const {
+        return !storage_.checkpoint_found.present && zxid_checkpointed() == Zxid{} && log_begin() == Zxid{};
+    }
+    [[nodiscard]] bool disk_is_full() const { return full_disk_.full(); }
+    /// It may not be durable yet.
+    [[nodiscard]] const HardState& hard_state() const { return hard_state_; }
+    [[nodiscard]] storage::Metadata metadata() const { return {storage_.directory->identity(0), hard_state_}; }
+    [[nodiscard]] storage::FileWatch& watch() const { return *storage_.watch; }
+
+    /// Call it about every tick. Logs warnings about the disk, and removes log segments that are no longer needed.
+    void on_tick();
+    /// Fills in the metrics of the transaction log and of the checkpoint.
+    void add_stats(ServerStats& stats) const;
+    /// The corruption that was found while writing the checkpoint. Empty: none.
+    [[nodiscard]] std::string checkpoint_corruption() const { return storage_.checkpoint->stats().corruption; }
+    /// Bytes that the start cut from the end of the log: written, but never acknowledged.
+    [[nodiscard]] std::uint64_t torn_bytes() const { return storage_.log_found.torn_bytes; }
+
+    /// Makes all appended records durable and reports that to the core. Records that are appended later are ignored.
+    void stop_log();
+    /// Writes the last batch of the checkpoint, unless that is held.
+    void stop_checkpoint();
+    /// After both: closes all files and unlocks the directory. No other call may follow.
+    void close() { const auto closed = std::move(storage_); }
+
+private:
+    void start_log_and_checkpoint();
+    void flush_now(bool may_fsync_inline);
+    void on_installed(storage::Installed installed);
+    void on_log_progress(const storage::LogProgress& progress);
+    void on_checkpoint_progress(const storage::CheckpointProgress& progress);
+    void report_truncations(std::uint64_t count);
+    void report_log_begin(Zxid zxid);
+    void report_progress();
+    void note_wait(FullDisk::Part part, std::string_view purpose, const std::optional<Error>& lack);
+    void report_disk_space();
+    void warn_of_log_or_checkpoint_space() const;
+    void warn_of_fast_syncs() const;
+    void warn_of_slow_syncs(const storage::Log::Stats& before, const storage::Log::Stats& now);
+    void discard_log();
+    void measure_pressure();
+    void warn_of_pressure();
+    void warn_of_checkpoint();
+    void warn_of_checkpoint_corruption();
+
+    boost::asio::io_context& io_;
+    const Config& config_;
+    CoreFeed& feed_;
+    ProgressSignal<storage::LogProgress> log_signal_;
+    ProgressSignal<storage::CheckpointProgress> checkpoint_signal_;
+    StorageProgress progress_;
+    std::size_t unflushed_ = 0;
+    Zxid zxid_appended_;
+    Zxid zxid_flushed_;
+    storage::CommitDelay commit_delay_;
+    boost::asio::steady_timer commit_timer_;
+    bool segment_requested_ = false;  // since the log's last progress
+    bool log_stopped_ = false;
+    bool installing_ = false;  // a snapshot
+    using Deferred = std::variant<core::AppendToLog, core::PutCheckpoint, core::TruncateLog, core::SaveHardState>;
+    std::vector<Deferred> deferred_;         // outputs that wait until the snapshot is installed
+    std::vector<Zxid> truncations_pending_;  // requested, but not yet reported to the core as durable; in order
+    std::uint64_t truncations_reported_ = 0;
+    Zxid log_begin_reported_;
+    std::chrono::steady_clock::time_point pressure_warning_due_;
+    int pressure_percent_ = 0;
+    Zxid zxid_put_;  // of the last images
+    Zxid zxid_hurried_;
+    Zxid zxid_discarded_;
+    LogHolds log_holds_;
+    storage::StoredHardState hard_state_;
+    FullDisk full_disk_;
+    std::uint64_t slow_syncs_ = 0;    // ticks in which a slow fsync ended
+    std::int64_t checkpoint_at_ = 0;  // wall ms: when its last batch was written; 0: there is no checkpoint
+
+    storage::Log::Stats log_stats_last_;              // at the last tick
+    storage::CheckpointStats checkpoint_stats_last_;  // after the last batch
+    storage::RewriteStats rewrites_logged_;
+    LargeNodes large_nodes_{config_.frame_bytes_max};  // of the checkpoint or snapshot that is being loaded
+    storage::Checkpoint* loading_ = nullptr;           // the checkpoint, while open() replays the log
+    storage::Storage storage_;                         // below the members that its threads use
+};
+
+}  // namespace zabd::server

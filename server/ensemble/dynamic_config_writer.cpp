@@ -1,0 +1,65 @@
+#include "server/ensemble/dynamic_config_writer.hpp"
+
+#include "server/config/dynamic_files.hpp"
+#include "server/monitor/server_log.hpp"
+
+#include <boost/asio/post.hpp>
+
+#include <chrono>
+#include <utility>
+
+namespace zabd::server {
+
+DynamicConfigWriter::
+    ~DynamicConfigWriter() {  // NOLINT(bugprone-exception-escape): throws only when memory is exhausted
+    boost::asio::post(thread_, [this] {
+        pending_.reset();
+        retry_.cancel();
+    });
+    thread_.join();
+}
+
+void DynamicConfigWriter::write(const Config& config, EnsembleLines lines) {
+    if (config.file.empty() || lines.version == Zxid{}) return;
+    lines.servers = config.ensemble->servers;  // see Ensemble::localized()
+    if (const auto [own, added] = lines.servers.emplace(config.ensemble->self, config.ensemble->own()); added) {
+        own->second.observer = true;
+        lines.version = {};
+    }
+    boost::asio::post(thread_, [this, version = Version{config, std::move(lines)}] {
+        pending_ = version;
+        write_pending();
+    });
+}
+
+void DynamicConfigWriter::write_pending() {
+    if (!pending_) return;
+    const auto written = write_now(pending_->config, pending_->lines);
+    if (written) {
+        pending_.reset();
+        if (std::exchange(logged_full_, false)) log_info("the disk of the members' files has space again");
+        return;
+    }
+    if (!std::exchange(logged_full_, true))
+        log_warning("cannot write the dynamic configuration file: {}; trying again each second", written.error().where);
+    retry_.expires_after(std::chrono::seconds{1});
+    retry_.async_wait([this](const boost::system::error_code& error) {
+        if (!error) write_pending();
+    });
+}
+
+Result<void> DynamicConfigWriter::write_now(const Config& config, const EnsembleLines& lines) {
+    auto written = write_config_files(config, lines);
+    if (written || written.error().code == ErrorKind::kNoSpace) return written;
+    const auto instead = write_dynamic_file(config.data_dir / config.file.filename(), lines);
+    if (!instead && instead.error().code == ErrorKind::kNoSpace) return std::unexpected(instead.error());
+    if (!instead) {
+        log_warning("cannot write the dynamic configuration file: {}; {}", written.error().where,
+                    instead.error().where);
+    } else if (!std::exchange(logged_read_only_, true)) {
+        log_info("{}. The members are in {} instead", written.error().where, instead->string());
+    }
+    return {};
+}
+
+}  // namespace zabd::server

@@ -1,0 +1,253 @@
+#include "server/ensemble/peer_shell.hpp"
+
+#include "base/assert.hpp"
+#include "base/text.hpp"
+#include "server/monitor/server_log.hpp"
+
+#include <boost/asio/post.hpp>
+
+#include <utility>
+
+namespace zabd::server {
+namespace {
+
+/// Enough for about one second. A ZooKeeper leader opens its quorum port only when it has won the election, and before
+/// that it waits 200 ms for other votes.
+constexpr int kLeaderAttempts = 20;
+/// Longer than the longest pause between two attempts to reach a member.
+constexpr std::chrono::seconds kObstacleAge{60};
+
+/// A server listens at its former address until the change is committed.
+std::vector<net::PeerAddress> addresses_of(const Ensemble& ensemble,
+                                           const std::optional<zab::Configuration>& proposed) {
+    auto servers = ensemble.servers;
+    servers.emplace(ensemble.self, ensemble.own());
+    if (proposed) servers.insert(proposed->lines.servers.begin(), proposed->lines.servers.end());
+    std::vector<net::PeerAddress> addresses;
+    addresses.reserve(servers.size());
+    for (const auto& [id, server] : servers)
+        addresses.push_back({id, server.quorum_endpoints(), server.election_endpoints()});
+    return addresses;
+}
+
+net::PeerLinksOptions links_options(const Ensemble& ensemble, net::PeerLinksOptions options) {
+    options.self = ensemble.self;
+    options.listen_on_all = ensemble.listen_on_all_ips;
+    options.leader_attempts = kLeaderAttempts;
+    options.peers = addresses_of(ensemble, {});
+    return options;
+}
+
+LogTopic kind_of(net::PeerWarning::Kind kind) {
+    switch (kind) {
+        using enum net::PeerWarning::Kind;
+        case kUnreachable: return LogTopic::kPeerUnreachable;
+        case kNotAServer: return LogTopic::kPeerNotAServer;
+        case kNotConfigured: return LogTopic::kPeerNotConfigured;
+        case kOurId: return LogTopic::kPeerOurId;
+        case kCannotListen: return LogTopic::kPeerPort;
+        case kHandshake: break;
+    }
+    return LogTopic::kPeerHandshake;
+}
+
+}  // namespace
+
+PeerShell::PeerShell(boost::asio::io_context& io, const Ensemble& ensemble, const net::PeerLinksOptions& security,
+                     tls::TicketKeys* ticket_keys, CoreFeed& feed, StorageShell& storage, RateLimitedLog& log,
+                     MemberMessages::Deliver deliver)
+    : io_(io),
+      feed_(feed),
+      storage_(storage),
+      log_(log),
+      messages_(
+          ensemble.self,
+          [this](ServerId peer, std::string_view frame) { return links_ && links_->post_election(peer, frame); },
+          std::move(deliver),
+          [this, ticket_keys](ServerId peer) {
+              return links_ && links_->is_verified_member(peer) ? ticket_keys : nullptr;
+          }) {
+    links_.emplace(io, links_options(ensemble, security), *this);
+}
+
+Result<void> PeerShell::listen() { return links_->listen(); }
+
+void PeerShell::set_members(const Ensemble& ensemble, const std::optional<zab::Configuration>& proposed) {
+    if (links_) links_->set_peers(addresses_of(ensemble, proposed));
+}
+
+void PeerShell::stop() {
+    links_.reset();
+    while (!snapshots_.empty()) drop_snapshot(snapshots_.begin()->first);
+}
+
+// --- outputs ---------------------------------------------------------------------------------------------------------
+
+void PeerShell::send(LinkId link, std::string_view bytes) {
+    if (links_) links_->send(link, bytes);
+}
+
+void PeerShell::send_election(const core::SendElection& output, std::string_view payload) {
+    if (!links_) return;
+    output.if_idle ? links_->offer_election(output.to, payload) : links_->send_election(output.to, payload);
+}
+
+void PeerShell::flush() {
+    if (links_) links_->flush();
+}
+
+void PeerShell::execute(const core::DialLeader& output) {
+    if (links_) links_->dial_leader(output.leader);
+}
+
+void PeerShell::execute(const core::CloseLink& output) {
+    if (!links_) return;
+    if (!output.reason.empty())
+        log_info("closed link={}: {}", static_cast<std::uint64_t>(output.link), printable(output.reason));
+    links_->close(output.link);
+    forget(output.link);
+}
+
+void PeerShell::forget(LinkId link) {
+    drop_snapshot(link);
+    if (link == leader_link_) leader_link_ = LinkId::kNone;
+}
+
+void PeerShell::execute(const core::OpenSnapshot& output) {
+    if (!links_) return;
+    snapshots_[output.link] = {};
+    storage_.open_snapshot([this, link = output.link](auto source) { snapshot_opened(link, std::move(source)); });
+}
+
+void PeerShell::execute(const core::StreamSnapshot& output) {
+    const auto snapshot = snapshots_.find(output.link);
+    if (snapshot == snapshots_.end()) return;  // the link was closed, which the core learns from PeerClosed
+    ZABD_ASSERT(snapshot->second.source != nullptr);
+    const auto link = output.link;
+    auto& reader = snapshot->second.reader;
+    reader = std::make_unique<SnapshotReader>(std::move(snapshot->second.source), [this, link] {
+        boost::asio::post(io_, [this, link] {
+            if (links_) links_->resume_stream(link);
+        });
+    });
+    links_->send_stream(
+        link, [&from = *reader](std::string& chunk) { return from.pull(chunk); },
+        [this, link] { snapshot_streamed(link); });
+}
+
+// --- snapshots -------------------------------------------------------------------------------------------------------
+
+void PeerShell::snapshot_opened(LinkId link, std::unique_ptr<storage::SnapshotSource> source) {
+    const auto snapshot = snapshots_.find(link);
+    if (snapshot == snapshots_.end()) return;
+    if (source) {
+        const auto zxid = source->zxid();
+        snapshot->second.source = std::move(source);
+        feed_.submit(core::SnapshotOpened{link, zxid});
+    } else {
+        snapshots_.erase(snapshot);
+        links_->close(link);
+        feed_.submit(core::PeerClosed{link});
+    }
+    feed_.finish_batch();
+}
+
+/// Does not wait for a read that is in progress: the reader is destroyed later.
+void PeerShell::drop_snapshot(LinkId link) {
+    std::erase_if(readers_stopping_, [](const auto& reader) { return reader->finished(); });
+    const auto snapshot = snapshots_.find(link);
+    if (snapshot == snapshots_.end()) return;
+    if (auto& reader = snapshot->second.reader) {
+        reader->stop();
+        readers_stopping_.push_back(std::move(reader));
+    }
+    snapshots_.erase(snapshot);
+}
+
+void PeerShell::snapshot_streamed(LinkId link) {
+    drop_snapshot(link);
+    feed_.submit(core::SnapshotStreamed{link});
+    feed_.finish_batch();
+}
+
+bool PeerShell::backlog_is_full() {
+    if (leader_link_ == LinkId::kNone) return false;
+    backlog_.note_durable(storage_.zxid_durable());
+    return backlog_.bytes() + storage_.install_queue_bytes() >= backlog_bytes_max_;
+}
+
+/// While this server does not read the link, it feeds the core empty input so that the leader does not time out. That
+/// ends after 30 s: a disk that stays full or hangs must not pin the leader's snapshot and log for ever.
+void PeerShell::await_disk() {
+    constexpr milliseconds kPollInterval{5};
+    static constexpr std::chrono::seconds kBackpressureMax{30};
+    const bool full = backlog_is_full();
+    links_->hold_input(leader_link_, full);
+    if (!full) return held_since_.reset();
+    hold_timer_.expires_after(kPollInterval);
+    hold_timer_.async_wait([this](const boost::system::error_code& error) {
+        if (error || !links_) return;
+        if (leader_link_ != LinkId::kNone && std::chrono::steady_clock::now() - *held_since_ < kBackpressureMax) {
+            feed_.submit(core::PeerBytes{leader_link_, ""});
+            feed_.finish_batch();
+        }
+        if (links_) await_disk();
+    });
+}
+
+// --- events ----------------------------------------------------------------------------------------------------------
+
+void PeerShell::on_turn_end() {
+    feed_.finish_batch();
+    if (held_since_ || !links_ || !backlog_is_full()) return;
+    held_since_ = std::chrono::steady_clock::now();
+    await_disk();
+}
+
+void PeerShell::on_election_frame(ServerId from, std::string_view payload) {
+    if (!messages_.on_frame(from, payload)) feed_.submit(core::ElectionFrame{from, payload});
+}
+
+void PeerShell::on_stranger_frame(ServerId from, std::string_view payload) {
+    feed_.submit(core::ElectionFrame{.from = from, .payload = payload, .stranger = true});
+}
+
+void PeerShell::on_election_link(ServerId peer, bool up) {
+    if (up) obstacles_.erase(std::to_string(static_cast<int>(peer)));
+    messages_.on_link(peer, up);
+    feed_.submit(core::ElectionLink{peer, up});
+}
+
+void PeerShell::on_peer_opened(LinkId link, bool dialled) {
+    if (dialled) leader_link_ = link, backlog_ = {};
+    feed_.submit(core::PeerOpened{link, dialled, links_->exposed(link)});
+}
+
+void PeerShell::on_peer_unreachable() { feed_.submit(core::DialFailed{}); }
+
+void PeerShell::on_peer_bytes(LinkId link, std::string_view bytes) { feed_.submit(core::PeerBytes{link, bytes}); }
+
+void PeerShell::on_peer_closed(LinkId link) {
+    forget(link);
+    feed_.submit(core::PeerClosed{link});
+}
+
+void PeerShell::on_peer_congested(LinkId link, bool congested) { feed_.submit(core::LinkCongested{link, congested}); }
+
+void PeerShell::on_peer_warning(const net::PeerWarning& warning) {
+    log_.warn(kind_of(warning.kind), warning.about, [&] { return warning.text; });
+    if (warning.kind == net::PeerWarning::Kind::kCannotListen) return;  // this server does without that port
+    // Members are few, but anybody may connect: of other kinds only the last one is kept.
+    const bool member = warning.kind == net::PeerWarning::Kind::kUnreachable;
+    obstacles_[member ? warning.about : ""] = {std::chrono::steady_clock::now(), warning.text};
+}
+
+std::string PeerShell::obstacles() const {
+    std::string text;
+    for (const auto& [about, obstacle] : obstacles_)
+        if (std::chrono::steady_clock::now() - obstacle.met < kObstacleAge)
+            text += (text.empty() ? " (" : "; ") + obstacle.text;
+    return text.empty() ? text : text + ")";
+}
+
+}  // namespace zabd::server

@@ -1,0 +1,65 @@
+#include "server/ensemble/reconfig_shell.hpp"
+
+#include "server/config/listeners.hpp"
+#include "server/monitor/server_log.hpp"
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/post.hpp>
+#include <fmt/ranges.h>
+
+#include <system_error>
+#include <utility>
+
+namespace zabd::server {
+
+ReconfigShell::ReconfigShell(boost::asio::io_context& io, Config& config, CoreFeed& feed)
+    : io_(io), config_(config), feed_(feed) {
+    if (config.ensemble && wire::version_in(config.ensemble->config_text) == Zxid{})
+        voters_of_file_ = config.ensemble->membership.voters();
+}
+
+void ReconfigShell::execute(const core::CheckLine& check) {
+    const auto members = zab::Configuration::parse(check.members);
+    if (!members) return answer(check, members.error().where);
+    if (checking_.exchange(true)) return answer(check, "the check of an earlier line still runs. Try again");
+    auto next = config_;
+    next.set_members(*members);
+    try {
+        check_ = std::async(std::launch::async, [this, check, running = config_, next = std::move(next)] {
+            const auto possible = check_move(running, next);
+            checking_ = false;
+            answer(check, possible ? "" : possible.error().where);
+        });
+    } catch (const std::system_error& error) {
+        checking_ = false;
+        answer(check, std::string("there is no thread to check the line: ") + error.what());
+    }
+}
+
+void ReconfigShell::answer(const core::CheckLine& check, std::string objection) {
+    boost::asio::post(io_, [this, link = check.link, number = check.number, objection = std::move(objection)] {
+        feed_.submit(core::LineChecked{link, number, objection});
+        feed_.finish_batch();
+    });
+}
+
+bool ReconfigShell::follow(const zab::Members& members, PeerShell& peers) {
+    const auto& committed = members.committed();
+    config_.set_members(committed);
+    peers.set_members(*config_.ensemble, members.proposed());
+    if (std::exchange(version_, committed.version()) == committed.version()) return false;
+    if (!writer_) writer_.emplace();
+    writer_->write(config_, committed.lines);
+    const bool member = committed.lines.servers.contains(config_.ensemble->self);
+    log_info("members {}{}", fmt::join(wire::list_items(committed.text), " "),
+             member ? "" : ". This server is not one of them, and follows without a vote");
+    if (committed.version() == Zxid{} || voters_of_file_.empty()) return true;
+    if (std::exchange(voters_of_file_, {}) != committed.membership.voters())
+        log_warning(
+            "the server lines of {} are overruled: the ensemble has other participants. With "
+            "reconfigEnabled=true only a reconfig changes them, such as zabctl members add",
+            config_.file.filename().string());
+    return true;
+}
+
+}  // namespace zabd::server

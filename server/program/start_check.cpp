@@ -1,0 +1,116 @@
+#include "server/program/start_check.hpp"
+
+#include "net/listening_sockets.hpp"
+#include "server/clients/security_shell.hpp"
+#include "server/config/listeners.hpp"
+#include "server/config/stored_members.hpp"
+#include "server/convert/in_place_migration.hpp"
+#include "server/data/storage_shell.hpp"
+#include "server/system/role_query.hpp"
+#include "storage/data_dir.hpp"
+#include "storage/hard_state.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+#include <utility>
+
+namespace zabd::program {
+namespace {
+
+Result<void> check_addresses(const server::Config& config, bool is_hot_restart, StartCheck& check) {
+    for (const auto& listener : listeners_of(config)) {
+        if (!listener.why_closed.empty()) continue;
+        const auto possible = net::check_listening(listener.address, listener.port);
+        if (possible.error.empty()) continue;
+        const auto text = std::string(listener.prefix) + possible.error;
+        if (!listener.required || possible.in_use ||
+            (possible.name_fails && listener.waits_for_name && !is_hot_restart)) {
+            check.obstacles.push_back(text);
+        } else if (listener.imposed && listener.is_for_clients() && !is_hot_restart) {
+            check.problems.push_back(text + ". Correct this member's line with reconfig");
+        } else {
+            return failure(ErrorKind::kIo, text);
+        }
+    }
+    for (auto& warning : server::loopback_name_warnings(config)) check.obstacles.push_back(std::move(warning));
+    return {};
+}
+
+/// A start creates the file and its directories, so the nearest that exists decides.
+Result<void> check_audit_file(const server::AuditConfig& audit) {
+    if (!audit.enabled || audit.file.empty()) return {};
+    std::error_code ignored;
+    auto path = std::filesystem::absolute(audit.file, ignored);
+    for (; ::access(path.c_str(), W_OK) != 0; path = path.parent_path()) {
+        if (errno != ENOENT || !path.has_relative_path())
+            return failure(ErrorKind::kIo,
+                           audit.file.string() + ": cannot open the audit log: " + std::strerror(errno));
+    }
+    return {};
+}
+
+Result<void> check_listening(const server::Config& config, bool is_hot_restart, StartCheck& check) {
+    const auto problems = check_ports(config);
+    if (!problems) return std::unexpected(problems.error());
+    for (const auto& problem : *problems) check.problems.push_back(problem.text);
+    if (const auto problem = is_hot_restart ? server::first_new_problem(config.data_dir, *problems) : std::nullopt)
+        return failure(ErrorKind::kBadConfig, "the running server goes on: " + problem->text);
+    return check_addresses(config, is_hot_restart, check);
+}
+
+Result<void> check_data(const server::Config& config, std::vector<std::string>& obstacles) {
+    if (auto there = server::check_directories(config); !there) return there;
+    const auto migration = server::check_migration({config.data_dir, config.log_dir, !server::votes_alone(config)});
+    if (migration == server::Migration::kDue) {
+        obstacles.push_back(config.data_dir.string() +
+                            ": holds files of Apache ZooKeeper (version-2), whose data zabd migrates in place");
+        return {};
+    }
+    auto usable =
+        migration ? storage::check_data_dir(config.data_dir, config.log_dir) : std::unexpected(migration.error());
+    if (!usable && usable.error().code != ErrorKind::kInUse) return usable;
+    if (!usable) obstacles.push_back(std::move(usable.error().where));
+    const auto members = storage::read_stored_members(storage::real_file_system(), config.data_dir / "zabd");
+    if (!members && members.error().code == ErrorKind::kCorrupt) return std::unexpected(members.error());
+    return server::check_stored_members(config, members.value_or(""));
+}
+
+}  // namespace
+
+Result<std::vector<server::PortProblem>> check_ports(const server::Config& config) {
+    if (auto usable = server::check_sasl(config.sasl); !usable) return std::unexpected(usable.error());
+    return server::check_listeners(config);
+}
+
+server::Config current_config(const server::Config& config) {
+    if (!config.reconfig_enabled) return config;
+    const auto members = storage::read_stored_members(storage::real_file_system(), config.data_dir / "zabd");
+    return server::with_stored_members(config, members.value_or(""));
+}
+
+Result<void> check_mounts(const server::Config& config) {
+    auto mounted = storage::check_log_mounted(config.data_dir, config.log_dir);
+    if (!mounted)
+        mounted.error().where += " Nothing was changed. If the disk is lost, start a member empty, or use zabd recover";
+    return mounted;
+}
+
+bool client_port_is_used(const server::Config& config) {
+    return std::ranges::any_of(listeners_of(config), [](const server::Listener& one) {
+        return one.is_for_clients() && net::check_listening(one.address, one.port).in_use;
+    });
+}
+
+StartCheck check_start(const server::Config& config, bool is_hot_restart) {
+    StartCheck check;
+    check.data = check_data(config, check.obstacles);
+    check.listening = check_listening(current_config(config), is_hot_restart, check);
+    if (check.listening && !is_hot_restart) check.listening = check_audit_file(config.audit);
+    return check;
+}
+
+}  // namespace zabd::program

@@ -1,0 +1,60 @@
+#include "server/system/role_query.hpp"
+
+#include "base/text.hpp"
+#include "server/monitor/server_log.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace zabd::server {
+namespace {
+
+constexpr std::string_view kRoleSocket = "zabd-role";
+constexpr std::chrono::seconds kRoleWaitMax{5};
+
+}  // namespace
+
+std::unique_ptr<LocalListener> answer_role_queries(boost::asio::io_context& io, const std::filesystem::path& data_dir,
+                                                   const std::vector<PortProblem>& problems,
+                                                   std::function<std::string()> role) {
+    std::string ids;
+    for (const auto& problem : problems) ids += problem.id + "\n";
+    auto listener = LocalListener::open(io, kRoleSocket, data_dir, [role = std::move(role), ids](LocalLink link) {
+        if (link.send_text(role())) (void)link.send_text(ids);
+    });
+    if (listener) return std::move(*listener);
+    log_warning("zabd --status cannot ask this server: {}", listener.error().where);
+    return nullptr;
+}
+
+Result<std::string> ask_role(const std::filesystem::path& data_dir) {
+    const auto none = [&](const char* why) { return failure(ErrorKind::kIo, data_dir.string() + ": " + why); };
+    auto link = LocalLink::connect(kRoleSocket, data_dir);
+    if (!link)
+        return none(
+            "no server answers. Either none is running, or it is still loading its data, runs in another network "
+            "namespace, or is zabd 0.2.0 or earlier");
+    link->set_timeout(kRoleWaitMax);
+    const auto role = link->receive_text();
+    if (!role) return none("its server does not answer");
+    if (role->empty()) return none("its server runs, but does not serve clients now");
+    return printable(*role);
+}
+
+std::optional<PortProblem> first_new_problem(const std::filesystem::path& data_dir,
+                                             const std::vector<PortProblem>& problems) {
+    if (problems.empty()) return std::nullopt;
+    auto link = LocalLink::connect(kRoleSocket, data_dir);
+    if (!link) return std::nullopt;
+    link->set_timeout(kRoleWaitMax);
+    if (!link->receive_text()) return std::nullopt;
+    const auto ids = link->receive_text();
+    if (!ids) return std::nullopt;
+    const auto known = wire::list_items(*ids);
+    for (const auto& problem : problems)
+        if (std::ranges::count(known, std::string_view(problem.id)) == 0) return problem;
+    return std::nullopt;
+}
+
+}  // namespace zabd::server

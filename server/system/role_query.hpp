@@ -1,0 +1,34 @@
+// `zabd --status`: asks the server of a data directory for its role, independently of its ports and their
+// authentication.
+//
+// Protocol  The server sends one text to whoever connects (local_socket.hpp): the role as srvr names it, or nothing. A
+//           second text has the ids of the port problems with which it has started, a line each. 0.3.0 sends none.
+#pragma once
+
+#include "base/result.hpp"
+#include "server/config/config.hpp"
+#include "server/system/local_socket.hpp"
+
+#include <filesystem>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace zabd::server {
+
+/// `role` returns an empty text while the server does not serve. nullptr: there is no socket, and a warning says so.
+[[nodiscard]] std::unique_ptr<LocalListener> answer_role_queries(boost::asio::io_context& io,
+                                                                 const std::filesystem::path& data_dir,
+                                                                 const std::vector<PortProblem>& problems,
+                                                                 std::function<std::string()> role);
+
+/// An error says why there is no role.
+Result<std::string> ask_role(const std::filesystem::path& data_dir);
+/// For a hot restart: the first of `problems` that the running server has not started with. nullopt also if it does not
+/// say.
+[[nodiscard]] std::optional<PortProblem> first_new_problem(const std::filesystem::path& data_dir,
+                                                           const std::vector<PortProblem>& problems);
+
+}  // namespace zabd::server

@@ -1,0 +1,54 @@
+#include "storage/backup/file_stream.hpp"
+
+#include "base/text.hpp"
+#include "wire/jute.hpp"
+
+#include <utility>
+
+namespace zabd::backup {
+
+Result<FileStream> FileStream::base(Source& source, bool of_archive) {
+    source.keep_log_after({});
+    auto checkpoint = source.checkpoint();
+    if (!checkpoint) return std::unexpected(checkpoint.error());
+    const auto present = source.present();  // after the checkpoint, so that it is not older
+    if (!present) return std::unexpected(present.error());
+    FileStream stream(source, present->header(Kind::kBase, {.zxid = (*checkpoint)->zxid()}));
+    stream.header_.of_archive = of_archive;
+    stream.paced_ = true;
+    stream.checkpoint_ = std::move(*checkpoint);
+    return stream;
+}
+
+Result<std::string> FileStream::next() {
+    if (!std::exchange(begun_, true)) return encoder_.begin(header_);
+    if (!checkpoint_ && sent_ == header_.to.zxid)
+        return std::exchange(ended_, true) ? std::string() : encoder_.frame(Frame::kEnd, {});
+    auto piece = checkpoint_ ? next_state() : next_transactions();
+    if (!piece || !paced_) return piece;
+    if (auto paced = source_->pace(piece->size()); !paced) return std::unexpected(paced.error());
+    return piece;
+}
+
+Result<std::string> FileStream::next_state() {
+    std::string bytes;
+    const auto more = checkpoint_->next(bytes, kPieceBytes);
+    if (!more) return std::unexpected(more.error());
+    if (!*more) checkpoint_.reset();
+    return encoder_.frame(Frame::kState, bytes);
+}
+
+Result<std::string> FileStream::next_transactions() {
+    const auto records = source_->read_log(sent_);
+    if (!records) return std::unexpected(records.error());
+    std::string bytes;
+    for (const auto& record : *records) {
+        if (record.zxid > header_.to.zxid) break;
+        wire::Encoder(bytes).put_counted(record.txn.view());
+        sent_ = record.zxid;
+    }
+    if (bytes.empty()) return failure(ErrorKind::kCorrupt, "the log does not lead to " + hex(header_.to.zxid));
+    return encoder_.frame(Frame::kTransactions, bytes);
+}
+
+}  // namespace zabd::backup

@@ -1,0 +1,62 @@
+// A history in an archive, together with its ancestors up to the points at which it branched from them. Within a chain
+// each zxid identifies one state, so all lookups use zxids and never a clock.
+//
+// Members   Several members may archive into one directory. If one's log is missing or corrupt, another's is used.
+// Errors    ErrorKind::kBadConfig if the operator must choose, or no file has the state; ErrorKind::kCorrupt if a file
+//           is missing; those of FileReader. The catalog must outlive the chain.
+#pragma once
+
+#include "storage/backup/catalog.hpp"
+#include "storage/backup/recovery_target.hpp"
+
+#include <functional>
+#include <optional>
+
+namespace zabd::backup {
+
+/// Names the branches of a history that has forked.
+[[nodiscard]] std::string fork_text(const Catalog& catalog, HistoryId id);
+
+class HistoryChain {
+public:
+    HistoryChain(const Catalog& catalog, const HistoryFiles& history);
+    /// Returns the chain of `wanted`, or else the only candidate. Because a restore may have been a drill, its parent
+    /// history stays a candidate for a day, and for ever if it has later writes. A branch of a fork must be named.
+    static Result<HistoryChain> choose(const Catalog& catalog, std::optional<HistoryId> wanted,
+                                       const RecoveryTarget& target);
+
+    [[nodiscard]] const Catalog& catalog() const { return *catalog_; }
+    /// The newest first.
+    [[nodiscard]] const std::vector<const HistoryFiles*>& histories() const { return histories_; }
+    /// nullptr: the zxid is beyond the end of the chain, or was abandoned at a branch point.
+    [[nodiscard]] const HistoryFiles* history_of(Zxid zxid) const;
+    /// The files that end within the chain, in order. Never empty.
+    [[nodiscard]] const std::vector<Name>& names() const { return names_; }
+    /// The latest time at which a member wrote a file at this zxid; 0: none did.
+    [[nodiscard]] std::int64_t last_time_at(Zxid zxid) const;
+
+    /// A consumer of transactions, in zxid order.
+    struct Reader {
+        std::function<Zxid()> zxid;  // of the last transaction that it has read
+        std::function<bool()> done;
+        std::function<Result<void>(const Name& log, Zxid up_to)> read;
+    };
+    /// Gives the reader logs until it is done, or there is a gap, a branch or the end.
+    Result<void> follow(const Reader& reader) const;
+
+    /// Why no logs lead from `reached` to `target`.
+    [[nodiscard]] Error why_not_reached(Zxid reached, Zxid target) const;
+    /// Names the states nearest to the target.
+    [[nodiscard]] Error not_covered(const RecoveryTarget& target) const;
+
+private:
+    [[nodiscard]] Zxid branch_from(Zxid zxid) const;
+    [[nodiscard]] std::vector<Name> logs_after(Zxid zxid, std::int32_t server_first) const;
+
+    const Catalog* catalog_;
+    std::vector<const HistoryFiles*> histories_;
+    std::vector<Name> names_;
+    std::map<std::int32_t, std::vector<Name>> logs_;  // of each member, in order; also those that go beyond a branch
+};
+
+}  // namespace zabd::backup

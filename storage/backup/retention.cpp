@@ -1,0 +1,72 @@
+#include "storage/backup/retention.hpp"
+
+#include "storage/backup/catalog.hpp"
+
+#include <algorithm>
+#include <ranges>
+#include <set>
+
+namespace zabd::backup {
+
+/// The bases, the newest first.
+std::vector<std::pair<Millis, Name>> Retention::by_age(const std::vector<Name>& names, Instant now) const {
+    std::vector<std::pair<Millis, Name>> bases;
+    auto age = now - began_;
+    std::optional<std::int64_t> later_ms;
+    for (const auto& name : names | std::views::reverse) {
+        if (name.kind != Kind::kBase) continue;
+        if (const auto written = written_.find(name); written != written_.end()) {
+            bases.emplace_back(now - written->second, name);
+            continue;
+        }
+        age += std::clamp(Millis(later_ms.value_or(name.time_ms) - name.time_ms), Millis(0), options_.base_interval);
+        later_ms = name.time_ms;
+        bases.emplace_back(age, name);
+    }
+    std::ranges::stable_sort(bases, {},
+                             [](const auto& base) { return std::pair(~base.second.zxid.value, base.first); });
+    return bases;
+}
+
+std::vector<Name> Retention::expired(const Catalog& catalog, const SourceState& own, const Name& newest,
+                                     Instant now) const {
+    auto history = catalog.files_of(own.lineage, committed_branch(own.timelines, own.point.zxid));
+    if (!history) return {};
+    auto& names = history->names;
+    std::erase_if(
+        names, [&](const Name& name) { return name.server != own.server || catalog.branches_with(name).size() > 1; });
+
+    std::set<Name> kept{newest};
+    std::size_t bases = 0;
+    for (const auto& [age, base] : by_age(names, now)) {
+        kept.insert(base);
+        if (++bases < options_.keep_bases || age < options_.keep_time) continue;
+        auto old = names;
+        const Name last_old{base.zxid, base.time_ms, base.server, Kind::kLog};  // the log that leads to it
+        std::erase_if(
+            old, [&](const Name& name) { return kept.contains(name) || (name.kind == Kind::kLog && name > last_old); });
+        if (old.empty()) break;
+        if (auto reader = catalog.reader(base); !reader || !reader->read({})) continue;
+        // A branch that the catalog has missed may have files among these, or a log soon after that continues them.
+        const auto next_base =
+            std::ranges::find(std::ranges::upper_bound(names, base), names.end(), Kind::kBase, &Name::kind);
+        for (auto name = names.begin(); name != next_base; ++name) catalog.read_header(*name);
+        return old;
+    }
+    return {};
+}
+
+Result<void> Retention::apply(storage::FileSystem& files, const std::filesystem::path& directory,
+                              const SourceState& own, const Name& newest, Instant now) {
+    const auto old = LiveArchive{files, directory}.read(
+        [&](const Catalog& catalog) -> Result<std::vector<Name>> { return expired(catalog, own, newest, now); });
+    if (!old) return {};
+    for (const auto& name : *old) {  // the oldest first, so that a crash leaves no gap
+        if (auto removed = files.remove(directory / name.text()); !removed) return removed;
+        if (auto synced = files.sync_directory(directory); !synced) return synced;
+        written_.erase(name);
+    }
+    return {};
+}
+
+}  // namespace zabd::backup

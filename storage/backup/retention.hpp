@@ -1,0 +1,46 @@
+// The retention policy: decides which of its own files a member deletes from the archive.
+//
+// Scope     Only files with this server's id and of its current history. Files of the parent history are kept, because
+//           the parent may be production and this server a drill. So are the files of other branches, and those from
+//           before a fork.
+// Age       The wall clock may have jumped, so it does not decide. The age of bases that this process wrote is
+//           measured. Each earlier base is older than the next by the difference of their timestamps, but by at most
+//           the base interval. So downtime may not count.
+// Safety    The oldest base that stays is read first. If it is corrupt, an older one stays as well.
+// Errors    those of the disk. What a crash leaves is removed the next time.
+#pragma once
+
+#include "base/time.hpp"
+#include "storage/backup/catalog.hpp"
+#include "storage/backup/source.hpp"
+
+#include <map>
+
+namespace zabd::backup {
+
+struct RetentionOptions {
+    Millis base_interval{};
+    Millis keep_time{};          // the recovery window: every point in it stays restorable
+    std::size_t keep_bases = 1;  // the number of bases that are kept regardless of age
+};
+
+class Retention {
+public:
+    Retention(RetentionOptions options, Instant now) : options_(options), began_(now) {}
+
+    void on_base(const Name& name, Instant now) { written_[name] = now; }
+    /// `newest`: the file that the next log continues.
+    Result<void> apply(storage::FileSystem& files, const std::filesystem::path& directory, const SourceState& own,
+                       const Name& newest, Instant now);
+
+private:
+    [[nodiscard]] std::vector<Name> expired(const Catalog& catalog, const SourceState& own, const Name& newest,
+                                            Instant now) const;
+    [[nodiscard]] std::vector<std::pair<Millis, Name>> by_age(const std::vector<Name>& names, Instant now) const;
+
+    RetentionOptions options_;
+    Instant began_;
+    std::map<Name, Instant> written_;
+};
+
+}  // namespace zabd::backup

@@ -1,0 +1,53 @@
+// `zabd verify`: reads every file of a backup or an archive, rebuilds the states, and reports the restorable ranges.
+//
+// Problems  a file that is corrupt or missing; a gap in an archive that no member's files close; members whose trees
+//           differ at the same zxid; an archive that is not fresh; a fork, unless a branch was chosen. The rest is
+//           still read. A file that is removed meanwhile is not a problem: the report then begins after it.
+// Effects   changes nothing.
+// Errors    those of Catalog::open() and HistoryChain::choose().
+#pragma once
+
+#include "base/result.hpp"
+#include "base/time.hpp"
+#include "storage/backup/format.hpp"
+#include "storage/disk/file.hpp"
+
+#include <string>
+#include <vector>
+
+namespace zabd::backup {
+
+struct VerifyOptions {
+    std::filesystem::path place;
+    std::optional<HistoryId> history{};    // verify only its chain. nullopt: all files
+    std::optional<Millis> fresher_than{};  // maximum age of the newest chain's last file
+    WallTime now{};
+};
+
+/// Every state from `first` to `last` can be restored from the files of one member.
+struct Span {
+    Name first;
+    Name last{};
+    bool of_archive = false;  // else a backup
+    std::size_t bases = 0;
+    std::size_t logs = 0;
+    std::size_t nodes = 0;  // this and the following: at `last`
+    std::size_t sessions = 0;
+    std::uint64_t digest = 0;
+    std::string members{};
+    std::string history{};  // HistoryFiles::text()
+};
+
+struct VerifyReport {
+    std::vector<Span> spans;
+    std::vector<std::string> notes;
+    std::vector<std::string> problems;
+};
+
+Result<VerifyReport> verify(storage::FileSystem& files, const VerifyOptions& options);
+[[nodiscard]] std::string text_of(const VerifyReport& report);
+
+/// The lines of a configuration, indented and safe for a terminal.
+[[nodiscard]] std::string members_text(const std::string& members);
+
+}  // namespace zabd::backup
