@@ -8,7 +8,7 @@
 // Safety    Except for the first two pages, LMDB never writes to a page of the newest state or of the one before it: it
 //           uses pages that were free in both. So when the first two pages are restored, the state before the
 //           unfinished batch is complete, whatever part of the batch has reached the disk.
-//           tests/unit/storage/lmdb_crash_test.cpp tests this.
+//           tests/unit/storage/checkpoint/lmdb_crash_test.cpp tests this.
 // Errors    ErrorKind::kCorrupt if the copy is missing or its checksum is wrong.
 #pragma once
 

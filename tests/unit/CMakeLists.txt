@@ -9,21 +9,25 @@ function(zabd_unit_test name program)
     set_tests_properties(unit/${name} PROPERTIES LABELS unit TIMEOUT 900 ENVIRONMENT "${zabd_sanitizer_environment}")
 endfunction()
 
-foreach(folder storage znode core server admin net zab client wire recipes session base backup ops sasl program)
-    file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.cpp)
-    zabd_catch_program(zabd_unit_${folder} ${sources} LINK zabd_${folder})
-    zabd_link_first(zabd_unit_${folder} ${folder})
-    if(NOT folder MATCHES "^(storage|zab)$")
-        zabd_unit_test(${folder} zabd_unit_${folder})
+# A program takes the files below its folder that no earlier one has taken.
+file(GLOB_RECURSE left RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS *.cpp)
+foreach(folder storage/backup storage znode core server/admin server/program server net zab client wire recipes session
+        base ops)
+    set(sources ${left})
+    list(FILTER sources INCLUDE REGEX ^${folder}/)
+    list(REMOVE_ITEM left ${sources})
+    cmake_path(GET folder FILENAME name)
+    zabd_catch_program(zabd_unit_${name} ${sources} LINK zabd_${name})
+    zabd_link_first(zabd_unit_${name} ${name})
+    if(NOT name MATCHES "^(storage|zab)$")
+        zabd_unit_test(${name} zabd_unit_${name})
     endif()
 endforeach()
+target_link_libraries(zabd_unit_net PRIVATE zabd_http)
 target_link_libraries(zabd_unit_znode PRIVATE ZLIB::ZLIB)     # the digest's CRC-32 by another library
 
 zabd_catch_program(zabd_unit_layering layering_test.cpp)
 zabd_unit_test(layering zabd_unit_layering)
-
-zabd_catch_program(zabd_unit_zabctl zabctl/stop_schedule_test.cpp LINK zabd_base)      # needs only a header of zabctl
-zabd_unit_test(zabctl zabd_unit_zabctl)
 
 # [.] are the measurements. A [sweep] repeats with many cases what other tests do with a few, and is left to --full.
 zabd_unit_test(zab zabd_unit_zab "~[.]~[sweep]")

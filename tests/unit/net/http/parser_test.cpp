@@ -1,4 +1,5 @@
 #include "net/http/parser.hpp"
+
 #include "tests/catch.hpp"
 
 #include <functional>

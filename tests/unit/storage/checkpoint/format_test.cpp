@@ -1,4 +1,5 @@
 #include "storage/checkpoint/format.hpp"
+
 #include "tests/catch.hpp"
 
 #include <cstdint>

@@ -1,5 +1,6 @@
-#include "storage/log/format.hpp"
 #include "storage/log/writer.hpp"
+
+#include "storage/log/format.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/storage/memory_file_system.hpp"
 

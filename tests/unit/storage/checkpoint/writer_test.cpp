@@ -1,4 +1,5 @@
 #include "storage/checkpoint/writer.hpp"
+
 #include "tests/catch.hpp"
 
 #include <functional>

@@ -1,4 +1,5 @@
 #include "storage/log/tailer.hpp"
+
 #include "tests/catch.hpp"
 #include "tests/unit/storage/log_history.hpp"
 

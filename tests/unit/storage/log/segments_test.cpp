@@ -1,4 +1,5 @@
 #include "storage/log/segments.hpp"
+
 #include "tests/catch.hpp"
 #include "tests/unit/storage/memory_file_system.hpp"
 

@@ -1,4 +1,5 @@
 #include "net/tls/handshake_queue.hpp"
+
 #include "tests/catch.hpp"
 
 #include <vector>

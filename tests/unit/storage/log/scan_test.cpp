@@ -1,4 +1,5 @@
 #include "storage/log/scan.hpp"
+
 #include "tests/catch.hpp"
 
 #include <string>

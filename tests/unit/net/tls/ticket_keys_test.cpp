@@ -1,4 +1,5 @@
 #include "net/tls/ticket_keys.hpp"
+
 #include "tests/catch.hpp"
 
 namespace zabd::tls {
