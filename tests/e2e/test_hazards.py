@@ -1,4 +1,4 @@
-"""docs/hazards.md explains every hazard number that the repository names, and links to tests that name it too."""
+"""tests/hazards.md explains every hazard number that the repository names, and links to tests that name it too."""
 
 import pathlib
 import re
@@ -6,7 +6,7 @@ from collections import defaultdict
 
 from sources import ROOT, grep
 
-PAGE = ROOT / "docs" / "hazards.md"
+PAGE = ROOT / "tests" / "hazards.md"
 
 
 def files_by_number() -> dict[str, set[pathlib.Path]]:
@@ -33,4 +33,4 @@ def test_each_hazard_has_a_line_with_its_tests() -> None:
                 wrong.append(f"{number} links to {link}, which does not exist")
             elif test not in files[number]:
                 wrong.append(f"{number} links to {link}, which does not name it")
-    assert not wrong, "\n".join(["docs/hazards.md:", *sorted(wrong)])
+    assert not wrong, "\n".join(["tests/hazards.md:", *sorted(wrong)])

@@ -10,7 +10,8 @@ import pytest
 
 from sources import ROOT, grep
 
-PAGES = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", *sorted((ROOT / "docs").glob("*.md"))]
+PAGES = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", ROOT / "tests/hazards.md",
+         *sorted((ROOT / "docs").glob("*.md"))]
 PROGRAM_FOLDERS = ("base", "core", "net", "server", "session", "storage", "wire", "zab", "znode")
 FRAGMENT_MIN = 6
 
