@@ -79,7 +79,7 @@ Core::Impl::Impl(const Options& options, Recovered recovered)
                .write_refused = [this](SessionId session, Xid xid, wire::ErrorCode error,
                                        Outputs& out) { clients_.refused(session, xid, error, out); }}),
       clients_({options_, now_, pipeline_, status_, work_}, member_),
-      reaper_(options) {}
+      reaper_(options.reaper) {}
 
 // --- time ------------------------------------------------------------------------------------------------------------
 

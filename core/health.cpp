@@ -102,7 +102,7 @@ HealthRecord Inspector::health(bool admits_anonymous) const {
     const auto& zab = pipeline.zab();
     const auto current = status();
     HealthRecord record{
-        .id = core_.impl_->options_.server,
+        .id = core_.impl_->options_.zab.self,
         .epoch = current.epoch,
         .leader = current.leader,
         .lag = current.lag,

@@ -12,31 +12,11 @@
 namespace zabd::core {
 namespace {
 
-zab::Options zab_options(const Options& options, const session::Table& sessions) {
-    return {.self = options.server,
-            .membership = options.membership,
-            .config_text = options.config_text,
-            .may_form_ensemble = options.may_form_ensemble,
-            .tick = options.tick,
-            .init_limit = options.init_limit,
-            .sync_limit = options.sync_limit,
-            .silence = options.silence,
-            .counter_max = options.counter_max,
-            .window_bytes_max = options.window_bytes_max,
-            .zookeeper_delay =
-                [&sessions, time = renewal_time(options)] {
-                    return sessions.without_zookeeper_password() != 0 ? time : Millis(0);
-                },
-            .reconfigurable = options.reconfig_enabled && !options.config_text.empty(),
-            .standalone_enabled = options.standalone_enabled,
-            .multi_address = options.multi_address,
-            .zookeeper = options.zookeeper,
-            .priority = options.leader_priority,
-            .repairs = options.repairs,
-            .repaired_at = options.repaired_at,
-            .serves_read_only = options.read_only_enabled,
-            .timeline_seed = options.timeline_seed,
-            .archived = options.archived};
+zab::Options with_zookeeper_delay(zab::Options options, Millis time, const session::Table& sessions) {
+    options.zookeeper_delay = [&sessions, time] {
+        return sessions.without_zookeeper_password() != 0 ? time : Millis(0);
+    };
+    return options;
 }
 
 /// Guesses that a body that begins with a string begins with a path. A wrong guess only costs time.
@@ -61,11 +41,12 @@ Pipeline::Pipeline(const Options& options, Work& work, Recovered recovered, OnAp
       work_(work),
       machine_(options, work, {std::move(recovered.state), std::move(recovered.sessions), recovered.zxid},
                recovered.fresh),
-      zab_(zab_options(options, sessions()), {.applied = recovered.zxid,
-                                              .log_begin = recovered.log_begin,
-                                              .hard_state = recovered.hard_state,
-                                              .epoch_ends = std::move(recovered.epoch_ends)}),
-      standalone_(zab_options(options, sessions()).standalone()),
+      zab_(with_zookeeper_delay(options.zab, renewal_time(options), sessions()),
+           {.applied = recovered.zxid,
+            .log_begin = recovered.log_begin,
+            .hard_state = recovered.hard_state,
+            .epoch_ends = std::move(recovered.epoch_ends)}),
+      standalone_(with_zookeeper_delay(options.zab, renewal_time(options), sessions()).standalone()),
       proposer_(options, work, machine_),
       on_applied_(std::move(on_applied)),
       on_output_(std::move(on_output)) {

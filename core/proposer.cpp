@@ -20,7 +20,7 @@ Proposer::Proposer(const Options& options, Work& work, const StateMachine& machi
       machine_(machine),
       preparer_(machine.state(), options.prepare),
       log_space_(options.log_reserve_bytes),
-      memory_budget_(options.server, options.state_bytes_max) {}
+      memory_budget_(options.zab.self, options.state_bytes_max) {}
 
 // --- transactions ----------------------------------------------------------------------------------------------------
 
@@ -57,7 +57,7 @@ std::uint64_t Proposer::prepare_write(const Requester& requester, const Write& w
     context.growth_bytes_max = memory_budget_.left(state_bytes);
     context.memory_exhausted = state_bytes >= memory_budget_.reach();
     context.mixed = next.mixed;
-    if (next.mixed) context.txn_bytes_max = options_.zookeeper.txn_bytes_max;
+    if (next.mixed) context.txn_bytes_max = options_.zab.zookeeper.txn_bytes_max;
     auto prepared = preparer_.prepare(write.op, write.body, context, txn_);
     if (prepared.limit)
         out.items.emplace_back(

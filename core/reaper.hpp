@@ -12,7 +12,6 @@
 #pragma once
 
 #include "base/time.hpp"
-#include "core/options.hpp"
 #include "znode/tree.hpp"
 
 #include <algorithm>
@@ -24,14 +23,22 @@
 
 namespace zabd::core {
 
+struct ReaperOptions {
+    Millis interval{60'000};  // how often to look for containers to delete
+    std::uint32_t per_minute_max = 10'000;
+    bool ttl_nodes_wait_for_interval = false;  // they go with the containers, at their rate, and not at their deadlines
+    bool ttl_nodes_are_paced = false;          // they count for per_minute_max
+    Millis never_used_max{0};                  // delete containers that never had a child after this time; 0: never
+};
+
 class Reaper {
 public:
     static constexpr std::size_t kRoundNodesMax = 2048;
 
-    explicit Reaper(const Options& options)
-        : interval_(options.reap_interval),
-          pause_(Millis(60'000 / std::max<std::uint32_t>(options.reaps_per_minute_max, 1))),
-          never_used_max_(options.never_used_container_max),
+    explicit Reaper(const ReaperOptions& options)
+        : interval_(options.interval),
+          pause_(Millis(60'000 / std::max<std::uint32_t>(options.per_minute_max, 1))),
+          never_used_max_(options.never_used_max),
           ttl_by_interval_(options.ttl_nodes_wait_for_interval),
           ttl_paced_(options.ttl_nodes_wait_for_interval || options.ttl_nodes_are_paced) {}
 

@@ -274,12 +274,12 @@ Result<void> Runtime::Impl::recover(std::optional<HotStart> hot) {
         loaded = steady_clock::now();
         auto options = core_options(config_, wall_now());
         share_memory(memory_.budget(), options);
-        options.repairs = config_.backup.repairs;
-        options.repaired_at = repairs_->last_at();
+        options.zab.repairs = config_.backup.repairs;
+        options.zab.repaired_at = repairs_->last_at();
         std::random_device device;
-        options.timeline_seed = std::uniform_int_distribution<std::uint64_t>(1)(device);
+        options.zab.timeline_seed = std::uniform_int_distribution<std::uint64_t>(1)(device);
         hard_state = recovered.hard_state;
-        if (archive) options.archived = archive->archived_branches(hard_state, recovered.zxid);
+        if (archive) options.zab.archived = archive->archived_branches(hard_state, recovered.zxid);
         core_.open(options, std::move(recovered));
     };
     const auto& triggers = memory_.budget().checkpoint;

@@ -25,7 +25,7 @@ bool has_wildcard(const wire::EnsembleLines& lines, ServerId server) {
 
 Members::Members(const Options& options, std::string_view stored)
     : self_(options.self),
-      fixed_(!options.reconfigurable),
+      fixed_(!options.reconfigurable()),
       committed_(fixed_ ? Configuration{{}, options.membership, options.config_text} : trusted(options.config_text)),
       joint_(committed_.membership) {
     if (fixed_ || stored.empty()) return;

@@ -14,10 +14,10 @@
 
 #include "base/summary.hpp"
 #include "base/time.hpp"
-#include "wire/txn_dialect.hpp"
 #include "zab/events.hpp"
 #include "zab/lag.hpp"
 #include "zab/members.hpp"
+#include "zab/options.hpp"
 #include "zab/peer_reports.hpp"
 
 #include <cstddef>
@@ -29,58 +29,8 @@
 
 namespace zabd::zab {
 
-/// Highest counter that is used in an epoch. The rest is reserved for transactions that may be in flight.
-inline constexpr Counter kCounterMax = 0xffffffff - (Counter{1} << 20);
-/// Epochs are signed numbers on the wire. No server accepts this one, as there would be no epoch for the next leader.
-inline constexpr Epoch kEpochMax = 0x7fffffff;
-
 /// Continues a sentence that begins with a server's name.
 extern const char* const kTooOld;
-
-struct Options {
-    ServerId self{1};
-    Membership membership{{ServerId{1}}};
-    std::string config_text{};      // the membership as peers get it: "server.1=...\nversion=0"
-    bool may_form_ensemble = true;  // voters without a history may form a new ensemble
-    Millis tick{2000};
-    int init_limit = 10;  // ticks without progress that discovery and synchronisation may last
-    int sync_limit = 5;   // ticks that a peer may be silent, or a member lag
-    /// The heartbeat timeout between zabd servers, which send ten heartbeats a second. It applies to a leader that a
-    /// quorum misses, and to a quorum that its leader misses. 0: only sync_limit applies.
-    Millis silence{700};
-    Counter counter_max = kCounterMax;        // lower in tests
-    std::size_t window_bytes_max = 32 << 20;  // of records kept in memory for learners that lag a little
-    std::size_t catch_up_bytes = 1 << 20;     // read from the log at once, for learners that lag more
-    /// Called when the first ZooKeeper server joins an ensemble that serves: how long to let it wait.
-    std::function<Millis()> zookeeper_delay{};
-    bool reconfigurable = false;     // the members may change. The first ones are those of `config_text`
-    bool standalone_enabled = true;  // false: a single voter is an ensemble, and elects itself
-    bool multi_address = false;      // this server accepts lines with several addresses
-    wire::ZookeeperDialect zookeeper{};
-    std::uint8_t priority = 0;  // of the voters that are up to date, one with the highest shall lead
-    bool repairs = true;        // corrupt files, or a tree that differs from the majority's, cause DistrustData
-    std::optional<Instant> repaired_at{};  // when that last happened
-
-    bool serves_read_only = false;  // read-only mode needs no role, so a partitioned member should leave its own
-    /// Random, and another at each start. 0: this server keeps no timelines, like releases before 0.4.0.
-    std::uint64_t timeline_seed = 0;
-    std::vector<Branch> archived{};  // at the start: see why_behind_archive()
-
-    /// How long an elected server and its voters wait for a sign of each other. 0: for init_limit.
-    [[nodiscard]] Millis election_timeout() const { return silence * 3 / 2; }
-    [[nodiscard]] bool standalone() const {
-        return standalone_enabled && !reconfigurable && membership.voters() == std::set{self} &&
-               membership.observers().empty();
-    }
-};
-
-/// The state of the disk at start.
-struct Recovered {
-    Zxid applied{};    // last transaction in the recovered state. Delivery begins after it
-    Zxid log_begin{};  // the log has the records after this one
-    HardState hard_state;
-    std::vector<Zxid> epoch_ends{};  // last zxid of each past epoch, above log_begin and up to `applied`
-};
 
 /// A learner of this leader.
 struct LearnerStatus {

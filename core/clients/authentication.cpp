@@ -37,20 +37,20 @@ void add_identity(Client& client, wire::Id identity) {
 /// Identities travel with each request that is forwarded, so their size has a bound.
 bool may_add_identity(const Client& client, std::size_t bytes, const Options& options) {
     for (const auto& identity : client.identities) bytes += identity.scheme.size() + identity.id.size();
-    return client.identities.size() < options.identities_max && bytes < options.packet_bytes_max / 2;
+    return client.identities.size() < options.authentication.identities_max && bytes < options.packet_bytes_max / 2;
 }
 
 }  // namespace
 
 bool Authentication::has_enforced_identity(const Client& client) const {
-    const auto& schemes = core_.options.enforced_schemes;
+    const auto& schemes = core_.options.authentication.enforced_schemes;
     return schemes.empty() ||
            std::ranges::any_of(schemes, [&](const auto& scheme) { return has_scheme(client, scheme); });
 }
 
 void Authentication::add_certificate(Client& client, std::string_view subject) const {
     const std::string name(subject);
-    if (!name.empty() && name == core_.options.super_certificate) add_identity(client, {"super", name});
+    if (!name.empty() && name == core_.options.authentication.super_certificate) add_identity(client, {"super", name});
     add_identity(client, {"x509", name});
 }
 
@@ -58,11 +58,12 @@ void Authentication::add_certificate(Client& client, std::string_view subject) c
 void Authentication::review_identities(Client& client) const {
     const auto& options = core_.options;
     auto& identities = client.identities;
-    std::erase_if(identities,
-                  [&](const wire::Id& one) { return one.scheme == "digest" && !options.digest_auth_enabled; });
+    std::erase_if(identities, [&](const wire::Id& one) {
+        return one.scheme == "digest" && !options.authentication.digest_enabled;
+    });
     const bool super = std::ranges::any_of(identities, [&](const wire::Id& one) {
-        if (one.scheme == "digest") return one.id == options.super_digest;
-        return one.scheme == "sasl" && is_among(one.id, options.super_users);
+        if (one.scheme == "digest") return one.id == options.authentication.super_digest;
+        return one.scheme == "sasl" && is_among(one.id, options.authentication.super_users);
     });
     if (!super) std::erase_if(identities, [](const wire::Id& one) { return one.scheme == "super"; });
 }
@@ -84,14 +85,14 @@ Authentication::Verdict Authentication::handle_auth(Client& client, const Reques
     const auto& options = core_.options;
     const auto packet = wire::decoded<wire::AuthRequest>(request.body);
     if (!packet || !may_add_identity(client, request.frame.size(), options)) return refuse(client, request, out);
-    if (packet->scheme == "digest" && packet->auth && options.digest_auth_enabled) {
+    if (packet->scheme == "digest" && packet->auth && options.authentication.digest_enabled) {
         if (!add_digest(client, *packet->auth)) return drop_connection(client, Event::Kind::kTooManyLogins, out);
-    } else if (packet->scheme == "ensemble" && options.ensemble_names) {
+    } else if (packet->scheme == "ensemble" && options.authentication.ensemble_names) {
         const auto expected = packet->auth.value_or("");
         auto& counters = core_.status.counters;
-        if (expected.empty() || options.ensemble_names->empty()) {
+        if (expected.empty() || options.authentication.ensemble_names->empty()) {
             ++counters.ensemble_unnamed;
-        } else if (is_among(expected, *options.ensemble_names)) {
+        } else if (is_among(expected, *options.authentication.ensemble_names)) {
             ++counters.ensemble_right;
         } else {
             ++counters.ensemble_wrong;
@@ -106,8 +107,8 @@ Authentication::Verdict Authentication::handle_auth(Client& client, const Reques
 
 /// Every password makes an identity. The server can recognise a wrong one only for the super user.
 bool Authentication::add_digest(Client& client, std::string_view user_and_password) {
-    const auto& super = core_.options.super_digest;
-    auto id = znode::digest_identity(user_and_password, core_.options.digest_algorithm);
+    const auto& super = core_.options.authentication.super_digest;
+    auto id = znode::digest_identity(user_and_password, core_.options.authentication.digest_algorithm);
     if (super.starts_with(id.substr(0, id.find(':') + 1))) {
         if (!may_log_in(client)) return false;
         if (equal_secrets(id, super)) {
@@ -135,7 +136,7 @@ Authentication::Verdict Authentication::handle_sasl(Client& client, const Reques
     ZABD_ASSERT(client.phase == Client::Phase::kOpen);
     ZABD_ASSERT(client.login != Client::Login::kChecking);
     client.login_xid = request.header.xid;
-    if (!core_.options.sasl)
+    if (!core_.options.authentication.sasl)
         return send_sasl_token(client, {}, wire::ErrorCode::kOk, out);  // done, without an identity
     if (!may_log_in(client)) return drop_connection(client, Event::Kind::kTooManyLogins, out);
     const auto packet = wire::decoded<wire::SaslToken>(request.body);
@@ -156,7 +157,7 @@ Authentication::Verdict Authentication::token_checked(Client& client, const Sasl
     if (checked.login == kFailed) return fail_login(client, out);
     if (checked.login == kDone) {
         add_identity(client, {"sasl", std::string(checked.id)});
-        if (is_among(checked.id, core_.options.super_users)) add_identity(client, {"super", ""});
+        if (is_among(checked.id, core_.options.authentication.super_users)) add_identity(client, {"super", ""});
     }
     return send_sasl_token(client, checked.token, wire::ErrorCode::kOk, out);
 }
@@ -166,8 +167,8 @@ Authentication::Verdict Authentication::fail_login(Client& client, Outputs& out)
     ++core_.status.auth_failures;
     login_limit_.failed(client.status.address, core_.now.monotonic);
     audit_.refused(client, wire::OpCode::kSasl, {}, kAuthFailed, out);
-    const bool required = is_among("sasl", core_.options.enforced_schemes);
-    if (core_.options.sasl_may_fail && !required) return send_sasl_token(client, {}, kOk, out);
+    const bool required = is_among("sasl", core_.options.authentication.enforced_schemes);
+    if (core_.options.authentication.sasl_may_fail && !required) return send_sasl_token(client, {}, kOk, out);
     return send_sasl_token(client, {}, required ? kSessionClosedRequireAuth : kAuthFailed, out);
 }
 

@@ -28,7 +28,7 @@ class Authentication {
 public:
     /// The references outlive this.
     Authentication(const CoreContext& core, Replies& replies, Audit& audit)
-        : core_(core), replies_(replies), audit_(audit), login_limit_(core.options.failed_logins_max) {}
+        : core_(core), replies_(replies), audit_(audit), login_limit_(core.options.authentication.failed_logins_max) {}
 
     /// False: the client may do nothing but log in (Options::enforced_schemes).
     [[nodiscard]] bool has_enforced_identity(const Client& client) const;

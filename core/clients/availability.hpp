@@ -61,9 +61,9 @@ public:
         const bool cannot_connect = !connected && core_.zab().partitioned();
         if (member_.serving() && lease_covers(timeout) && !cannot_connect) return false;
         const auto confirmed = core_.zab().confirmed_at();
-        auto since = confirmed + (cannot_connect ? options.silence : lease_length(timeout));
+        auto since = confirmed + (cannot_connect ? options.zab.silence : lease_length(timeout));
         if (!member_.serving()) since = std::min(since, member_.unserved_since());
-        const bool beside_zookeeper = core_.zab().hard_state().mixed() && !options.read_only_enabled;
+        const bool beside_zookeeper = core_.zab().hard_state().mixed() && !options.zab.serves_read_only;
         const bool patient = (beside_zookeeper || (connected && options.holds_half_timeout)) && !core_.zab().lagging();
         const auto hold = patient ? std::max(options.hold_max, timeout / 2) : options.hold_max;
         if (core_.now.monotonic >= since + hold) return true;

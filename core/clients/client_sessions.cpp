@@ -17,7 +17,7 @@ using wire::ErrorCode;
 using wire::OpCode;
 
 bool lacks_ephemerals(const Options& options, SessionId session) {
-    return !options.own_sessions_make_ephemerals && began_at(session, options.server);
+    return !options.sessions.may_create_ephemerals && began_at(session, options.zab.self);
 }
 
 }  // namespace
@@ -189,7 +189,7 @@ void ClientSessions::handle_write(Client& client, const Request& request, Output
     }
     if (member_.may_follow_zookeeper() && !znode::zookeeper_can_parse(op, request.body))
         return order_.add_refusal(client, request, ErrorCode::kMarshallingError, out);
-    if (core_.zab().hard_state().mixed() && request.frame.size() > core_.options.zookeeper.request_bytes_max) {
+    if (core_.zab().hard_state().mixed() && request.frame.size() > core_.options.zab.zookeeper.request_bytes_max) {
         out.items.emplace_back(client.hit(Limit::kTransactionBytes));
         return order_.add_refusal(client, request, ErrorCode::kMarshallingError, out);
     }
@@ -223,7 +223,7 @@ void ClientSessions::keep_alive(Client& client, Outputs& out) {
 /// A client with a full send buffer is paused because it reads slowly. It must show that it is alive by reading.
 void ClientSessions::keep_paused_alive(Outputs& out) {
     if (core_.now.monotonic < keep_alive_at_) return;
-    keep_alive_at_ = core_.now.monotonic + core_.options.session_timeout_min / 16;
+    keep_alive_at_ = core_.now.monotonic + core_.options.sessions.timeout_min / 16;
     for (const auto connection : admission_.paused())
         if (auto& client = connections_.at(connection); replies_.has_buffer_space(client)) keep_alive(client, out);
 }
@@ -252,7 +252,7 @@ void ClientSessions::on(const Lookup& lookup, Outputs& out) {
     client.lookup = std::make_unique<TreeQuery>(lookup.query);
     if (lookup.continues) lookups_.reserve_place(client);
     client.heard = core_.now.monotonic;
-    client.timeout = core_.options.session_timeout_max;  // Tenants wakes a client in each third of it
+    client.timeout = core_.options.sessions.timeout_max;  // Tenants wakes a client in each third of it
     scheduler_.wake(client);
 }
 

@@ -11,7 +11,7 @@ namespace zabd::core {
 namespace {
 
 Millis clamped(std::int32_t wanted_ms, const Options& options) {
-    return std::min(std::max(Millis(wanted_ms), options.session_timeout_min), options.session_timeout_max);
+    return std::min(std::max(Millis(wanted_ms), options.sessions.timeout_min), options.sessions.timeout_max);
 }
 
 /// Signed, as clients send -1 for "nothing seen".
@@ -34,11 +34,11 @@ Handshakes::Handshakes(const CoreContext& core, Member& member, ConnectionTable&
       tenants_(tenants),
       order_(order),
       replies_(replies),
-      session_ids_(core.options.server, core.pipeline.standalone() ? core.options.start : WallTime{}) {}
+      session_ids_(core.options.zab.self, core.pipeline.standalone() ? core.options.start : WallTime{}) {}
 
 void Handshakes::begin_session_ids() {
     if (core_.pipeline.standalone()) {
-        session_ids_.skip(core_.pipeline.sessions().highest_of(core_.options.server));
+        session_ids_.skip(core_.pipeline.sessions().highest_of(core_.options.zab.self));
     } else {
         session_ids_.follow(core_.zab().zxid_proposed());
     }
@@ -311,7 +311,7 @@ void Handshakes::time_passed(Outputs& out) {
     // we have is in the log: only a leader can say what of that is committed.
     const bool has_state = core_.zab().hard_state().has_history &&
                            (core_.zxid_applied() != Zxid{} || core_.zab().zxid_proposed() == Zxid{});
-    if (no_leader && core_.options.read_only_enabled && has_state && !unreadable) {
+    if (no_leader && core_.options.zab.serves_read_only && has_state && !unreadable) {
         begin_read_only(out);
     } else {
         close_expired_waiters(out);

@@ -11,7 +11,7 @@ namespace zabd::core {
 void PasswordRotation::key_rotated(Zxid applied, Outputs& out) {
     out.items.emplace_back(
         Event{Event::Kind::kPeer, SessionId::kNone, applied, "the key of session passwords was rotated"});
-    begin(options_.renewal_max, "of the new key", applied, out);
+    begin(options_.sessions.renewal_max, "of the new key", applied, out);
 }
 
 void PasswordRotation::update_members(bool mixed, Zxid applied, Outputs& out) {

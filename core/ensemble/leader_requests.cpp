@@ -26,7 +26,7 @@ LeaderRequests::LeaderRequests(const CoreContext& core, const ClientCallbacks& c
       sessions_(sessions),
       attachments_(attachments),
       syncs_(syncs),
-      local_sessions_(core.options.tick * core.options.sync_limit),
+      local_sessions_(core.options.zab.tick * core.options.zab.sync_limit),
       reconfigs_(core, peers),
       queues_(core.options) {}
 
@@ -58,7 +58,7 @@ void LeaderRequests::charge(LinkId link) {
 void LeaderRequests::ask_validity(Bytes question, Outputs& out) {
     ZABD_ASSERT(role_.leads());
     const bool first = !queues_.has_next();
-    queues_.push({LinkId::kNone, core_.options.server, {PacketType::kRevalidate, kZxidUnknown, std::move(question)}});
+    queues_.push({LinkId::kNone, core_.options.zab.self, {PacketType::kRevalidate, kZxidUnknown, std::move(question)}});
     if (first) handle_deferred(out);
 }
 
@@ -171,7 +171,7 @@ bool LeaderRequests::grant(const wire::Revalidation& question, ServerId member, 
     if (claim && claim->resumes) return !attachments_.elsewhere(session, member);
     if (claim && attachments_.elsewhere(session, member, claim->since)) return false;
     if (role_.records_attachments() && !core_.pipeline.has_log_space(LogUse::kSession)) return false;
-    if (member != core_.options.server) clients_.session_moved(session, out);
+    if (member != core_.options.zab.self) clients_.session_moved(session, out);
     if (!role_.records_attachments()) {
         attachments_.keep_unrecorded(session, {member, core_.zxid_applied()});
         return true;

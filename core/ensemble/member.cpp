@@ -39,7 +39,7 @@ Member::Member(const CoreContext& core, ClientCallbacks clients)
       election_messages_(core),
       peers_(packet_bounds(core.options),
              [this](const zab::Input& input, Outputs& out) { core_.pipeline.step_zab(input, out); }),
-      sessions_(core.options.tick),
+      sessions_(core.options.zab.tick),
       forwarding_(core, clients_, role_, peers_, sessions_, syncs_),
       leader_requests_(core, clients_, role_, peers_, sessions_, attachments_, syncs_) {}
 
@@ -170,7 +170,7 @@ Millis Member::time_passed(Outputs& out) {
     update_windows();
     election_messages_.report_if_due(out);
     if (serving() && zab.reports_touches() && core_.now.monotonic >= report_at_) {
-        report_at_ = core_.now.monotonic + core_.options.tick / 2;
+        report_at_ = core_.now.monotonic + core_.options.zab.tick / 2;
         core_.pipeline.step_zab(zab::ReportTouches{own_sessions_.take_report()}, out);
     }
     const auto lived = zab.uptime() - std::exchange(lived_, zab.uptime());
@@ -230,7 +230,7 @@ void Member::applied(const wire::TxnHeader& header, Outputs& out) {
         // Its timeout runs from here, not from the answer: the client may have left before that. A learner reports
         // only its own clients, or the leader would miss the session with the wrong learner.
         if (leads()) sessions_.touch(header.session, open.all().at(header.session));
-        if (!core_.pipeline.standalone() && began_at(header.session, core_.options.server)) own();
+        if (!core_.pipeline.standalone() && began_at(header.session, core_.options.zab.self)) own();
     } else if (header.type == wire::OpCode::kCloseSession) {
         sessions_.remove(header.session);
         own_sessions_.remove(header.session);
@@ -240,7 +240,7 @@ void Member::applied(const wire::TxnHeader& header, Outputs& out) {
         const auto error = core_.pipeline.changes().results.front().error;
         if (const auto member = wire::attached_member(header, error)) {
             attachments_.apply(header.session, {*member, header.zxid});
-            if (member == core_.options.server) {
+            if (member == core_.options.zab.self) {
                 own();
             } else {
                 own_sessions_.remove(header.session);

@@ -112,7 +112,7 @@ public:
         return !leads() && core_.zab().hard_state().mixed() && !records_attachments();
     }
     [[nodiscard]] bool attached_elsewhere(SessionId session, Zxid since) const {
-        return attachments_.elsewhere(session, core_.options.server, since);
+        return attachments_.elsewhere(session, core_.options.zab.self, since);
     }
     /// Asks the leader, which may be this server, whether the session is open and ours; next_validity() returns its
     /// answer.

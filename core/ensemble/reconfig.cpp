@@ -23,9 +23,9 @@ struct ReconfigRefusal {
 std::vector<zab::LearnerStatus> connected_servers(const CoreContext& core) {
     auto servers = core.zab().learners();
     const auto& own = core.options;
-    servers.push_back({.server = own.server,
+    servers.push_back({.server = own.zab.self,
                        .up_to_date = true,
-                       .multi_address = own.multi_address,
+                       .multi_address = own.zab.multi_address,
                        .link = LinkId::kNone,
                        .checks_lines = true});
     return servers;
@@ -100,7 +100,7 @@ std::expected<zab::Configuration, ReconfigRefusal> next_members(const CoreContex
     const auto& zab = core.zab();
     const auto request = wire::decoded<wire::ReconfigRequest>(body);
     if (!request) return refuse(kMarshallingError);
-    if (!core.options.reconfig_enabled) return refuse(kReconfigDisabled);
+    if (!core.options.zab.reconfig_enabled) return refuse(kReconfigDisabled);
     if (core.pipeline.standalone()) return refuse(kUnimplemented);
     if (const auto fixed = zab.learner_with_fixed_members())
         return refuse(kReconfigDisabled,

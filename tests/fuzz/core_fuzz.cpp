@@ -72,16 +72,16 @@ constexpr OpCode kSubOperations[] = {OpCode::kCreate,  OpCode::kCreate2,   OpCod
 
 core::Options options_of_test() {
     core::Options options;
-    options.session_timeout_max = Millis(8000);
+    options.sessions.timeout_max = Millis(8000);
     options.outstanding_max = 20;
     options.client_queue_bytes_max = 500;
-    options.reap_interval = Millis(3000);
-    options.reaps_per_minute_max = 100;
-    options.never_used_container_max = Millis(10'000);
-    options.super_digest = "super:lK75jTNcA+U9vtVEw5vB51mj/w4=";  // of super:secret
+    options.reaper.interval = Millis(3000);
+    options.reaper.per_minute_max = 100;
+    options.reaper.never_used_max = Millis(10'000);
+    options.authentication.super_digest = "super:lK75jTNcA+U9vtVEw5vB51mj/w4=";  // of super:secret
     options.prepare.extended_types = true;
     options.prepare.enforce_quota = true;
-    options.counter_max = 40;
+    options.zab.counter_max = 40;
     return options;
 }
 

@@ -47,19 +47,19 @@ constexpr OpCode kForwarded[] = {OpCode::kCreateSession, OpCode::kCloseSession, 
 
 core::Options options_of_test(ServerId self) {
     auto options = core::test::default_options();
-    options.server = self;
-    options.membership = zab::Membership({ServerId{1}, ServerId{2}, ServerId{3}}, {ServerId{4}});
-    options.config_text = "server.1=one:2:3:participant\nversion=0";
-    options.tick = Millis(100);
-    options.init_limit = 5;
-    options.sync_limit = 3;
+    options.zab.self = self;
+    options.zab.membership = zab::Membership({ServerId{1}, ServerId{2}, ServerId{3}}, {ServerId{4}});
+    options.zab.config_text = "server.1=one:2:3:participant\nversion=0";
+    options.zab.tick = Millis(100);
+    options.zab.init_limit = 5;
+    options.zab.sync_limit = 3;
     options.hold_max = Millis(300);
-    options.session_timeout_min = Millis(200);
-    options.session_timeout_max = Millis(8000);
+    options.sessions.timeout_min = Millis(200);
+    options.sessions.timeout_max = Millis(8000);
     options.outstanding_max = 20;
     options.packet_bytes_max = kPacketBytesMax;
-    options.window_bytes_max = 500;
-    options.counter_max = 40;
+    options.zab.window_bytes_max = 500;
+    options.zab.counter_max = 40;
     options.prepare.enforce_quota = true;
     return options;
 }

@@ -70,15 +70,15 @@ Duration Nemesis::length(Duration low, Duration high) {
     if (random.coin()) return random.mostly_short(low, high);
     const auto& options = world_.servers().front()->options();
     const auto session =
-        std::clamp(Millis(random.coin() ? 4000 : 10'000), options.session_timeout_min, options.session_timeout_max);
-    const auto sync_limit = options.tick * options.sync_limit;
-    const Duration timeouts[] = {options.silence,
-                                 2 * options.silence,
+        std::clamp(Millis(random.coin() ? 4000 : 10'000), options.sessions.timeout_min, options.sessions.timeout_max);
+    const auto sync_limit = options.zab.tick * options.zab.sync_limit;
+    const Duration timeouts[] = {options.zab.silence,
+                                 2 * options.zab.silence,
                                  options.hold_max,
-                                 options.silence + options.hold_max,
+                                 options.zab.silence + options.hold_max,
                                  sync_limit,
                                  sync_limit + options.hold_max,
-                                 options.tick * options.init_limit,
+                                 options.zab.tick * options.zab.init_limit,
                                  session / 2,
                                  session * 2 / 3,
                                  session};

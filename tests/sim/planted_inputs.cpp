@@ -50,17 +50,17 @@ std::string vote_with_planted_bug(std::string payload, ServerId self, Planted pl
 }
 
 core::Options options_with_planted_bug(core::Options options, Planted planted) {
-    const auto& membership = options.membership;
-    const bool votes = membership.votes(options.server);
-    if (planted.is(Bug::kElectedWaits)) options.silence = Millis(0);
-    if (planted.is(Bug::kObserverPatient) && !votes) options.sync_limit = 1'000'000;
+    const auto& membership = options.zab.membership;
+    const bool votes = membership.votes(options.zab.self);
+    if (planted.is(Bug::kElectedWaits)) options.zab.silence = Millis(0);
+    if (planted.is(Bug::kObserverPatient) && !votes) options.zab.sync_limit = 1'000'000;
     if (planted.is(Bug::kStepsUnbounded)) options.work_per_step *= 1000;
     if (planted.is(Bug::kSentWithoutEnd)) options.sends_max = 1'000'000;
     if (planted.is(Bug::kQuorumOfOne) && votes) {
         std::map<ServerId, std::int64_t> groups;
         for (const auto voter : membership.voters()) groups[voter] = 1;
         const auto weight = static_cast<std::int64_t>(groups.size());
-        options.membership = zab::Membership(groups, {{options.server, weight}}, membership.observers());
+        options.zab.membership = zab::Membership(groups, {{options.zab.self, weight}}, membership.observers());
     }
     return options;
 }

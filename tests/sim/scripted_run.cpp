@@ -17,7 +17,7 @@ core::Options core_options() {
     core::Options options;
     options.start = WallTime{1'700'000'000'000};
     options.prepare.extended_types = true;
-    options.session_timeout_max = Millis(40'000);
+    options.sessions.timeout_max = Millis(40'000);
     return options;
 }
 

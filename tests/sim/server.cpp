@@ -40,9 +40,9 @@ Server::Server(Stage& stage, const ServerOptions& options, Network& network, Mes
       options_(options),
       network_(network),
       mesh_(mesh),
-      oracle_(options.core.server, history, checkers),
+      oracle_(options.core.zab.self, history, checkers),
       store_(stage, options.store),
-      connection_last_(number(options.core.server) << 32) {
+      connection_last_(number(options.core.zab.self) << 32) {
     options_.core = options_with_planted_bug(options.core, stage.planted);
     mesh_.attach(id(), *this);
 }
@@ -247,7 +247,7 @@ Result<void> Server::recover() {
 /// Releases before 0.4.0 do not read the stored timelines, so their first save erases them.
 void Server::draw_release(HardState& found) {
     const bool old = stage_.starts.per_mille(options_.old_starts_per_mille);
-    options_.core.timeline_seed = old ? 0 : stage_.starts.next();
+    options_.core.zab.timeline_seed = old ? 0 : stage_.starts.next();
     if (!old) return;
     stage_.trace.event("server {} keeps no timelines", number(id()));
     found.timelines.clear();
@@ -322,7 +322,7 @@ void Server::draw_settings() {
     constexpr Millis kHolds[] = {Millis(100), Millis(2000)};
     constexpr std::size_t kWindows[] = {500, 20'000, 32 << 20};
     options_.core.hold_max = stage_.random.pick(kHolds);
-    options_.core.window_bytes_max = stage_.random.pick(kWindows);
+    options_.core.zab.window_bytes_max = stage_.random.pick(kWindows);
 }
 
 void Server::stop(std::function<void()> on_stopped) {

@@ -76,14 +76,14 @@ public:
     /// Chooses new values for the settings that an operator may change between two starts.
     void draw_settings();
     /// The members that zoo.cfg names at the next start.
-    void set_file(const std::string& config_text) { options_.core.config_text = config_text; }
+    void set_file(const std::string& config_text) { options_.core.zab.config_text = config_text; }
     /// For the next start.
     void set_options(const core::Options& options) { options_.core = options; }
-    [[nodiscard]] bool standalone() const { return options_.core.config_text.empty(); }
+    [[nodiscard]] bool standalone() const { return options_.core.zab.config_text.empty(); }
     [[nodiscard]] bool up() const { return core_ != nullptr; }
     [[nodiscard]] bool accepts() const { return up() && !draining_; }
-    [[nodiscard]] ServerId id() const { return options_.core.server; }
-    [[nodiscard]] bool votes() const { return options_.core.membership.votes(id()); }
+    [[nodiscard]] ServerId id() const { return options_.core.zab.self; }
+    [[nodiscard]] bool votes() const { return options_.core.zab.membership.votes(id()); }
     [[nodiscard]] const core::Options& options() const { return options_.core; }
     [[nodiscard]] bool member() const { return options_.store.member; }
     /// The process ended by itself. `power`: because its machine lost power.

@@ -26,27 +26,28 @@ std::int64_t drawn(Random& random, std::initializer_list<std::int64_t> among) {
 
 void set_default_times(core::Options& options) {
     const core::Options defaults;
-    for (const auto time : {&core::Options::tick, &core::Options::session_timeout_min,
-                            &core::Options::session_timeout_max, &core::Options::hold_max})
-        options.*time = defaults.*time;
+    options.zab.tick = defaults.zab.tick;
+    options.sessions.timeout_min = defaults.sessions.timeout_min;
+    options.sessions.timeout_max = defaults.sessions.timeout_max;
+    options.hold_max = defaults.hold_max;
     options.holds_half_timeout = defaults.holds_half_timeout;
-    options.init_limit = defaults.init_limit;
-    options.sync_limit = defaults.sync_limit;
+    options.zab.init_limit = defaults.zab.init_limit;
+    options.zab.sync_limit = defaults.zab.sync_limit;
 }
 
 ServerOptions drawn_server(Random& random) {
     ServerOptions options;
     auto& core = options.core;
-    core.tick = Millis(drawn(random, {100, 500, 2000}));
-    core.session_timeout_min = std::max(core.tick * 2, Millis(500));
-    core.session_timeout_max = core.session_timeout_min + Millis(drawn(random, {0, 4000, 40'000}));
+    core.zab.tick = Millis(drawn(random, {100, 500, 2000}));
+    core.sessions.timeout_min = std::max(core.zab.tick * 2, Millis(500));
+    core.sessions.timeout_max = core.sessions.timeout_min + Millis(drawn(random, {0, 4000, 40'000}));
     core.outstanding_max = static_cast<std::size_t>(drawn(random, {4, 20, 1000}));
     core.client_queue_bytes_max = static_cast<std::size_t>(drawn(random, {500, 4 << 20}));
-    core.reap_interval = Millis(drawn(random, {2000, 20'000}));
-    core.reaps_per_minute_max = 600;
-    core.never_used_container_max = Millis(drawn(random, {0, 10'000}));
+    core.reaper.interval = Millis(drawn(random, {2000, 20'000}));
+    core.reaper.per_minute_max = 600;
+    core.reaper.never_used_max = Millis(drawn(random, {0, 10'000}));
     core.prepare.extended_types = true;
-    core.counter_max = static_cast<Counter>(drawn(random, {50, 1000, zab::kCounterMax}));
+    core.zab.counter_max = static_cast<Counter>(drawn(random, {50, 1000, zab::kCounterMax}));
     auto& store = options.store;
     for (auto& byte : store.secret) byte = static_cast<unsigned char>(random.next());
     store.segment_bytes = static_cast<std::uint64_t>(drawn(random, {32 << 10, 64 << 10, 256 << 10}));
@@ -61,12 +62,12 @@ ServerOptions drawn_server(Random& random) {
     checkpoint.quiet = Millis(drawn(random, {500, 2000}));
     core.image_interval = checkpoint.quiet / 10;
     options.sync_max = milliseconds(drawn(random, {1, 5, 50}));
-    core.init_limit = static_cast<int>(drawn(random, {5, 10}));
-    core.sync_limit = static_cast<int>(drawn(random, {3, 5}));
+    core.zab.init_limit = static_cast<int>(drawn(random, {5, 10}));
+    core.zab.sync_limit = static_cast<int>(drawn(random, {3, 5}));
     core.hold_max = Millis(drawn(random, {100, 2000, 10'000}));
     core.holds_half_timeout = core.hold_max == Millis(2000);
     core.write_window_bytes = core.client_queue_bytes_max < 1000 ? 300 : core.write_window_bytes;
-    core.window_bytes_max = static_cast<std::size_t>(drawn(random, {500, 20'000, 32 << 20}));
+    core.zab.window_bytes_max = static_cast<std::size_t>(drawn(random, {500, 20'000, 32 << 20}));
     if (random.per_mille(250)) set_default_times(core);
     return options;
 }
@@ -135,19 +136,19 @@ void World::make_servers(std::size_t voters) {
     std::set<ServerId> voting, observing;
     for (std::size_t n = 1; n <= voters + observers; ++n)
         (n <= voters ? voting : observing).insert(ServerId{static_cast<std::uint8_t>(n)});
-    options.core.membership = zab::Membership(voting, observing);
+    options.core.zab.membership = zab::Membership(voting, observing);
     options.store.member = voters + observers > 1;
-    if (!options.store.member) options.core.window_bytes_max = core::Options{}.window_bytes_max;
+    if (!options.store.member) options.core.zab.window_bytes_max = core::Options{}.zab.window_bytes_max;
     // An epoch has to last for as long as it takes to send a snapshot.
-    if (options.store.member) options.core.counter_max = std::max<Counter>(options.core.counter_max, 400);
+    if (options.store.member) options.core.zab.counter_max = std::max<Counter>(options.core.zab.counter_max, 400);
     for (const auto id : voting)
-        options.core.config_text += fmt::format("server.{}=127.0.0.1:{}\n", number(id), 2888 + number(id));
-    options.core.config_text += "version=0";
+        options.core.zab.config_text += fmt::format("server.{}=127.0.0.1:{}\n", number(id), 2888 + number(id));
+    options.core.zab.config_text += "version=0";
 
-    checkers_ = checkers_of_world(stage_, options.core.tick);
+    checkers_ = checkers_of_world(stage_, options.core.zab.tick);
     wire::EnsembleLines first_members;
     if (options_.reconfigures) {
-        options.core.reconfig_enabled = true;
+        options.core.zab.reconfig_enabled = true;
         options.core.voters_min = 1;
         options.core.prepare.check_acls = false;  // simulated clients cannot be the super user
         for (const auto id : voting) first_members.servers[id] = line_of(id, false);
@@ -155,10 +156,10 @@ void World::make_servers(std::size_t voters) {
     }
     for (const auto& ids : {voting, observing})
         for (const auto id : ids) {
-            options.core.server = id;
+            options.core.zab.self = id;
             if (options_.reconfigures) {
-                options.core.config_text = file_of(id, first_members);
-                options.core.leader_priority = random.per_mille(100) ? 1 : 0;
+                options.core.zab.config_text = file_of(id, first_members);
+                options.core.zab.priority = random.per_mille(100) ? 1 : 0;
             }
             options.store.secret.front() = options.store.secret.back() = static_cast<unsigned char>(id);
             auto& server = *servers_.emplace_back(

@@ -45,9 +45,9 @@ Images DeterminismChecker::replayed(const Images& from, const Recovery& recovery
     auto begin = from.summary.present ? restored(from) : core::Recovered{};
     if (!begin) violated("I-DET", begin.error().where);
     auto options = recovery.options;
-    options.membership = zab::Membership({options.server});  // alone it applies what it reads
-    options.reconfig_enabled = false;
-    options.window_bytes_max = std::size_t{1} << 30;  // of which nothing is read again
+    options.zab.membership = zab::Membership({options.zab.self});  // alone it applies what it reads
+    options.zab.reconfig_enabled = false;
+    options.zab.window_bytes_max = std::size_t{1} << 30;  // of which nothing is read again
     begin->hard_state = recovery.disk.hard_state;
     core::Core core(options, std::move(*begin));
     core::Outputs outputs;

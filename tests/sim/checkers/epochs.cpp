@@ -21,7 +21,7 @@ void EpochsChecker::on_batch_end(const BatchEnd& end, const Model&) {
 }
 
 void EpochsChecker::on_recovery(const Recovery& recovery, const Model&) {
-    if (recovery.options.membership.voters().size() == 1 && !recovery.options.reconfig_enabled) return;
+    if (recovery.options.zab.membership.voters().size() == 1 && !recovery.options.zab.reconfig_enabled) return;
     const auto& found = recovery.disk.hard_state;
     const auto& before = saved_[recovery.server];
     if (found.accepted_epoch < before.accepted_epoch || found.current_epoch < before.current_epoch)

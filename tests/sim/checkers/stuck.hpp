@@ -14,7 +14,7 @@ namespace zabd::sim {
 
 class StuckChecker final : public Checker {
 public:
-    explicit StuckChecker(const core::Options& options) : sync_limit_(options.tick * options.sync_limit) {}
+    explicit StuckChecker(const core::Options& options) : sync_limit_(options.zab.tick * options.zab.sync_limit) {}
 
     void on_batch_end(const BatchEnd& end, const Model& model) override;
     void on_packet_sent(ServerId server, ServerId, const wire::QuorumPacket& packet, const DiskFacts&) override;

@@ -34,7 +34,7 @@ void TimelinesChecker::on_batch_end(const BatchEnd& end, const Model&) {
 }
 
 void TimelinesChecker::on_recovery(const Recovery& recovery, const Model&) {
-    earlier_release_[recovery.server] = recovery.options.timeline_seed == 0;
+    earlier_release_[recovery.server] = recovery.options.zab.timeline_seed == 0;
     if (earlier_release_[recovery.server]) all_keep_timelines_ = false;
     check_disk(recovery.server, recovery.disk, recovery.zxid);
 }

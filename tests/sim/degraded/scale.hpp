@@ -24,14 +24,14 @@ inline constexpr Duration kSilence = milliseconds(700);
 [[nodiscard]] inline ServerOptions scaled_server() {
     ServerOptions options;
     auto& core = options.core;
-    ZABD_ASSERT(core.tick == kTickTime);
-    ZABD_ASSERT(core.tick * core.sync_limit == kSyncLimit);
-    ZABD_ASSERT(core.silence == kSilence);
+    ZABD_ASSERT(core.zab.tick == kTickTime);
+    ZABD_ASSERT(core.zab.tick * core.zab.sync_limit == kSyncLimit);
+    ZABD_ASSERT(core.zab.silence == kSilence);
     core.write_window_bytes = kWriteWindowBytes;
     core.outstanding_max /= kScale;
     core.client_queue_bytes_max /= kScale;
     core.in_flight_bytes_max /= kScale;
-    core.window_bytes_max /= kScale;
+    core.zab.window_bytes_max /= kScale;
     core.prepare.extended_types = true;
     core.image_interval = Millis(200);
     options.sync_bytes_max = kSyncBytesMax;

@@ -28,12 +28,12 @@ void World::make_servers() {
     const auto count = plan_.voters + plan_.observers;
     std::set<ServerId> voters, observers;
     for (std::size_t n = 1; n <= count; ++n) (n <= plan_.voters ? voters : observers).insert(static_cast<ServerId>(n));
-    options.core.membership = zab::Membership(voters, observers);
+    options.core.zab.membership = zab::Membership(voters, observers);
     for (const auto id : voters)
-        options.core.config_text += fmt::format("server.{}=127.0.0.1:{}\n", number(id), 2888 + number(id));
-    options.core.config_text += "version=0";
+        options.core.zab.config_text += fmt::format("server.{}=127.0.0.1:{}\n", number(id), 2888 + number(id));
+    options.core.zab.config_text += "version=0";
     for (std::size_t n = 1; n <= count; ++n) {
-        options.core.server = static_cast<ServerId>(n);
+        options.core.zab.self = static_cast<ServerId>(n);
         for (auto& byte : options.store.secret) byte = static_cast<unsigned char>(stage_.random.next());
         auto& server = *servers_.emplace_back(
             std::make_unique<Server>(stage_, options, static_cast<Network&>(*this), mesh_, history_, checkers_));

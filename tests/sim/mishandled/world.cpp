@@ -41,7 +41,7 @@ World::World(std::uint64_t seed, Planted planted, bool trace) : stage_(seed, pla
     if (random.per_mille(300)) archive_.emplace();
 
     const auto count = random.per_mille(600) ? members_.size() / 2 : random.between(1, members_.size());
-    auto lasting = members_.front().usual.membership.voters();
+    auto lasting = members_.front().usual.zab.membership.voters();
     if (grown_) touched_.push_back(&members_.front());
     while (touched_.size() < count)
         if (auto* member = &random.pick(std::span(members_)); std::ranges::count(touched_, member) == 0)
@@ -58,18 +58,18 @@ void World::make_members(std::size_t voters) {
     std::set<ServerId> ids;
     for (std::size_t n = 1; n <= voters; ++n) ids.insert(static_cast<ServerId>(n));
     ServerOptions options;
-    options.core.tick = Millis(500);
-    options.core.membership = zab::Membership(ids);
-    options.core.reconfig_enabled = grown_;
+    options.core.zab.tick = Millis(500);
+    options.core.zab.membership = zab::Membership(ids);
+    options.core.zab.reconfig_enabled = grown_;
     options.core.prepare.check_acls = false;  // for the reconfig
-    options.core.window_bytes_max = random.coin() ? 500 : 1 << 20;
+    options.core.zab.window_bytes_max = random.coin() ? 500 : 1 << 20;
     options.store.member = true;
     options.store.checkpoint.transactions = random.coin() ? 10 : 1000;
     options.sync_max = milliseconds(random.coin() ? 2 : 50);
     if (stage_.planted.is(Bug::kNoTimelines)) options.old_starts_per_mille = 1000;
     for (const auto id : ids) {
-        options.core.server = id;
-        options.core.config_text = file_of(id, lines_of(grown_ ? std::set{ServerId{1}} : ids));
+        options.core.zab.self = id;
+        options.core.zab.config_text = file_of(id, lines_of(grown_ ? std::set{ServerId{1}} : ids));
         options.store.secret = drawn_secret(random);
         members_.push_back(
             {std::make_unique<Server>(stage_, options, static_cast<Network&>(*this), mesh_, history_, no_checkers_),
@@ -108,14 +108,14 @@ void World::form() {
     if (!grown_) return;
 
     stage_.trace.event("operator: grows the ensemble");
-    const auto text = lines_text_of(lines_of(first.options().membership.voters()));
+    const auto text = lines_text_of(lines_of(first.options().zab.membership.voters()));
     wire::ReconfigRequest request;
     request.new_members = text;
     ask(first, wire::OpCode::kReconfig, wire::encoded(request));
     if (!run_until(kLeaderWaitMax, [&] { return leader() != nullptr; }))
         violated("I-LIVE", "the ensemble does not grow");
     for (auto& member : std::span(members_).subspan(1))
-        member.usual.config_text = first.core().inspect().members().committed().text;
+        member.usual.zab.config_text = first.core().inspect().members().committed().text;
     run_for(seconds(1));
 }
 
@@ -135,7 +135,7 @@ void World::act() {
         case 5:
         case 6:
             for (auto& member : members_)
-                if (member.server->options().membership.voters().size() == 1) stop(member);
+                if (member.server->options().zab.membership.voters().size() == 1) stop(member);
             break;
         default: mishandle();
     }
@@ -177,7 +177,7 @@ void World::mishandle() {
 
 void World::partition() {
     auto& random = stage_.random;
-    const auto& voters = members_.front().usual.membership.voters();
+    const auto& voters = members_.front().usual.zab.membership.voters();
     const auto shape = static_cast<Shape>(random.below(kShapes));
     const auto first = random.pick(std::span(members_)).server->id();
     stage_.faults.add(fault_of(shape));
@@ -206,14 +206,14 @@ void World::start(Member& member, Setup setup) {
     auto& server = *member.server;
     auto options = member.usual;
     if (setup != Setup::kMember) {
-        options.membership = zab::Membership({server.id()});
-        options.reconfig_enabled = false;
-        options.standalone_enabled = setup == Setup::kStandalone;
-        options.config_text = setup == Setup::kStandalone ? "" : config_text_of(lines_of({server.id()}));
+        options.zab.membership = zab::Membership({server.id()});
+        options.zab.reconfig_enabled = false;
+        options.zab.standalone_enabled = setup == Setup::kStandalone;
+        options.zab.config_text = setup == Setup::kStandalone ? "" : config_text_of(lines_of({server.id()}));
     }
     // For a standalone server, the shell compares with the archive.
     auto archive = archive_ && setup != Setup::kStandalone ? *archive_ : Archive{};
-    if (!stage_.planted.is(Bug::kArchiveIgnored)) options.archived = std::move(archive.ends);
+    if (!stage_.planted.is(Bug::kArchiveIgnored)) options.zab.archived = std::move(archive.ends);
     server.set_options(options);
     if (server.start() != Start::kServing) violated("I-STOP", "a server does not start: " + server.reason().where);
     if (member.disk_replaced) server.allow_distrust();  // also after a quarantine: it may join an older branch
@@ -313,7 +313,7 @@ bool World::has_untouched_majority() const {
     }));
     return std::ranges::all_of(untouched, [&](const Server* server) {
         return zab::includes(newest, branch_of(*server)) &&
-               zab::why_behind_archive(newest, server->options().archived).empty();
+               zab::why_behind_archive(newest, server->options().zab.archived).empty();
     });
 }
 
@@ -321,7 +321,7 @@ void World::settle() {
     stage_.trace.event("operator: heals all");
     mesh_.heal();
     for (auto& member : members_) {
-        if (member.server->options().membership.voters().size() == 1) stop(member);
+        if (member.server->options().zab.membership.voters().size() == 1) stop(member);
         if (!member.server->up()) start(member);
     }
     writes_per_mille_ = 20;

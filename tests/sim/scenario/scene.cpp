@@ -41,28 +41,28 @@ void Scene::set_up(const Setup& setup) {
         (n <= setup.voters ? voters : observers).insert(id_of(n));
     ServerOptions options;
     auto& core = options.core;
-    core.membership = zab::Membership(voters, observers);
-    core.tick = setup.tick;
-    core.session_timeout_min = setup.tick * 2;
-    core.session_timeout_max = setup.tick * 20;
+    core.zab.membership = zab::Membership(voters, observers);
+    core.zab.tick = setup.tick;
+    core.sessions.timeout_min = setup.tick * 2;
+    core.sessions.timeout_max = setup.tick * 20;
     core.hold_max = setup.hold_max.value_or(core.hold_max);
     core.holds_half_timeout = !setup.hold_max;
-    core.counter_max = setup.counter_max;
+    core.zab.counter_max = setup.counter_max;
     core.prepare.extended_types = true;
     core.log_overhead_bytes_max = storage::kRecordOverheadBytesMax;
     for (std::size_t n = 1; n <= setup.voters; ++n)
-        core.config_text += fmt::format("server.{}=127.0.0.1:{}\n", n, 2888 + n);
-    core.config_text += "version=0";
+        core.zab.config_text += fmt::format("server.{}=127.0.0.1:{}\n", n, 2888 + n);
+    core.zab.config_text += "version=0";
     options.store.member = true;
-    if (setup.applies_late) core.window_bytes_max = 0;
+    if (setup.applies_late) core.zab.window_bytes_max = 0;
     if (setup.short_log) {
         options.store.checkpoint.transactions = 1;
-        core.window_bytes_max = 500;
+        core.zab.window_bytes_max = 500;
     } else {
         options.store.retain_bytes = 64 << 20;
     }
 
-    checkers_ = checkers_of_world(stage_, core.tick);
+    checkers_ = checkers_of_world(stage_, core.zab.tick);
     checkers_.push_back(std::make_unique<Listener>(
         [this](ServerId from, ServerId to, const wire::QuorumPacket& packet) { on_packet(from, to, packet); }));
     for (std::size_t n = 1; n <= setup.voters + setup.observers; ++n) {
@@ -71,7 +71,7 @@ void Scene::set_up(const Setup& setup) {
             add_java(options, setup, id_of(n));
             continue;
         }
-        core.server = id_of(n);
+        core.zab.self = id_of(n);
         options.store.secret.front() = options.store.secret.back() = static_cast<unsigned char>(n);
         add_server(options);
     }
@@ -86,12 +86,12 @@ void Scene::add_server(const ServerOptions& options) {
 
 void Scene::add_java(const ServerOptions& options, const Setup& setup, ServerId id) {
     const JavaOptions java{.id = id,
-                           .voters = options.core.membership.voters(),
+                           .voters = options.core.zab.membership.voters(),
                            .javas = setup.javas,
                            .tick = setup.tick,
-                           .init_limit = options.core.init_limit,
-                           .sync_limit = options.core.sync_limit,
-                           .config_text = options.core.config_text,
+                           .init_limit = options.core.zab.init_limit,
+                           .sync_limit = options.core.zab.sync_limit,
+                           .config_text = options.core.zab.config_text,
                            .prepare = options.core.prepare,
                            .early_acks = setup.java_early,
                            .node_time = setup.java_node_time,

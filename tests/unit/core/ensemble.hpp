@@ -28,11 +28,11 @@ public:
                       const std::function<void(Options&)>& adjust = {}) {
         std::set<ServerId> ids;
         for (Number n = 1; n <= voters; ++n) ids.insert(id_of(n));
-        options.membership = zab::Membership(ids);
-        options.config_text = "server.1=one:2:3:participant\nversion=0";
+        options.zab.membership = zab::Membership(ids);
+        options.zab.config_text = "server.1=one:2:3:participant\nversion=0";
         options.prepare.extended_types = true;
         for (Number n = 1; n <= voters; ++n) {
-            options.server = id_of(n);
+            options.zab.self = id_of(n);
             if (adjust) adjust(options);
             servers_[n] = std::make_unique<Server>(options, now_, hooks(n));
         }

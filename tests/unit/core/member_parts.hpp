@@ -57,7 +57,7 @@ struct MemberParts {
         .write_refused = [this](SessionId, Xid xid, wire::ErrorCode, Outputs&) { refused.push_back(xid); }};
     MemberRole role{core};
     Peers peers{{}, [](const zab::Input&, Outputs&) {}};
-    SharedSessions sessions{options.tick};
+    SharedSessions sessions{options.zab.tick};
     Attachments attachments;
     Syncs syncs;
 };
@@ -65,7 +65,7 @@ struct MemberParts {
 /// For a pipeline that looks for a leader instead.
 inline Options options_of_three_voters() {
     Options options;
-    options.membership = zab::Membership{{ServerId{1}, ServerId{2}, ServerId{3}}};
+    options.zab.membership = zab::Membership{{ServerId{1}, ServerId{2}, ServerId{3}}};
     return options;
 }
 

@@ -92,15 +92,15 @@ TEST_CASE("after an outage, older TTL nodes are spared for as long as it lasted"
 
 TEST_CASE("TTL nodes are paced only if that is asked for", "[core][reaper]") {
     auto options = default_options();
-    options.reaps_per_minute_max = 60;
-    options.ttl_nodes_are_paced = GENERATE(false, true);
+    options.reaper.per_minute_max = 60;
+    options.reaper.ttl_nodes_are_paced = GENERATE(false, true);
     Server server(options);
     const auto session = server.connect(40'000);
     const auto nodes = server.core().inspect().status().nodes;
     for (const auto path : {"/a", "/b", "/c"}) create_ttl(server, session, path, 5000ms);
     server.advance(5000ms);
     server.advance(1ms);
-    CHECK(server.core().inspect().status().nodes == nodes + (options.ttl_nodes_are_paced ? 2 : 0));
+    CHECK(server.core().inspect().status().nodes == nodes + (options.reaper.ttl_nodes_are_paced ? 2 : 0));
 }
 
 TEST_CASE("a TTL node is proposed once until that is applied or the leader is lost", "[core][reaper]") {
@@ -110,7 +110,7 @@ TEST_CASE("a TTL node is proposed once until that is applied or the leader is lo
                  .owner = znode::ttl_owner(10),
                  .zxid = Zxid{1},
                  .parent_creations = tree.find("/")->creations() + 1});
-    Reaper reaper(default_options());
+    Reaper reaper(default_options().reaper);
     const Now now{{}, WallTime{11}};
     CHECK(reaper.next(tree, now, {Zxid{1}, Zxid{1}}) == std::nullopt);  // the first step adds nothing to the log
     CHECK(reaper.next(tree, now, {Zxid{1}, Zxid{1}}) == "/ttl");
@@ -125,7 +125,7 @@ TEST_CASE("a TTL node is proposed once until that is applied or the leader is lo
 
 TEST_CASE("with an interval, a TTL node goes at the first search after its time", "[core][reaper]") {
     auto options = default_options();
-    options.ttl_nodes_wait_for_interval = true;
+    options.reaper.ttl_nodes_wait_for_interval = true;
     Server server(options);
     const auto session = server.connect(40'000);
     for (const auto path : {"/ttl", "/parent"}) create_ttl(server, session, path, 30'000ms);
@@ -142,7 +142,7 @@ TEST_CASE("with an interval, a TTL node goes at the first search after its time"
 
 TEST_CASE("deletions by the reaper are paced and are seen by watches", "[core][reaper]") {
     auto options = default_options();
-    options.reaps_per_minute_max = 60;  // one a second
+    options.reaper.per_minute_max = 60;  // one a second
     Server server(options);
     const auto session = server.connect(40'000);
     for (const auto path : {"/a", "/b", "/c"}) {

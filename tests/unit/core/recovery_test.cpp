@@ -89,7 +89,7 @@ TEST_CASE("what was not durable is forgotten, what was is kept", "[core][recover
 
 TEST_CASE("Z-46: before the counter runs out the next epoch begins at counter 1", "[core][recovery]") {
     auto options = default_options();
-    options.counter_max = 5;
+    options.zab.counter_max = 5;
     Server server(options);
     const auto session = server.connect();
     for (int i = 0; i < 8; ++i) REQUIRE(server.create(session, "/n" + std::to_string(i)) == ErrorCode::kOk);

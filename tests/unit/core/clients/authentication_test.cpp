@@ -8,8 +8,8 @@ TEST_CASE("a request waits for the SASL login before it, and is answered unless 
     using enum SaslTokenChecked::Login;
     const auto login = GENERATE(kDone, kFailed);
     auto options = default_options();
-    options.sasl = true;
-    options.sasl_may_fail = GENERATE(false, true);
+    options.authentication.sasl = true;
+    options.authentication.sasl_may_fail = GENERATE(false, true);
     Server server(options, {Instant(Millis(1000)), WallTime{1}}, {[](Output&, const std::string&) {}, {}});
     const auto session = server.connect();
     server.ask(session, 1, wire::OpCode::kSasl, wire::SaslToken{"token"});
@@ -17,7 +17,7 @@ TEST_CASE("a request waits for the SASL login before it, and is answered unless 
     CHECK(server.pending(session) == 0);
 
     server.step(SaslTokenChecked{session.connection, login, {}, "ann"});
-    const bool stays = login == kDone || options.sasl_may_fail;
+    const bool stays = login == kDone || options.authentication.sasl_may_fail;
     CHECK(server.next(session).header.error == (stays ? wire::ErrorCode::kOk : wire::ErrorCode::kAuthFailed));
     CHECK(server.closed(session) == !stays);
     CHECK(server.pending(session) == (stays ? 1U : 0U));

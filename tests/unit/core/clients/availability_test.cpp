@@ -6,7 +6,7 @@ namespace zabd::core::test {
 TEST_CASE("a client waits while its follower has no news, and goes on with the next confirmation",
           "[core][ensemble][lease]") {
     auto options = default_options();
-    options.silence = Millis(10'000);
+    options.zab.silence = Millis(10'000);
     Ensemble ensemble(3, options);
     REQUIRE(ensemble.elect());
     const auto lead = ensemble.leader(), at = ensemble.follower();

@@ -124,7 +124,7 @@ TEST_CASE("a session does not age while the shell has no memory for its frame", 
 
 TEST_CASE("the time before a start does not age a recovered session", "[core][flow]") {
     auto options = default_options();
-    options.tick = 10ms;
+    options.zab.tick = 10ms;
     Server before(options);
     (void)before.connect(4000);
     before.advance(1s);

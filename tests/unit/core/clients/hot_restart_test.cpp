@@ -39,8 +39,8 @@ TEST_CASE("clients go on at another process with their sessions, identities and 
 
 TEST_CASE("a client stays super only if the new process's configuration says so", "[core][takeover]") {
     auto options = default_options();
-    options.super_digest = znode::digest_identity("super:new");
-    options.super_users = {"ann"};
+    options.authentication.super_digest = znode::digest_identity("super:new");
+    options.authentication.super_users = {"ann"};
     struct Case {
         wire::Id identity;
         bool stays_super;

@@ -8,8 +8,8 @@ using namespace zabd::core::test;
 
 TEST_CASE("an address that guesses the super user's password waits for the rest of the minute", "[core][login]") {
     auto options = default_options();
-    options.super_digest = "super:0bX78nEegDzJM3ju0iLBEJdWzjg=";
-    options.failed_logins_max = 2;
+    options.authentication.super_digest = "super:0bX78nEegDzJM3ju0iLBEJdWzjg=";
+    options.authentication.failed_logins_max = 2;
     Server server(options);
     const auto answered = [&](std::string_view address, std::string_view credentials) {
         Server::Session session{};

@@ -308,7 +308,7 @@ TEST_CASE("the watches of a connection that has gone are removed in slices, and 
 
 TEST_CASE("the smallest voter's memory stops the tree from growing, and nothing else", "[core][memory]") {
     Ensemble ensemble(3, default_options(), [](core::Options& options) {
-        options.state_bytes_max = options.server == ServerId{1} ? 100'000 : 10'000'000;
+        options.state_bytes_max = options.zab.self == ServerId{1} ? 100'000 : 10'000'000;
     });
     REQUIRE(ensemble.elect());
     ensemble.pass(1500ms);

@@ -168,7 +168,7 @@ TEST_CASE("a client that asks for too much at once is paused until it is answere
 TEST_CASE("a connection's watches and identities are bounded", "[core][bounds]") {
     auto options = default_options();
     options.watches_max = 2;
-    options.identities_max = 3;  // its address is the first
+    options.authentication.identities_max = 3;  // its address is the first
     Server server(options);
     const auto session = server.connect();
     const auto watch = [&](std::string_view path) {

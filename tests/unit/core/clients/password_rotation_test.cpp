@@ -48,7 +48,7 @@ TEST_CASE_METHOD(RenewalRig, "clients with keyed passwords reconnect one after t
 }
 
 TEST_CASE_METHOD(RenewalRig, "a renewal that may take a single ms closes all clients at once", "[core][passwords]") {
-    options.renewal_max = Millis(1);
+    options.sessions.renewal_max = Millis(1);
     renewal.key_rotated({}, out);
     CHECK(due_at(0) == "123");
 }

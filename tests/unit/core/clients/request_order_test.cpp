@@ -19,7 +19,7 @@ TEST_CASE("a write of a session's former connection answers no request of its ne
 
 TEST_CASE("a refusal keeps its place between a write and a read", "[core][order]") {
     auto options = default_options();
-    options.own_sessions_make_ephemerals = false;
+    options.sessions.may_create_ephemerals = false;
     Server server(options);
     const auto session = server.connect();
     server.set_disk_syncs(false);

@@ -15,7 +15,7 @@ namespace {
 core::Options with_rule(std::string_view rule) {
     auto options = default_options();
     options.limit_rules.emplace("rule", znode::parse_limit_rule(rule).value());
-    options.super_digest = znode::digest_identity("super:secret");
+    options.authentication.super_digest = znode::digest_identity("super:secret");
     return options;
 }
 

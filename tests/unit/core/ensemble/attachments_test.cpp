@@ -145,7 +145,7 @@ TEST_CASE("Z-66: on full disks reconnects take no space, and old writes still st
 
 TEST_CASE("a longer patience with silent members does not lengthen a lease", "[core][ensemble][session]") {
     auto options = default_options();
-    options.silence = 10s;
+    options.zab.silence = 10s;
     Ensemble ensemble(3, options);
     REQUIRE(ensemble.elect());
     const auto at = ensemble.follower();

@@ -90,9 +90,9 @@ private:
     static core::Options options(std::uint32_t seed) {
         auto options = default_options();
         options.hold_max = seed % 3 == 0 ? Millis(2000) : Millis(600'000);
-        options.session_timeout_max = Millis(4'000'000);
+        options.sessions.timeout_max = Millis(4'000'000);
         options.linearizable_reads = seed % 2 == 0;
-        options.window_bytes_max = seed % 5 == 0 ? 0 : 1 << 20;
+        options.zab.window_bytes_max = seed % 5 == 0 ? 0 : 1 << 20;
         return options;
     }
     std::uint32_t below(std::uint32_t bound) { return static_cast<std::uint32_t>(random_() % bound); }

@@ -115,7 +115,7 @@ TEST_CASE("Z-14: a follower answers before its own sync, and its checkpoint wait
 
 TEST_CASE("Z-35: a sync through a follower is answered once that has applied what the leader had", "[core][ensemble]") {
     auto options = default_options();
-    options.window_bytes_max = 0;  // so that a follower waits for its disk
+    options.zab.window_bytes_max = 0;  // so that a follower waits for its disk
     Ensemble ensemble(3, options);
     REQUIRE(ensemble.elect());
     const auto at = ensemble.follower();

@@ -176,7 +176,7 @@ TEST_CASE("without a leader clients are held for a while, then let go; new ones 
 
 TEST_CASE("a member that hears nobody keeps its role, unless it can serve read-only", "[core][ensemble][failover]") {
     auto options = default_options();
-    options.read_only_enabled = GENERATE(false, true);
+    options.zab.serves_read_only = GENERATE(false, true);
     Ensemble ensemble(3, options);
     REQUIRE(ensemble.elect());
     const auto at = GENERATE(false, true) ? ensemble.leader() : ensemble.follower();
@@ -185,8 +185,8 @@ TEST_CASE("a member that hears nobody keeps its role, unless it can serve read-o
         if (other != at) ensemble.delay(at, other, true), ensemble.delay(other, at, true);
     ensemble.pass(4s);
     const auto status = ensemble[at].core().inspect().status();
-    CHECK(status.partitioned == !options.read_only_enabled);
-    CHECK((status.state == core::ServerState::kReadOnly) == options.read_only_enabled);
+    CHECK(status.partitioned == !options.zab.serves_read_only);
+    CHECK((status.state == core::ServerState::kReadOnly) == options.zab.serves_read_only);
 }
 
 TEST_CASE("what is held of a client is bounded", "[core][ensemble][failover][bounds]") {
@@ -212,7 +212,7 @@ TEST_CASE("Z-66: a snapshot under a follower's clients may hide that they have m
           "[core][ensemble][failover]") {
     auto options = patient_options();
     options.two_states_bytes_max = GENERATE(as<std::uint64_t>(), 0, UINT64_MAX);
-    options.window_bytes_max = 0;
+    options.zab.window_bytes_max = 0;
     Ensemble ensemble(3, options);
     REQUIRE(ensemble.elect());
     const auto lead = ensemble.leader();
@@ -266,9 +266,9 @@ TEST_CASE("Z-66: a snapshot under a follower's clients may hide that they have m
 TEST_CASE("a member that has evicted its tree for a snapshot serves nothing, and its disk keeps the tree",
           "[core][ensemble][snapshot]") {
     auto options = patient_options();
-    options.window_bytes_max = 0;
+    options.zab.window_bytes_max = 0;
     options.two_states_bytes_max = 0;
-    options.read_only_enabled = true;
+    options.zab.serves_read_only = true;
     options.hold_max = 500ms;
     Ensemble ensemble(3, options);
     REQUIRE(ensemble.elect());

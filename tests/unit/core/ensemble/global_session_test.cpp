@@ -161,7 +161,7 @@ TEST_CASE("Z-61: nothing is created through a follower for a session that is bei
 
 TEST_CASE("Z-64: a leader that hears no quorum ends no sessions", "[core][ensemble][session]") {
     auto options = default_options();
-    options.silence = Millis(0);  // else it would not be the leader for so long
+    options.zab.silence = Millis(0);  // else it would not be the leader for so long
     Ensemble ensemble(3, options);
     REQUIRE(ensemble.elect());
     const auto lead = ensemble.leader();
@@ -200,7 +200,7 @@ TEST_CASE("Z-62: a session closed through a follower goes everywhere, with all i
 
 TEST_CASE("Z-65: that a session has ended is told once its end can be seen there", "[core][ensemble][session]") {
     auto options = default_options();
-    options.window_bytes_max = 0;  // so that a follower waits for its disk
+    options.zab.window_bytes_max = 0;  // so that a follower waits for its disk
     Ensemble ensemble(3, options);
     REQUIRE(ensemble.elect());
     const auto at = ensemble.follower();
@@ -254,7 +254,7 @@ Server::Session connect_read_only(Server& server, bool read_only, const Server::
 
 TEST_CASE("a member without a history shows no reader its empty tree", "[core][ensemble][read-only]") {
     auto options = default_options();
-    options.read_only_enabled = true;
+    options.zab.serves_read_only = true;
     Ensemble ensemble(3, options);
     ensemble.isolate(1);
     ensemble.pass(5s);
@@ -265,7 +265,7 @@ TEST_CASE("a member without a history shows no reader its empty tree", "[core][e
 TEST_CASE("a member that has applied nothing of its log shows no reader its empty tree",
           "[core][ensemble][read-only]") {
     auto options = default_options();
-    options.read_only_enabled = true;
+    options.zab.serves_read_only = true;
     options.image_interval = 1h;
     Ensemble ensemble(3, options);
     REQUIRE(ensemble.elect());
@@ -281,7 +281,7 @@ TEST_CASE("a member that has applied nothing of its log shows no reader its empt
 
 TEST_CASE("each change of role is reported with its leader and epoch", "[core][ensemble][read-only]") {
     auto options = default_options();
-    options.read_only_enabled = true;
+    options.zab.serves_read_only = true;
     Ensemble ensemble(3, options);
     REQUIRE(ensemble.elect());
     const auto roles_of = [](const Server& server) {
@@ -307,7 +307,7 @@ TEST_CASE("each change of role is reported with its leader and epoch", "[core][e
 
 TEST_CASE("without a leader clients that asked for it may read", "[core][ensemble][read-only]") {
     auto options = default_options();
-    options.read_only_enabled = true;
+    options.zab.serves_read_only = true;
     Ensemble ensemble(3, options);
     REQUIRE(ensemble.elect());
     const auto at = ensemble.follower();
@@ -347,7 +347,7 @@ TEST_CASE("without a leader clients that asked for it may read", "[core][ensembl
 TEST_CASE("two reconnects of a reader at a follower create its session once, and the later one gets it",
           "[core][ensemble][read-only]") {
     auto options = default_options();
-    options.read_only_enabled = true;
+    options.zab.serves_read_only = true;
     Ensemble ensemble(3, options);
     REQUIRE(ensemble.elect());
     const auto lead = ensemble.leader(), at = ensemble.follower();

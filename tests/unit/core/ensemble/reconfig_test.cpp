@@ -18,7 +18,7 @@ TEST_CASE("a reconfig that is refused becomes a transaction with the first error
     const auto request = wire::encoded(wire::ReconfigRequest{});
     CHECK(result("cut") == wire::ErrorCode::kMarshallingError);
     CHECK(result(request) == wire::ErrorCode::kReconfigDisabled);
-    parts.options.reconfig_enabled = true;
+    parts.options.zab.reconfig_enabled = true;
     CHECK(result(request) == wire::ErrorCode::kUnimplemented);
     CHECK(parts.pipeline.zxid_applied().counter() == 3);
 }
@@ -29,9 +29,9 @@ namespace {
 struct MovingMember {
     explicit MovingMember(bool permitted = true)
         : ensemble(3, default_options(), [permitted](Options& options) {
-              options.reconfig_enabled = true;
+              options.zab.reconfig_enabled = true;
               options.prepare.check_acls = !permitted;
-              options.config_text =
+              options.zab.config_text =
                   zab::Configuration::parse("server.1=h1:1:2;3\nserver.2=h2:1:2;3\nserver.3=h3:1:2;3").value().text;
           }) {
         REQUIRE(ensemble.elect());

@@ -53,8 +53,8 @@ private:
     static constexpr LinkId kLink{1};
 
     static Options as_member(Options options) {
-        options.server = ServerId{3};
-        options.membership = zab::Membership({ServerId{1}, ServerId{2}, ServerId{3}}, {ServerId{4}});
+        options.zab.self = ServerId{3};
+        options.zab.membership = zab::Membership({ServerId{1}, ServerId{2}, ServerId{3}}, {ServerId{4}});
         return options;
     }
     void say(PacketType type, Zxid zxid, Bytes data = {}) {
@@ -108,7 +108,7 @@ TEST_CASE("a session of another voter is not taken for a local one", "[core][ens
 
 TEST_CASE("no transaction is proposed that would end a ZooKeeper member's link", "[core][ensemble][mixed]") {
     auto options = default_options();
-    options.zookeeper.txn_bytes_max = 5000;
+    options.zab.zookeeper.txn_bytes_max = 5000;
     OverZooKeeper leader(options);
     const auto session = OverZooKeeper::session_of(2);
     CHECK(leader.create(session, {}, std::string(5000, 'd')) == ErrorCode::kMarshallingError);

@@ -47,7 +47,7 @@ private:
 
     static Options options() {
         auto options = default_options();
-        options.membership = zab::Membership({ServerId{1}, ServerId{2}, ServerId{3}});
+        options.zab.membership = zab::Membership({ServerId{1}, ServerId{2}, ServerId{3}});
         return options;
     }
     void say(PacketType type, Zxid zxid, Bytes data = {}) {

@@ -8,10 +8,10 @@ using namespace std::chrono_literals;
 
 TEST_CASE("a server without an ensemble is a voter alone", "[server][core_options]") {
     const auto options = core_options(Config{}, WallTime{5});
-    CHECK(options.server == ServerId{1});
-    CHECK(options.membership.voters() == std::set<ServerId>{ServerId{1}});
+    CHECK(options.zab.self == ServerId{1});
+    CHECK(options.zab.membership.voters() == std::set<ServerId>{ServerId{1}});
     CHECK(options.start == WallTime{5});
-    CHECK(options.config_text.empty());
+    CHECK(options.zab.config_text.empty());
 }
 
 TEST_CASE("a member's core knows the ensemble", "[server][core_options]") {
@@ -27,15 +27,15 @@ TEST_CASE("a member's core knows the ensemble", "[server][core_options]") {
                                .init_limit = 7,
                                .sync_limit = 4};
     const auto options = core_options(config, WallTime{});
-    CHECK(options.server == ServerId{3});
-    CHECK(options.membership.voters().size() == 2);
-    CHECK(options.config_text == "version=0");
-    CHECK(options.init_limit == 7);
-    CHECK(options.sync_limit == 4);
+    CHECK(options.zab.self == ServerId{3});
+    CHECK(options.zab.membership.voters().size() == 2);
+    CHECK(options.zab.config_text == "version=0");
+    CHECK(options.zab.init_limit == 7);
+    CHECK(options.zab.sync_limit == 4);
     CHECK(options.hold_max == 77ms);
-    CHECK(options.read_only_enabled);
+    CHECK(options.zab.serves_read_only);
     CHECK(options.linearizable_reads);
-    CHECK(options.counter_max == 99);
+    CHECK(options.zab.counter_max == 99);
 }
 
 TEST_CASE("a peer's packet may carry the longest transaction", "[server][core_options]") {

@@ -316,7 +316,7 @@ TEST_CASE("a wildcard stands for the host that this server knows", "[server][ens
 TEST_CASE("ZooKeeper's members are taken to have jute.maxbuffer only from a flag", "[server][ensemble]") {
     const auto dialect = [](const std::string& lines, const std::vector<JvmFlag>& flags) {
         const auto reading = parse_with_flags("dataDir=/d\nclientPort=1\n" + lines, "zoo.cfg", {}, flags);
-        const auto limits = core_options(reading.config.value(), WallTime{}).zookeeper;
+        const auto limits = core_options(reading.config.value(), WallTime{}).zab.zookeeper;
         return std::pair(limits.request_bytes_max, limits.txn_bytes_max);
     };
     using Limits = std::pair<std::size_t, std::size_t>;
