@@ -89,7 +89,7 @@ void Core::Impl::on(const TimeIs& time, Outputs& out) {
     // as the clock was ahead, and point-in-time recovery could not find a timestamp of that period in the log.
     constexpr std::int64_t kWaitedOutMs = 1000;
     const auto back_ms = std::to_underlying(now_.wall) - std::to_underlying(time.now.wall);
-    const auto passed = started_ ? time.now.monotonic - now_.monotonic : Reaper::kUnknownTime;
+    const auto passed = started_ ? time.now.monotonic - now_.monotonic : znode::Reaper::kUnknownTime;
     now_ = {time.now.monotonic, back_ms > 0 && back_ms <= kWaitedOutMs ? now_.wall : time.now.wall};
     pipeline_.set_time(now_.monotonic);
     pipeline_.meter().set_time(now_);

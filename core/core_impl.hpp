@@ -17,9 +17,9 @@
 #include "core/clients/client_sessions.hpp"
 #include "core/core.hpp"
 #include "core/ensemble/member.hpp"
-#include "core/inspect/first_in_line.hpp"
 #include "core/pipeline.hpp"
-#include "core/reaper.hpp"
+#include "znode/first_in_line.hpp"
+#include "znode/reaper.hpp"
 
 #include <cstdint>
 #include <set>
@@ -93,8 +93,8 @@ struct Core::Impl {
     Pipeline pipeline_;
     Member member_;
     ClientSessions clients_;
-    FirstInLine first_in_line_{pipeline_.zxid_applied()};
-    Reaper reaper_;
+    znode::FirstInLine first_in_line_{pipeline_.zxid_applied()};
+    znode::Reaper reaper_;
     WriteProgress progress_;
 
     int shares_left_ = 0;   // of the RunDeferredWork in progress

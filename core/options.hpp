@@ -3,11 +3,11 @@
 
 #include "base/ids.hpp"
 #include "base/time.hpp"
-#include "core/reaper.hpp"
 #include "session/options.hpp"
 #include "zab/options.hpp"
 #include "znode/limit_rules.hpp"
 #include "znode/prepare.hpp"
+#include "znode/reaper.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -39,7 +39,7 @@ struct Options {
     zab::Options zab;
     session::Options sessions;
     znode::PrepareOptions prepare;
-    ReaperOptions reaper;
+    znode::ReaperOptions reaper;
     AuthenticationOptions authentication;
 
     // Requests.

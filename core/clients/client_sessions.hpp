@@ -25,7 +25,6 @@
 #include "core/clients/client_state.hpp"
 #include "core/clients/client_watches.hpp"
 #include "core/clients/connection_table.hpp"
-#include "core/clients/event_history.hpp"
 #include "core/clients/handshakes.hpp"
 #include "core/clients/lookups.hpp"
 #include "core/clients/password_rotation.hpp"
@@ -43,6 +42,7 @@
 #include "core/outputs.hpp"
 #include "core/request.hpp"
 #include "wire/error_codes.hpp"
+#include "znode/event_history.hpp"
 #include "znode/watches.hpp"
 
 #include <cstdint>
@@ -164,7 +164,7 @@ private:
     Loads loads_;
     Tenants tenants_;
     ClientWatches watches_;
-    EventHistory event_history_;
+    znode::EventHistory event_history_;
     Reader reader_;
     Lookups lookups_;
     Availability availability_;

@@ -8,7 +8,6 @@
 
 #include "core/clients/client_state.hpp"
 #include "core/clients/client_watches.hpp"
-#include "core/clients/event_history.hpp"
 #include "core/clients/replies.hpp"
 #include "core/context.hpp"
 #include "core/inspect/loads.hpp"
@@ -20,6 +19,7 @@
 #include "wire/requests.hpp"
 #include "znode/acl_rules.hpp"
 #include "znode/apply.hpp"
+#include "znode/event_history.hpp"
 
 #include <cstddef>
 #include <string_view>
@@ -73,7 +73,7 @@ ReadOutcome read(wire::OpCode op, std::string_view body, const ReadContext& cont
 class Reader {
 public:
     /// The references outlive this.
-    Reader(const CoreContext& core, ClientWatches& watches, const EventHistory& event_history, Loads& loads,
+    Reader(const CoreContext& core, ClientWatches& watches, const znode::EventHistory& event_history, Loads& loads,
            Replies& replies)
         : core_(core), watches_(watches), event_history_(event_history), loads_(loads), replies_(replies) {}
 
@@ -86,7 +86,7 @@ private:
 
     CoreContext core_;
     ClientWatches& watches_;
-    const EventHistory& event_history_;
+    const znode::EventHistory& event_history_;
     Loads& loads_;
     Replies& replies_;
 };

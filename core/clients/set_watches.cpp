@@ -60,13 +60,13 @@ public:
     WatchRestorer(const wire::SetWatches2Request& request, const ReadContext& context, const EmitEvent& emit)
         : request_(request), context_(context), tree_(context.state.tree), emit_(emit) {}
 
-    void replay_persistent(const EventHistory& history);
+    void replay_persistent(const znode::EventHistory& history);
     void set_one_shot();
     void set_persistent() const;
 
 private:
-    void find_changed(const EventHistory& history);
-    void replay(const EventHistory& history);
+    void find_changed(const znode::EventHistory& history);
+    void replay(const znode::EventHistory& history);
     void notify_from_state(std::string_view path, bool recursive);
     [[nodiscard]] bool may_have_changed(std::string_view path) const;
     void notify(Zxid zxid, EventType type, std::string_view path);
@@ -103,7 +103,7 @@ private:
 
 // --- persistent watches ----------------------------------------------------------------------------------------------
 
-void WatchRestorer::replay_persistent(const EventHistory& history) {
+void WatchRestorer::replay_persistent(const znode::EventHistory& history) {
     if (!history.enabled()) return;
     find_changed(history);
     if (changed_.empty() && changed_below_.empty()) return;
@@ -114,7 +114,7 @@ void WatchRestorer::replay_persistent(const EventHistory& history) {
     for (const auto path : changed_below_) notify_from_state(path, true);
 }
 
-void WatchRestorer::find_changed(const EventHistory& history) {
+void WatchRestorer::find_changed(const znode::EventHistory& history) {
     for (const auto path : request_.persistent)
         if (may_have_changed(path)) changed_.push_back(path);
     for (const auto path : request_.persistent_recursive) {
@@ -130,10 +130,10 @@ bool WatchRestorer::may_have_changed(std::string_view path) const {
     return path.starts_with('/') && unseen(tree_.find(tree_.existing_ancestor(path))->pzxid());
 }
 
-void WatchRestorer::replay(const EventHistory& history) {
+void WatchRestorer::replay(const znode::EventHistory& history) {
     const Coverage coverage(changed_, changed_below_);
     const auto passed =
-        history.for_each_after(request_.relative_zxid, coverage.prefix(), [&](const EventHistory::Past& past) {
+        history.for_each_after(request_.relative_zxid, coverage.prefix(), [&](const znode::EventHistory::Past& past) {
             if (coverage.covers(past.type, past.path) && (!past.acl || may_read(*past.acl)))
                 notify(past.zxid, past.type, past.path);
         });
@@ -191,7 +191,7 @@ void WatchRestorer::set_if_unchanged(const std::vector<wire::Text>& paths, Watch
 
 }  // namespace
 
-ErrorCode set_watches(OpCode op, std::string_view body, const ReadContext& context, const EventHistory& history,
+ErrorCode set_watches(OpCode op, std::string_view body, const ReadContext& context, const znode::EventHistory& history,
                       const EmitEvent& emit) {
     const auto request = decode(op, body);
     if (!request) return ErrorCode::kMarshallingError;

@@ -64,7 +64,7 @@ struct NodePreview {
     static constexpr std::size_t kBytesMax = 204;
 
     std::optional<std::string> data{};              // a prefix. nullopt: null data, or no permission
-    std::optional<WallTime> first_in_line_since{};  // core/inspect/first_in_line.hpp
+    std::optional<WallTime> first_in_line_since{};  // znode/first_in_line.hpp
 };
 
 constexpr std::size_t kLookedAtPerQuery = 1000;

@@ -1,11 +1,11 @@
-#include "core/reaper.hpp"
+#include "znode/reaper.hpp"
 
 #include "tests/catch.hpp"
 #include "tests/unit/core/server.hpp"
 
 using namespace std::chrono_literals;
 using namespace zabd;
-using zabd::core::Reaper;
+using zabd::znode::Reaper;
 using namespace zabd::core::test;
 using wire::CreateMode;
 using wire::ErrorCode;

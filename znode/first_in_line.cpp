@@ -1,11 +1,11 @@
-#include "core/inspect/first_in_line.hpp"
+#include "znode/first_in_line.hpp"
 
 #include "znode/owner.hpp"
 #include "znode/path.hpp"
 
 #include <algorithm>
 
-namespace zabd::core {
+namespace zabd::znode {
 namespace {
 
 /// The digits at the end of a sequential node's name. Empty: it has none.
@@ -18,19 +18,18 @@ std::string_view sequence_of(std::string_view name) {
 
 }  // namespace
 
-void FirstInLine::applied(const wire::TxnHeader& header, const std::vector<znode::Trigger>& triggers,
-                          const znode::Tree& tree) {
+void FirstInLine::applied(const wire::TxnHeader& header, const std::vector<Trigger>& triggers, const Tree& tree) {
     for (const auto& trigger : triggers) {
         if (trigger.type != wire::EventType::kNodeDeleted) continue;
         const auto number = sequence_of(trigger.path);
-        const auto* parent = number.empty() ? nullptr : tree.find(znode::parent_path(trigger.path));
+        const auto* parent = number.empty() ? nullptr : tree.find(parent_path(trigger.path));
         if (!parent) continue;
         if (parent->child_count() == 0) {
             firsts_.erase(parent->id);
             continue;
         }
         const auto& first = tree.at(parent->first_child());
-        if (znode::kind_of(first.owner()) != znode::Kind::kEphemeral || sequence_of(first.name()) < number) continue;
+        if (kind_of(first.owner()) != Kind::kEphemeral || sequence_of(first.name()) < number) continue;
         if (firsts_.size() == kParentsMax) skip_to(header.zxid);
         firsts_[parent->id] = {first.id, WallTime{header.time_ms}};
     }
@@ -41,8 +40,8 @@ void FirstInLine::skip_to(Zxid zxid) {
     known_after_ = zxid;
 }
 
-std::optional<WallTime> FirstInLine::since(const znode::Node& node, const znode::Tree& tree) const {
-    if (node.parent == znode::kNoSlot) return std::nullopt;
+std::optional<WallTime> FirstInLine::since(const Node& node, const Tree& tree) const {
+    if (node.parent == kNoSlot) return std::nullopt;
     const auto& parent = tree.at(node.parent);
     if (&tree.at(parent.first_child()) != &node) return std::nullopt;
     if (const auto first = firsts_.find(parent.id); first != firsts_.end() && first->second.node == node.id)
@@ -51,4 +50,4 @@ std::optional<WallTime> FirstInLine::since(const znode::Node& node, const znode:
     return never_waited ? std::optional(WallTime{node.ctime_ms()}) : std::nullopt;
 }
 
-}  // namespace zabd::core
+}  // namespace zabd::znode

@@ -21,7 +21,7 @@
 #include <optional>
 #include <string>
 
-namespace zabd::core {
+namespace zabd::znode {
 
 struct ReaperOptions {
     Millis interval{60'000};  // how often to look for containers to delete
@@ -48,29 +48,29 @@ public:
         Millis served;  // the part in which clients could be heard
     };
     /// With each batch of inputs, in any role.
-    void time_passed(const znode::Tree& tree, WallTime wall, Passed passed);
+    void time_passed(const Tree& tree, WallTime wall, Passed passed);
 
     struct Progress {
         Zxid proposed, applied;
     };
     /// Path of a node whose deletion the caller proposes now; nullopt: none at the moment. Call it again until it
     /// returns nullopt. The very first call only starts the interval.
-    std::optional<std::string> next(const znode::Tree& tree, const Now& now, Progress progress);
+    std::optional<std::string> next(const Tree& tree, const Now& now, Progress progress);
     /// The deletions that were proposed may never be applied.
     void leader_lost() { round_ = {}, spared_.reset(); }
 
 private:
-    using TtlEntry = znode::Inventory::TtlDeadlines::value_type;
+    using TtlEntry = Inventory::TtlDeadlines::value_type;
     struct Round {
         std::size_t size = 0;
-        std::optional<znode::Inventory::TtlDeadlines::key_type> last{};  // of the nodes that were returned
-        std::optional<Zxid> end{};                                       // it is over when this is applied
+        std::optional<Inventory::TtlDeadlines::key_type> last{};  // of the nodes that were returned
+        std::optional<Zxid> end{};                                // it is over when this is applied
     };
 
-    void look_for_containers(const znode::Tree& tree, const Now& now);
-    [[nodiscard]] bool due(const znode::Node& container, WallTime wall) const;
-    [[nodiscard]] const TtlEntry* due_ttl_node(const znode::Tree& tree, WallTime wall, Progress progress);
-    [[nodiscard]] std::string add_to_round(const znode::Tree& tree, const TtlEntry& entry);
+    void look_for_containers(const Tree& tree, const Now& now);
+    [[nodiscard]] bool due(const Node& container, WallTime wall) const;
+    [[nodiscard]] const TtlEntry* due_ttl_node(const Tree& tree, WallTime wall, Progress progress);
+    [[nodiscard]] std::string add_to_round(const Tree& tree, const TtlEntry& entry);
 
     Millis interval_;
     Millis pause_;  // between two deletions
@@ -85,7 +85,7 @@ private:
     Round round_;
     Millis grace_{0};  // that is left
     WallTime outage_end_{};
-    std::optional<znode::Inventory::TtlDeadlines::key_type> spared_;  // during the grace, rounds begin after this node
+    std::optional<Inventory::TtlDeadlines::key_type> spared_;  // during the grace, rounds begin after this node
 };
 
-}  // namespace zabd::core
+}  // namespace zabd::znode

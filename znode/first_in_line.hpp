@@ -17,7 +17,7 @@
 #include <optional>
 #include <vector>
 
-namespace zabd::core {
+namespace zabd::znode {
 
 class FirstInLine {
 public:
@@ -27,12 +27,12 @@ public:
     explicit FirstInLine(Zxid zxid) : known_after_(zxid) {}
 
     /// A transaction, or a slice of it, has changed `tree` and has these triggers.
-    void applied(const wire::TxnHeader& header, const std::vector<znode::Trigger>& triggers, const znode::Tree& tree);
+    void applied(const wire::TxnHeader& header, const std::vector<Trigger>& triggers, const Tree& tree);
     /// Transactions up to `zxid` have passed unseen.
     void skip_to(Zxid zxid);
 
     /// nullopt: the node is not the first, or the time is not known.
-    [[nodiscard]] std::optional<WallTime> since(const znode::Node& node, const znode::Tree& tree) const;
+    [[nodiscard]] std::optional<WallTime> since(const Node& node, const Tree& tree) const;
 
 private:
     struct First {
@@ -43,4 +43,4 @@ private:
     Zxid known_after_;                                 // a later node without an entry has never waited
 };
 
-}  // namespace zabd::core
+}  // namespace zabd::znode

@@ -1,8 +1,8 @@
-#include "core/reaper.hpp"
+#include "znode/reaper.hpp"
 
 #include <utility>
 
-namespace zabd::core {
+namespace zabd::znode {
 
 namespace {
 
@@ -11,7 +11,7 @@ constexpr std::size_t kPathBytesAtOnce = 256 << 10;
 
 }  // namespace
 
-std::optional<std::string> Reaper::next(const znode::Tree& tree, const Now& now, Progress progress) {
+std::optional<std::string> Reaper::next(const Tree& tree, const Now& now, Progress progress) {
     if (!scan_at_) {  // this may be the step that ends the recovery, which must add nothing to the log
         scan_at_ = now.monotonic + interval_;
         next_at_ = now.monotonic;
@@ -37,7 +37,7 @@ std::optional<std::string> Reaper::next(const znode::Tree& tree, const Now& now,
 
 // --- containers ------------------------------------------------------------------------------------------------------
 
-void Reaper::look_for_containers(const znode::Tree& tree, const Now& now) {
+void Reaper::look_for_containers(const Tree& tree, const Now& now) {
     if (now.monotonic >= *scan_at_ && !scan_from_) {
         scan_at_ = now.monotonic + interval_;
         scan_from_ = NodeId::kNone;
@@ -55,7 +55,7 @@ void Reaper::look_for_containers(const znode::Tree& tree, const Now& now) {
     next_at_ = now.monotonic;
 }
 
-bool Reaper::due(const znode::Node& container, WallTime wall) const {
+bool Reaper::due(const Node& container, WallTime wall) const {
     if (container.child_count() > 0) return false;
     const Millis age{static_cast<std::int64_t>(wall) - container.mtime_ms()};
     return container.creations() != 0 || (never_used_max_ > Millis(0) && age > never_used_max_);
@@ -63,7 +63,7 @@ bool Reaper::due(const znode::Node& container, WallTime wall) const {
 
 // --- TTL nodes -------------------------------------------------------------------------------------------------------
 
-void Reaper::time_passed(const znode::Tree& tree, WallTime wall, Passed passed) {
+void Reaper::time_passed(const Tree& tree, WallTime wall, Passed passed) {
     const bool nothing_to_spare = passed.served > Millis(0) && tree.inventory().ttl_deadlines().empty();
     grace_ = nothing_to_spare ? Millis(0) : std::max(grace_ - passed.served, Millis(0));
     if (grace_ == Millis(0)) spared_.reset();
@@ -72,7 +72,7 @@ void Reaper::time_passed(const znode::Tree& tree, WallTime wall, Passed passed) 
     outage_end_ = wall;
 }
 
-const Reaper::TtlEntry* Reaper::due_ttl_node(const znode::Tree& tree, WallTime wall, Progress progress) {
+const Reaper::TtlEntry* Reaper::due_ttl_node(const Tree& tree, WallTime wall, Progress progress) {
     if (round_.end && progress.applied < *round_.end) return nullptr;
     if (round_.end) round_ = {};
     if (ttl_by_interval_) {
@@ -91,10 +91,10 @@ const Reaper::TtlEntry* Reaper::due_ttl_node(const znode::Tree& tree, WallTime w
     return nullptr;
 }
 
-std::string Reaper::add_to_round(const znode::Tree& tree, const TtlEntry& entry) {
+std::string Reaper::add_to_round(const Tree& tree, const TtlEntry& entry) {
     ++round_.size;
     round_.last = entry.first;
     return tree.path_of(tree.at(entry.second));
 }
 
-}  // namespace zabd::core
+}  // namespace zabd::znode

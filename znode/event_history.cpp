@@ -1,11 +1,11 @@
-#include "core/clients/event_history.hpp"
+#include "znode/event_history.hpp"
 
 #include "base/assert.hpp"
 
 #include <algorithm>
 #include <utility>
 
-namespace zabd::core {
+namespace zabd::znode {
 namespace {
 
 /// A history has at least so many blocks when it is full, so that dropping one leaves most of it.
@@ -16,7 +16,7 @@ constexpr std::size_t kPathsBytesMax = (std::size_t{1} << 29) - 1;
 
 }  // namespace
 
-void EventHistory::add(Zxid zxid, const std::vector<znode::Trigger>& triggers, const znode::AclTable& acls) {
+void EventHistory::add(Zxid zxid, const std::vector<Trigger>& triggers, const AclTable& acls) {
     if (!enabled() || triggers.empty()) return;
     if (blocks_.empty()) blocks_.emplace_back();
     if (blocks_.back().bytes > std::min(kBlockBytesMax, bytes_max_ / kBlocksMin)) begin_block();
@@ -53,7 +53,7 @@ void EventHistory::begin_block() {
     next.paths.clear();
 }
 
-void EventHistory::add_acl(Block& block, AclId id, const znode::AclTable& acls) {
+void EventHistory::add_acl(Block& block, AclId id, const AclTable& acls) {
     const auto [entry, fresh] = block.acls.try_emplace(id);
     if (!fresh) return;
     entry->second = acls.share(id);
@@ -95,4 +95,4 @@ Zxid LastChanges::below(std::string_view path) const {
     return std::max(since_, entries_[index_of(hash)]);
 }
 
-}  // namespace zabd::core
+}  // namespace zabd::znode

@@ -24,7 +24,7 @@
 #include <string_view>
 #include <vector>
 
-namespace zabd::core {
+namespace zabd::znode {
 
 /// When something has last changed below a path.
 ///
@@ -67,7 +67,7 @@ public:
         : bytes_max_(bytes_max), complete_after_(zxid), last_changes_(zxid) {}
 
     /// The transaction at `zxid`, or a slice of it, was applied and has these triggers.
-    void add(Zxid zxid, const std::vector<znode::Trigger>& triggers, const znode::AclTable& acls);
+    void add(Zxid zxid, const std::vector<Trigger>& triggers, const AclTable& acls);
     /// Transactions up to `zxid` were applied without their exact events.
     void skip_to(Zxid zxid);
 
@@ -120,14 +120,14 @@ private:
         Zxid last;
         std::vector<Event> events;
         std::string paths;
-        std::map<AclId, znode::SharedAcl> acls;  // the node may be gone, and its list with it
+        std::map<AclId, SharedAcl> acls;  // the node may be gone, and its list with it
         std::size_t bytes = 0;
 
         [[nodiscard]] Past at(std::size_t index) const;
     };
 
     void begin_block();
-    void add_acl(Block& block, AclId id, const znode::AclTable& acls);
+    void add_acl(Block& block, AclId id, const AclTable& acls);
 
     std::size_t bytes_max_;
     Zxid complete_after_;
@@ -136,4 +136,4 @@ private:
     LastChanges last_changes_;
 };
 
-}  // namespace zabd::core
+}  // namespace zabd::znode
