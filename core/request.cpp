@@ -17,38 +17,31 @@ std::string_view path_of_next(wire::Decoder& in) {
 
 /// Reads the body of one operation and returns its path.
 std::string_view next_path(OpCode op, wire::Decoder& in) {
-    switch (op) {
-        case OpCode::kCreate:
-        case OpCode::kCreate2:
-        case OpCode::kCreateContainer: return path_of_next<wire::CreateRequest>(in);
-        case OpCode::kCreateTtl: return path_of_next<wire::CreateTtlRequest>(in);
-        case OpCode::kDelete:
-        case OpCode::kCheck: return path_of_next<wire::VersionedRequest>(in);
-        case OpCode::kSetData: return path_of_next<wire::SetDataRequest>(in);
-        case OpCode::kSetAcl: return path_of_next<wire::SetAclRequest>(in);
-        case OpCode::kExists:
-        case OpCode::kGetData:
-        case OpCode::kGetChildren:
-        case OpCode::kGetChildren2: return path_of_next<wire::ReadRequest>(in);
-        case OpCode::kGetAcl:
-        case OpCode::kGetAllChildrenNumber: return path_of_next<wire::PathRequest>(in);
-        default: return {};
+    using enum wire::RequestRecord;
+    switch (wire::info_of(op).record) {
+        case kCreate: return path_of_next<wire::CreateRequest>(in);
+        case kCreateTtl: return path_of_next<wire::CreateTtlRequest>(in);
+        case kVersioned: return path_of_next<wire::VersionedRequest>(in);
+        case kSetData: return path_of_next<wire::SetDataRequest>(in);
+        case kSetAcl: return path_of_next<wire::SetAclRequest>(in);
+        case kRead: return path_of_next<wire::ReadRequest>(in);
+        case kPath: return path_of_next<wire::PathRequest>(in);
+        case kOther: break;
     }
+    return {};
 }
 
 Operations operations_of_multi(std::string_view body) {
     Operations operations;
     wire::Decoder in(body);
-    for (;;) {
-        wire::MultiHeader header;
-        wire::decode(in, header);
-        if (in.failed()) return {};
-        if (header.done) return operations;
+    while (const auto op = wire::next_in_multi(in)) {
         const auto left = in.rest().size();
-        const auto path = next_path(header.op, in);
+        const auto path = next_path(*op, in);
         if (path.empty()) return {};  // unknown operation: the start of the next one cannot be found
-        operations.push_back({header.op, path, left - in.rest().size()});
+        operations.push_back({*op, path, left - in.rest().size()});
     }
+    if (in.failed()) return {};
+    return operations;
 }
 
 }  // namespace
@@ -62,22 +55,6 @@ std::optional<Request> parse_request(std::string_view frame, Instant since) {
     request->since = since;
     if (in.failed()) request.reset();
     return request;
-}
-
-bool is_write(wire::OpCode op) {
-    switch (op) {
-        case wire::OpCode::kCreate:
-        case wire::OpCode::kCreate2:
-        case wire::OpCode::kCreateContainer:
-        case wire::OpCode::kCreateTtl:
-        case wire::OpCode::kDelete:
-        case wire::OpCode::kSetData:
-        case wire::OpCode::kSetAcl:
-        case wire::OpCode::kMulti:
-        case wire::OpCode::kReconfig:
-        case wire::OpCode::kCloseSession: return true;
-        default: return false;
-    }
 }
 
 Operations operations_of(OpCode op, std::string_view body) {

@@ -24,15 +24,11 @@ struct Request {
 /// nullopt: the frame is too short for a header.
 [[nodiscard]] std::optional<Request> parse_request(std::string_view frame, Instant since);
 
-/// An operation that becomes a transaction, whether it succeeds or fails.
-[[nodiscard]] bool is_write(wire::OpCode op);
-
-// The operations in a request and their paths, for the audit log and for the statistics of paths.
-
+/// One operation of a request, for the audit log, tenants' limits and the load statistics.
 struct Operation {
     wire::OpCode op = wire::OpCode::kError;
     std::string_view path;  // borrowed from the request
-    std::size_t bytes = 0;  // its share of the request's body
+    std::size_t bytes = 0;  // its part of the request's body
 };
 using Operations = boost::container::small_vector<Operation, 1>;
 

@@ -1,6 +1,8 @@
-// Opcodes of the client protocol. They are also the types of transactions.
+// The opcodes of the client protocol, which are also the types of transactions, and one row of facts for each.
 #pragma once
 
+#include <array>
+#include <cstddef>
 #include <cstdint>
 #include <string_view>
 
@@ -42,8 +44,90 @@ enum class OpCode : std::int32_t {
     kError = -1,  // type of the transaction for a failed request
 };
 
-/// The name in ZooKeeper's documentation, such as "setData"; "unknown" for any other number.
-[[nodiscard]] std::string_view name_of(OpCode op);
+/// How a server treats a client's request.
+enum class OpKind : std::uint8_t {
+    kRead,     // answered from the server's own state, in the session's order
+    kInOrder,  // the same, but it returns no data, so linearizable reads do not apply
+    kWrite,    // becomes a transaction, whether it succeeds or fails
+    kOther,    // concerns only the connection, or cannot be sent by itself
+};
+
+/// The body of a client's request for one node: kCreate is CreateRequest in requests.hpp, and so on. The node's path
+/// counts for tenants' limits, the load statistics and the audit log. kOther: the request counts without a path.
+enum class RequestRecord : std::uint8_t { kCreate, kCreateTtl, kVersioned, kSetData, kSetAcl, kRead, kPath, kOther };
+
+struct OpInfo {
+    OpCode op = OpCode::kError;
+    OpKind kind = OpKind::kOther;
+    RequestRecord record = RequestRecord::kOther;
+    std::string_view name = "unknown";   // in ZooKeeper's documentation
+    std::string_view short_name = "NA";  // in the four-letter word cons
+    std::string_view audit_name{};       // in ZooKeeper's audit log, or ours if ZooKeeper does not audit the operation
+};
+
+inline constexpr OpInfo kOpTable[] = {
+    {},  // any other number
+    {OpCode::kNotification, OpKind::kOther, RequestRecord::kOther, "notification"},
+    {OpCode::kCreate, OpKind::kWrite, RequestRecord::kCreate, "create", "CREA", "create"},
+    {OpCode::kDelete, OpKind::kWrite, RequestRecord::kVersioned, "delete", "DELE", "delete"},
+    {OpCode::kExists, OpKind::kRead, RequestRecord::kRead, "exists", "EXIS"},
+    {OpCode::kGetData, OpKind::kRead, RequestRecord::kRead, "getData", "GETD"},
+    {OpCode::kSetData, OpKind::kWrite, RequestRecord::kSetData, "setData", "SETD", "setData"},
+    {OpCode::kGetAcl, OpKind::kRead, RequestRecord::kPath, "getACL", "GETA"},
+    {OpCode::kSetAcl, OpKind::kWrite, RequestRecord::kSetAcl, "setACL", "SETA", "setAcl"},
+    {OpCode::kGetChildren, OpKind::kRead, RequestRecord::kRead, "getChildren", "GETC"},
+    {OpCode::kSync, OpKind::kInOrder, RequestRecord::kOther, "sync", "SYNC"},
+    {OpCode::kPing, OpKind::kOther, RequestRecord::kOther, "ping", "PING"},
+    {OpCode::kGetChildren2, OpKind::kRead, RequestRecord::kRead, "getChildren2", "GETC"},
+    {OpCode::kCheck, OpKind::kOther, RequestRecord::kVersioned, "check", "CHEC"},
+    {OpCode::kMulti, OpKind::kWrite, RequestRecord::kOther, "multi", "MULT", "multiOperation"},
+    {OpCode::kCreate2, OpKind::kWrite, RequestRecord::kCreate, "create2", "CREA", "create"},
+    {OpCode::kReconfig, OpKind::kWrite, RequestRecord::kOther, "reconfig", "RECO", "reconfig"},
+    {OpCode::kCheckWatches, OpKind::kRead, RequestRecord::kOther, "checkWatches", "CHKW"},
+    {OpCode::kRemoveWatches, OpKind::kRead, RequestRecord::kOther, "removeWatches", "REMW"},
+    {OpCode::kCreateContainer, OpKind::kWrite, RequestRecord::kCreate, "createContainer", "CREA", "create"},
+    {OpCode::kDeleteContainer, OpKind::kOther, RequestRecord::kOther, "deleteContainer", "DELE", "delete"},
+    {OpCode::kCreateTtl, OpKind::kWrite, RequestRecord::kCreateTtl, "createTTL", "CREA", "create"},
+    {OpCode::kMultiRead, OpKind::kRead, RequestRecord::kOther, "multiRead", "MLTR"},
+    {OpCode::kAuth, OpKind::kOther, RequestRecord::kOther, "auth", "NA", "authenticate"},
+    {OpCode::kSetWatches, OpKind::kInOrder, RequestRecord::kOther, "setWatches", "SETW"},
+    {OpCode::kSasl, OpKind::kOther, RequestRecord::kOther, "sasl"},
+    {OpCode::kGetEphemerals, OpKind::kRead, RequestRecord::kOther, "getEphemerals", "GETE"},
+    {OpCode::kGetAllChildrenNumber, OpKind::kRead, RequestRecord::kPath, "getAllChildrenNumber", "GETACN"},
+    {OpCode::kSetWatches2, OpKind::kInOrder, RequestRecord::kOther, "setWatches2", "STW2"},
+    {OpCode::kAddWatch, OpKind::kRead, RequestRecord::kOther, "addWatch", "ADDW"},
+    {OpCode::kWhoAmI, OpKind::kRead, RequestRecord::kOther, "whoAmI", "HOMI"},
+    {OpCode::kCreateSession, OpKind::kOther, RequestRecord::kOther, "createSession", "SESS", "createSession"},
+    {OpCode::kCloseSession, OpKind::kWrite, RequestRecord::kOther, "closeSession", "CLOS", "closeSession"},
+    {OpCode::kError, OpKind::kOther, RequestRecord::kOther, "error"},
+};
+
+/// Finds a row of kOpTable in O(1), because each request needs its row several times.
+class OpIndex {
+public:
+    constexpr OpIndex() {
+        for (std::size_t row = 1; row < std::size(kOpTable); ++row)
+            rows_.at(offset_of(kOpTable[row].op)) = static_cast<std::uint8_t>(row);
+    }
+    [[nodiscard]] constexpr std::size_t row_of(OpCode op) const {
+        return offset_of(op) < rows_.size() ? rows_[offset_of(op)] : 0;
+    }
+
+private:
+    /// From the lowest opcode.
+    static constexpr std::uint32_t offset_of(OpCode op) {
+        return static_cast<std::uint32_t>(op) - static_cast<std::uint32_t>(OpCode::kCloseSession);
+    }
+
+    std::array<std::uint8_t, 128> rows_{};  // an opcode beyond these fails to compile
+};
+inline constexpr OpIndex kOpIndex;
+
+/// `op` may be any number that a client has sent.
+[[nodiscard]] constexpr const OpInfo& info_of(OpCode op) { return kOpTable[kOpIndex.row_of(op)]; }
+[[nodiscard]] constexpr std::string_view name_of(OpCode op) { return info_of(op).name; }
+[[nodiscard]] constexpr bool is_read(OpCode op) { return info_of(op).kind == OpKind::kRead; }
+[[nodiscard]] constexpr bool is_write(OpCode op) { return info_of(op).kind == OpKind::kWrite; }
 
 /// Reserved xids. Only kXidPing is enforced by the server; the other is a convention among clients.
 inline constexpr std::int32_t kXidWatchEvent = -1;

@@ -50,6 +50,15 @@ struct MultiHeader {
 
 inline constexpr MultiHeader kMultiEnd{OpCode::kError, true, ErrorCode::kSystemError};
 
+/// Reads the header of the next operation in a multi or multiRead. The caller then decodes the operation's record.
+/// nullopt: the request has ended, or in.failed().
+[[nodiscard]] inline std::optional<OpCode> next_in_multi(Decoder& in) {
+    MultiHeader header;
+    decode(in, header);
+    if (in.failed() || header.done) return std::nullopt;
+    return header.op;
+}
+
 // --- requests --------------------------------------------------------------------------------------------------------
 
 /// exists, getData, getChildren, getChildren2.

@@ -75,16 +75,14 @@ Creation next_ttl_creation(wire::Decoder& in) {
 
 /// Decodes the next operation. Callers must check in.failed().
 RequestedOperation next_operation(OpCode op, wire::Decoder& in) {
-    switch (op) {
-        case OpCode::kCreate:
-        case OpCode::kCreate2:
-        case OpCode::kCreateContainer: return {op, Creation{next<wire::CreateRequest>(in)}};
-        case OpCode::kCreateTtl: return {op, next_ttl_creation(in)};
-        case OpCode::kDelete:
-        case OpCode::kCheck: return {op, next_request<wire::VersionedRequest>(in)};
-        case OpCode::kSetData: return {op, next_request<wire::SetDataRequest>(in)};
-        case OpCode::kSetAcl: return {op, next_request<wire::SetAclRequest>(in)};
-        case OpCode::kDeleteContainer: return {op, next_request<wire::PathRequest>(in)};
+    if (op == OpCode::kDeleteContainer) return {op, next_request<wire::PathRequest>(in)};  // from the reaper
+    using enum wire::RequestRecord;
+    switch (wire::info_of(op).record) {
+        case kCreate: return {op, Creation{next<wire::CreateRequest>(in)}};
+        case kCreateTtl: return {op, next_ttl_creation(in)};
+        case kVersioned: return {op, next_request<wire::VersionedRequest>(in)};
+        case kSetData: return {op, next_request<wire::SetDataRequest>(in)};
+        case kSetAcl: return {op, next_request<wire::SetAclRequest>(in)};
         default: in.fail(); return {};
     }
 }
@@ -124,11 +122,8 @@ std::optional<std::vector<RequestedOperation>> decode_multi(std::string_view bod
     std::vector<RequestedOperation> operations;
     constexpr std::size_t kUsualMax = 16;
     operations.reserve(kUsualMax);
-    for (;;) {
-        const auto header = next<wire::MultiHeader>(in);
-        if (in.failed()) return std::nullopt;
-        if (header.done) break;
-        operations.push_back(next_operation(header.op, in));
+    while (const auto requested = wire::next_in_multi(in)) {
+        operations.push_back(next_operation(*requested, in));
         auto& [op, request, czxid, bytes_after] = operations.back();
         bytes_after = in.rest().size();
         if (in.failed() || !allowed_in_multi(op)) return std::nullopt;

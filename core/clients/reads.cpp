@@ -229,17 +229,15 @@ struct ReadOperation {
 std::optional<std::vector<ReadOperation>> decode_multi_read(std::string_view body, bool& writes) {
     wire::Decoder in(body);
     std::vector<ReadOperation> operations;
-    for (;;) {
-        wire::MultiHeader header;
-        wire::decode(in, header);
-        if (in.failed()) return std::nullopt;
-        if (header.done) return operations;
-        if (header.op != OpCode::kGetData && header.op != OpCode::kGetChildren) {
+    while (const auto op = wire::next_in_multi(in)) {
+        if (op != OpCode::kGetData && op != OpCode::kGetChildren) {
             writes = operations.empty();
             return writes ? std::optional(operations) : std::nullopt;
         }
-        wire::decode(in, operations.emplace_back(ReadOperation{header.op, {}}).request);
+        wire::decode(in, operations.emplace_back(ReadOperation{*op, {}}).request);
     }
+    if (in.failed()) return std::nullopt;
+    return operations;
 }
 
 ReadOutcome multi_read(const ReadContext& context, std::string_view body, wire::Encoder& out) {
@@ -282,9 +280,7 @@ std::size_t result_bytes(OpCode op, std::string_view path, const znode::State& s
     return node ? result_bytes_of(op, *node, state) : 0;
 }
 
-bool is_answered_here(OpCode op) {
-    return is_read(op) || op == OpCode::kSync || op == OpCode::kSetWatches || op == OpCode::kSetWatches2;
-}
+bool is_answered_here(OpCode op) { return is_read(op) || wire::info_of(op).kind == wire::OpKind::kInOrder; }
 
 ReadSize size_of(const Request& request, const znode::State& state, const Client& client) {
     constexpr std::size_t kMissedEventsBytes = 1 << 20;  // they may be many more, or none
@@ -318,24 +314,6 @@ ReadSize size_of(const Request& request, const znode::State& state, const Client
             if (is_read(op)) add(op, wire::Decoder(request.body).get_counted().value_or(""));
     }
     return size;
-}
-
-bool is_read(OpCode op) {
-    switch (op) {
-        case OpCode::kExists:
-        case OpCode::kGetData:
-        case OpCode::kGetAcl:
-        case OpCode::kGetChildren:
-        case OpCode::kGetChildren2:
-        case OpCode::kMultiRead:
-        case OpCode::kGetEphemerals:
-        case OpCode::kGetAllChildrenNumber:
-        case OpCode::kWhoAmI:
-        case OpCode::kAddWatch:
-        case OpCode::kCheckWatches:
-        case OpCode::kRemoveWatches: return true;
-        default: return false;
-    }
 }
 
 ReadOutcome read(OpCode op, std::string_view body, const ReadContext& context, wire::Encoder& out) {

@@ -49,8 +49,6 @@ inline constexpr std::size_t kMultiReadBytesMax = 32 << 20;
 /// that retries reads would send the same batch for ever.
 inline constexpr wire::ErrorCode kConnectionLoss{-4};
 
-/// Whether read() answers this operation.
-[[nodiscard]] bool is_read(wire::OpCode op);
 /// A read, sync or setWatches: this server answers it from its own state, in the session's order.
 [[nodiscard]] bool is_answered_here(wire::OpCode op);
 /// The bytes of data, names or ACL that a read of this path would return now.

@@ -19,42 +19,6 @@ std::string_view state_name(core::ServerState state) {
     return "";
 }
 
-std::string_view operation_name(wire::OpCode operation) {
-    using enum wire::OpCode;
-    switch (operation) {
-        case kCreateSession: return "SESS";
-        case kPing: return "PING";
-        case kCreate:
-        case kCreate2:
-        case kCreateTtl:
-        case kCreateContainer: return "CREA";
-        case kDelete:
-        case kDeleteContainer: return "DELE";
-        case kSetData: return "SETD";
-        case kGetData: return "GETD";
-        case kExists: return "EXIS";
-        case kGetChildren:
-        case kGetChildren2: return "GETC";
-        case kGetAcl: return "GETA";
-        case kSetAcl: return "SETA";
-        case kGetAllChildrenNumber: return "GETACN";
-        case kGetEphemerals: return "GETE";
-        case kMulti: return "MULT";
-        case kMultiRead: return "MLTR";
-        case kSync: return "SYNC";
-        case kCheck: return "CHEC";
-        case kSetWatches: return "SETW";
-        case kSetWatches2: return "STW2";
-        case kAddWatch: return "ADDW";
-        case kCheckWatches: return "CHKW";
-        case kRemoveWatches: return "REMW";
-        case kReconfig: return "RECO";
-        case kWhoAmI: return "HOMI";
-        case kCloseSession: return "CLOS";
-        default: return "NA";
-    }
-}
-
 double average(std::uint64_t sum, std::uint64_t count) {
     if (count == 0) return 0.0;
     return std::round(static_cast<double>(sum) / static_cast<double>(count) * 1e4) / 1e4;

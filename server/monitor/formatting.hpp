@@ -1,4 +1,4 @@
-// Formats states, operations and averages for the four-letter words, the AdminServer commands and the metrics.
+// Formats states and averages for the four-letter words, the AdminServer commands and the metrics.
 #pragma once
 
 #include "core/status.hpp"
@@ -11,8 +11,6 @@ namespace zabd::server {
 
 /// "leader", "standalone", ...
 [[nodiscard]] std::string_view state_name(core::ServerState state);
-/// The short name that cons shows for a client's last operation, such as "GETD". "NA": the operation has none.
-[[nodiscard]] std::string_view operation_name(wire::OpCode operation);
 /// sum / count, rounded to four decimals. 0 if `count` is 0.
 [[nodiscard]] double average(std::uint64_t sum, std::uint64_t count);
 /// An average as text, with at least one decimal: "0.0", "11.4", "0.3333".

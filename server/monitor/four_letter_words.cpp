@@ -61,7 +61,7 @@ void add_connection(Text& text, const core::ConnectionStatus& connection, Connec
 
 void add_session(Text& text, const core::ConnectionStatus& connection) {
     const auto& traffic = connection.traffic;
-    text.add(",sid={},lop={},est={},to={}", hex(connection.session), operation_name(connection.last_op),
+    text.add(",sid={},lop={},est={},to={}", hex(connection.session), wire::info_of(connection.last_op).short_name,
              static_cast<std::int64_t>(connection.established), connection.timeout.count());
     if (connection.last_xid >= 0) text.add(",lcxid=0x{:x}", connection.last_xid);
     text.add(",lzxid={},lresp={},llat={},minlat={},avglat={},maxlat={}", hex(connection.zxid_last),

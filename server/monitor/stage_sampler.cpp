@@ -36,9 +36,9 @@ void StageSampler::after_frame(const core::ClientFrame& frame, const core::Outpu
     }
     // A reply, or a packet for the leader, may have been added to the output before it.
     if (outputs.bytes.size() == bytes_before_) return;
-    if (!core::is_write(op) && std::holds_alternative<core::SendToClient>(outputs.items.back()))
+    if (!wire::is_write(op) && std::holds_alternative<core::SendToClient>(outputs.items.back()))
         return steps_.read.add(nanos(Clock::now() - frame_began_));
-    if (!core::is_write(op) || !std::holds_alternative<core::SendToPeer>(outputs.items.back())) return;
+    if (!wire::is_write(op) || !std::holds_alternative<core::SendToPeer>(outputs.items.back())) return;
     const auto connection = core.inspect().connection(frame.connection);
     if (!connection) return;
     begin(core.inspect().zxid_applied());

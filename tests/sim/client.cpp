@@ -101,7 +101,7 @@ void Client::lose(std::string_view why) {
     if (phase_ == Phase::kRetired) return;
     stage_.trace.event("client {} is away: {}", id_, why);
     tell([&](Checker& checker) { checker.on_client_disconnected(id_); });
-    const auto lost = std::ranges::find_if(asked_, [](const Waiting& one) { return is_write(one.request.op); });
+    const auto lost = std::ranges::find_if(asked_, [](const Waiting& one) { return expects_txn(one.request.op); });
     locker_.on_connection_lost();
     if (lost != asked_.end() && lost->request.op != OpCode::kCloseSession && lost->request.path != Locker::kPath &&
         stage_.random.coin()) {
@@ -243,7 +243,7 @@ void Client::take_reply(const wire::ReplyHeader& header, std::string_view body) 
     asked_.pop_front();
     zxid_seen_ = std::max(zxid_seen_, header.zxid);
     learn(request, header.error, body);
-    if (probing_ && header.error == ErrorCode::kOk && is_write(request.op)) ++probes_answered_;
+    if (probing_ && header.error == ErrorCode::kOk && expects_txn(request.op)) ++probes_answered_;
     if (on_progress) on_progress();
 }
 

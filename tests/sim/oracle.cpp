@@ -11,7 +11,7 @@ namespace zabd::sim {
 
 using wire::OpCode;
 
-bool is_write(OpCode op) {
+bool expects_txn(OpCode op) {
     switch (op) {
         case OpCode::kCreate:
         case OpCode::kCreate2:
@@ -53,7 +53,7 @@ void Oracle::frame_in(ConnectionId id, std::string_view frame) {
                                 .may_be_refused = history_.any_disk_full(),
                                 .room_limits = history_.room_limits});
     const auto& asked = connection.asked.back();
-    if (is_write(asked.op))
+    if (expects_txn(asked.op))
         history_.asked(connection.session, asked.xid, {.op = asked.op, .body = asked.body, .server = server_});
     tell([&](Checker& checker) { checker.on_request(server_, id, connection.session, asked); });
 }
@@ -144,8 +144,8 @@ void Oracle::bind(const History::Record& record, Outcome outcome) {
     const auto owner = owners_.find(record.header.session);
     if (owner == owners_.end()) return;
     auto& asked = connections_.at(owner->second).asked;
-    const auto found =
-        std::ranges::find_if(asked, [&](const Asked& one) { return one.xid == record.header.xid && is_write(one.op); });
+    const auto found = std::ranges::find_if(
+        asked, [&](const Asked& one) { return one.xid == record.header.xid && expects_txn(one.op); });
     if (found == asked.end()) return;
     found->zxid = record.header.zxid;
     found->outcome = std::move(outcome);
@@ -234,7 +234,7 @@ void Oracle::reply_out(ConnectionId id, Connection& connection, const wire::Repl
                                        asked == connection.asked.end() ? 0 : asked->xid));
     if (history_.room_limits != asked->room_limits) asked->may_be_refused = true;
     tell([&](Checker& checker) { checker.on_reply({server_, id, connection.session, *asked, header, body}, model_); });
-    if (is_write(asked->op) && asked->zxid != Zxid{}) history_.acknowledge(asked->zxid);
+    if (expects_txn(asked->op) && asked->zxid != Zxid{}) history_.acknowledge(asked->zxid);
     connection.asked.erase(asked);
 }
 

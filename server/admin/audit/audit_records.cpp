@@ -17,25 +17,11 @@ constexpr std::size_t kPathBytesMax = 4096;
 constexpr std::size_t kUserBytesMax = core::Audited::kUserBytesMax;
 constexpr std::string_view kServer = "server";  // the user of changes that the server itself makes
 
-/// Names as in ZooKeeper's AuditConstants, and names of our own for what ZooKeeper does not audit.
 std::string operation(wire::OpCode op, bool by_server) {
-    using enum wire::OpCode;
-    switch (op) {
-        case kCreate:
-        case kCreate2:
-        case kCreateTtl:
-        case kCreateContainer: return "create";
-        case kDelete: return by_server ? "ephemeralZNodeDeletionOnSessionCloseOrExpire" : "delete";
-        case kDeleteContainer: return "delete";
-        case kSetData: return "setData";
-        case kSetAcl: return "setAcl";
-        case kMulti: return "multiOperation";
-        case kReconfig: return "reconfig";
-        case kCreateSession: return "createSession";
-        case kCloseSession: return by_server ? "expireSession" : "closeSession";
-        case kAuth: return "authenticate";
-        default: return fmt::format("operation{}", static_cast<int>(op));
-    }
+    if (by_server && op == wire::OpCode::kDelete) return "ephemeralZNodeDeletionOnSessionCloseOrExpire";
+    if (by_server && op == wire::OpCode::kCloseSession) return "expireSession";
+    const auto name = wire::info_of(op).audit_name;
+    return name.empty() ? fmt::format("operation{}", static_cast<int>(op)) : std::string(name);
 }
 
 /// ZooKeeper's names. "invoked": the client did not wait for the result.

@@ -31,7 +31,7 @@ CommandJson connection_json(const core::ConnectionStatus& connection, bool brief
     fields["packets_sent"] = traffic.sent;
     if (brief || connection.session == SessionId::kNone) return fields;
     fields["session_id"] = number(connection.session);
-    fields["last_operation"] = server::operation_name(connection.last_op);
+    fields["last_operation"] = wire::info_of(connection.last_op).short_name;
     fields["established"] = static_cast<std::int64_t>(connection.established);
     fields["session_timeout"] = connection.timeout.count();
     fields["last_cxid"] = connection.last_xid;

@@ -25,7 +25,7 @@ void check_same(const Reply& reply, ErrorCode error, std::string_view body) {
 
 void AnswersChecker::on_reply(const Reply& reply, const Model& model) {
     const auto op = reply.asked.op;
-    if (is_write(op)) return check_write(reply);
+    if (expects_txn(op)) return check_write(reply);
     if (op == OpCode::kPing || op == OpCode::kSetWatches2) return check_same(reply, ErrorCode::kOk, {});
     const auto outcome = model.read(op, reply.asked.body, reply.session);
     check_same(reply, outcome.error, outcome.body);

@@ -7,12 +7,12 @@
 namespace zabd::sim {
 
 void BoundsChecker::on_request(ServerId, ConnectionId connection, SessionId, const Asked& asked) {
-    if (is_write(asked.op)) return;
+    if (expects_txn(asked.op)) return;
     waiting_[connection].bytes += asked.body.size();
 }
 
 void BoundsChecker::on_reply(const Reply& reply, const Model&) {
-    if (!is_write(reply.asked.op)) waiting_[reply.connection].bytes -= reply.asked.body.size();
+    if (!expects_txn(reply.asked.op)) waiting_[reply.connection].bytes -= reply.asked.body.size();
 }
 
 void BoundsChecker::on_batch_end(const BatchEnd& end, const Model&) {

@@ -40,7 +40,7 @@ struct Asked {
     std::uint64_t room_limits = 0;     // History::room_limits at that time
 };
 
-[[nodiscard]] bool is_write(wire::OpCode op);
+[[nodiscard]] bool expects_txn(wire::OpCode op);
 
 struct Reply {
     ServerId server;

@@ -13,7 +13,7 @@ void FenceChecker::on_greeting(const Greeting& greeting, const Model&) {
 
 void FenceChecker::on_reply(const Reply& reply, const Model&) {
     // A write that turns out to be committed is answered, and with it the reads between it and the next one.
-    if (is_write(reply.asked.op)) wrote_.insert(reply.session);
+    if (expects_txn(reply.asked.op)) wrote_.insert(reply.session);
     if (reply.asked.op == wire::OpCode::kPing || wrote_.contains(reply.session)) return;
     told_ = fmt::format("answered xid {} of session {:#x}", reply.header.xid, number(reply.session));
 }

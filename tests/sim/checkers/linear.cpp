@@ -22,7 +22,7 @@ void LinearChecker::on_client_reply(ClientId client, const Sent& sent, const wir
     const auto before = found->answered;
     asked.erase(asked.begin(), found + 1);
     const bool refused = header.error == ErrorCode::kSystemError;
-    if (is_write(sent.op) && !refused) {
+    if (expects_txn(sent.op) && !refused) {
         if (header.zxid <= before)
             violated("I-LIN", fmt::format("client {} asked xid {} after {:#x} was answered, and it became {:#x}",
                                           client, sent.xid, before.value, header.zxid.value));

@@ -12,7 +12,7 @@ void StalenessChecker::on_committed(const Committed& committed, const Model&) {
 
 void StalenessChecker::on_reply(const Reply& reply, const Model&) {
     constexpr Duration kAgeMax = kSyncLimit + seconds(3);
-    if (is_write(reply.asked.op) || reply.asked.op == wire::OpCode::kPing) return;
+    if (expects_txn(reply.asked.op) || reply.asked.op == wire::OpCode::kPing) return;
     const auto next = committed_.upper_bound(reply.header.zxid);
     if (next == committed_.end()) return;
     const auto overwritten = next->second;
