@@ -14,6 +14,8 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
+#include <string>
+#include <utility>
 
 namespace zabd::core {
 
@@ -32,6 +34,10 @@ struct CoreContext {
     }
     [[nodiscard]] std::uint64_t in_flight_bytes_max() const {
         return std::min(options.in_flight_bytes_max, pipeline.memory().queue_bytes);
+    }
+    /// An event that concerns no session.
+    [[nodiscard]] Event event(Event::Kind kind, std::string detail) const {
+        return {kind, SessionId::kNone, zxid_applied(), std::move(detail)};
     }
     [[nodiscard]] std::uint64_t ms_since(Instant then) const {
         return static_cast<std::uint64_t>((now.monotonic - then).count());

@@ -18,7 +18,9 @@ struct Options {
     bool may_create_ephemerals = true;
 
     /// The timeout that a client gets.
-    [[nodiscard]] Millis negotiate(Millis requested) const { return std::clamp(requested, timeout_min, timeout_max); }
+    [[nodiscard]] Millis negotiate(Millis requested) const {
+        return std::min(std::max(requested, timeout_min), timeout_max);
+    }
 };
 
 }  // namespace zabd::session

@@ -35,11 +35,9 @@ ClientSessions::ClientSessions(const CoreContext& core, Member& member)
       reader_(core, watches_, event_history_, loads_, replies_),
       lookups_(core, tenants_, loads_, replies_),
       availability_(core, member),
-      passwords_(core.options, core.now, core.zab().hard_state(), core.pipeline.sessions()),
-      rotation_(core.options, core.now, connections_),
       authentication_(core, replies_, audit_),
       order_(core, member, connections_, availability_, tenants_, reader_, replies_, scheduler_),
-      handshakes_(core, member, connections_, availability_, passwords_, tenants_, order_, replies_),
+      handshakes_(core, member, connections_, availability_, tenants_, order_, replies_),
       admission_(core, member, availability_, tenants_, order_, replies_, scheduler_),
       sharing_(core, connections_, scheduler_, admission_) {}
 
@@ -370,10 +368,6 @@ void ClientSessions::state_replaced(Outputs& out) {
     handshakes_.state_replaced(out);
 }
 
-void ClientSessions::detect_key_rotation(Outputs& out) {
-    if (passwords_.detect_key_rotation(member_.serving())) rotation_.key_rotated(core_.zxid_applied(), out);
-}
-
 // --- time, and deferred work -----------------------------------------------------------------------------------------
 
 void ClientSessions::time_passed(Outputs& out) {
@@ -391,9 +385,7 @@ void ClientSessions::time_passed(Outputs& out) {
     replies_.close_slowest_consumer(out);
     for (const auto session : availability_.read_only().expire_readers(core_.now.monotonic))
         replies_.disconnect(session, out);
-    rotation_.update_members(core_.zab().hard_state().mixed(), core_.zxid_applied(), out);
-    const auto is_busy = [](const Client& client) { return client.queued() != 0; };
-    for (auto* client : rotation_.take_due(member_.available(), is_busy)) replies_.close(*client, out);
+    handshakes_.rotate_passwords(out);
 }
 
 std::size_t ClientSessions::write_bytes() const {

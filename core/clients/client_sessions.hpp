@@ -27,8 +27,6 @@
 #include "core/clients/connection_table.hpp"
 #include "core/clients/handshakes.hpp"
 #include "core/clients/lookups.hpp"
-#include "core/clients/password_rotation.hpp"
-#include "core/clients/passwords.hpp"
 #include "core/clients/reads.hpp"
 #include "core/clients/replies.hpp"
 #include "core/clients/request_order.hpp"
@@ -112,7 +110,7 @@ public:
     [[nodiscard]] Unfinished unfinished() const;
 
     /// After each input: notices a new key of session passwords.
-    void detect_key_rotation(Outputs& out);
+    void detect_key_rotation(Outputs& out) { handshakes_.detect_key_rotation(out); }
     /// After each input, last: frees what the stages keep for connections that were closed.
     void release_closed(Outputs& out);
     [[nodiscard]] bool has_unreleased() const { return replies_.has_closed(); }
@@ -129,7 +127,7 @@ public:
     [[nodiscard]] std::size_t write_bytes() const;
     [[nodiscard]] std::uint64_t latency_max() const { return replies_.latency_max(); }
     [[nodiscard]] const Loads& loads() const { return loads_; }
-    [[nodiscard]] const Passwords& passwords() const { return passwords_; }
+    [[nodiscard]] const Passwords& passwords() const { return handshakes_.passwords(); }
     [[nodiscard]] const ReadOnlyMode& read_only() const { return availability_.read_only(); }
     void check_invariants() const;
 
@@ -168,8 +166,6 @@ private:
     Reader reader_;
     Lookups lookups_;
     Availability availability_;
-    Passwords passwords_;
-    PasswordRotation rotation_;
     Authentication authentication_;
     RequestOrder order_;
     Handshakes handshakes_;

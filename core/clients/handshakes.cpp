@@ -10,10 +10,6 @@
 namespace zabd::core {
 namespace {
 
-Millis clamped(std::int32_t wanted_ms, const Options& options) {
-    return std::min(std::max(Millis(wanted_ms), options.sessions.timeout_min), options.sessions.timeout_max);
-}
-
 /// Signed, as clients send -1 for "nothing seen".
 bool ahead(Zxid seen, Zxid applied, const HardState& state) {
     // A restore has discarded the zxid that the client has seen, and our next transaction will be above it.
@@ -24,17 +20,16 @@ bool ahead(Zxid seen, Zxid applied, const HardState& state) {
 }  // namespace
 
 Handshakes::Handshakes(const CoreContext& core, Member& member, ConnectionTable& connections,
-                       Availability& availability, const Passwords& passwords, Tenants& tenants, RequestOrder& order,
-                       Replies& replies)
+                       Availability& availability, Tenants& tenants, RequestOrder& order, Replies& replies)
     : core_(core),
       member_(member),
       connections_(connections),
       availability_(availability),
-      passwords_(passwords),
       tenants_(tenants),
       order_(order),
       replies_(replies),
-      session_ids_(core.options.zab.self, core.pipeline.standalone() ? core.options.start : WallTime{}) {}
+      session_ids_(core.options.zab.self, core.pipeline.standalone() ? core.options.start : WallTime{}),
+      passwords_(core.options.sessions, core.now, core.zab().hard_state(), core.pipeline.sessions()) {}
 
 void Handshakes::begin_session_ids() {
     if (core_.pipeline.standalone()) {
@@ -54,7 +49,7 @@ SessionId Handshakes::new_session() {
 void Handshakes::preview(Client& client, std::string_view frame) const {
     ZABD_ASSERT(client.phase == Client::Phase::kNew);
     const auto request = wire::decode_connect_request(frame);
-    client.timeout = clamped(request ? request->timeout_ms : 0, core_.options);
+    client.timeout = core_.options.sessions.negotiate(Millis(request ? request->timeout_ms : 0));
     client.wants_new_session = request && request->session == SessionId::kNone;
 }
 
@@ -246,6 +241,38 @@ void Handshakes::refuse(Client& client, Outputs& out) {
     wire::encode(writer.encoder(), reply);
     replies_.send(client, writer.begin(), writer.finish(), out);
     replies_.close(client, out);
+}
+
+// --- passwords -------------------------------------------------------------------------------------------------------
+
+void Handshakes::detect_key_rotation(Outputs& out) {
+    if (!passwords_.detect_key_rotation(member_.serving())) return;
+    out.items.emplace_back(core_.event(Event::Kind::kPeer, "the key of session passwords was rotated"));
+    begin_rotation(core_.options.sessions.renewal_max, "of the new key", out);
+}
+
+void Handshakes::begin_rotation(Millis time, std::string_view which, Outputs& out) {
+    auto keyed = connections_.in_order();
+    std::erase_if(keyed, [this](ConnectionId id) { return !connections_.at(id).keyed_password; });
+    rotation_.begin(keyed, core_.now.monotonic, time);
+    if (keyed.empty()) return;
+    out.items.emplace_back(core_.event(Event::Kind::kPeer, "disconnecting " + std::to_string(keyed.size()) +
+                                                               " clients once, so that they get passwords " +
+                                                               std::string(which)));
+}
+
+void Handshakes::rotate_passwords(Outputs& out) {
+    const bool zookeeper_joins = rotation_.update_members(core_.zab().hard_state().mixed());
+    if (zookeeper_joins && renewal_time(core_.options) != Millis(0))
+        begin_rotation(renewal_time(core_.options), "that ZooKeeper servers accept", out);
+    const auto activity_of = [this](ConnectionId id) {
+        using enum PasswordRotation::Activity;
+        const auto* client = connections_.find(id);
+        if (!client || client->phase != Client::Phase::kOpen) return kGone;
+        return client->queued() != 0 ? kBusy : kIdle;
+    };
+    for (const auto id : rotation_.take_due(core_.now.monotonic, member_.available(), activity_of))
+        replies_.close(connections_.at(id), out);
 }
 
 // --- failover --------------------------------------------------------------------------------------------------------

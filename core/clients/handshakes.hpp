@@ -35,6 +35,7 @@
 #include "core/clients/availability.hpp"
 #include "core/clients/client_state.hpp"
 #include "core/clients/connection_table.hpp"
+#include "core/clients/password_rotation.hpp"
 #include "core/clients/passwords.hpp"
 #include "core/clients/replies.hpp"
 #include "core/clients/request_order.hpp"
@@ -53,7 +54,7 @@ class Handshakes {
 public:
     /// The references outlive this.
     Handshakes(const CoreContext& core, Member& member, ConnectionTable& connections, Availability& availability,
-               const Passwords& passwords, Tenants& tenants, RequestOrder& order, Replies& replies);
+               Tenants& tenants, RequestOrder& order, Replies& replies);
 
     /// Determines which session ids are free. Call it before the first client, and with each new leader.
     void begin_session_ids();
@@ -71,6 +72,13 @@ public:
         client.heard = core_.now.monotonic;
     }
     void handle_revalidations(Outputs& out);
+
+    // --- passwords ---
+    [[nodiscard]] const Passwords& passwords() const { return passwords_; }
+    /// Call it after each input.
+    void detect_key_rotation(Outputs& out);
+    /// Closes the clients whose turn it is to reconnect for a new password.
+    void rotate_passwords(Outputs& out);
 
     // --- failover ---
 
@@ -105,6 +113,8 @@ private:
     void send_connect_reply(Client& client, Outputs& out);
     void refuse(Client& client, Outputs& out);
     [[nodiscard]] SessionId new_session();
+    /// `which` describes the new passwords for the log.
+    void begin_rotation(Millis time, std::string_view which, Outputs& out);
 
     /// This member serves again.
     void resume(Client& client, Outputs& out);
@@ -117,11 +127,12 @@ private:
     Member& member_;
     ConnectionTable& connections_;
     Availability& availability_;
-    const Passwords& passwords_;
     Tenants& tenants_;
     RequestOrder& order_;
     Replies& replies_;
     session::IdSource session_ids_;
+    Passwords passwords_;
+    PasswordRotation rotation_;
     Instant next_expiry_check_{};  // of close_expired_waiters()
 };
 

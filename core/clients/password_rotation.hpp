@@ -16,42 +16,33 @@
 
 #include "base/ids.hpp"
 #include "base/time.hpp"
-#include "core/clients/client_state.hpp"
-#include "core/clients/connection_table.hpp"
-#include "core/options.hpp"
-#include "core/outputs.hpp"
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
-#include <string_view>
+#include <functional>
 #include <vector>
 
 namespace zabd::core {
 
 class PasswordRotation {
 public:
-    /// The references outlive this.
-    PasswordRotation(const Options& options, const Now& now, ConnectionTable& connections)
-        : options_(options), now_(now), connections_(connections) {}
+    /// Notes whether a ZooKeeper server is a member. Each change ends the rotation. True: the first one has just joined.
+    [[nodiscard]] bool update_members(bool mixed);
+    /// These connections have keyed passwords, and need new ones within `time`.
+    void begin(const std::vector<ConnectionId>& connections, Instant now, Millis time);
 
-    /// `applied`, here and below, is the zxid for log events.
-    void key_rotated(Zxid applied, Outputs& out);
-    /// `mixed`: a ZooKeeper server is a member. Each change ends the rotation that is under way.
-    void update_members(bool mixed, Zxid applied, Outputs& out);
-    /// The clients that the caller must close now. None unless this member is `available` for their reconnects.
-    [[nodiscard]] std::vector<Client*> take_due(bool available, bool (*is_busy)(const Client&));
+    enum class Activity : std::uint8_t { kGone, kBusy, kIdle };
+    /// The connections that the caller must close now. None unless this member is `available` for their reconnects.
+    [[nodiscard]] std::vector<ConnectionId> take_due(Instant now, bool available,
+                                                     const std::function<Activity(ConnectionId)>& activity_of);
 
 private:
-    void begin(Millis time, std::string_view passwords, Zxid applied, Outputs& out);
-
-    const Options& options_;
-    const Now& now_;
-    ConnectionTable& connections_;
     bool mixed_ = false;
     Instant since_{};
     Millis time_{0};
-    std::deque<ConnectionId> to_renew_;  // clients that shall reconnect to get another password
-    std::size_t renewals_ = 0;           // how many they were at first
+    std::deque<ConnectionId> to_renew_;
+    std::size_t renewals_ = 0;  // the size of to_renew_ at the beginning
 };
 
 }  // namespace zabd::core

@@ -13,7 +13,7 @@ const session::Credentials& Passwords::credentials() const {
 }
 
 bool Passwords::is_keyed(SessionId session) const {
-    return !options_.sessions.zookeeper_passwords || !sessions_.has_zookeeper_password(session);
+    return !options_.zookeeper_passwords || !sessions_.has_zookeeper_password(session);
 }
 
 wire::Password Passwords::password_of(SessionId session) const {
@@ -27,12 +27,11 @@ bool Passwords::matches(SessionId session, std::string_view given) const {
     if (accepts_former_key() && session::Credentials(former_key_).matches(session, given)) return true;
     const bool unknown = !sessions_.is_open(session) && hard_state_.mixed();
     const bool zookeeper = unknown || sessions_.has_zookeeper_password(session);
-    return zookeeper && options_.sessions.zookeeper_passwords &&
-           session::Credentials::matches_zookeeper(session, given);
+    return zookeeper && options_.zookeeper_passwords && session::Credentials::matches_zookeeper(session, given);
 }
 
 bool Passwords::detect_key_rotation(bool serving) {
-    const auto until = now_.monotonic + options_.sessions.renewal_max + options_.sessions.timeout_max;
+    const auto until = now_.monotonic + options_.renewal_max + options_.timeout_max;
     if (accepts_former_key() && !serving) former_key_until_ = until;  // sessions do not age meanwhile either
     const auto& key = hard_state_.secret;
     if (key == key_) return false;

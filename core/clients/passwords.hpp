@@ -12,8 +12,8 @@
 #include "base/hard_state.hpp"
 #include "base/ids.hpp"
 #include "base/time.hpp"
-#include "core/options.hpp"
 #include "session/credentials.hpp"
+#include "session/options.hpp"
 #include "session/table.hpp"
 #include "wire/connect.hpp"
 
@@ -25,7 +25,8 @@ namespace zabd::core {
 class Passwords {
 public:
     /// The references outlive this, and always show the present.
-    Passwords(const Options& options, const Now& now, const HardState& hard_state, const session::Table& sessions)
+    Passwords(const session::Options& options, const Now& now, const HardState& hard_state,
+              const session::Table& sessions)
         : options_(options), now_(now), hard_state_(hard_state), sessions_(sessions), key_(hard_state.secret) {}
 
     [[nodiscard]] wire::Password password_of(SessionId session) const;
@@ -41,7 +42,7 @@ private:
     /// Of the key in the hard state, even before detect_key_rotation() has seen it.
     [[nodiscard]] const session::Credentials& credentials() const;
 
-    const Options& options_;
+    const session::Options& options_;
     const Now& now_;
     const HardState& hard_state_;
     const session::Table& sessions_;

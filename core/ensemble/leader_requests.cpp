@@ -4,6 +4,7 @@
 #include "core/request.hpp"
 #include "wire/attachment.hpp"
 #include "znode/owner.hpp"
+#include "znode/prepare.hpp"
 
 #include <string>
 #include <utility>
@@ -220,17 +221,19 @@ ErrorCode LeaderRequests::refusal_of(const wire::ForwardedRequest& request, cons
         if (!can_be || pipeline.knows(request.session)) return ErrorCode::kSessionExpired;
         return pipeline.has_log_space(LogUse::kSession) ? ErrorCode::kOk : ErrorCode::kSystemError;
     }
-    if (!pipeline.accepts(request.session)) {
-        const auto& zab = core_.zab();
-        const bool may_be_local =
-            learners_.is_zookeeper(from.link) && zab.hard_state().mixed() && !pipeline.knows(request.session);
-        if (!may_be_local || !local_sessions_.admits(request, from.from, zab.members().joint()))
-            return ErrorCode::kSessionExpired;
-    }
+    if (!pipeline.accepts(request.session) && !is_local_write(request, from)) return ErrorCode::kSessionExpired;
     if (attachments_.elsewhere(request.session, from.from)) return ErrorCode::kSessionMoved;
     if (!is_write(request.op)) return ErrorCode::kUnimplemented;
     if (request.op == OpCode::kCloseSession) return ErrorCode::kOk;
     return pipeline.has_log_space(LogUse::kWrite, request.body.size()) ? ErrorCode::kOk : ErrorCode::kSystemError;
+}
+
+/// ZooKeeper makes a local session global before its first ephemeral, and closes it without the leader.
+bool LeaderRequests::is_local_write(const wire::ForwardedRequest& request, const zab::PacketForCore& from) const {
+    const auto& zab = core_.zab();
+    return learners_.is_zookeeper(from.link) && zab.hard_state().mixed() && !core_.pipeline.knows(request.session) &&
+           local_sessions_.may_be_local(request.session, from.from, zab.members().joint().observers()) &&
+           request.op != OpCode::kCloseSession && znode::requested_ephemerals(request.op, request.body).empty();
 }
 
 // --- answers ---------------------------------------------------------------------------------------------------------

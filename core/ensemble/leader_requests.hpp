@@ -84,6 +84,7 @@ private:
     [[nodiscard]] bool grant(const wire::Revalidation& question, ServerId member, Outputs& out);
     void handle_forwarded(const zab::PacketForCore& from, Outputs& out);
     [[nodiscard]] wire::ErrorCode refusal_of(const wire::ForwardedRequest& request, const zab::PacketForCore& from);
+    [[nodiscard]] bool is_local_write(const wire::ForwardedRequest& request, const zab::PacketForCore& from) const;
 
     CoreContext core_;
     const ClientCallbacks& clients_;

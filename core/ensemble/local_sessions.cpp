@@ -1,7 +1,6 @@
 #include "core/ensemble/local_sessions.hpp"
 
 #include "base/assert.hpp"
-#include "znode/prepare.hpp"
 
 #include <algorithm>
 
@@ -26,12 +25,10 @@ void LocalSessions::clear() {
     ended_ = {};
 }
 
-bool LocalSessions::admits(const wire::ForwardedRequest& request, ServerId member,
-                           const zab::Membership& membership) const {
-    const auto has_opened_it = [&](ServerId server) { return began_at(request.session, server); };
-    if (request.session == SessionId::kNone || ended_.contains(request.session)) return false;
-    if (!has_opened_it(member) && std::ranges::none_of(membership.observers(), has_opened_it)) return false;
-    return request.op != wire::OpCode::kCloseSession && znode::requested_ephemerals(request.op, request.body).empty();
+bool LocalSessions::may_be_local(SessionId session, ServerId member, const std::set<ServerId>& observers) const {
+    const auto opened_by = [&](ServerId server) { return began_at(session, server); };
+    if (session == SessionId::kNone || ended_.contains(session)) return false;
+    return opened_by(member) || std::ranges::any_of(observers, opened_by);
 }
 
 }  // namespace zabd::core

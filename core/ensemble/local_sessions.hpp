@@ -12,10 +12,10 @@
 #include "base/ids.hpp"
 #include "base/ring.hpp"
 #include "base/time.hpp"
-#include "wire/quorum.hpp"
-#include "zab/membership.hpp"
 
 #include <boost/unordered/unordered_flat_set.hpp>
+
+#include <set>
 
 namespace zabd::core {
 
@@ -31,8 +31,7 @@ public:
 
     /// For a request of a session that is not open, which the ZooKeeper server `member` has forwarded: for its own
     /// client, or as the master of an observer.
-    [[nodiscard]] bool admits(const wire::ForwardedRequest& request, ServerId member,
-                              const zab::Membership& membership) const;
+    [[nodiscard]] bool may_be_local(SessionId session, ServerId member, const std::set<ServerId>& observers) const;
 
 private:
     struct End {

@@ -8,28 +8,23 @@
 namespace zabd::core {
 namespace {
 
-/// Four open clients. The last has ZooKeeper's password. A renewal closes clients from 1 s to 4 s, and ends at 8 s.
+/// Of four connections, the last has gone. A rotation of 8 s closes the others from 1 s to 4 s.
 struct RenewalRig {
-    Options options;
-    Now now{};
-    ConnectionTable table;
-    PasswordRotation renewal{options, now, table};
-    Outputs out;
-    bool (*is_busy)(const Client&) = [](const Client&) { return false; };
+    PasswordRotation renewal;
+    ConnectionId busy = ConnectionId::kNone;
 
-    RenewalRig() {
-        for (std::uint64_t id = 1; id <= 4; ++id) {
-            auto& client = table.add(ConnectionId{id});
-            client.phase = Client::Phase::kOpen;
-            client.keyed_password = id != 4;
-        }
+    void begin(int ms = 8000) {
+        renewal.begin({ConnectionId{1}, ConnectionId{2}, ConnectionId{3}, ConnectionId{4}}, Instant{}, Millis(ms));
     }
-    /// Their ids, as digits.
+    /// The connections' ids, as digits.
     std::string due_at(int ms, bool available = true) {
-        now.monotonic = Instant{Millis(ms)};
+        const auto activity_of = [this](ConnectionId id) {
+            using enum PasswordRotation::Activity;
+            return id == ConnectionId{4} ? kGone : id == busy ? kBusy : kIdle;
+        };
         std::string ids;
-        for (const auto* client : renewal.take_due(available, is_busy))
-            ids += std::to_string(static_cast<std::uint64_t>(client->id));
+        for (const auto id : renewal.take_due(Instant{Millis(ms)}, available, activity_of))
+            ids += std::to_string(static_cast<std::uint64_t>(id));
         return ids;
     }
 };
@@ -38,24 +33,24 @@ struct RenewalRig {
 
 TEST_CASE_METHOD(RenewalRig, "clients with keyed passwords reconnect one after the other, busy ones last",
                  "[core][passwords]") {
-    is_busy = [](const Client& client) { return client.id == ConnectionId{1}; };
-    renewal.key_rotated({}, out);
+    busy = ConnectionId{1};
+    begin();
     CHECK(due_at(999).empty());
-    CHECK(due_at(2000) == "2");
+    CHECK(due_at(1750) == "2");
     CHECK(due_at(3999) == "3");
     CHECK(due_at(4000) == "1");
     CHECK(due_at(5000).empty());
 }
 
 TEST_CASE_METHOD(RenewalRig, "a renewal that may take a single ms closes all clients at once", "[core][passwords]") {
-    options.sessions.renewal_max = Millis(1);
-    renewal.key_rotated({}, out);
+    begin(1);
     CHECK(due_at(0) == "123");
 }
 
 TEST_CASE_METHOD(RenewalRig, "no client is sent away once it could arrive at the ZooKeeper server",
                  "[core][passwords]") {
-    renewal.update_members(true, {}, out);
+    REQUIRE(renewal.update_members(true));
+    begin();
     CHECK(due_at(5000, false).empty());
     SECTION("just in time") { CHECK(due_at(7999) == "123"); }
     SECTION("too late") { CHECK(due_at(8000).empty()); }

@@ -8,7 +8,7 @@ namespace {
 
 struct PasswordsRig {
     static constexpr SessionId kSession{7};
-    Options options;
+    session::Options options;
     Now now{};
     HardState state;
     session::Table sessions;
@@ -28,7 +28,7 @@ TEST_CASE_METHOD(PasswordsRig, "the former key does not age while the server doe
     CHECK(passwords.password_of(kSession) != former);
     now.monotonic += Millis(1000);
     CHECK_FALSE(passwords.detect_key_rotation(false));
-    now.monotonic += options.sessions.renewal_max + options.sessions.timeout_max - Millis(1);
+    now.monotonic += options.renewal_max + options.timeout_max - Millis(1);
     CHECK(accepts(former));
     now.monotonic += Millis(1);
     CHECK_FALSE(accepts(former));
@@ -53,7 +53,7 @@ TEST_CASE_METHOD(PasswordsRig, "ZooKeeper's password holds only for sessions tha
     sessions.accept_zookeeper_passwords();
     CHECK(passwords.password_of(kSession) == computed);
     CHECK(accepts(computed));
-    options.sessions.zookeeper_passwords = false;
+    options.zookeeper_passwords = false;
     CHECK(passwords.is_keyed(kSession));
     CHECK_FALSE(accepts(computed));
 }
