@@ -137,7 +137,7 @@ struct Status {
     std::uint64_t write_window_bytes = 0;  // see WriteWindow
     std::size_t syncs_pending = 0;         // leader: syncs of its clients and learners that are not answered yet
     std::size_t sessions = 0;
-    std::size_t local_sessions = 0;  // see ReadOnlyMode
+    std::size_t local_sessions = 0;  // see session::ReadOnlyMode
     std::size_t nodes = 0;           // without ZooKeeper's second root
     std::size_t ephemerals = 0;
     std::size_t watches = 0;

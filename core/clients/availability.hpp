@@ -17,9 +17,9 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "core/clients/client_state.hpp"
-#include "core/clients/read_only_mode.hpp"
 #include "core/context.hpp"
 #include "core/ensemble/member.hpp"
+#include "session/read_only_mode.hpp"
 
 #include <algorithm>
 #include <set>
@@ -32,8 +32,8 @@ public:
     /// `member` outlives this.
     Availability(const CoreContext& core, Member& member) : core_(core), member_(member) {}
 
-    [[nodiscard]] ReadOnlyMode& read_only() { return read_only_; }
-    [[nodiscard]] const ReadOnlyMode& read_only() const { return read_only_; }
+    [[nodiscard]] session::ReadOnlyMode& read_only() { return read_only_; }
+    [[nodiscard]] const session::ReadOnlyMode& read_only() const { return read_only_; }
 
     /// Keeps the client's session alive. False: it has ended.
     bool touch(const Client& client) {
@@ -101,7 +101,7 @@ private:
 
     CoreContext core_;
     Member& member_;
-    ReadOnlyMode read_only_;
+    session::ReadOnlyMode read_only_;
     std::set<ConnectionId> waiting_;
     Instant woken_for_{};  // zab::Participant::confirmed_at(), when that last woke the clients
 };

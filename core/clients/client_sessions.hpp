@@ -127,8 +127,8 @@ public:
     [[nodiscard]] std::size_t write_bytes() const;
     [[nodiscard]] std::uint64_t latency_max() const { return replies_.latency_max(); }
     [[nodiscard]] const Loads& loads() const { return loads_; }
-    [[nodiscard]] const Passwords& passwords() const { return handshakes_.passwords(); }
-    [[nodiscard]] const ReadOnlyMode& read_only() const { return availability_.read_only(); }
+    [[nodiscard]] const session::Passwords& passwords() const { return handshakes_.passwords(); }
+    [[nodiscard]] const session::ReadOnlyMode& read_only() const { return availability_.read_only(); }
     void check_invariants() const;
 
 private:

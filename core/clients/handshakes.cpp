@@ -266,7 +266,7 @@ void Handshakes::rotate_passwords(Outputs& out) {
     if (zookeeper_joins && renewal_time(core_.options) != Millis(0))
         begin_rotation(renewal_time(core_.options), "that ZooKeeper servers accept", out);
     const auto activity_of = [this](ConnectionId id) {
-        using enum PasswordRotation::Activity;
+        using enum session::PasswordRotation::Activity;
         const auto* client = connections_.find(id);
         if (!client || client->phase != Client::Phase::kOpen) return kGone;
         return client->queued() != 0 ? kBusy : kIdle;

@@ -35,8 +35,6 @@
 #include "core/clients/availability.hpp"
 #include "core/clients/client_state.hpp"
 #include "core/clients/connection_table.hpp"
-#include "core/clients/password_rotation.hpp"
-#include "core/clients/passwords.hpp"
 #include "core/clients/replies.hpp"
 #include "core/clients/request_order.hpp"
 #include "core/clients/tenants.hpp"
@@ -44,6 +42,8 @@
 #include "core/ensemble/member.hpp"
 #include "core/outputs.hpp"
 #include "session/credentials.hpp"
+#include "session/password_rotation.hpp"
+#include "session/passwords.hpp"
 #include "wire/connect.hpp"
 
 #include <string_view>
@@ -74,7 +74,7 @@ public:
     void handle_revalidations(Outputs& out);
 
     // --- passwords ---
-    [[nodiscard]] const Passwords& passwords() const { return passwords_; }
+    [[nodiscard]] const session::Passwords& passwords() const { return passwords_; }
     /// Call it after each input.
     void detect_key_rotation(Outputs& out);
     /// Closes the clients whose turn it is to reconnect for a new password.
@@ -131,8 +131,8 @@ private:
     RequestOrder& order_;
     Replies& replies_;
     session::IdSource session_ids_;
-    Passwords passwords_;
-    PasswordRotation rotation_;
+    session::Passwords passwords_;
+    session::PasswordRotation rotation_;
     Instant next_expiry_check_{};  // of close_expired_waiters()
 };
 

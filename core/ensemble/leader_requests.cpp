@@ -19,7 +19,7 @@ using wire::PacketType;
 }  // namespace
 
 LeaderRequests::LeaderRequests(const CoreContext& core, const ClientCallbacks& clients, const MemberRole& role,
-                               Peers& peers, SharedSessions& sessions, Attachments& attachments, Syncs& syncs)
+                               Peers& peers, SharedSessions& sessions, session::Attachments& attachments, Syncs& syncs)
     : core_(core),
       clients_(clients),
       role_(role),

@@ -13,9 +13,7 @@
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
 #include "core/context.hpp"
-#include "core/ensemble/attachments.hpp"
 #include "core/ensemble/learner_answers.hpp"
-#include "core/ensemble/local_sessions.hpp"
 #include "core/ensemble/member_queues.hpp"
 #include "core/ensemble/member_role.hpp"
 #include "core/ensemble/peers.hpp"
@@ -24,6 +22,8 @@
 #include "core/ensemble/syncs.hpp"
 #include "core/outputs.hpp"
 #include "core/proposer.hpp"
+#include "session/attachments.hpp"
+#include "session/local_sessions.hpp"
 #include "wire/quorum.hpp"
 #include "zab/events.hpp"
 
@@ -36,7 +36,7 @@ class LeaderRequests {
 public:
     /// All arguments outlive this.
     LeaderRequests(const CoreContext& core, const ClientCallbacks& clients, const MemberRole& role, Peers& peers,
-                   SharedSessions& sessions, Attachments& attachments, Syncs& syncs);
+                   SharedSessions& sessions, session::Attachments& attachments, Syncs& syncs);
 
     // --- for our own clients; they require that this server leads ---
     void propose(const Requester& requester, wire::OpCode op, std::string_view body, Outputs& out) {
@@ -91,11 +91,11 @@ private:
     const MemberRole& role_;
     Peers& peers_;
     SharedSessions& sessions_;
-    Attachments& attachments_;
+    session::Attachments& attachments_;
     Syncs& syncs_;
 
     LearnerAnswers learners_;
-    LocalSessions local_sessions_;
+    session::LocalSessions local_sessions_;
     Reconfigs reconfigs_;
     MemberQueues queues_;
     Zxid sync_bound_;  // what was proposed when the quorum was asked for the confirmation

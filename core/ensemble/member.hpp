@@ -13,17 +13,17 @@
 #pragma once
 
 #include "core/context.hpp"
-#include "core/ensemble/attachments.hpp"
 #include "core/ensemble/election_messages.hpp"
 #include "core/ensemble/forwarding.hpp"
 #include "core/ensemble/leader_requests.hpp"
 #include "core/ensemble/member_role.hpp"
-#include "core/ensemble/own_sessions.hpp"
 #include "core/ensemble/peers.hpp"
 #include "core/ensemble/shared_sessions.hpp"
 #include "core/ensemble/syncs.hpp"
 #include "core/inspect/inspect.hpp"
 #include "core/outputs.hpp"
+#include "session/attachments.hpp"
+#include "session/own_sessions.hpp"
 #include "wire/txns.hpp"
 
 #include <algorithm>
@@ -104,7 +104,7 @@ public:
 
     /// Its client was heard here, in any role or without one.
     void touch(SessionId session, Millis timeout);
-    /// See OwnSessions.
+    /// See session::OwnSessions.
     [[nodiscard]] bool is_dormant(SessionId session) const {
         return own_sessions_.is_dormant(session, sessions_.clock());
     }
@@ -157,10 +157,10 @@ private:
     ElectionMessages election_messages_;
     Peers peers_;
     SharedSessions sessions_;
-    OwnSessions own_sessions_;
+    session::OwnSessions own_sessions_;
     Instant lived_{};      // zab::Participant::uptime(), up to which the session clock is advanced
     Instant report_at_{};  // when the next report of own_sessions_ is due
-    Attachments attachments_;
+    session::Attachments attachments_;
     Syncs syncs_;
     int pressure_percent_ = 0;
     // These two refer to the parts above.

@@ -3,11 +3,11 @@
 #pragma once
 
 #include "core/context.hpp"
-#include "core/ensemble/attachments.hpp"
 #include "core/ensemble/member_role.hpp"
 #include "core/ensemble/peers.hpp"
 #include "core/ensemble/shared_sessions.hpp"
 #include "core/ensemble/syncs.hpp"
+#include "session/attachments.hpp"
 #include "wire/packet_splitter.hpp"
 
 #include <utility>
@@ -58,7 +58,7 @@ struct MemberParts {
     MemberRole role{core};
     Peers peers{{}, [](const zab::Input&, Outputs&) {}};
     SharedSessions sessions{options.zab.tick};
-    Attachments attachments;
+    session::Attachments attachments;
     Syncs syncs;
 };
 

@@ -19,7 +19,7 @@
 
 #include <vector>
 
-namespace zabd::core {
+namespace zabd::session {
 
 class OwnSessions {
 public:
@@ -50,4 +50,4 @@ private:
     std::vector<wire::SessionTouch> report_;
 };
 
-}  // namespace zabd::core
+}  // namespace zabd::session

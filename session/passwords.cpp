@@ -1,12 +1,12 @@
-#include "core/clients/passwords.hpp"
+#include "session/passwords.hpp"
 
 #include "wire/ensemble_key.hpp"
 
 #include <utility>
 
-namespace zabd::core {
+namespace zabd::session {
 
-const session::Credentials& Passwords::credentials() const {
+const Credentials& Passwords::credentials() const {
     const auto& key = hard_state_.secret;
     if (!credentials_ || credentials_->secret() != key) credentials_.emplace(key);
     return *credentials_;
@@ -17,17 +17,17 @@ bool Passwords::is_keyed(SessionId session) const {
 }
 
 wire::Password Passwords::password_of(SessionId session) const {
-    return is_keyed(session) ? credentials().password(session) : session::Credentials::zookeeper_password(session);
+    return is_keyed(session) ? credentials().password(session) : Credentials::zookeeper_password(session);
 }
 
 /// A password as ZooKeeper makes it is accepted for sessions that were open while a ZooKeeper server was a member, and
 /// for unknown ones while one still is: such a session may have been opened there just now.
 bool Passwords::matches(SessionId session, std::string_view given) const {
     if (credentials().matches(session, given)) return true;
-    if (accepts_former_key() && session::Credentials(former_key_).matches(session, given)) return true;
+    if (accepts_former_key() && Credentials(former_key_).matches(session, given)) return true;
     const bool unknown = !sessions_.is_open(session) && hard_state_.mixed();
     const bool zookeeper = unknown || sessions_.has_zookeeper_password(session);
-    return zookeeper && options_.zookeeper_passwords && session::Credentials::matches_zookeeper(session, given);
+    return zookeeper && options_.zookeeper_passwords && Credentials::matches_zookeeper(session, given);
 }
 
 bool Passwords::detect_key_rotation(bool serving) {
@@ -42,4 +42,4 @@ bool Passwords::detect_key_rotation(bool serving) {
     return true;
 }
 
-}  // namespace zabd::core
+}  // namespace zabd::session

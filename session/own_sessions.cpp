@@ -1,4 +1,4 @@
-#include "core/ensemble/own_sessions.hpp"
+#include "session/own_sessions.hpp"
 
 #include "wire/jute.hpp"
 
@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-namespace zabd::core {
+namespace zabd::session {
 namespace {
 
 wire::SessionTouch touch_of(SessionId session, Millis time) {
@@ -54,4 +54,4 @@ std::vector<wire::SessionTouch> OwnSessions::dormant(Instant now) const {
     return found;
 }
 
-}  // namespace zabd::core
+}  // namespace zabd::session

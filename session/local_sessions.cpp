@@ -1,10 +1,10 @@
-#include "core/ensemble/local_sessions.hpp"
+#include "session/local_sessions.hpp"
 
 #include "base/assert.hpp"
 
 #include <algorithm>
 
-namespace zabd::core {
+namespace zabd::session {
 namespace {
 
 /// A member answers pings from another thread than the one that forwards, so its link says little about that queue.
@@ -31,4 +31,4 @@ bool LocalSessions::may_be_local(SessionId session, ServerId member, const std::
     return opened_by(member) || std::ranges::any_of(observers, opened_by);
 }
 
-}  // namespace zabd::core
+}  // namespace zabd::session

@@ -23,7 +23,7 @@
 #include <functional>
 #include <vector>
 
-namespace zabd::core {
+namespace zabd::session {
 
 class PasswordRotation {
 public:
@@ -45,4 +45,4 @@ private:
     std::size_t renewals_ = 0;  // the size of to_renew_ at the beginning
 };
 
-}  // namespace zabd::core
+}  // namespace zabd::session

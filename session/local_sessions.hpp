@@ -17,7 +17,7 @@
 
 #include <set>
 
-namespace zabd::core {
+namespace zabd::session {
 
 class LocalSessions {
 public:
@@ -44,4 +44,4 @@ private:
     boost::unordered_flat_set<SessionId> ended_;  // the sessions of ends_
 };
 
-}  // namespace zabd::core
+}  // namespace zabd::session

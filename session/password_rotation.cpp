@@ -1,11 +1,11 @@
-#include "core/clients/password_rotation.hpp"
+#include "session/password_rotation.hpp"
 
 #include "base/assert.hpp"
 
 #include <algorithm>
 #include <utility>
 
-namespace zabd::core {
+namespace zabd::session {
 
 bool PasswordRotation::update_members(bool mixed) {
     if (std::exchange(mixed_, mixed) == mixed) return false;
@@ -51,4 +51,4 @@ std::vector<ConnectionId> PasswordRotation::take_due(Instant now, bool available
     return due;
 }
 
-}  // namespace zabd::core
+}  // namespace zabd::session

@@ -14,7 +14,7 @@
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
-namespace zabd::core {
+namespace zabd::session {
 
 class Attachments {
 public:
@@ -61,4 +61,4 @@ private:
     boost::unordered_flat_map<SessionId, Attachment> proposed_;
 };
 
-}  // namespace zabd::core
+}  // namespace zabd::session

@@ -1,12 +1,12 @@
-#include "core/clients/read_only_mode.hpp"
+#include "session/read_only_mode.hpp"
 
 #include "tests/catch.hpp"
 
 #include <vector>
 
-namespace zabd::core {
+namespace zabd::session {
 
-TEST_CASE("readers outlast read-only mode, and expire at their last deadlines", "[core][read-only]") {
+TEST_CASE("readers outlast read-only mode, and expire at their last deadlines", "[session][read-only]") {
     const auto at = [](int ms) { return Instant{Millis(ms)}; };
     ReadOnlyMode mode;
     mode.begin();
@@ -21,4 +21,4 @@ TEST_CASE("readers outlast read-only mode, and expire at their last deadlines", 
     CHECK(mode.is_reader(SessionId{2}));
 }
 
-}  // namespace zabd::core
+}  // namespace zabd::session

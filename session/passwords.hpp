@@ -20,13 +20,12 @@
 #include <optional>
 #include <string_view>
 
-namespace zabd::core {
+namespace zabd::session {
 
 class Passwords {
 public:
     /// The references outlive this, and always show the present.
-    Passwords(const session::Options& options, const Now& now, const HardState& hard_state,
-              const session::Table& sessions)
+    Passwords(const Options& options, const Now& now, const HardState& hard_state, const Table& sessions)
         : options_(options), now_(now), hard_state_(hard_state), sessions_(sessions), key_(hard_state.secret) {}
 
     [[nodiscard]] wire::Password password_of(SessionId session) const;
@@ -40,16 +39,16 @@ public:
 
 private:
     /// Of the key in the hard state, even before detect_key_rotation() has seen it.
-    [[nodiscard]] const session::Credentials& credentials() const;
+    [[nodiscard]] const Credentials& credentials() const;
 
-    const session::Options& options_;
+    const Options& options_;
     const Now& now_;
     const HardState& hard_state_;
-    const session::Table& sessions_;
-    mutable std::optional<session::Credentials> credentials_;
+    const Table& sessions_;
+    mutable std::optional<Credentials> credentials_;
     ClusterSecret key_;  // as detect_key_rotation() last saw it
     ClusterSecret former_key_{};
     Instant former_key_until_{};
 };
 
-}  // namespace zabd::core
+}  // namespace zabd::session

@@ -14,7 +14,7 @@
 #include <map>
 #include <vector>
 
-namespace zabd::core {
+namespace zabd::session {
 
 class ReadOnlyMode {
 public:
@@ -52,4 +52,4 @@ private:
     std::map<SessionId, Instant> deadlines_;  // of the readers
 };
 
-}  // namespace zabd::core
+}  // namespace zabd::session

@@ -1,11 +1,11 @@
-#include "core/clients/password_rotation.hpp"
+#include "session/password_rotation.hpp"
 
 #include "tests/catch.hpp"
 
 #include <cstdint>
 #include <string>
 
-namespace zabd::core {
+namespace zabd::session {
 namespace {
 
 /// Of four connections, the last has gone. A rotation of 8 s closes the others from 1 s to 4 s.
@@ -32,7 +32,7 @@ struct RenewalRig {
 }  // namespace
 
 TEST_CASE_METHOD(RenewalRig, "clients with keyed passwords reconnect one after the other, busy ones last",
-                 "[core][passwords]") {
+                 "[session][passwords]") {
     busy = ConnectionId{1};
     begin();
     CHECK(due_at(999).empty());
@@ -42,13 +42,13 @@ TEST_CASE_METHOD(RenewalRig, "clients with keyed passwords reconnect one after t
     CHECK(due_at(5000).empty());
 }
 
-TEST_CASE_METHOD(RenewalRig, "a renewal that may take a single ms closes all clients at once", "[core][passwords]") {
+TEST_CASE_METHOD(RenewalRig, "a renewal that may take a single ms closes all clients at once", "[session][passwords]") {
     begin(1);
     CHECK(due_at(0) == "123");
 }
 
 TEST_CASE_METHOD(RenewalRig, "no client is sent away once it could arrive at the ZooKeeper server",
-                 "[core][passwords]") {
+                 "[session][passwords]") {
     REQUIRE(renewal.update_members(true));
     begin();
     CHECK(due_at(5000, false).empty());
@@ -56,4 +56,4 @@ TEST_CASE_METHOD(RenewalRig, "no client is sent away once it could arrive at the
     SECTION("too late") { CHECK(due_at(8000).empty()); }
 }
 
-}  // namespace zabd::core
+}  // namespace zabd::session

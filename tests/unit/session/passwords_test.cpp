@@ -1,17 +1,17 @@
-#include "core/clients/passwords.hpp"
+#include "session/passwords.hpp"
 
 #include "tests/catch.hpp"
 #include "wire/ensemble_key.hpp"
 
-namespace zabd::core {
+namespace zabd::session {
 namespace {
 
 struct PasswordsRig {
     static constexpr SessionId kSession{7};
-    session::Options options;
+    Options options;
     Now now{};
     HardState state;
-    session::Table sessions;
+    Table sessions;
     Passwords passwords{options, now, state, sessions};
 
     [[nodiscard]] bool accepts(const wire::Password& password) const {
@@ -21,7 +21,7 @@ struct PasswordsRig {
 
 }  // namespace
 
-TEST_CASE_METHOD(PasswordsRig, "the former key does not age while the server does not serve", "[core][passwords]") {
+TEST_CASE_METHOD(PasswordsRig, "the former key does not age while the server does not serve", "[session][passwords]") {
     const auto former = passwords.password_of(kSession);
     state.secret = wire::renewed(state.secret, {1, 2, 3});
     REQUIRE(passwords.detect_key_rotation(true));
@@ -35,7 +35,7 @@ TEST_CASE_METHOD(PasswordsRig, "the former key does not age while the server doe
     CHECK(accepts(passwords.password_of(kSession)));
 }
 
-TEST_CASE_METHOD(PasswordsRig, "the key that a server had before it joined opens no session", "[core][passwords]") {
+TEST_CASE_METHOD(PasswordsRig, "the key that a server had before it joined opens no session", "[session][passwords]") {
     const auto own = passwords.password_of(kSession);
     state.secret.fill(9);
     CHECK_FALSE(passwords.detect_key_rotation(true));
@@ -43,8 +43,8 @@ TEST_CASE_METHOD(PasswordsRig, "the key that a server had before it joined opens
 }
 
 TEST_CASE_METHOD(PasswordsRig, "ZooKeeper's password holds only for sessions that may have met ZooKeeper",
-                 "[core][passwords]") {
-    const auto computed = session::Credentials::zookeeper_password(kSession);
+                 "[session][passwords]") {
+    const auto computed = Credentials::zookeeper_password(kSession);
     CHECK_FALSE(accepts(computed));
     state.mixed_until = kZxidUnknown;
     CHECK(accepts(computed));  // it may have been opened there just now
@@ -58,4 +58,4 @@ TEST_CASE_METHOD(PasswordsRig, "ZooKeeper's password holds only for sessions tha
     CHECK_FALSE(accepts(computed));
 }
 
-}  // namespace zabd::core
+}  // namespace zabd::session
