@@ -77,11 +77,11 @@ void Audit::applied(const Client& client, const PendingRequest& done, const wire
 void Audit::own(const Applied& applied, Cause act, Outputs& out) {
     const auto& header = applied.header;
     if (!core_.options.audit) return;
-    const bool closes = header.type == wire::OpCode::kCloseSession && (act.expired || act.ours);
+    const bool closes = header.type == wire::OpCode::kCloseSession && (applied.expired || act.ours);
     const bool reaps = header.type == wire::OpCode::kDeleteContainer && act.leads;
     if (!closes && !reaps) return;
     Audited audited{.time = core_.now.wall, .session = header.session, .op = header.type, .zxid = header.zxid};
-    if (act.expired && applied.complete) out.audited.push_back(audited);
+    if (applied.expired && applied.complete) out.audited.push_back(audited);
     audited.op = closes ? wire::OpCode::kDelete : wire::OpCode::kDeleteContainer;
     for (const auto& trigger : core_.pipeline.changes().triggers) {
         if (trigger.type != wire::EventType::kNodeDeleted) continue;

@@ -23,8 +23,7 @@ public:
 
     /// Why a transaction came about without a request of a client here.
     struct Cause {
-        bool expired = false;  // this leader expired the session
-        bool ours = false;     // the session's client is connected to this server
+        bool ours = false;  // the session's client is connected to this server
         bool leads = false;
     };
     /// What the server did by itself, and the ephemerals that a session's end deleted. Each is reported by one server.

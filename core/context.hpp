@@ -28,6 +28,7 @@ struct CoreContext {
 
     [[nodiscard]] Zxid zxid_applied() const { return pipeline.zxid_applied(); }
     [[nodiscard]] const zab::Participant& zab() const { return pipeline.zab(); }
+    [[nodiscard]] session::Tracker& sessions() const { return pipeline.sessions(); }
     /// These two are the options of their names, or less if memory is short.
     [[nodiscard]] std::uint64_t event_bytes_max() const {
         return std::min<std::uint64_t>(options.event_bytes_max, pipeline.memory().queue_bytes);
@@ -35,16 +36,16 @@ struct CoreContext {
     [[nodiscard]] std::uint64_t in_flight_bytes_max() const {
         return std::min(options.in_flight_bytes_max, pipeline.memory().queue_bytes);
     }
-    /// An event that concerns no session.
-    [[nodiscard]] Event event(Event::Kind kind, std::string detail) const {
-        return {kind, SessionId::kNone, zxid_applied(), std::move(detail)};
+    /// Emits an event that concerns no session.
+    void log(Event::Kind kind, std::string detail, Outputs& out) const {
+        out.items.emplace_back(Event{kind, SessionId::kNone, zxid_applied(), std::move(detail)});
     }
     [[nodiscard]] std::uint64_t ms_since(Instant then) const {
         return static_cast<std::uint64_t>((now.monotonic - then).count());
     }
 };
 
-/// The only calls from Member up to ClientSessions. All other calls go the other way.
+/// The only calls from core/ensemble up to core/clients. All other calls go the other way.
 struct ClientCallbacks {
     /// kNone: the connection has gone.
     std::function<SessionId(ConnectionId)> session_of;

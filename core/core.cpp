@@ -26,6 +26,14 @@ void prefetch_for_requests(std::string_view frames, const znode::Tree& tree, con
     nodes.run();
 }
 
+Peers::Bounds packet_bounds(const Options& options) {
+    // A path of one letter takes three times its own length, with the length before it.
+    const auto session_end = 3 * options.prepare.ephemeral_bytes_per_session_max;
+    // That also allows for a leader with a higher jute.maxbuffer: we must accept whatever it has committed.
+    const auto of_leader = options.packet_bytes_max + session_end;
+    return {.of_learner = options.packet_bytes_max, .of_leader = of_leader, .of_snapshot_element = of_leader};
+}
+
 }  // namespace
 
 Core::Core(const Options& options, Recovered recovered)
@@ -73,12 +81,12 @@ Core::Impl::Impl(const Options& options, Recovered recovered)
       pipeline_(
           options_, work_, std::move(recovered), [this](const Applied& what, Outputs& out) { applied(what, out); },
           [this](zab::Output&& output, Outputs& out) { execute(std::move(output), out); }),
-      member_({options_, now_, pipeline_, status_, work_},
-              {.session_of = [this](ConnectionId connection) { return clients_.connections().session_of(connection); },
-               .session_moved = [this](SessionId session, Outputs& out) { clients_.disconnect(session, out); },
-               .write_refused = [this](SessionId session, Xid xid, wire::ErrorCode error,
-                                       Outputs& out) { clients_.refused(session, xid, error, out); }}),
-      clients_({options_, now_, pipeline_, status_, work_}, member_),
+      callbacks_{
+          .session_of = [this](ConnectionId connection) { return clients_.connections().session_of(connection); },
+          .session_moved = [this](SessionId session, Outputs& out) { clients_.disconnect(session, out); },
+          .write_refused = [this](SessionId session, Xid xid, wire::ErrorCode error,
+                                  Outputs& out) { clients_.refused(session, xid, error, out); }},
+      peers_(packet_bounds(options), [this](const zab::Input& input, Outputs& out) { pipeline_.step_zab(input, out); }),
       reaper_(options.reaper) {}
 
 // --- time ------------------------------------------------------------------------------------------------------------
@@ -98,18 +106,17 @@ void Core::Impl::on(const TimeIs& time, Outputs& out) {
     work_.grant(options_.work_per_step);
     work_.begin_lap(options_.work_per_lap);
     pipeline_.step_zab(zab::Tick{}, out);
-    reaper_.time_passed(pipeline_.state().tree, now_.wall, {.all = passed, .served = member_.time_passed(out)});
+    router_.time_passed();
+    election_.report_if_due(out);
+    const auto served = upkeep_.time_passed(out);
+    reaper_.time_passed(pipeline_.state().tree, now_.wall, {.all = passed, .served = served});
     clients_.time_passed(out);
-    if (may_expire()) {
-        const bool deferred = member_.sessions().has_expired();  // these wait for RunDeferredWork, after the clients
-        member_.sessions().find_expired();
-        if (!deferred) expire_sessions(out);
-    }
+    upkeep_.check_deadlines(out);
     reap(out);
     pipeline_.put_checkpoint_if_due(out);
     pipeline_.update_memory_budget(out);
     progress_.measure(pipeline_.zab().uptime(), pipeline_.zxid_applied(),
-                      member_.serving() && (pipeline_.zab().in_flight() != 0 || member_.window().writes() != 0));
+                      role_.serving() && (pipeline_.zab().in_flight() != 0 || router_.window().writes() != 0));
 }
 
 void Core::Impl::on(const TimeSpent& spent, Outputs& out) {
@@ -117,9 +124,9 @@ void Core::Impl::on(const TimeSpent& spent, Outputs& out) {
     clients_.charge(work_.end_lap(static_cast<std::uint64_t>(spent.time.count() * Work::kPerMicrosecond / 1000)));
     if (!work_.interrupted()) return;
     if (work_.resume(WorkKind::kTransactions)) pipeline_.resume(out);
-    if (work_.resume(WorkKind::kLearners)) member_.handle_deferred(out);
+    if (work_.resume(WorkKind::kLearners)) router_.leader().handle_deferred(out);
     if (work_.resume(WorkKind::kClients)) clients_.serve_clients(out);
-    if (work_.resume(WorkKind::kExpiry)) expire_sessions(out);
+    if (work_.resume(WorkKind::kExpiry)) upkeep_.expire(out);
     if (work_.resume(WorkKind::kWatches)) clients_.maintain_watches();
     if (work_.resume(WorkKind::kReaping)) reap(out);
     if (work_.resume(WorkKind::kShares) || shares_left_ != 0) grant_shares(out);
@@ -142,7 +149,7 @@ void Core::Impl::grant_shares(Outputs& out) {
                 break;
             case 3:
                 work_.grant(share / 2 + 1);
-                member_.handle_deferred(out);
+                router_.leader().handle_deferred(out);
                 break;
             case 2:
                 work_.grant(share);
@@ -151,47 +158,31 @@ void Core::Impl::grant_shares(Outputs& out) {
                 break;
             default:
                 work_.grant(share / 2 + 1);
-                expire_sessions(out);
+                upkeep_.expire(out);
                 clients_.maintain_watches();
         }
     }
 }
 
 bool Core::Impl::has_work() const {
-    return pipeline_.can_apply() || member_.has_deferred() || clients_.has_work() ||
-           (member_.sessions().has_expired() && may_expire());
+    return pipeline_.can_apply() || router_.leader().has_deferred() || clients_.has_work() || upkeep_.has_work();
 }
 
 void Core::Impl::start(Outputs& out) {
     started_ = true;
     started_at_ = now_.monotonic;
-    member_.start();
+    role_.start();
+    if (!pipeline_.standalone()) pipeline_.sessions().join_ensemble();
     clients_.begin_session_ids();
     // An ephemeral whose session is not open would stay for ever. Our own history never has one.
     pipeline_.state().tree.for_each_ephemeral_owner(
-        [&](SessionId owner) { ZABD_ASSERT(pipeline_.sessions().is_open(owner)); });
+        [&](SessionId owner) { ZABD_ASSERT(pipeline_.sessions().table().is_open(owner)); });
     pipeline_.step_zab(zab::Start{}, out);
     pipeline_.put_checkpoint(out);
 }
 
-/// A leader that does not hear from its quorum may miss what sessions do elsewhere (hazard Z-64).
-bool Core::Impl::may_expire() const {
-    return member_.accepts_writes() && member_.leads() && pipeline_.zab().hears_quorum();
-}
-
-void Core::Impl::expire_sessions(Outputs& out) {
-    while (member_.sessions().has_expired() && may_expire() && work_.may_continue(WorkKind::kExpiry)) {
-        const auto session = member_.sessions().next_expired().value_or(SessionId::kNone);
-        if (!pipeline_.accepts(session)) continue;  // it was heard again, or is being closed already
-        ++status_.sessions_expired;
-        out.items.emplace_back(Event{Event::Kind::kSessionExpired, session, pipeline_.zxid_applied(), {}});
-        expired_here_.insert(session);
-        pipeline_.submit({.session = session, .time = now_.wall}, Proposer::CloseSession{}, out);
-    }
-}
-
 bool Core::Impl::may_reap() const {
-    return member_.accepts_writes() && member_.leads() && pipeline_.has_log_space(LogUse::kWrite);
+    return role_.accepts_writes() && role_.leads() && pipeline_.proposer().has_log_space(LogUse::kWrite);
 }
 
 void Core::Impl::submit_reaping(std::string_view path, Outputs& out) {
@@ -218,6 +209,19 @@ void Core::Impl::on(const RotateKey& rotate, Outputs& out) {
     if (may_reap()) submit_reaping("/zookeeper", out);
 }
 
+// --- peers -----------------------------------------------------------------------------------------------------------
+
+void Core::Impl::on(const Inherited& inherited, Outputs& out) {
+    pipeline_.step_zab(inherited, out);
+    role_.inherit(inherited.recorded.last);  // even if the process of a failed hot restart has joined a later epoch
+}
+
+void Core::Impl::on(const LineChecked& checked, Outputs& out) {
+    const auto& [link, number, objection] = checked;
+    if (link == LinkId::kNone) return router_.leader().on(checked);
+    peers_.send(link, {wire::PacketType::kLineChecked, Zxid{number}, Bytes::copy_of(objection)}, out);
+}
+
 // --- the log and snapshots -------------------------------------------------------------------------------------------
 
 void Core::Impl::on(const LogRecovered& recovered, Outputs& out) {
@@ -226,10 +230,10 @@ void Core::Impl::on(const LogRecovered& recovered, Outputs& out) {
 }
 
 void Core::Impl::on(const PeerBytes& bytes, Outputs& out) {
-    member_.on(bytes, out);
-    const auto received = member_.snapshot_memory_bytes();
+    peers_.on(bytes, out);
+    const auto received = peers_.snapshot_memory_bytes();
     if (!received || pipeline_.residence() != Residence::kInMemory) return;
-    if (*received + pipeline_.state_bytes() <= options_.two_states_bytes_max) return;
+    if (*received + pipeline_.machine().memory_bytes() <= options_.two_states_bytes_max) return;
     pipeline_.make_consistent(out);
     pipeline_.evict_tree();
     clients_.tree_evicted(out);
@@ -239,7 +243,6 @@ void Core::Impl::on(const PeerBytes& bytes, Outputs& out) {
 
 void Core::Impl::on(const SnapshotInstalled& installed, Outputs& out) {
     pipeline_.finish_replacement();
-    member_.state_replaced();
     first_in_line_.skip_to(pipeline_.zxid_applied());
     clients_.state_replaced(out);
     pipeline_.step_zab(installed, out);
@@ -250,8 +253,8 @@ void Core::Impl::on(const SnapshotInstalled& installed, Outputs& out) {
 void Core::Impl::execute(zab::Output&& output, Outputs& out) {
     std::visit(
         [&](auto& asked) {
-            if constexpr (requires { member_.execute(asked, out); }) {
-                member_.execute(asked, out);
+            if constexpr (requires { zab_outputs_.execute(asked, out); }) {
+                zab_outputs_.execute(asked, out);
             } else if constexpr (std::is_same_v<std::decay_t<decltype(asked)>, zab::RoleChanged>) {
                 change_role(asked, out);
             } else {
@@ -262,15 +265,20 @@ void Core::Impl::execute(zab::Output&& output, Outputs& out) {
 }
 
 void Core::Impl::change_role(const zab::RoleChanged& changed, Outputs& out) {
-    if (member_.serving()) {
-        member_.stop_serving();
+    if (role_.serving()) {
+        role_.stop_serving();
+        router_.stop_serving();
+        pipeline_.sessions().stop_serving();
         clients_.leader_lost();
         reaper_.leader_lost();
-        expired_here_.clear();
     }
-    member_.change_role(changed, out);
-    if (!changed.serving) return;
-    clients_.leader_found(member_.begin_serving(out), out);
+    role_.change(changed, out);
+    if (!changed.serving) return router_.leader().forget_learners();
+    ZABD_ASSERT(router_.window().writes() == 0);  // the writes of an earlier role are in the history by now, or lost
+    const auto seen = role_.begin_serving();
+    if (!pipeline_.standalone()) pipeline_.set_config(now_.wall);
+    upkeep_.begin_serving(seen, out);
+    clients_.leader_found(seen, out);
 }
 
 void Core::Impl::applied(const Applied& applied, Outputs& out) {
@@ -282,38 +290,39 @@ void Core::Impl::applied(const Applied& applied, Outputs& out) {
         first_in_line_.skip_to(header.zxid);
     }
     if (!started_) return;
-    if (applied.complete) member_.applied(header, out);
-    clients_.applied(applied, expired_here_.contains(header.session), out);
-    if (!applied.complete) return;
-    if (header.type == wire::OpCode::kCloseSession) {
-        expired_here_.erase(header.session);
-        clients_.disconnect(header.session, out);
+    if (applied.complete) {
+        upkeep_.applied(header, out);
+        router_.applied(header);
+        role_.count_applied(header);
     }
+    clients_.applied(applied, out);
+    if (!applied.complete) return;
+    if (header.type == wire::OpCode::kCloseSession) clients_.disconnect(header.session, out);
     if (pipeline_.standalone()) clients_.release_syncs(out);  // a write after a sync may be the next to be applied
 }
 
 void Core::Impl::assert_step_complete() {
     ZABD_ASSERT(!pipeline_.has_pending_outputs());
     ZABD_ASSERT(pipeline_.is_consistent() || pipeline_.has_unapplied());
-    ZABD_ASSERT(!clients_.read_only().active() || !member_.serving());
+    ZABD_ASSERT(!clients_.read_only().active() || !role_.serving());
     ZABD_ASSERT(!clients_.has_unreleased());
     ZABD_ASSERT(shares_left_ == 0);
-    const std::pair position(pipeline_.replacements(), pipeline_.zxid_applied());
+    const std::pair position(pipeline_.machine().replacements(), pipeline_.zxid_applied());
     ZABD_ASSERT(position >= last_position_);
     last_position_ = position;
 }
 
 void Core::Impl::run_follow_ups(Outputs& out) {
-    member_.note_election();
+    role_.note_election();
     clients_.detect_key_rotation(out);
     do {
-        member_.handle_deferred(out);
+        router_.leader().handle_deferred(out);
         clients_.handle_revalidations(out);
         clients_.release_syncs(out);
-        member_.answer_learners(out);
+        router_.leader().answer_learners(out);
         clients_.resume_held(out);
     } while (clients_.serve_woken_clients(out));
-    member_.note_requests_handled();
+    router_.leader().note_requests_handled();
     clients_.release_closed(out);
 }
 

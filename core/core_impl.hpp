@@ -16,13 +16,13 @@
 #include "base/time.hpp"
 #include "core/clients/client_sessions.hpp"
 #include "core/core.hpp"
-#include "core/ensemble/member.hpp"
+#include "core/ensemble/session_upkeep.hpp"
+#include "core/ensemble/zab_outputs.hpp"
 #include "core/pipeline.hpp"
 #include "znode/first_in_line.hpp"
 #include "znode/reaper.hpp"
 
 #include <cstdint>
-#include <set>
 #include <utility>
 
 namespace zabd::core {
@@ -56,13 +56,18 @@ struct Core::Impl {
     void on(const RunDeferredWork&, Outputs& out);
     // Clients, peers and storage each have their part. The overloads are for inputs that concern other parts.
     void on(const OneOf<ClientInputs> auto& input, Outputs& out) { clients_.on(input, out); }
-    void on(const OneOf<PeerInputs> auto& input, Outputs& out) { member_.on(input, out); }
+    void on(const OneOf<PeerInputs> auto& input, Outputs& out) { pipeline_.step_zab(input, out); }
+    void on(const PeerOpened& opened, Outputs& out) { peers_.on(opened, out); }
+    void on(const PeerClosed& closed, Outputs& out) { peers_.on(closed, out); }
+    void on(const ElectionFrame& frame, Outputs& out) { election_.on(frame, out); }
+    void on(const LineChecked& checked, Outputs& out);
+    void on(const Inherited& inherited, Outputs& out);
     void on(const PeerBytes& bytes, Outputs& out);
     void on(const OneOf<StorageInputs> auto& input, Outputs& out) { pipeline_.on(input, out); }
     void on(const LogRecovered& recovered, Outputs& out);
     void on(const SnapshotInstalled& installed, Outputs& out);
-    void on(const Backpressure& pressure, Outputs& out) { member_.on(pressure, out); }
-    void on(const FilesChecked& checked, Outputs& out) { member_.on(checked, out); }
+    void on(const Backpressure& pressure, Outputs&) { router_.on(pressure); }
+    void on(const FilesChecked& checked, Outputs&) { election_.on(checked); }
     // The operator.
     void on(const ResetStatistics& reset, Outputs& out) { clients_.on(reset, out); }
     void on(const RotateKey& rotate, Outputs& out);
@@ -80,8 +85,6 @@ struct Core::Impl {
 
     void grant_shares(Outputs& out);
     void start(Outputs& out);
-    [[nodiscard]] bool may_expire() const;
-    void expire_sessions(Outputs& out);
     void reap(Outputs& out);
     [[nodiscard]] bool may_reap() const;
     void submit_reaping(std::string_view path, Outputs& out);
@@ -91,8 +94,15 @@ struct Core::Impl {
     Status status_;  // its counters
     Work work_;
     Pipeline pipeline_;
-    Member member_;
-    ClientSessions clients_;
+    CoreContext context_{options_, now_, pipeline_, status_, work_};
+    ClientCallbacks callbacks_;
+    MemberRole role_{context_};
+    ElectionMessages election_{context_};
+    Peers peers_;
+    RequestRouter router_{context_, callbacks_, role_, peers_};
+    SessionUpkeep upkeep_{context_, callbacks_, role_, router_};
+    ZabOutputs zab_outputs_{context_, election_, peers_, router_};
+    ClientSessions clients_{context_, role_, router_};
     znode::FirstInLine first_in_line_{pipeline_.zxid_applied()};
     znode::Reaper reaper_;
     WriteProgress progress_;
@@ -101,7 +111,6 @@ struct Core::Impl {
     bool started_ = false;  // the first TimeIs has come: recovery is over
     Instant started_at_;
     std::pair<std::uint64_t, Zxid> last_position_;  // snapshots installed and zxid applied, as last asserted
-    std::set<SessionId> expired_here_;              // sessions whose end this leader has proposed
 };
 
 }  // namespace zabd::core

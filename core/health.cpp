@@ -47,18 +47,18 @@ bool depends_on_full_disk(const zab::Participant& zab) {
            !zab.members().joint().has_quorum(with_space);
 }
 
-std::optional<HealthRecord::Refusal> write_refusal(const Status& status, const Pipeline& pipeline, const Member& member,
-                                                   Millis stalled) {
+std::optional<HealthRecord::Refusal> write_refusal(const Status& status, const Pipeline& pipeline,
+                                                   const RequestRouter& router, Millis stalled) {
     using enum wire::RefusalKind;
     if (!status.serving || status.state == ServerState::kLooking || status.state == ServerState::kReadOnly)
         return {{kNotServing, unserved_text(status, pipeline.zab())}};
-    if (!member.has_log_space_for(wire::OpCode::kSetData, kSmallWriteBytes)) return {{kDisk, kFullDiskText}};
+    if (!router.has_log_space_for(wire::OpCode::kSetData, kSmallWriteBytes)) return {{kDisk, kFullDiskText}};
     if (stalled > kFullDiskStallMax && depends_on_full_disk(pipeline.zab()))
         return {{kStalled, "writes wait for a full disk. Free at least one log segment (preAllocSize) on each member"}};
     if (stalled > kWriteStallMax)
         return {{kStalled, "no write has completed for " + std::to_string(stalled.count() / 1000) +
                                " s. Check the disks of the members, and the network"}};
-    if (pipeline.proposer().memory_budget().left(pipeline.state_bytes()) <
+    if (pipeline.proposer().memory_budget().left(pipeline.machine().memory_bytes()) <
         znode::new_node_bytes(kSmallNameBytes, kSmallWriteBytes))
         return {{kMemory, "the tree has no memory to grow. Delete nodes, or raise zabd.memoryMaxMiB"}};
     return std::nullopt;
@@ -106,12 +106,12 @@ HealthRecord Inspector::health(bool admits_anonymous) const {
         .epoch = current.epoch,
         .leader = current.leader,
         .lag = current.lag,
-        .refusal = write_refusal(current, pipeline, core_.impl_->member_, core_.impl_->progress_.stalled())};
+        .refusal = write_refusal(current, pipeline, core_.impl_->router_, core_.impl_->progress_.stalled())};
     if (!zab.hard_state().mixed()) record.history = zab::lineage_of(zab.hard_state(), zab.zxid_proposed()).id;
     if (!pipeline.standalone()) add_members(record, zab);
 
     if (zab.disk_full()) record.warnings.push_back({wire::WarningKind::kDiskFull, kFullDiskText});
-    if (auto text = pipeline.proposer().memory_budget().shortage(pipeline.state_bytes()); !text.empty())
+    if (auto text = pipeline.proposer().memory_budget().shortage(pipeline.machine().memory_bytes()); !text.empty())
         record.warnings.push_back({wire::WarningKind::kMemory, std::move(text)});
     if (current.digest_mismatches != 0)
         record.warnings.push_back({wire::WarningKind::kCorruption,

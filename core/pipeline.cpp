@@ -39,15 +39,16 @@ void prefetch_for_transactions(const Unapplied& transactions, const znode::Tree&
 Pipeline::Pipeline(const Options& options, Work& work, Recovered recovered, OnApplied on_applied, OnOutput on_output)
     : options_(options),
       work_(work),
-      machine_(options, work, {std::move(recovered.state), std::move(recovered.sessions), recovered.zxid},
+      sessions_(options.zab.self, options.zab.tick),
+      machine_(options, work, sessions_, {std::move(recovered.state), std::move(recovered.sessions), recovered.zxid},
                recovered.fresh),
-      zab_(with_zookeeper_delay(options.zab, renewal_time(options), sessions()),
+      zab_(with_zookeeper_delay(options.zab, renewal_time(options), sessions_.table()),
            {.applied = recovered.zxid,
             .log_begin = recovered.log_begin,
             .hard_state = recovered.hard_state,
             .epoch_ends = std::move(recovered.epoch_ends)}),
-      standalone_(with_zookeeper_delay(options.zab, renewal_time(options), sessions()).standalone()),
-      proposer_(options, work, machine_),
+      standalone_(options.zab.standalone()),
+      proposer_(options, work, machine_, sessions_),
       on_applied_(std::move(on_applied)),
       on_output_(std::move(on_output)) {
     if (zab_.hard_state().mixed_since(zxid_applied())) machine_.accept_zookeeper_passwords();
@@ -250,7 +251,7 @@ void Pipeline::finish_replacement() {
 void Pipeline::check_invariants() const {
     machine_.check_invariants();
     proposer_.check_invariants();
-    ZABD_ASSERT(in_flight().size() <= zab_.in_flight() + unapplied_.queue().size());
+    ZABD_ASSERT(proposer_.in_flight().size() <= zab_.in_flight() + unapplied_.queue().size());
     ZABD_ASSERT(is_consistent() || has_unapplied());
     if (machine_.awaits_replacement()) return;
     ZABD_ASSERT(zxid_applied() <= zab_.zxid_committed());

@@ -26,7 +26,7 @@
 #include "core/queue_meter.hpp"
 #include "core/state_machine.hpp"
 #include "core/work.hpp"
-#include "session/table.hpp"
+#include "session/tracker.hpp"
 #include "zab/events.hpp"
 #include "zab/participant.hpp"
 #include "znode/apply.hpp"
@@ -170,6 +170,8 @@ public:
     /// The last state that was applied and is durable in our log.
     [[nodiscard]] DigestSample durable_state() const;
     [[nodiscard]] const StateMachine& machine() const { return machine_; }
+    [[nodiscard]] session::Tracker& sessions() { return sessions_; }
+    [[nodiscard]] const session::Tracker& sessions() const { return sessions_; }
 
     // --- the checkpoint ---
     void on(const FlushImages&, Outputs& out) { make_consistent(out), put_checkpoint(out); }
@@ -192,19 +194,10 @@ public:
 
     // --- what clients' requests ask of proposer() and machine() ---
     [[nodiscard]] bool may_prepare() const { return !proposals_paused_ && proposer_.may_prepare(); }
-    [[nodiscard]] bool accepts(SessionId session) const { return proposer_.accepts(session); }
-    [[nodiscard]] bool knows(SessionId session) const { return proposer_.knows(session); }
-    [[nodiscard]] const Proposals& in_flight() const { return proposer_.in_flight(); }
-    [[nodiscard]] bool has_log_space(LogUse use, std::uint64_t txn_bytes = 0) const {
-        return proposer_.has_log_space(use, txn_bytes);
-    }
     [[nodiscard]] bool ask_for_log_space(std::uint64_t bytes) { return proposer_.ask_for_log_space(bytes); }
     [[nodiscard]] bool is_consistent() const { return machine_.is_consistent(); }
     [[nodiscard]] Zxid zxid_applied() const { return machine_.zxid_applied(); }
     [[nodiscard]] const znode::State& state() const { return machine_.state(); }
-    [[nodiscard]] const session::Table& sessions() const { return machine_.sessions(); }
-    [[nodiscard]] std::uint64_t state_bytes() const { return machine_.memory_bytes(); }
-    [[nodiscard]] std::uint64_t replacements() const { return machine_.replacements(); }
     /// Valid during on_applied.
     [[nodiscard]] const znode::Changes& changes() const { return machine_.changes(); }
 
@@ -220,6 +213,7 @@ private:
 
     const Options& options_;
     Work& work_;
+    session::Tracker sessions_;
     StateMachine machine_;
     zab::Participant zab_;
     bool standalone_;

@@ -14,10 +14,11 @@ znode::WriteContext write_context(const Requester& requester, Zxid zxid) {
 
 }  // namespace
 
-Proposer::Proposer(const Options& options, Work& work, const StateMachine& machine)
+Proposer::Proposer(const Options& options, Work& work, const StateMachine& machine, session::Tracker& sessions)
     : options_(options),
       work_(work),
       machine_(machine),
+      sessions_(sessions),
       preparer_(machine.state(), options.prepare),
       log_space_(options.log_reserve_bytes),
       memory_budget_(options.zab.self, options.state_bytes_max) {}
@@ -36,12 +37,12 @@ std::string_view Proposer::prepare(const Requester& requester, const Operation& 
     } else if (const auto* refusal = std::get_if<Refusal>(&operation)) {
         preparer_.prepare_error(refusal->error, write_context(requester, next.zxid), txn_);
     } else if (const auto* create = std::get_if<CreateSession>(&operation)) {
-        in_flight_.opening.insert(requester.session);
+        sessions_.propose_open(requester.session);
         const auto timeout_ms = static_cast<std::int32_t>(create->timeout.count());
         preparer_.prepare_create_session(timeout_ms, write_context(requester, next.zxid), txn_);
     } else {
         ZABD_ASSERT(std::holds_alternative<CloseSession>(operation));
-        in_flight_.closing.insert(requester.session);
+        sessions_.propose_close(requester.session);
         proposal.unlisted = !prepare_close_session(requester, next);
     }
     proposal.log_bytes = txn_.size() + options_.log_overhead_bytes_max;
@@ -86,23 +87,14 @@ bool Proposer::lists_ephemerals(SessionId session, bool mixed) const {
 
 void Proposer::applied(const wire::TxnHeader& header) {
     ZABD_ASSERT(header.zxid == machine_.zxid_applied());
-    if (header.type == wire::OpCode::kCreateSession) in_flight_.opening.erase(header.session);
-    if (header.type == wire::OpCode::kCloseSession) in_flight_.closing.erase(header.session);
     preparer_.applied(header.zxid);
     in_flight_.applied(header.zxid);
 }
 
 void Proposer::discard() {
     preparer_.discard();
+    sessions_.discard_proposals();
     in_flight_ = {};
-}
-
-// --- sessions --------------------------------------------------------------------------------------------------------
-
-bool Proposer::accepts(SessionId session) const { return knows(session) && !in_flight_.closing.contains(session); }
-
-bool Proposer::knows(SessionId session) const {
-    return machine_.sessions().is_open(session) || in_flight_.opening.contains(session);
 }
 
 // --- disk space and memory -------------------------------------------------------------------------------------------
@@ -118,8 +110,7 @@ void Proposer::update_memory_budget(const zab::Participant& zab, Outputs& out) {
 
 void Proposer::check_invariants() const {
     ZABD_ASSERT(zxid_prepared() >= machine_.zxid_applied());
-    ZABD_ASSERT(in_flight_.opening.size() + in_flight_.closing.size() <= in_flight_.size());
-    for (const auto session : in_flight_.closing) ZABD_ASSERT(knows(session));
+    sessions_.check_invariants(in_flight_.size());
 }
 
 }  // namespace zabd::core

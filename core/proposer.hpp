@@ -25,7 +25,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <set>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -45,7 +44,7 @@ struct Requester {
     }
 };
 
-/// What this server has proposed and not yet applied: how much, and which sessions it opens and closes.
+/// What this server has proposed and not yet applied.
 ///
 /// Order     proposals are added and applied in the order of their zxids, and none is left out.
 class Proposals {
@@ -80,9 +79,6 @@ public:
     /// Then none may be added.
     [[nodiscard]] bool last_is_unlisted() const { return !queue_.empty() && queue_.back().unlisted; }
 
-    std::set<SessionId> opening;
-    std::set<SessionId> closing;
-
 private:
     Ring<Proposal> queue_;
     std::uint64_t log_bytes_ = 0;
@@ -106,12 +102,12 @@ public:
     struct CreateSession {
         Millis timeout{0};
     };
-    /// accepts(session) is false from then on.
+    /// The session may make no request from then on.
     struct CloseSession {};
     using Operation = std::variant<Write, Reconfig, Refusal, CreateSession, CloseSession>;
 
     /// All arguments outlive this.
-    Proposer(const Options& options, Work& work, const StateMachine& machine);
+    Proposer(const Options& options, Work& work, const StateMachine& machine, session::Tracker& sessions);
 
     /// The state with the proposals in flight is known, so that another one can be prepared.
     [[nodiscard]] bool may_prepare() const { return machine_.is_consistent() && !in_flight_.last_is_unlisted(); }
@@ -130,10 +126,6 @@ public:
     void applied(const wire::TxnHeader& header);
     void discard();
 
-    /// The session is open or a proposal in flight opens it, and no proposal in flight closes it.
-    [[nodiscard]] bool accepts(SessionId session) const;
-    /// The session is open or a proposal in flight opens it, even if another proposal closes it.
-    [[nodiscard]] bool knows(SessionId session) const;
     [[nodiscard]] bool may_reconfig(const Requester& requester) { return preparer_.may_reconfig(requester.identities); }
     [[nodiscard]] const Proposals& in_flight() const { return in_flight_; }
     [[nodiscard]] const znode::Overlay& overlay() const { return preparer_.overlay(); }
@@ -143,7 +135,7 @@ public:
     void on(const LogSpaceLeft& space) { log_space_.on(space); }
     [[nodiscard]] const LogSpace& log_space() const { return log_space_; }
     /// Whether the log has space for all proposals in flight and one more transaction of `txn_bytes`.
-    [[nodiscard]] bool has_log_space(LogUse use, std::uint64_t txn_bytes) const;
+    [[nodiscard]] bool has_log_space(LogUse use, std::uint64_t txn_bytes = 0) const;
     /// False: a write of so many bytes must wait until awaits_log_space() is false.
     [[nodiscard]] bool ask_for_log_space(std::uint64_t bytes) {
         log_space_.expect_write(bytes + options_.log_overhead_bytes_max);
@@ -174,6 +166,7 @@ private:
     const Options& options_;
     Work& work_;
     const StateMachine& machine_;
+    session::Tracker& sessions_;
     znode::Preparer preparer_;
     Proposals in_flight_;
     LogSpace log_space_;

@@ -18,13 +18,16 @@ constexpr std::uint64_t kSessionBytes = 256;  // in memory, in all tables togeth
 
 }  // namespace
 
-StateMachine::StateMachine(const Options& options, Work& work, Replacement first, bool fresh)
+StateMachine::StateMachine(const Options& options, Work& work, session::Tracker& sessions, Replacement first,
+                           bool fresh)
     : options_(options),
       work_(work),
       state_(std::move(first.state)),
-      sessions_(std::move(first.sessions)),
+      sessions_(sessions),
       zxid_applied_(first.zxid),
-      images_(fresh ? state_.images() : StateImages{}) {}
+      images_(fresh ? state_.images() : StateImages{}) {
+    sessions_.restore(std::move(first.sessions));
+}
 
 // --- transactions ----------------------------------------------------------------------------------------------------
 
@@ -38,10 +41,11 @@ Applied StateMachine::apply(const Committed& committed, const HardState& hard_st
     ZABD_ASSERT(!in.failed() && header.zxid == committed.zxid);
     const bool exact = committed.mode == znode::ApplyMode::kExact;
 
+    const bool expired = header.type == wire::OpCode::kCloseSession && sessions_.is_expiring(header.session);
     if (exact && !session_end_) begin_slices_if_many(header, in.rest());
     if (session_end_) {
         ZABD_ASSERT(session_end_->slices.header().zxid == header.zxid);
-        if (!apply_slice()) return {.header = header, .before = zxid_applied_, .complete = false};
+        if (!apply_slice()) return {.header = header, .before = zxid_applied_, .complete = false, .expired = expired};
         session_end_.reset();
     } else {
         if (!znode::apply(header, in.rest(), state_, changes_, committed.mode))
@@ -59,7 +63,7 @@ Applied StateMachine::apply(const Committed& committed, const HardState& hard_st
     // At the end of a sequence counter, the digests that ZooKeeper proposes are not those of its own tree.
     if (exact && hard_state.mixed() && fullest.percent < znode::kSequenceExhaustedPercent)
         digests_.compare(digest, committed.txn.view(), out);
-    return {.header = header, .before = std::exchange(zxid_applied_, header.zxid), .exact = exact};
+    return {.header = header, .before = std::exchange(zxid_applied_, header.zxid), .exact = exact, .expired = expired};
 }
 
 void StateMachine::warn_of(znode::Inventory::SequenceUse fullest, Outputs& out) {
@@ -110,8 +114,6 @@ void StateMachine::apply_to_sessions(const wire::TxnHeader& header, std::string_
         const auto created = wire::decoded<wire::CreateSessionTxn>(body);
         ZABD_ASSERT(created);
         const bool zookeeper = hard_state.mixed_since(header.zxid);
-        // A fuzzy snapshot may hold it already, and a ZooKeeper leader may upgrade a local session twice.
-        if (sessions_.is_open(header.session)) sessions_.close(header.session);
         sessions_.open(header.session, Millis(created->timeout_ms), zookeeper);
         images_.add(SessionImage::open(header.session, created->timeout_ms, zookeeper));
     } else if (header.type == wire::OpCode::kCloseSession) {
@@ -123,9 +125,9 @@ void StateMachine::apply_to_sessions(const wire::TxnHeader& header, std::string_
 // --- changes without a transaction -----------------------------------------------------------------------------------
 
 void StateMachine::accept_zookeeper_passwords() {
-    if (sessions_.without_zookeeper_password() == 0) return;
+    if (sessions().without_zookeeper_password() == 0) return;
     sessions_.accept_zookeeper_passwords();
-    for (const auto& [session, timeout] : sessions_.all())
+    for (const auto& [session, timeout] : sessions().all())
         images_.add(SessionImage::open(session, static_cast<std::int32_t>(timeout.count()), true));
 }
 
@@ -173,7 +175,7 @@ void StateMachine::finish_replacement() {
     ZABD_ASSERT(replacement_);
     ZABD_ASSERT(is_consistent());
     state_ = std::move(replacement_->state);
-    sessions_ = std::move(replacement_->sessions);
+    sessions_.restore(std::move(replacement_->sessions));
     zxid_applied_ = replacement_->zxid;
     replacement_.reset();
     evicted_.reset();
@@ -192,11 +194,11 @@ TreeStats StateMachine::stats() const {
     return {tree.node_count(), tree.ephemeral_count(), tree.approximate_bytes(), tree.digest()};
 }
 
-std::uint64_t StateMachine::memory_bytes() const { return state_.memory_bytes() + sessions_.size() * kSessionBytes; }
+std::uint64_t StateMachine::memory_bytes() const { return state_.memory_bytes() + sessions().size() * kSessionBytes; }
 
 void StateMachine::check_invariants() const {
     state_.check_invariants();
-    state_.tree.for_each_ephemeral_owner([&](SessionId owner) { ZABD_ASSERT(sessions_.is_open(owner)); });
+    state_.tree.for_each_ephemeral_owner([&](SessionId owner) { ZABD_ASSERT(sessions().is_open(owner)); });
 }
 
 // --- digests ---------------------------------------------------------------------------------------------------------

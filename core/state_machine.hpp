@@ -22,7 +22,7 @@
 #include "core/outputs.hpp"
 #include "core/status.hpp"
 #include "core/work.hpp"
-#include "session/table.hpp"
+#include "session/tracker.hpp"
 #include "wire/txns.hpp"
 #include "znode/apply.hpp"
 #include "znode/compaction.hpp"
@@ -49,6 +49,7 @@ struct Applied {
     Zxid before;           // the transaction before it
     bool exact = true;     // its changes tell exactly which events it has caused
     bool complete = true;  // false: more slices follow
+    bool expired = false;  // it ends a session that this leader has expired
 };
 
 /// The metrics of the tree when it was last consistent.
@@ -87,8 +88,8 @@ private:
 
 class StateMachine {
 public:
-    /// `options` and `work` outlive this. `fresh`: the checkpoint has nothing of `first` yet.
-    StateMachine(const Options& options, Work& work, Replacement first, bool fresh);
+    /// The references outlive this. `fresh`: the checkpoint has nothing of `first` yet.
+    StateMachine(const Options& options, Work& work, session::Tracker& sessions, Replacement first, bool fresh);
 
     /// Applies the transaction after zxid_applied(), or a slice of it. Call it with the same transaction until the
     /// result is complete.
@@ -123,11 +124,11 @@ public:
     [[nodiscard]] std::uint64_t replacements() const { return replacements_; }
 
     /// Moves the state out, for another StateMachine. Take the images first.
-    [[nodiscard]] Replacement release() && { return {std::move(state_), std::move(sessions_), zxid_applied_}; }
+    [[nodiscard]] Replacement release() && { return {std::move(state_), sessions_.table(), zxid_applied_}; }
 
     [[nodiscard]] Zxid zxid_applied() const { return zxid_applied_; }
     [[nodiscard]] const znode::State& state() const { return state_; }
-    [[nodiscard]] const session::Table& sessions() const { return sessions_; }
+    [[nodiscard]] const session::Table& sessions() const { return sessions_.table(); }
     [[nodiscard]] TreeStats stats() const;
     /// What tree, ACLs and sessions take in memory, roughly.
     [[nodiscard]] std::uint64_t memory_bytes() const;
@@ -150,7 +151,7 @@ private:
     const Options& options_;
     Work& work_;
     znode::State state_;
-    session::Table sessions_;
+    session::Tracker& sessions_;
     Zxid zxid_applied_;
     znode::Changes changes_;
     /// A transaction is half applied.

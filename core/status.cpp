@@ -25,14 +25,14 @@ ServerState state_in(zab::Role role) {
 }
 
 Status Inspector::status() const {
-    const auto& [pipeline, member, clients] =
-        std::tie(core_.impl_->pipeline_, core_.impl_->member_, core_.impl_->clients_);
+    const auto& [pipeline, role, router, clients] =
+        std::tie(core_.impl_->pipeline_, core_.impl_->role_, core_.impl_->router_, core_.impl_->clients_);
     const auto& zab = pipeline.zab();
     const auto tree = pipeline.machine().stats();
     auto status = core_.impl_->status_;
     status.state = state_of(pipeline, clients);
-    status.partitioned = member.serving() && zab.partitioned();
-    status.serving = member.serving() && !status.partitioned;
+    status.partitioned = role.serving() && zab.partitioned();
+    status.serving = role.serving() && !status.partitioned;
     status.lag = zab.lag().current();
     if (status.serving && !pipeline.standalone()) status.leader = zab.leader();
     status.epoch = zab.hard_state().current_epoch;
@@ -44,16 +44,17 @@ Status Inspector::status() const {
     status.digest_logged = pipeline.durable_state().digest;
     status.connections = clients.connections().all().size();
     status.connected_sessions = clients.connections().owner_count();
-    status.has_space_for_writes = member.has_log_space_for(wire::OpCode::kSetData, 0);
+    status.has_space_for_writes = router.has_log_space_for(wire::OpCode::kSetData, 0);
     status.outstanding = clients.outstanding();
-    status.write_window_bytes = member.window().size();
-    status.sessions = pipeline.sessions().size();
+    status.write_window_bytes = router.window().size();
+    status.sessions = pipeline.sessions().table().size();
+    status.sessions_expired = pipeline.sessions().expired_count();
     status.local_sessions = clients.read_only().reader_count();
     status.nodes = tree.nodes;
     status.ephemerals = tree.ephemerals;
     status.watches = clients.watches().count();
     status.approximate_bytes = tree.approximate_bytes;
-    status.state_bytes = pipeline.state_bytes();
+    status.state_bytes = pipeline.machine().memory_bytes();
     const auto& store = pipeline.state().tree.store();
     status.free_slot_bytes = (store.slot_count() - store.size()) * znode::kNodeBytes;
     status.state_bytes_max = pipeline.proposer().memory_budget().bytes_max();
@@ -68,7 +69,7 @@ Status Inspector::status() const {
     status.counters.proposals_received = pipeline.proposals_received();
     auto& queues = status.counters.queues = core_.impl_->pipeline_.meter().stats();
     queues.changes_removed = queues.changes_queued - pipeline.proposer().overlay().size();
-    if (member.leads()) status.syncs_pending = member.syncs_pending();
+    if (role.leads()) status.syncs_pending = router.leader().syncs_pending();
     status.latency_ms_max_recent = clients.latency_max();
     status.uptime = core_.impl_->now_.monotonic - core_.impl_->started_at_;
     return status;
@@ -96,14 +97,14 @@ std::string Inspector::why_cannot_rotate_key() const {
 }
 
 bool Inspector::can_step_down() const {
-    return core_.impl_->member_.serving() && core_.impl_->pipeline_.zab().can_step_down();
+    return core_.impl_->role_.serving() && core_.impl_->pipeline_.zab().can_step_down();
 }
 
 Residence Inspector::residence() const { return core_.impl_->pipeline_.residence(); }
 
 void Inspector::for_each_images(const ImagesVisitor& visit) const {
     ZABD_ASSERT(residence() == Residence::kInMemory);
-    visit_full_state(core_.impl_->pipeline_.state(), core_.impl_->pipeline_.sessions(), zxid_applied(), visit);
+    visit_full_state(core_.impl_->pipeline_.state(), core_.impl_->pipeline_.sessions().table(), zxid_applied(), visit);
 }
 
 std::optional<std::vector<LogRecord>> Inspector::unapplied_records() const {

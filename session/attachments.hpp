@@ -16,20 +16,18 @@
 
 namespace zabd::session {
 
+struct Attachment {
+    ServerId member{};
+    Zxid zxid;  // of its record
+};
+
 class Attachments {
 public:
-    struct Attachment {
-        ServerId member{};
-        Zxid zxid;  // of its record
-    };
-
-    /// Leader: it counts from now on, unless it is discarded.
-    void propose(SessionId session, Attachment attachment) {
-        ZABD_ASSERT(!latest(session) || latest(session)->zxid < attachment.zxid);
+    /// Leader: the attachment counts from now on, until it is discarded. `recorded`: a transaction will apply it.
+    void propose(SessionId session, Attachment attachment, bool recorded) {
+        ZABD_ASSERT(!recorded || !latest(session) || latest(session)->zxid < attachment.zxid);
         proposed_.insert_or_assign(session, attachment);
     }
-    /// Leader of an epoch without records: it counts for as long as we lead.
-    void keep_unrecorded(SessionId session, Attachment attachment) { proposed_.insert_or_assign(session, attachment); }
     void discard_proposals() { proposed_.clear(); }
     void apply(SessionId session, Attachment attachment) {
         applied_.insert_or_assign(session, attachment);
@@ -41,8 +39,6 @@ public:
         applied_.erase(session);
         proposed_.erase(session);
     }
-    /// Transactions were skipped.
-    void clear() { *this = {}; }
 
     /// The session's newest attachment is at another member than this one, and was recorded after `since`.
     [[nodiscard]] bool elsewhere(SessionId session, ServerId member, Zxid since = {}) const {

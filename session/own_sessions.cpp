@@ -40,15 +40,15 @@ Bytes OwnSessions::take_report() {
     return Bytes::copy_of(std::string_view(table));
 }
 
-bool OwnSessions::is_dormant(SessionId session, Instant now) const {
+bool OwnSessions::misses_heartbeats(SessionId session, Instant now) const {
     const auto own = sessions_.find(session);
     return own != sessions_.end() && now - own->second.heard > own->second.timeout / 2;
 }
 
-std::vector<wire::SessionTouch> OwnSessions::dormant(Instant now) const {
+std::vector<wire::SessionTouch> OwnSessions::with_missed_heartbeats(Instant now) const {
     std::vector<wire::SessionTouch> found;
     for (const auto& [session, own] : sessions_)
-        if (is_dormant(session, now))
+        if (misses_heartbeats(session, now))
             found.push_back(touch_of(session, std::max(own.heard + own.timeout - now, Millis(1))));
     std::ranges::sort(found, {}, &wire::SessionTouch::session);
     return found;

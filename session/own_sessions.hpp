@@ -29,14 +29,13 @@ public:
     void renew_and_report(SessionId session, Millis timeout, Instant now);
     /// It has ended, or was attached elsewhere. The next report has it all the same, if it was heard.
     void remove(SessionId session) { sessions_.erase(session); }
-    void clear() { sessions_.clear(), report_.clear(); }
 
     /// In the form of an answer to PING, ordered by id. Never null.
     [[nodiscard]] Bytes take_report();
 
-    [[nodiscard]] bool is_dormant(SessionId session, Instant now) const;
+    [[nodiscard]] bool misses_heartbeats(SessionId session, Instant now) const;
     /// Ordered by id, each with the time that it has left.
-    [[nodiscard]] std::vector<wire::SessionTouch> dormant(Instant now) const;
+    [[nodiscard]] std::vector<wire::SessionTouch> with_missed_heartbeats(Instant now) const;
 
 private:
     struct Session {

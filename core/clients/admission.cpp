@@ -72,7 +72,7 @@ bool Admission::may_execute(Client& client, std::string_view frame, Outputs& out
 }
 
 bool Admission::writes_suspended() const {
-    return !core_.pipeline.may_prepare() && member_.available() && !member_.accepts_writes();
+    return !core_.pipeline.may_prepare() && role_.available() && !role_.accepts_writes();
 }
 
 bool Admission::may_connect(Client& client, Outputs& out) {
@@ -90,8 +90,8 @@ bool Admission::may_write(Client& client, wire::OpCode op, std::size_t bytes) {
     const bool priority = WriteWindow::has_priority(op);
     const auto cost = priority ? 0 : WriteWindow::cost_of(bytes);
     const bool is_next = priority || credit_queue_.empty() || (grant_ && grant_->spent <= grant_->share);
-    const bool has_space = priority || !member_.leads() || core_.pipeline.ask_for_log_space(bytes);
-    if (!is_next || !has_space || !member_.window().admits(op)) return await_credit(client, cost), false;
+    const bool has_space = priority || !role_.leads() || core_.pipeline.ask_for_log_space(bytes);
+    if (!is_next || !has_space || !router_.window().admits(op)) return await_credit(client, cost), false;
     if (grant_) grant_->spent += cost;
     return true;
 }

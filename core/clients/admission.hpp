@@ -22,7 +22,7 @@
 #include "core/clients/scheduler.hpp"
 #include "core/clients/tenants.hpp"
 #include "core/context.hpp"
-#include "core/ensemble/member.hpp"
+#include "core/ensemble/request_router.hpp"
 #include "core/request.hpp"
 
 #include <cstddef>
@@ -36,10 +36,11 @@ namespace zabd::core {
 class Admission {
 public:
     /// The references outlive this.
-    Admission(const CoreContext& core, const Member& member, Availability& availability, Tenants& tenants,
-              const RequestOrder& order, Replies& replies, Scheduler& scheduler)
+    Admission(const CoreContext& core, const MemberRole& role, const RequestRouter& router, Availability& availability,
+              Tenants& tenants, const RequestOrder& order, Replies& replies, Scheduler& scheduler)
         : core_(core),
-          member_(member),
+          role_(role),
+          router_(router),
           availability_(availability),
           tenants_(tenants),
           order_(order),
@@ -58,8 +59,8 @@ public:
 
     /// A client waits for credit, and there is some.
     [[nodiscard]] bool can_grant_credit() const {
-        return !credit_queue_.empty() && member_.window().has_credit() &&
-               !(member_.leads() && core_.pipeline.proposer().awaits_log_space());
+        return !credit_queue_.empty() && router_.window().has_credit() &&
+               !(role_.leads() && core_.pipeline.proposer().awaits_log_space());
     }
     /// The next of those clients. Between the other two calls, its writes are admitted up to its share.
     [[nodiscard]] FairQueue::Turn next_for_credit() { return credit_queue_.next(); }
@@ -88,7 +89,8 @@ private:
     void set_held_bytes(HeldFrames& held, std::size_t bytes);
 
     CoreContext core_;
-    const Member& member_;
+    const MemberRole& role_;
+    const RequestRouter& router_;
     Availability& availability_;
     Tenants& tenants_;
     const RequestOrder& order_;

@@ -3,7 +3,7 @@
 // Rule      A client is answered while the member is available and its lease covers the client's timeout, and in
 //           read-only mode. Its requests also need a consistent state. Its pings do not.
 // Lease     If a member was confirmed at some time (zab::Participant::confirmed_at), no leader expires the sessions of
-//           its active clients within their timeouts from then (shared_sessions.hpp). The member answers for a quarter
+//           its active clients within their timeouts from then (session/tracker.hpp). The member answers for a quarter
 //           of the timeout. A client trusts an answer for two thirds, so it never trusts an expired session. The lease
 //           lasts at least a second, so timeouts below 4 s have no such guarantee.
 // Deadline  A client waits until half of its timeout is over, which leaves it the other half to find another member. A
@@ -18,7 +18,7 @@
 #include "base/time.hpp"
 #include "core/clients/client_state.hpp"
 #include "core/context.hpp"
-#include "core/ensemble/member.hpp"
+#include "core/ensemble/member_role.hpp"
 #include "session/read_only_mode.hpp"
 
 #include <algorithm>
@@ -29,8 +29,8 @@ namespace zabd::core {
 
 class Availability {
 public:
-    /// `member` outlives this.
-    Availability(const CoreContext& core, Member& member) : core_(core), member_(member) {}
+    /// `role` outlives this.
+    Availability(const CoreContext& core, const MemberRole& role) : core_(core), role_(role) {}
 
     [[nodiscard]] session::ReadOnlyMode& read_only() { return read_only_; }
     [[nodiscard]] const session::ReadOnlyMode& read_only() const { return read_only_; }
@@ -39,14 +39,14 @@ public:
     bool touch(const Client& client) {
         if (read_only_.active() && read_only_.is_reader(client.session))
             return read_only_.keep_reader(client.session, core_.now.monotonic + client.timeout), true;
-        if (!core_.pipeline.accepts(client.session)) return false;
-        member_.touch(client.session, client.timeout);
+        if (!core_.sessions().accepts(client.session)) return false;
+        core_.sessions().touch(client.session, client.timeout);
         return true;
     }
 
     /// This server may tell the client that its session is alive.
     [[nodiscard]] bool has_lease_for(const Client& client) const {
-        return read_only_.active() || (member_.available() && lease_covers(client.timeout));
+        return read_only_.active() || (role_.available() && lease_covers(client.timeout));
     }
     /// The client's requests can be answered now.
     [[nodiscard]] bool answers(const Client& client) const {
@@ -59,10 +59,10 @@ public:
         const auto timeout = client.timeout;
         const bool connected = client.phase == Client::Phase::kOpen || client.phase == Client::Phase::kResuming;
         const bool cannot_connect = !connected && core_.zab().partitioned();
-        if (member_.serving() && lease_covers(timeout) && !cannot_connect) return false;
+        if (role_.serving() && lease_covers(timeout) && !cannot_connect) return false;
         const auto confirmed = core_.zab().confirmed_at();
         auto since = confirmed + (cannot_connect ? options.zab.silence : lease_length(timeout));
-        if (!member_.serving()) since = std::min(since, member_.unserved_since());
+        if (!role_.serving()) since = std::min(since, role_.unserved_since());
         const bool beside_zookeeper = core_.zab().hard_state().mixed() && !options.zab.serves_read_only;
         const bool patient = (beside_zookeeper || (connected && options.holds_half_timeout)) && !core_.zab().lagging();
         const auto hold = patient ? std::max(options.hold_max, timeout / 2) : options.hold_max;
@@ -71,7 +71,7 @@ public:
                core_.now.monotonic >= confirmed + std::max(timeout / 2, lease_length(timeout));
     }
     /// False: no client's wait has expired, whatever its timeout.
-    [[nodiscard]] bool in_doubt() const { return !read_only_.active() && !(member_.serving() && lease_covers_all()); }
+    [[nodiscard]] bool in_doubt() const { return !read_only_.active() && !(role_.serving() && lease_covers_all()); }
 
     void wait(const Client& client) {
         ZABD_ASSERT(client.phase != Client::Phase::kClosing);
@@ -86,7 +86,7 @@ public:
         };
         const bool wakes =
             !waiting_.empty() && core_.pipeline.is_consistent() &&
-            (read_only_.active() || (member_.accepts_writes() && (lease_covers_all() || confirmed_anew())));
+            (read_only_.active() || (role_.accepts_writes() && (lease_covers_all() || confirmed_anew())));
         if (!wakes) return {};
         return std::exchange(waiting_, {});
     }
@@ -100,7 +100,7 @@ private:
     [[nodiscard]] bool lease_covers_all() const { return lease_covers(Millis(0)); }
 
     CoreContext core_;
-    Member& member_;
+    const MemberRole& role_;
     session::ReadOnlyMode read_only_;
     std::set<ConnectionId> waiting_;
     Instant woken_for_{};  // zab::Participant::confirmed_at(), when that last woke the clients

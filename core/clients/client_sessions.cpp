@@ -22,9 +22,10 @@ bool lacks_ephemerals(const Options& options, SessionId session) {
 
 }  // namespace
 
-ClientSessions::ClientSessions(const CoreContext& core, Member& member)
+ClientSessions::ClientSessions(const CoreContext& core, const MemberRole& role, RequestRouter& router)
     : core_(core),
-      member_(member),
+      role_(role),
+      router_(router),
       scheduler_(core, connections_),
       replies_(core, connections_, watch_table_),
       audit_(core),
@@ -34,11 +35,11 @@ ClientSessions::ClientSessions(const CoreContext& core, Member& member)
       event_history_(core.options.event_history_bytes_max, core.zxid_applied()),
       reader_(core, watches_, event_history_, loads_, replies_),
       lookups_(core, tenants_, loads_, replies_),
-      availability_(core, member),
+      availability_(core, role),
       authentication_(core, replies_, audit_),
-      order_(core, member, connections_, availability_, tenants_, reader_, replies_, scheduler_),
-      handshakes_(core, member, connections_, availability_, tenants_, order_, replies_),
-      admission_(core, member, availability_, tenants_, order_, replies_, scheduler_),
+      order_(core, role, router, connections_, availability_, tenants_, reader_, replies_, scheduler_),
+      handshakes_(core, role, router, connections_, availability_, tenants_, order_, replies_),
+      admission_(core, role, router, availability_, tenants_, order_, replies_, scheduler_),
       sharing_(core, connections_, scheduler_, admission_) {}
 
 // --- the path of a frame ---------------------------------------------------------------------------------------------
@@ -67,7 +68,7 @@ ClientSessions::FollowUpWork ClientSessions::on(const ClientFrame& input, Output
     }
     if (client.queued() != 0) admission_.update_pause(client, out);
     const bool ordinary =
-        at_once && was_open && !client.pending.has_barrier() && member_.serving() && !replies_.has_closed();
+        at_once && was_open && !client.pending.has_barrier() && role_.serving() && !replies_.has_closed();
     return ordinary ? FollowUpWork::kNone : FollowUpWork::kAny;
 }
 
@@ -155,7 +156,7 @@ void ClientSessions::execute(Client& client, std::string_view frame, Instant sin
     // If the session has ended there is no answer: the client learns it when its connection ends.
     if (!availability_.touch(client)) return void(client.dropped = true);
     if (!tenants_.admits_session(client, out)) {
-        if (member_.accepts_writes()) order_.end_session(client, out);
+        if (role_.accepts_writes()) order_.end_session(client, out);
         return replies_.close(client, out);
     }
     if (op == OpCode::kPing) {
@@ -180,12 +181,12 @@ void ClientSessions::handle_login(Client& client, const Request& request, Output
 void ClientSessions::handle_write(Client& client, const Request& request, Outputs& out) {
     const auto op = request.header.op;
     loads_.note(client, request);
-    if (!member_.has_log_space_for(op, request.frame.size())) {
+    if (!router_.has_log_space_for(op, request.frame.size())) {
         ++core_.status.writes_refused;
         out.items.emplace_back(client.hit(Limit::kDisk));
         return order_.add_refusal(client, request, ErrorCode::kSystemError, out);
     }
-    if (member_.may_follow_zookeeper() && !znode::zookeeper_can_parse(op, request.body))
+    if (role_.may_follow_zookeeper() && !znode::zookeeper_can_parse(op, request.body))
         return order_.add_refusal(client, request, ErrorCode::kMarshallingError, out);
     if (core_.zab().hard_state().mixed() && request.frame.size() > core_.options.zab.zookeeper.request_bytes_max) {
         out.items.emplace_back(client.hit(Limit::kTransactionBytes));
@@ -347,7 +348,7 @@ void ClientSessions::remember_events(const Applied& applied) {
     event_history_.add(applied.header.zxid, core_.pipeline.changes().triggers, core_.pipeline.state().acls);
 }
 
-void ClientSessions::applied(const Applied& applied, bool expired, Outputs& out) {
+void ClientSessions::applied(const Applied& applied, Outputs& out) {
     const auto& header = applied.header;
     ZABD_ASSERT(applied.complete == (header.zxid == core_.zxid_applied()));
     if (header.type == wire::OpCode::kCreateSession) availability_.read_only().remove_reader(header.session);
@@ -358,7 +359,7 @@ void ClientSessions::applied(const Applied& applied, bool expired, Outputs& out)
         if (auto* opened = order_.answer_write(header, out)) handshakes_.session_created(*opened, header.zxid, out);
     if (!core_.options.audit) return;
     const bool connected = connections_.connection_of(header.session) != ConnectionId::kNone;
-    audit_.own(applied, {.expired = expired, .ours = connected, .leads = member_.leads()}, out);
+    audit_.own(applied, {.ours = connected, .leads = role_.leads()}, out);
 }
 
 void ClientSessions::state_replaced(Outputs& out) {
@@ -389,13 +390,13 @@ void ClientSessions::time_passed(Outputs& out) {
 }
 
 std::size_t ClientSessions::write_bytes() const {
-    return std::max(order_.pending_bytes(), member_.window().bytes()) + admission_.excess_bytes();
+    return std::max(order_.pending_bytes(), router_.window().bytes()) + admission_.excess_bytes();
 }
 
 Unfinished ClientSessions::unfinished() const {
     if (outstanding() == 0 && replies_.events().empty()) return Unfinished::kNothing;
     const bool only_held =
-        order_.pending() == 0 && !admission_.any_awaits_credit() && !availability_.any_waits() && member_.available();
+        order_.pending() == 0 && !admission_.any_awaits_credit() && !availability_.any_waits() && role_.available();
     return only_held ? Unfinished::kSlowClients : Unfinished::kRequests;
 }
 
@@ -413,7 +414,7 @@ void ClientSessions::check_invariants() const {
     }
     ZABD_ASSERT(pending_bytes == order_.pending_bytes());
     ZABD_ASSERT(queued == outstanding());
-    ZABD_ASSERT(!availability_.read_only().active() || !member_.serving());
+    ZABD_ASSERT(!availability_.read_only().active() || !role_.serving());
     connections_.check_invariants();
 }
 

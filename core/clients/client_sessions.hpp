@@ -34,7 +34,7 @@
 #include "core/clients/tenants.hpp"
 #include "core/clients/time_sharing.hpp"
 #include "core/context.hpp"
-#include "core/ensemble/member.hpp"
+#include "core/ensemble/request_router.hpp"
 #include "core/inputs.hpp"
 #include "core/inspect/loads.hpp"
 #include "core/outputs.hpp"
@@ -50,8 +50,8 @@ namespace zabd::core {
 
 class ClientSessions {
 public:
-    /// `member` outlives this.
-    ClientSessions(const CoreContext& core, Member& member);
+    /// The references outlive this.
+    ClientSessions(const CoreContext& core, const MemberRole& role, RequestRouter& router);
     /// The parts refer to each other.
     ClientSessions(const ClientSessions&) = delete;
 
@@ -75,8 +75,7 @@ public:
     /// Call it before applied(), and also during recovery.
     void remember_events(const Applied& applied);
     /// Queues the watch events, and replies to the client that sent the request.
-    /// `expired`: the transaction ends a session that this leader has expired.
-    void applied(const Applied& applied, bool expired, Outputs& out);
+    void applied(const Applied& applied, Outputs& out);
     /// The leader has refused a write without a transaction.
     void refused(SessionId session, Xid xid, wire::ErrorCode error, Outputs& out) {
         order_.refused(session, xid, error, out);
@@ -151,7 +150,8 @@ private:
     void keep_paused_alive(Outputs& out);
 
     CoreContext core_;
-    const Member& member_;
+    const MemberRole& role_;
+    const RequestRouter& router_;
 
     // Each part refers only to those before it.
     ConnectionTable connections_;

@@ -19,21 +19,23 @@ bool ahead(Zxid seen, Zxid applied, const HardState& state) {
 
 }  // namespace
 
-Handshakes::Handshakes(const CoreContext& core, Member& member, ConnectionTable& connections,
-                       Availability& availability, Tenants& tenants, RequestOrder& order, Replies& replies)
+Handshakes::Handshakes(const CoreContext& core, const MemberRole& role, RequestRouter& router,
+                       ConnectionTable& connections, Availability& availability, Tenants& tenants, RequestOrder& order,
+                       Replies& replies)
     : core_(core),
-      member_(member),
+      role_(role),
+      router_(router),
       connections_(connections),
       availability_(availability),
       tenants_(tenants),
       order_(order),
       replies_(replies),
       session_ids_(core.options.zab.self, core.pipeline.standalone() ? core.options.start : WallTime{}),
-      passwords_(core.options.sessions, core.now, core.zab().hard_state(), core.pipeline.sessions()) {}
+      passwords_(core.options.sessions, core.now, core.zab().hard_state(), core.sessions().table()) {}
 
 void Handshakes::begin_session_ids() {
     if (core_.pipeline.standalone()) {
-        session_ids_.skip(core_.pipeline.sessions().highest_of(core_.options.zab.self));
+        session_ids_.skip(core_.sessions().table().highest_of(core_.options.zab.self));
     } else {
         session_ids_.follow(core_.zab().zxid_proposed());
     }
@@ -41,7 +43,7 @@ void Handshakes::begin_session_ids() {
 
 SessionId Handshakes::new_session() {
     for (;;)
-        if (const auto session = session_ids_.next(); !core_.pipeline.knows(session)) return session;
+        if (const auto session = session_ids_.next(); !core_.sessions().knows(session)) return session;
 }
 
 // --- the connect request ---------------------------------------------------------------------------------------------
@@ -77,7 +79,7 @@ void Handshakes::handle(Client& client, std::string_view frame, Outputs& out) {
 }
 
 void Handshakes::open_session(Client& client, Outputs& out) {
-    if (member_.leads() && !core_.pipeline.has_log_space(LogUse::kSession)) {
+    if (role_.leads() && !core_.pipeline.proposer().has_log_space(LogUse::kSession)) {
         out.items.emplace_back(client.hit(Limit::kDisk));
         return replies_.close(client, out);
     }
@@ -88,7 +90,7 @@ void Handshakes::open_session(Client& client, Outputs& out) {
 void Handshakes::create_session(Client& client, Outputs& out) {
     ZABD_ASSERT(client.phase == Client::Phase::kNew || client.phase == Client::Phase::kValidating);
     ZABD_ASSERT(client.session != SessionId::kNone);
-    ZABD_ASSERT(member_.accepts_writes());
+    ZABD_ASSERT(role_.accepts_writes());
     client.phase = Client::Phase::kOpening;
     client.attached_at = core_.zxid_applied();
     connections_.make_owner(client);
@@ -113,8 +115,7 @@ void Handshakes::reattach(Client& client, const wire::ConnectRequest& request, O
     // A request that has waited may be from a client that has found another member since.
     if (static_cast<std::int64_t>(request.last_zxid_seen.value) > 0)
         client.attached_at = std::max(client.attached_at, request.last_zxid_seen);
-    if (client.may_be_outdated || member_.attached_elsewhere(request.session, client.attached_at))
-        return replies_.close(client, out);
+    if (client.may_be_outdated || has_moved(request.session, client)) return replies_.close(client, out);
     // Now, and not when the leader has answered: it would take late requests of the old connection for the new one's.
     replies_.disconnect(request.session, out);
     client.session = request.session;
@@ -130,7 +131,7 @@ void Handshakes::open_read_only(Client& client, const wire::ConnectRequest& requ
     } else {
         // Nobody can say now whether the session is open: one that is not known here may be known elsewhere.
         const bool known =
-            core_.pipeline.sessions().is_open(request.session) || availability_.read_only().is_reader(request.session);
+            core_.sessions().table().is_open(request.session) || availability_.read_only().is_reader(request.session);
         if (!known || !passwords_.matches(request.session, request.password.value_or("")))
             return replies_.close(client, out);
         replies_.disconnect(request.session, out);
@@ -146,7 +147,8 @@ void Handshakes::open_read_only(Client& client, const wire::ConnectRequest& requ
 /// The question would renew a dormant session. It is asked when the client is heard again.
 void Handshakes::resume(Client& client, Outputs& out) {
     const bool idle = client.phase == Client::Phase::kResuming && client.queued() == 0 && !client.dropped;
-    if (!idle || !needs_confirmation(client) || !member_.is_dormant(client.session)) return ask_leader(client, out);
+    const bool silent = core_.sessions().own().misses_heartbeats(client.session, core_.sessions().clock());
+    if (!idle || !needs_confirmation(client) || !silent) return ask_leader(client, out);
     client.phase = Client::Phase::kOpen;
 }
 
@@ -156,21 +158,21 @@ void Handshakes::ask_leader(Client& client, Outputs& out) {
     ZABD_ASSERT(client.session != SessionId::kNone);
     if (client.phase == kOpen) client.phase = kResuming;
     const bool resumes = client.phase != kValidating;
-    if (member_.leads() && (resumes || core_.pipeline.standalone()))
-        return validated(client, core_.pipeline.accepts(client.session), out);
+    if (role_.leads() && (resumes || core_.pipeline.standalone()))
+        return validated(client, core_.sessions().accepts(client.session), out);
     const wire::SessionTouch touch{client.session, static_cast<std::int32_t>(client.timeout.count())};
-    member_.ask_validity({touch, wire::Revalidation::Claim{resumes, client.attached_at}}, client.id, out);
+    router_.revalidate({touch, wire::Revalidation::Claim{resumes, client.attached_at}}, client.id, out);
 }
 
 void Handshakes::handle_revalidations(Outputs& out) {
-    while (const auto answer = member_.next_validity())
+    while (const auto answer = router_.revalidations().next_answer(core_.zxid_applied()))
         if (auto* client = connections_.find(answer->connection)) validated(*client, answer->valid, out);
 }
 
 void Handshakes::validated(Client& client, bool valid, Outputs& out) {
     using enum Client::Phase;
     order_.drop_suspect(out);
-    const bool open = valid && core_.pipeline.sessions().is_open(client.session);
+    const bool open = valid && core_.sessions().table().is_open(client.session);
     switch (client.phase) {
         case kOpening: return order_.resume(client, out);
         case kValidating: return attach(client, open, out);
@@ -185,21 +187,21 @@ void Handshakes::validated(Client& client, bool valid, Outputs& out) {
 void Handshakes::attach(Client& client, bool valid, Outputs& out) {
     ZABD_ASSERT(client.phase == Client::Phase::kValidating);
     const auto session = client.session;
-    if (valid && !member_.attached_elsewhere(session, client.attached_at)) {
+    if (valid && !has_moved(session, client)) {
         replies_.disconnect(session, out);
-        client.attached_at = member_.leads() ? core_.zab().zxid_proposed() : core_.zab().zxid_committed();
+        client.attached_at = role_.leads() ? core_.zab().zxid_proposed() : core_.zab().zxid_committed();
         send_connect_reply(client, out);
         return order_.resume(client, out);
     }
     // A client hears that its session has ended only when the end, ephemerals and all, can be seen here (hazard Z-65).
-    if (core_.pipeline.knows(session)) return replies_.close(client, out);
+    if (core_.sessions().knows(session)) return replies_.close(client, out);
     if (availability_.read_only().is_reader(session)) return promote_reader(client, out);
     out.items.emplace_back(Event{Event::Kind::kSessionRefused, session, core_.zxid_applied(), client.status.address});
     refuse(client, out);
 }
 
 void Handshakes::promote_reader(Client& client, Outputs& out) {
-    if (!member_.accepts_writes()) return replies_.close(client, out);
+    if (!role_.accepts_writes()) return replies_.close(client, out);
     if (!connections_.owner_of(client.session)) return create_session(client, out);
     // An earlier reconnect has forwarded the createSession since this one asked. A new question arrives after that.
     replies_.disconnect(client.session, out);
@@ -221,7 +223,7 @@ void Handshakes::send_connect_reply(Client& client, Outputs& out) {
     client.status.timeout = client.timeout;
     client.status.last_op = wire::OpCode::kCreateSession;
     connections_.make_owner(client);
-    if (!availability_.read_only().active()) member_.touch(client.session, client.timeout);
+    if (!availability_.read_only().active()) core_.sessions().touch(client.session, client.timeout);
 
     wire::ConnectReply reply;
     reply.timeout_ms = static_cast<std::int32_t>(client.timeout.count());
@@ -246,8 +248,8 @@ void Handshakes::refuse(Client& client, Outputs& out) {
 // --- passwords -------------------------------------------------------------------------------------------------------
 
 void Handshakes::detect_key_rotation(Outputs& out) {
-    if (!passwords_.detect_key_rotation(member_.serving())) return;
-    out.items.emplace_back(core_.event(Event::Kind::kPeer, "the key of session passwords was rotated"));
+    if (!passwords_.detect_key_rotation(role_.serving())) return;
+    core_.log(Event::Kind::kPeer, "the key of session passwords was rotated", out);
     begin_rotation(core_.options.sessions.renewal_max, "of the new key", out);
 }
 
@@ -256,9 +258,10 @@ void Handshakes::begin_rotation(Millis time, std::string_view which, Outputs& ou
     std::erase_if(keyed, [this](ConnectionId id) { return !connections_.at(id).keyed_password; });
     rotation_.begin(keyed, core_.now.monotonic, time);
     if (keyed.empty()) return;
-    out.items.emplace_back(core_.event(Event::Kind::kPeer, "disconnecting " + std::to_string(keyed.size()) +
-                                                               " clients once, so that they get passwords " +
-                                                               std::string(which)));
+    core_.log(Event::Kind::kPeer,
+              "disconnecting " + std::to_string(keyed.size()) + " clients once, so that they get passwords " +
+                  std::string(which),
+              out);
 }
 
 void Handshakes::rotate_passwords(Outputs& out) {
@@ -271,14 +274,14 @@ void Handshakes::rotate_passwords(Outputs& out) {
         if (!client || client->phase != Client::Phase::kOpen) return kGone;
         return client->queued() != 0 ? kBusy : kIdle;
     };
-    for (const auto id : rotation_.take_due(core_.now.monotonic, member_.available(), activity_of))
+    for (const auto id : rotation_.take_due(core_.now.monotonic, role_.available(), activity_of))
         replies_.close(connections_.at(id), out);
 }
 
 // --- failover --------------------------------------------------------------------------------------------------------
 
 void Handshakes::leader_lost() {
-    ZABD_ASSERT(!member_.serving());
+    ZABD_ASSERT(!role_.serving());
     ZABD_ASSERT(!availability_.read_only().active());
     for (auto& [id, client] : connections_.all())
         if (client.phase == Client::Phase::kOpen) client.phase = Client::Phase::kResuming;
@@ -286,7 +289,7 @@ void Handshakes::leader_lost() {
 }
 
 void Handshakes::leader_found(AttachmentsSeen seen, Outputs& out) {
-    ZABD_ASSERT(member_.serving());
+    ZABD_ASSERT(role_.serving());
     begin_session_ids();
     end_read_only(out);
     if (seen != AttachmentsSeen::kAll) drop_unproven(seen == AttachmentsSeen::kNotAll, out);
@@ -310,7 +313,7 @@ void Handshakes::drop_unproven(bool connecting_too, Outputs& out) {
 /// Nobody can say any more which events clients have missed, what became of their writes, or where they have gone. They
 /// get the events when they set their watches again.
 void Handshakes::state_replaced(Outputs& out) {
-    drop_unproven(member_.has_served(), out);
+    drop_unproven(role_.has_served(), out);
     for (const auto id : connections_.in_order())
         if (auto& client = connections_.at(id); client.pending.has_lost()) replies_.close(client, out);
 }
@@ -332,8 +335,7 @@ void Handshakes::time_passed(Outputs& out) {
                                      ServerRole{.state = ServerState::kLooking}});
     }
     if (!availability_.in_doubt()) return;
-    const bool no_leader =
-        !member_.serving() && core_.now.monotonic - member_.unserved_since() >= core_.options.hold_max;
+    const bool no_leader = !role_.serving() && core_.now.monotonic - role_.unserved_since() >= core_.options.hold_max;
     // An empty tree would tell readers that everything has been deleted. It is empty after a restart, too, if all that
     // we have is in the log: only a leader can say what of that is committed.
     const bool has_state = core_.zab().hard_state().has_history &&
@@ -361,7 +363,7 @@ void Handshakes::close_expired_waiters(Outputs& out) {
 
 /// A client learns when it connects whether it may write, so it has to connect again.
 void Handshakes::begin_read_only(Outputs& out) {
-    ZABD_ASSERT(!member_.serving());
+    ZABD_ASSERT(!role_.serving());
     availability_.read_only().begin();
     for (const auto id : connections_.in_order())
         if (auto& client = connections_.at(id); client.phase != Client::Phase::kNew) replies_.close(client, out);

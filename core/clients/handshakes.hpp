@@ -39,7 +39,7 @@
 #include "core/clients/request_order.hpp"
 #include "core/clients/tenants.hpp"
 #include "core/context.hpp"
-#include "core/ensemble/member.hpp"
+#include "core/ensemble/request_router.hpp"
 #include "core/outputs.hpp"
 #include "session/credentials.hpp"
 #include "session/password_rotation.hpp"
@@ -53,8 +53,8 @@ namespace zabd::core {
 class Handshakes {
 public:
     /// The references outlive this.
-    Handshakes(const CoreContext& core, Member& member, ConnectionTable& connections, Availability& availability,
-               Tenants& tenants, RequestOrder& order, Replies& replies);
+    Handshakes(const CoreContext& core, const MemberRole& role, RequestRouter& router, ConnectionTable& connections,
+               Availability& availability, Tenants& tenants, RequestOrder& order, Replies& replies);
 
     /// Determines which session ids are free. Call it before the first client, and with each new leader.
     void begin_session_ids();
@@ -96,8 +96,12 @@ public:
 private:
     /// The leader may be about to expire a session that was silent for so long, before our next report reaches it.
     [[nodiscard]] bool needs_confirmation(const Client& client) const {
-        return core_.now.monotonic - client.heard > client.timeout / 2 && member_.serving() && !member_.leads() &&
-               member_.records_attachments();
+        return core_.now.monotonic - client.heard > client.timeout / 2 && role_.serving() && !role_.leads() &&
+               role_.records_attachments();
+    }
+    /// The session was attached at another member after this client had connected here.
+    [[nodiscard]] bool has_moved(SessionId session, const Client& client) const {
+        return core_.sessions().attachments().elsewhere(session, core_.options.zab.self, client.attached_at);
     }
     /// Asks the leader, which may be this server, about the client's session. Its frames wait for the answer.
     void ask_leader(Client& client, Outputs& out);
@@ -124,7 +128,8 @@ private:
     void end_read_only(Outputs& out);
 
     CoreContext core_;
-    Member& member_;
+    const MemberRole& role_;
+    RequestRouter& router_;
     ConnectionTable& connections_;
     Availability& availability_;
     Tenants& tenants_;

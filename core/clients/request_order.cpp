@@ -130,12 +130,12 @@ void RequestOrder::add_read(Client& client, const Request& request, Outputs& out
     waiting.bytes = static_cast<std::uint32_t>(std::min(answer, core_.options.large_answer_bytes));
     if (barrier) {
         waiting.what = PendingRequest::For::kBarrier;
-        auto& syncs = member_.syncs();
+        auto& syncs = router_.syncs();
         waiting.group =
             standalone ? syncs.join_confirmed(client.id, core_.zab().zxid_proposed()) : syncs.join(client.id);
     }
     push(client, std::move(waiting));
-    if (barrier) member_.ask_sync(out);
+    if (barrier) router_.confirm_syncs(out);
 }
 
 void RequestOrder::add_write(Client& client, const Request& request, Outputs& out) {
@@ -183,7 +183,7 @@ void RequestOrder::end_session(const Client& client, Outputs& out) {
 void RequestOrder::submit(const Client& client, const wire::RequestHeader& header, std::string_view body,
                           Outputs& out) {
     ZABD_ASSERT(client.session != SessionId::kNone);
-    member_.submit({client.session, header.xid, client.identities, core_.now.wall}, header.op, body, out);
+    router_.submit({client.session, header.xid, client.identities, core_.now.wall}, header.op, body, out);
 }
 
 void RequestOrder::submit_create_session(const Client& client, Outputs& out) {
@@ -241,7 +241,7 @@ void RequestOrder::refused(SessionId session, Xid xid, ErrorCode error, Outputs&
 }
 
 void RequestOrder::release_syncs(Outputs& out) {
-    auto& syncs = member_.syncs();
+    auto& syncs = router_.syncs();
     while (syncs.one_passes(core_.zxid_applied()))
         for (const auto id : syncs.next_passed(core_.zxid_applied()))
             if (auto* client = connections_.find(id)) resume(*client, out);
@@ -259,7 +259,7 @@ bool RequestOrder::answer_ready(Client& client, Outputs& out) {
         const auto& front = client.pending.front();
         const bool barrier = front.what == PendingRequest::For::kBarrier;
         if (front.what == PendingRequest::For::kWrite) break;
-        if (barrier && (front.lost || !member_.syncs().passed(front.group))) break;
+        if (barrier && (front.lost || !router_.syncs().passed(front.group))) break;
         if (!availability_.answers(client)) return availability_.wait(client), true;
         if (barrier && !core_.pipeline.standalone()) {
             if (!core_.work.may_continue(WorkKind::kClients)) return false;
@@ -342,11 +342,11 @@ bool RequestOrder::submit_lost(Client& client, Outputs& out) {
     for (auto& waiting : client.pending.queue_) {
         if (client.phase == kClosing) return false;  // a submitted write may end the connection
         if (!waiting.lost) continue;
-        if (!member_.accepts_writes()) return availability_.wait(client), false;
+        if (!role_.accepts_writes()) return availability_.wait(client), false;
         client.pending.set_lost(waiting, false);
         if (waiting.what == PendingRequest::For::kBarrier) {
-            waiting.group = member_.syncs().join(client.id);
-            member_.ask_sync(out);
+            waiting.group = router_.syncs().join(client.id);
+            router_.confirm_syncs(out);
             continue;
         }
         ZABD_ASSERT(waiting.what == PendingRequest::For::kWrite);
@@ -355,7 +355,7 @@ bool RequestOrder::submit_lost(Client& client, Outputs& out) {
             submit_create_session(client, out);
             continue;
         }
-        if (!member_.has_log_space_for(waiting.op, waiting.frame.size())) {
+        if (!router_.has_log_space_for(waiting.op, waiting.frame.size())) {
             ++core_.status.writes_refused;
             out.items.emplace_back(client.hit(Limit::kDisk));
             waiting.what = PendingRequest::For::kRefusal;

@@ -24,7 +24,7 @@
 #include "core/clients/scheduler.hpp"
 #include "core/clients/tenants.hpp"
 #include "core/context.hpp"
-#include "core/ensemble/member.hpp"
+#include "core/ensemble/request_router.hpp"
 #include "core/outputs.hpp"
 #include "core/request.hpp"
 #include "wire/error_codes.hpp"
@@ -38,10 +38,11 @@ namespace zabd::core {
 class RequestOrder {
 public:
     /// The references outlive this.
-    RequestOrder(const CoreContext& core, Member& member, ConnectionTable& connections, Availability& availability,
-                 Tenants& tenants, Reader& reader, Replies& replies, Scheduler& scheduler)
+    RequestOrder(const CoreContext& core, const MemberRole& role, RequestRouter& router, ConnectionTable& connections,
+                 Availability& availability, Tenants& tenants, Reader& reader, Replies& replies, Scheduler& scheduler)
         : core_(core),
-          member_(member),
+          role_(role),
+          router_(router),
           connections_(connections),
           availability_(availability),
           tenants_(tenants),
@@ -105,7 +106,8 @@ private:
     void answer_front(Client& client, Outputs& out);
 
     CoreContext core_;
-    Member& member_;
+    const MemberRole& role_;
+    RequestRouter& router_;
     ConnectionTable& connections_;
     Availability& availability_;
     Tenants& tenants_;

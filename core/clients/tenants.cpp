@@ -29,16 +29,15 @@ void Tenants::reload_rules(Outputs& out) {
     if (any()) forget_idle_accounts();
     if (!core_.pipeline.is_consistent() || core_.pipeline.residence() != Residence::kInMemory) return;
     const auto* node = core_.pipeline.state().tree.find(znode::kLimitsPath);
-    const std::pair source(core_.pipeline.replacements(), node ? node->mzxid() : kZxidUnknown);
+    const std::pair source(core_.pipeline.machine().replacements(), node ? node->mzxid() : kZxidUnknown);
     if (std::exchange(source_, source) == source) return;
     auto [rules, fault] = znode::parse_limit_rules(node ? node->data.view() : std::string_view());
     if (fault)
-        out.items.emplace_back(Event{Event::Kind::kWarning, SessionId::kNone, core_.zxid_applied(),
-                                     "a rule in " + std::string(znode::kLimitsPath) + " has no effect: " + *fault});
+        core_.log(Event::Kind::kWarning, "a rule in " + std::string(znode::kLimitsPath) + " has no effect: " + *fault,
+                  out);
     rules.insert(core_.options.limit_rules.begin(), core_.options.limit_rules.end());
     if (rules != rules_)
-        out.items.emplace_back(Event{Event::Kind::kPeer, SessionId::kNone, core_.zxid_applied(),
-                                     "tenant limits are in force: rules=" + std::to_string(rules.size())});
+        core_.log(Event::Kind::kPeer, "tenant limits are in force: rules=" + std::to_string(rules.size()), out);
     set_rules(std::move(rules));
 }
 

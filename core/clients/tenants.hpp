@@ -126,7 +126,7 @@ private:
     znode::Watches& watches_;
 
     znode::LimitRules rules_;
-    /// What they were read from: Pipeline::replacements(), and the node's mzxid or kZxidUnknown. nullopt: not yet.
+    /// What they were read from: StateMachine::replacements(), and the node's mzxid or kZxidUnknown. nullopt: not yet.
     std::optional<std::pair<std::uint64_t, Zxid>> source_;
     std::map<std::pair<std::string, std::string>, Account> accounts_;  // by the rule's name and the tenant
     std::vector<Account*> subtrees_;

@@ -20,8 +20,7 @@ void ElectionMessages::on(const ElectionFrame& frame, Outputs& out) {
     if (!notification) return;
     if (!notification->too_old())
         return core_.pipeline.step_zab(zab::ElectionMessage{frame.from, std::move(*notification), frame.stranger}, out);
-    out.items.emplace_back(Event{Event::Kind::kPeerRefused, SessionId::kNone, core_.zxid_applied(),
-                                 zab::server_name(frame.from) + " " + zab::kTooOld});
+    core_.log(Event::Kind::kPeerRefused, zab::server_name(frame.from) + " " + zab::kTooOld, out);
 }
 
 void ElectionMessages::send(const zab::SendNotification& send, Outputs& out) const {

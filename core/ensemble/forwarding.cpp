@@ -21,7 +21,7 @@ bool voters_check_czxids(const zab::Participant& zab) {
 
 }  // namespace
 
-// --- questions -------------------------------------------------------------------------------------------------------
+// --- requests --------------------------------------------------------------------------------------------------------
 
 void Forwarding::forward(const Requester& requester, OpCode op, std::string_view body, Outputs& out) {
     std::string resolved;
@@ -41,12 +41,12 @@ void Forwarding::forward(const Requester& requester, OpCode op, std::string_view
     request_.data = {};
 }
 
-void Forwarding::ask_validity(Bytes question, Outputs& out) {
+void Forwarding::revalidate(Bytes revalidation, Outputs& out) {
     ZABD_ASSERT(!role_.leads());
-    peers_.send(role_.leader_link(), {PacketType::kRevalidate, kZxidUnknown, std::move(question)}, out);
+    peers_.send(role_.leader_link(), {PacketType::kRevalidate, kZxidUnknown, std::move(revalidation)}, out);
 }
 
-void Forwarding::ask_sync(Outputs& out) {
+void Forwarding::confirm_syncs(Outputs& out) {
     if (!syncs_.must_ask() || !role_.available()) return;
     ZABD_ASSERT(!role_.leads());
     const auto session = clients_.session_of(syncs_.ask());
@@ -60,7 +60,7 @@ void Forwarding::ask_sync(Outputs& out) {
 void Forwarding::applied(const wire::TxnHeader& header) {
     if (header.type == OpCode::kError) {
         const auto& pipeline = core_.pipeline;
-        if (pipeline.sessions().is_open(header.session) &&
+        if (pipeline.sessions().table().is_open(header.session) &&
             pipeline.changes().results.front().error == wire::ErrorCode::kSystemError)
             leader_refuses_ = true;
     } else if (header.type != OpCode::kCreateSession && header.type != OpCode::kCloseSession) {
@@ -100,11 +100,11 @@ void Forwarding::handle_answer(const wire::QuorumPacket& packet, Outputs& out) {
     if (packet.type == PacketType::kRevalidate) {
         const auto validity = wire::decoded<wire::SessionValidity>(packet.data.view());
         if (!validity) return peers_.fail(role_.leader_link(), "malformed answer to REVALIDATE", out);
-        return sessions_.answer(validity->session, validity->valid, core_.zab().zxid_committed());
+        return revalidations_.answered(validity->session, validity->valid, core_.zab().zxid_committed());
     }
     if (!syncs_.asking()) return;
     syncs_.confirm(core_.zab().zxid_committed());
-    ask_sync(out);
+    confirm_syncs(out);
 }
 
 }  // namespace zabd::core

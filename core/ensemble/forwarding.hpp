@@ -15,7 +15,7 @@
 #include "core/context.hpp"
 #include "core/ensemble/member_role.hpp"
 #include "core/ensemble/peers.hpp"
-#include "core/ensemble/shared_sessions.hpp"
+#include "core/ensemble/revalidations.hpp"
 #include "core/ensemble/syncs.hpp"
 #include "core/ensemble/write_window.hpp"
 #include "core/outputs.hpp"
@@ -33,20 +33,20 @@ class Forwarding {
 public:
     /// All arguments outlive this.
     Forwarding(const CoreContext& core, const ClientCallbacks& clients, const MemberRole& role, Peers& peers,
-               SharedSessions& sessions, Syncs& syncs)
+               Revalidations& revalidations, Syncs& syncs)
         : core_(core),
           clients_(clients),
           role_(role),
           peers_(peers),
-          sessions_(sessions),
+          revalidations_(revalidations),
           syncs_(syncs),
           window_(core.options) {}
 
     void forward(const Requester& requester, wire::OpCode op, std::string_view body, Outputs& out);
-    /// `question` is an encoded wire::Revalidation. The answer goes to SharedSessions.
-    void ask_validity(Bytes question, Outputs& out);
+    /// `revalidation` is an encoded wire::Revalidation. The answer goes to Revalidations.
+    void revalidate(Bytes revalidation, Outputs& out);
     /// Asks about the next group of syncs, unless there is none or a question is on its way.
-    void ask_sync(Outputs& out);
+    void confirm_syncs(Outputs& out);
     /// A packet from the leader.
     void handle_answer(const wire::QuorumPacket& packet, Outputs& out);
 
@@ -67,7 +67,7 @@ private:
     const ClientCallbacks& clients_;
     const MemberRole& role_;
     Peers& peers_;
-    SharedSessions& sessions_;
+    Revalidations& revalidations_;
     Syncs& syncs_;
 
     /// Requests that the leader has and whose transactions have not come. One that will get none has no session.

@@ -19,13 +19,12 @@ using wire::PacketType;
 }  // namespace
 
 LeaderRequests::LeaderRequests(const CoreContext& core, const ClientCallbacks& clients, const MemberRole& role,
-                               Peers& peers, SharedSessions& sessions, session::Attachments& attachments, Syncs& syncs)
+                               Peers& peers, Revalidations& revalidations, Syncs& syncs)
     : core_(core),
       clients_(clients),
       role_(role),
       peers_(peers),
-      sessions_(sessions),
-      attachments_(attachments),
+      revalidations_(revalidations),
       syncs_(syncs),
       local_sessions_(core.options.zab.tick * core.options.zab.sync_limit),
       reconfigs_(core, peers),
@@ -51,19 +50,20 @@ void LeaderRequests::submit(LinkId origin, const Requester& requester, OpCode op
 
 /// By the size of the transaction, which may be far larger than its request.
 void LeaderRequests::charge(LinkId link) {
-    const auto& in_flight = core_.pipeline.in_flight();
+    const auto& in_flight = core_.pipeline.proposer().in_flight();
     if (in_flight.size() == 0) return;  // the role has ended
     queues_.proposed(link, in_flight.back().zxid, in_flight.back().log_bytes - core_.options.log_overhead_bytes_max);
 }
 
-void LeaderRequests::ask_validity(Bytes question, Outputs& out) {
+void LeaderRequests::revalidate(Bytes revalidation, Outputs& out) {
     ZABD_ASSERT(role_.leads());
     const bool first = !queues_.has_next();
-    queues_.push({LinkId::kNone, core_.options.zab.self, {PacketType::kRevalidate, kZxidUnknown, std::move(question)}});
+    queues_.push(
+        {LinkId::kNone, core_.options.zab.self, {PacketType::kRevalidate, kZxidUnknown, std::move(revalidation)}});
     if (first) handle_deferred(out);
 }
 
-void LeaderRequests::ask_sync(Outputs& out) {
+void LeaderRequests::confirm_syncs(Outputs& out) {
     if (!syncs_.must_ask() || !role_.available()) return;
     ZABD_ASSERT(role_.leads());
     syncs_.ask();
@@ -74,7 +74,7 @@ void LeaderRequests::ask_sync(Outputs& out) {
 void LeaderRequests::on(const zab::Confirmed&, Outputs& out) {
     if (!role_.serving() || !syncs_.asking()) return;
     for (const auto link : syncs_.confirm(sync_bound_)) learners_.queue_answer(link, {sync_bound_});
-    ask_sync(out);
+    confirm_syncs(out);
 }
 
 // --- learners and sessions that come and go --------------------------------------------------------------------------
@@ -85,14 +85,15 @@ void LeaderRequests::on(const zab::LearnerChanged& changed) {
         return learners_.add(changed.link, changed.committed_known, changed.zabd);
     }
     learners_.remove(changed.link);
-    sessions_.miss(changed.link);
+    core_.sessions().learner_lost(changed.link);
     queues_.remove(changed.link);
     reconfigs_.forget(changed.link);
 }
 
-void LeaderRequests::note_session_end(SessionId session) {
-    if (role_.serving() && role_.leads() && core_.zab().hard_state().mixed())
-        local_sessions_.note_end(session, core_.now.monotonic);
+void LeaderRequests::applied(const wire::TxnHeader& header) {
+    queues_.applied(header.zxid);
+    if (header.type == OpCode::kCloseSession && role_.serving() && role_.leads() && core_.zab().hard_state().mixed())
+        local_sessions_.note_end(header.session, core_.now.monotonic);
 }
 
 void LeaderRequests::stop_serving() {
@@ -106,59 +107,48 @@ void LeaderRequests::forget_learners() {
     queues_.clear();
 }
 
-// --- questions -------------------------------------------------------------------------------------------------------
+// --- requests --------------------------------------------------------------------------------------------------------
 
 void LeaderRequests::on(zab::PacketForCore&& from, Outputs& out) {
     ZABD_ASSERT(from.link != LinkId::kNone);
-    if (from.packet.type == PacketType::kPing) return handle_touches(from);
+    if (from.packet.type == PacketType::kPing)
+        return core_.sessions().note_report(from.link, wire::decode_touches(from.packet.data.view()));
     if (from.packet.type == PacketType::kLineChecked)
         return on(LineChecked{from.link, from.packet.zxid.value, from.packet.data.view()});
     if (!learners_.contains(from.link)) return;
     const bool has_space = core_.pipeline.ask_for_log_space(from.packet.data.size());
     if (has_space && queues_.may_bypass(from.link) && role_.accepts_writes() &&
         core_.work.may_continue(WorkKind::kLearners))
-        return handle_question(from, out);
-    if (from.packet.type == PacketType::kRevalidate) {  // its client is alive, however long the question waits
-        const auto question = wire::decode_revalidation(from.packet.data.view());
-        if (question && question->touch.timeout_ms > 0)
-            sessions_.extend(question->touch.session, Millis(question->touch.timeout_ms));
+        return handle_request(from, out);
+    if (from.packet.type == PacketType::kRevalidate) {  // its client is alive, however long the revalidation waits
+        const auto revalidation = wire::decode_revalidation(from.packet.data.view());
+        if (revalidation && revalidation->touch.timeout_ms > 0)
+            core_.sessions().extend(revalidation->touch.session, Millis(revalidation->touch.timeout_ms));
     }
     queues_.push(std::move(from));
 }
 
 void LeaderRequests::handle_deferred(Outputs& out) {
     if (reconfigs_.is_checked() && role_.available()) charge(reconfigs_.propose_checked(out));
-    while (has_deferred() && core_.work.may_continue(WorkKind::kLearners)) handle_question(queues_.take_next(), out);
+    while (has_deferred() && core_.work.may_continue(WorkKind::kLearners)) handle_request(queues_.take_next(), out);
 }
 
-void LeaderRequests::handle_question(const zab::PacketForCore& from, Outputs& out) {
+void LeaderRequests::handle_request(const zab::PacketForCore& from, Outputs& out) {
     ZABD_ASSERT(role_.serving() && role_.leads());
     if (from.packet.type == PacketType::kRevalidate) return handle_revalidation(from, out);
     handle_forwarded(from, out);
 }
 
-void LeaderRequests::handle_touches(const zab::PacketForCore& from) {
-    if (!role_.serving()) return;  // every session is about to get its full timeout
-    sessions_.note_report(from.link);
-    for (const auto& touched : wire::decode_touches(from.packet.data.view())) {
-        if (touched.timeout_ms > 0 && core_.pipeline.accepts(touched.session))
-            sessions_.touch_through(from.link, touched.session, Millis(touched.timeout_ms));
-    }
-}
-
 void LeaderRequests::handle_revalidation(const zab::PacketForCore& from, Outputs& out) {
-    const auto question = wire::decode_revalidation(from.packet.data.view());
-    if (!question || question->touch.session == SessionId::kNone)
+    const auto revalidation = wire::decode_revalidation(from.packet.data.view());
+    if (!revalidation || revalidation->touch.session == SessionId::kNone)
         return peers_.fail(from.link, "malformed REVALIDATE", out);
-    const auto [session, timeout_ms] = question->touch;
-    const bool open = core_.pipeline.accepts(session);
-    const bool granted = open && grant(*question, from.from, out);
-    if (from.link == LinkId::kNone) {
-        if (granted) sessions_.touch(session, Millis(timeout_ms));
-        return sessions_.answer(session, granted, core_.zab().zxid_proposed());
-    }
+    const auto [session, timeout_ms] = revalidation->touch;
+    const bool open = core_.sessions().accepts(session);
+    const bool granted = open && grant(*revalidation, from.from, out);
+    if (granted && timeout_ms > 0) core_.sessions().renew(session, Millis(timeout_ms), from.link);
+    if (from.link == LinkId::kNone) return revalidations_.answered(session, granted, core_.zab().zxid_proposed());
     ++core_.status.counters.revalidations;
-    if (granted && timeout_ms > 0) sessions_.touch_through(from.link, session, Millis(timeout_ms));
     // A ZooKeeper server would tell its client that the session has expired. Without an answer, the client tries again.
     if (open && !granted && learners_.is_zookeeper(from.link)) return;
     learners_.queue_answer(from.link, {core_.zab().zxid_proposed(), session, granted});
@@ -166,18 +156,17 @@ void LeaderRequests::handle_revalidation(const zab::PacketForCore& from, Outputs
 
 /// Whether the session is that member's now. Only a client that reconnects takes it from another member; from then on,
 /// requests that its earlier server still sends are refused.
-bool LeaderRequests::grant(const wire::Revalidation& question, ServerId member, Outputs& out) {
-    const auto session = question.touch.session;
-    const auto& claim = question.claim;
-    if (claim && claim->resumes) return !attachments_.elsewhere(session, member);
-    if (claim && attachments_.elsewhere(session, member, claim->since)) return false;
-    if (role_.records_attachments() && !core_.pipeline.has_log_space(LogUse::kSession)) return false;
+bool LeaderRequests::grant(const wire::Revalidation& revalidation, ServerId member, Outputs& out) {
+    const auto session = revalidation.touch.session;
+    const auto& claim = revalidation.claim;
+    if (claim && claim->resumes) return !core_.sessions().attachments().elsewhere(session, member);
+    if (claim && core_.sessions().attachments().elsewhere(session, member, claim->since)) return false;
+    if (role_.records_attachments() && !core_.pipeline.proposer().has_log_space(LogUse::kSession)) return false;
     if (member != core_.options.zab.self) clients_.session_moved(session, out);
-    if (!role_.records_attachments()) {
-        attachments_.keep_unrecorded(session, {member, core_.zxid_applied()});
-        return true;
-    }
-    attachments_.propose(session, {member, core_.zab().next_zxid()});
+    const bool recorded = role_.records_attachments();
+    core_.sessions().propose_attach(session, {member, recorded ? core_.zab().next_zxid() : core_.zxid_applied()},
+                                    recorded);
+    if (!recorded) return true;
     const Requester requester{.session = session, .xid = wire::attachment_xid(member), .time = core_.now.wall};
     core_.pipeline.submit(requester, Proposer::Refusal{wire::kAttachmentError}, out);
     return true;
@@ -190,7 +179,7 @@ void LeaderRequests::handle_forwarded(const zab::PacketForCore& from, Outputs& o
         if (learners_.is_zookeeper(from.link))
             return learners_.queue_answer(from.link, {core_.zab().zxid_proposed()}), answer_learners(out);
         syncs_.join(from.link);
-        return ask_sync(out);
+        return confirm_syncs(out);
     }
     Requester requester{.session = request->session, .xid = request->xid, .time = core_.now.wall};
     if (from.packet.identities) requester.identities = *from.packet.identities;
@@ -198,7 +187,7 @@ void LeaderRequests::handle_forwarded(const zab::PacketForCore& from, Outputs& o
     if (error == ErrorCode::kOk) {
         if (request->op == OpCode::kCreateSession) {
             const Millis timeout(wire::decoded<std::int32_t>(request->body).value());
-            sessions_.expect_through(from.link, request->session, timeout);
+            core_.sessions().expect_reports(request->session, timeout, from.link);
         }
         return submit(from.link, requester, request->op, request->body, out);
     }
@@ -207,7 +196,7 @@ void LeaderRequests::handle_forwarded(const zab::PacketForCore& from, Outputs& o
         out.items.emplace_back(LimitHit{Limit::kDisk, requester.session, requester.address()});
     }
     // The learner waits for an answer, and that is a transaction, so the log needs space at least for that.
-    if (!core_.pipeline.has_log_space(LogUse::kRefusal))
+    if (!core_.pipeline.proposer().has_log_space(LogUse::kRefusal))
         return peers_.fail(from.link, "the disk is full, even for refusals", out);
     core_.pipeline.submit(requester, Proposer::Refusal{error}, out);
     charge(from.link);
@@ -218,20 +207,22 @@ ErrorCode LeaderRequests::refusal_of(const wire::ForwardedRequest& request, cons
     if (request.op == OpCode::kCreateSession) {
         if (wire::decoded<std::int32_t>(request.body).value_or(0) <= 0) return ErrorCode::kMarshallingError;
         const bool can_be = znode::kind_of(static_cast<std::int64_t>(request.session)) == znode::Kind::kEphemeral;
-        if (!can_be || pipeline.knows(request.session)) return ErrorCode::kSessionExpired;
-        return pipeline.has_log_space(LogUse::kSession) ? ErrorCode::kOk : ErrorCode::kSystemError;
+        if (!can_be || pipeline.sessions().knows(request.session)) return ErrorCode::kSessionExpired;
+        return pipeline.proposer().has_log_space(LogUse::kSession) ? ErrorCode::kOk : ErrorCode::kSystemError;
     }
-    if (!pipeline.accepts(request.session) && !is_local_write(request, from)) return ErrorCode::kSessionExpired;
-    if (attachments_.elsewhere(request.session, from.from)) return ErrorCode::kSessionMoved;
+    if (!pipeline.sessions().accepts(request.session) && !is_local_write(request, from))
+        return ErrorCode::kSessionExpired;
+    if (core_.sessions().attachments().elsewhere(request.session, from.from)) return ErrorCode::kSessionMoved;
     if (!is_write(request.op)) return ErrorCode::kUnimplemented;
     if (request.op == OpCode::kCloseSession) return ErrorCode::kOk;
-    return pipeline.has_log_space(LogUse::kWrite, request.body.size()) ? ErrorCode::kOk : ErrorCode::kSystemError;
+    return pipeline.proposer().has_log_space(LogUse::kWrite, request.body.size()) ? ErrorCode::kOk
+                                                                                  : ErrorCode::kSystemError;
 }
 
 /// ZooKeeper makes a local session global before its first ephemeral, and closes it without the leader.
 bool LeaderRequests::is_local_write(const wire::ForwardedRequest& request, const zab::PacketForCore& from) const {
     const auto& zab = core_.zab();
-    return learners_.is_zookeeper(from.link) && zab.hard_state().mixed() && !core_.pipeline.knows(request.session) &&
+    return learners_.is_zookeeper(from.link) && zab.hard_state().mixed() && !core_.sessions().knows(request.session) &&
            local_sessions_.may_be_local(request.session, from.from, zab.members().joint().observers()) &&
            request.op != OpCode::kCloseSession && znode::requested_ephemerals(request.op, request.body).empty();
 }
@@ -254,7 +245,7 @@ void LeaderRequests::answer_learners(Outputs& out) {
             continue;
         }
         const auto data = wire::encoded(
-            wire::SessionValidity{answer.session, answer.granted && core_.pipeline.accepts(answer.session)});
+            wire::SessionValidity{answer.session, answer.granted && core_.sessions().accepts(answer.session)});
         peers_.send(link, {PacketType::kRevalidate, kZxidUnknown, Bytes::copy_of(std::string_view(data))}, out);
     }
 }

@@ -18,11 +18,10 @@
 #include "core/ensemble/member_role.hpp"
 #include "core/ensemble/peers.hpp"
 #include "core/ensemble/reconfig.hpp"
-#include "core/ensemble/shared_sessions.hpp"
+#include "core/ensemble/revalidations.hpp"
 #include "core/ensemble/syncs.hpp"
 #include "core/outputs.hpp"
 #include "core/proposer.hpp"
-#include "session/attachments.hpp"
 #include "session/local_sessions.hpp"
 #include "wire/quorum.hpp"
 #include "zab/events.hpp"
@@ -36,17 +35,17 @@ class LeaderRequests {
 public:
     /// All arguments outlive this.
     LeaderRequests(const CoreContext& core, const ClientCallbacks& clients, const MemberRole& role, Peers& peers,
-                   SharedSessions& sessions, session::Attachments& attachments, Syncs& syncs);
+                   Revalidations& revalidations, Syncs& syncs);
 
     // --- for our own clients; they require that this server leads ---
     void propose(const Requester& requester, wire::OpCode op, std::string_view body, Outputs& out) {
         submit(LinkId::kNone, requester, op, body, out);
     }
     [[nodiscard]] const WriteWindow& window() const { return queues_.window_of(LinkId::kNone); }
-    /// `question` is an encoded wire::Revalidation. The answer goes to SharedSessions.
-    void ask_validity(Bytes question, Outputs& out);
+    /// `revalidation` is an encoded wire::Revalidation. The answer goes to Revalidations.
+    void revalidate(Bytes revalidation, Outputs& out);
     /// Asks the quorum to confirm the next group of syncs, unless there is none or a question is on its way.
-    void ask_sync(Outputs& out);
+    void confirm_syncs(Outputs& out);
     void on(const LineChecked& checked) { reconfigs_.on(checked); }
 
     // --- from zab ---
@@ -58,30 +57,30 @@ public:
 
     // --- time and progress ---
     void time_passed(int pressure_percent) { queues_.time_passed(core_.now.monotonic, pressure_percent); }
-    void applied(Zxid zxid) { queues_.applied(zxid); }
+    /// Call it for every transaction, in any role.
+    void applied(const wire::TxnHeader& header);
+    /// Handles the requests that came while nothing could be proposed, or after the work budget ran out.
     void handle_deferred(Outputs& out);
     [[nodiscard]] bool has_deferred() const {
         return queues_.has_next() && role_.accepts_writes() && !core_.pipeline.proposer().awaits_log_space();
     }
     void answer_learners(Outputs& out);
+    /// Call it when all requests are handled that waited while nothing could be proposed.
     void note_requests_handled() { reconfigs_.note_requests_handled(); }
-    /// The end of a session was applied, in any role.
-    void note_session_end(SessionId session);
     void stop_serving();
     /// The role has ended, whether or not this server has served in it.
     void forget_learners();
 
-    /// Of learners, confirmed and not answered yet.
-    [[nodiscard]] std::size_t syncs_queued() const { return learners_.syncs_queued(); }
+    /// The syncs of clients and learners that are not answered yet.
+    [[nodiscard]] std::size_t syncs_pending() const { return syncs_.waiting() + learners_.syncs_queued(); }
 
 private:
     void submit(LinkId origin, const Requester& requester, wire::OpCode op, std::string_view body, Outputs& out);
     /// The last proposal counts for this member's window.
     void charge(LinkId link);
-    void handle_question(const zab::PacketForCore& from, Outputs& out);
-    void handle_touches(const zab::PacketForCore& from);
+    void handle_request(const zab::PacketForCore& from, Outputs& out);
     void handle_revalidation(const zab::PacketForCore& from, Outputs& out);
-    [[nodiscard]] bool grant(const wire::Revalidation& question, ServerId member, Outputs& out);
+    [[nodiscard]] bool grant(const wire::Revalidation& revalidation, ServerId member, Outputs& out);
     void handle_forwarded(const zab::PacketForCore& from, Outputs& out);
     [[nodiscard]] wire::ErrorCode refusal_of(const wire::ForwardedRequest& request, const zab::PacketForCore& from);
     [[nodiscard]] bool is_local_write(const wire::ForwardedRequest& request, const zab::PacketForCore& from) const;
@@ -90,8 +89,7 @@ private:
     const ClientCallbacks& clients_;
     const MemberRole& role_;
     Peers& peers_;
-    SharedSessions& sessions_;
-    session::Attachments& attachments_;
+    Revalidations& revalidations_;
     Syncs& syncs_;
 
     LearnerAnswers learners_;

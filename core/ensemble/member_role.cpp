@@ -78,6 +78,19 @@ void MemberRole::note_election() {
     core_.status.counters.election.add(core_.ms_since(looking_since_));
 }
 
+void MemberRole::count_applied(const wire::TxnHeader& header) {
+    if (!serving()) return;
+    auto& counters = core_.status.counters;
+    if (leads()) {
+        ++counters.commits;
+        counters.commit_time.add(core_.ms_since(core_.pipeline.times_of_applied().logged));
+    } else {
+        ++counters.commits_received;
+    }
+    const auto took = static_cast<std::int64_t>(core_.now.wall) - header.time_ms;
+    if (took >= 0) counters.propagation.add(static_cast<std::uint64_t>(took));  // else the clocks differ
+}
+
 void MemberRole::count_served() {
     ++core_.status.elections;
     core_.status.election_last = core_.now.monotonic - unserved_since_;

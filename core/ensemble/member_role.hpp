@@ -18,6 +18,9 @@
 
 namespace zabd::core {
 
+/// For so long after its last confirmation a member answers every client (clients/availability.hpp).
+inline constexpr Millis kLeaseMin{1000};
+
 /// What a member that begins to serve knows of the attachments since it last served.
 enum class AttachmentsSeen : std::uint8_t {
     kAll,
@@ -37,6 +40,7 @@ public:
     [[nodiscard]] AttachmentsSeen begin_serving();
     /// Call it after each input: zab reports a role only once it serves, and the election is over earlier.
     void note_election();
+    void count_applied(const wire::TxnHeader& header);
 
     /// Whether requests are answered, as far as the role goes.
     [[nodiscard]] bool serving() const { return serving_; }
@@ -54,6 +58,10 @@ public:
     [[nodiscard]] bool accepts_writes() const { return available() && (!leads() || core_.pipeline.may_prepare()); }
     /// Our leader records attachments, and understands claims.
     [[nodiscard]] bool records_attachments() const { return core_.zab().recorded().first != 0; }
+    /// Our leader may be a ZooKeeper server.
+    [[nodiscard]] bool may_follow_zookeeper() const {
+        return !leads() && core_.zab().hard_state().mixed() && !records_attachments();
+    }
 
 private:
     void begin_looking();

@@ -87,7 +87,7 @@ std::vector<DigestSample> Inspector::digests() const {
 
 SessionsAnswer Inspector::sessions_page(SessionId from, std::size_t max) const {
     const auto& core = *core_.impl_;
-    const auto& all = core.pipeline_.sessions().all();
+    const auto& all = core.pipeline_.sessions().table().all();
     SessionsAnswer answer{.total = all.size()};
     auto session = all.lower_bound(from);
     for (; session != all.end() && answer.sessions.size() < max; ++session)
@@ -98,7 +98,7 @@ SessionsAnswer Inspector::sessions_page(SessionId from, std::size_t max) const {
 
 std::optional<SessionView> Inspector::session(SessionId id) const {
     const auto& core = *core_.impl_;
-    const auto& all = core.pipeline_.sessions().all();
+    const auto& all = core.pipeline_.sessions().table().all();
     const auto found = all.find(id);
     if (found == all.end()) return std::nullopt;
     return view_of(core.pipeline_, core.clients_, id, found->second);
@@ -113,9 +113,9 @@ wire::Password Inspector::password_of(SessionId id) const { return core_.impl_->
 SessionsStatus Inspector::sessions() const {
     const auto& core = *core_.impl_;
     SessionsStatus status;
-    for (const auto& [deadline, sessions] : core.member_.sessions().expiry().buckets()) {
+    for (const auto& [deadline, sessions] : core.pipeline_.sessions().expiry().buckets()) {
         const auto wall_ms =
-            static_cast<std::int64_t>(core.now_.wall) + (deadline - core.member_.sessions().clock()).count();
+            static_cast<std::int64_t>(core.now_.wall) + (deadline - core.pipeline_.sessions().clock()).count();
         status.by_expiry_ms[wall_ms].assign(sessions.begin(), sessions.end());
     }
     status.with_ephemerals = core.pipeline_.state().tree.ephemerals().usages().sessions();
@@ -162,7 +162,7 @@ std::vector<ConnectionStatus> Inspector::connections() const {
     return connections_page(ConnectionId::kNone, core_.impl_->clients_.connections().all().size());
 }
 
-std::vector<LearnerView> Inspector::learners() const { return core_.impl_->member_.learners(); }
+std::vector<zab::LearnerStatus> Inspector::learners() const { return core_.impl_->pipeline_.zab().learners(); }
 
 // --- watches ---------------------------------------------------------------------------------------------------------
 

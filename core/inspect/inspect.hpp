@@ -22,6 +22,7 @@
 #include "wire/health_record.hpp"
 #include "zab/events.hpp"
 #include "zab/members.hpp"
+#include "zab/participant.hpp"
 #include "znode/acl_rules.hpp"
 #include "znode/ephemerals.hpp"
 #include "znode/limit_rules.hpp"
@@ -69,17 +70,6 @@ struct WatchesAnswer {
 /// Pairs of a session and a path, for the four-letter words that list them.
 using SessionPaths = std::vector<std::pair<SessionId, std::string>>;
 using PathSessions = std::vector<std::pair<std::string, std::vector<SessionId>>>;
-
-/// A learner of this leader.
-struct LearnerView {
-    ServerId server{};
-    bool observer = false;
-    bool up_to_date = false;  // synchronised
-    Zxid acked{};             // durable in its log; of an observer: last one sent
-    bool votes = false;
-    Summary ack_ms{};  // this and the next: see zab::LearnerStatus
-    Summary backlog{};
-};
 
 /// Ends a path of which an ACL hides the rest.
 inline constexpr std::string_view kHiddenRest = "/…";
@@ -132,7 +122,7 @@ public:
     // --- peers ---
 
     [[nodiscard]] const zab::Members& members() const;
-    [[nodiscard]] std::vector<LearnerView> learners() const;
+    [[nodiscard]] std::vector<zab::LearnerStatus> learners() const;
     /// Whether this server leads and could transfer leadership to a follower.
     [[nodiscard]] bool can_step_down() const;
     /// Empty: RotateKey is allowed now.

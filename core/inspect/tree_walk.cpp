@@ -166,7 +166,7 @@ std::string hidden_below(std::string_view path) {
 
 WalkContext WalkContext::of(const Pipeline& pipeline, const Options& options, znode::Identities identities) {
     ZABD_ASSERT(pipeline.is_consistent());
-    return {pipeline.state(), identities, options.prepare.check_acls, pipeline.replacements(),
+    return {pipeline.state(), identities, options.prepare.check_acls, pipeline.machine().replacements(),
             pipeline.residence() != Residence::kInMemory};
 }
 

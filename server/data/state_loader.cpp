@@ -9,7 +9,7 @@ namespace zabd::server {
 
 struct StateLoader::Replay {
     explicit Replay(core::Recovered& from)
-        : machine(options, work, {std::move(from.state), std::move(from.sessions), from.zxid}, from.fresh),
+        : machine(options, work, sessions, {std::move(from.state), std::move(from.sessions), from.zxid}, from.fresh),
           images(from.zxid) {
         if (from.hard_state.mixed_since(from.zxid)) machine.accept_zookeeper_passwords();
     }
@@ -20,6 +20,7 @@ struct StateLoader::Replay {
 
     core::Options options;
     core::Work work;
+    session::Tracker sessions{options.zab.self, options.zab.tick};
     core::StateMachine machine;
     storage::PendingImages images;
 };

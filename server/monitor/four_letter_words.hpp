@@ -102,7 +102,7 @@ struct ServerStats {
     Recovery recovery{};
     StepTimes steps{};
     std::size_t voters = 1;
-    std::vector<core::LearnerView> learners{};
+    std::vector<zab::LearnerStatus> learners{};
     ProposalSizes proposals{};
     milliseconds time_in_role{0};        // since this server became leader, follower, ...
     LimitHits limit_hits{};              // since start

@@ -115,11 +115,11 @@ void member(Metrics& out, const Status& status, const ServerStats& stats) {
 }
 
 void leader(Metrics& out, const Status& status, const ServerStats& stats) {
-    using core::LearnerView;
+    using zab::LearnerStatus;
     const auto& learners = stats.learners;
-    const auto has_no_vote = [](const LearnerView& one) { return one.up_to_date && !one.observer && !one.votes; };
+    const auto has_no_vote = [](const LearnerStatus& one) { return one.up_to_date && !one.observes && !one.votes; };
     out.gauge("learners", learners.size(), "Leader: connected followers and observers, in sync or not");
-    out.gauge("followers", std::ranges::count(learners, false, &LearnerView::observer),
+    out.gauge("followers", std::ranges::count(learners, false, &LearnerStatus::observes),
               "Leader: connected followers, in sync or not");
     out.gauge("synced_followers", status.followers_synced, "Leader: followers in sync that vote");
     out.gauge("synced_non_voting_followers", std::ranges::count_if(learners, has_no_vote),
@@ -130,15 +130,15 @@ void leader(Metrics& out, const Status& status, const ServerStats& stats) {
     out.gauge("last_proposal_size", stats.proposals.last, "Bytes of the last proposal, -1 before the first");
     out.gauge("min_proposal_size", stats.proposals.min, "Bytes of the shortest proposal, -1 before the first");
     out.gauge("max_proposal_size", stats.proposals.max, "Bytes of the longest proposal, -1 before the first");
-    const auto by_follower = [&](std::string_view name, Summary LearnerView::* values, std::string_view help) {
+    const auto by_follower = [&](std::string_view name, Summary LearnerStatus::* values, std::string_view help) {
         auto& metric = out.family(name, kSummary, help);
         for (const auto& one : learners)
-            if (!one.observer)
+            if (!one.observes)
                 metric.add({{"key", std::to_string(static_cast<int>(one.server))}}, Distribution{one.*values});
     };
-    by_follower("ack_latency", &LearnerView::ack_ms,
+    by_follower("ack_latency", &LearnerStatus::ack_ms,
                 "Leader, sampled: time from sending a proposal to the follower's ACK");
-    by_follower("learner_handler_qp_size", &LearnerView::backlog,
+    by_follower("learner_handler_qp_size", &LearnerStatus::backlog,
                 "Leader, sampled: proposals that the follower has not acknowledged");
 }
 

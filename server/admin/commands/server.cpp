@@ -181,7 +181,7 @@ CommandAnswer observers_command(Services& services) {
     const auto learners = co_await ask(services.queries, std::move(query));
     auto observers = CommandJson::array();
     for (const auto& learner : learners) {
-        if (!learner.observer || !learner.up_to_date) continue;
+        if (!learner.observes || !learner.up_to_date) continue;
         CommandJson observer;
         observer["sid"] = static_cast<int>(learner.server);
         observer["last_zxid"] = learner.acked.value;

@@ -43,8 +43,9 @@ struct LoneState {
 
     Options options;
     Work work;
-    StateMachine machine{options, work, {}, true};
-    Proposer proposer{options, work, machine};
+    session::Tracker sessions{options.zab.self, options.zab.tick};
+    StateMachine machine{options, work, sessions, {}, true};
+    Proposer proposer{options, work, machine, sessions};
     std::deque<Committed> proposed;
     Outputs out;
 };

@@ -5,9 +5,8 @@
 #include "core/context.hpp"
 #include "core/ensemble/member_role.hpp"
 #include "core/ensemble/peers.hpp"
-#include "core/ensemble/shared_sessions.hpp"
+#include "core/ensemble/revalidations.hpp"
 #include "core/ensemble/syncs.hpp"
-#include "session/attachments.hpp"
 #include "wire/packet_splitter.hpp"
 
 #include <utility>
@@ -57,8 +56,7 @@ struct MemberParts {
         .write_refused = [this](SessionId, Xid xid, wire::ErrorCode, Outputs&) { refused.push_back(xid); }};
     MemberRole role{core};
     Peers peers{{}, [](const zab::Input&, Outputs&) {}};
-    SharedSessions sessions{options.zab.tick};
-    session::Attachments attachments;
+    Revalidations revalidations;
     Syncs syncs;
 };
 

@@ -9,7 +9,7 @@ TEST_CASE("a proposal counts for the next one until it is discarded, and never f
     LoneState lone;
     lone.propose(Proposer::CreateSession{Millis(4000)});
     lone.propose_create("/a");
-    CHECK(lone.proposer.accepts(LoneState::kSession));
+    CHECK(lone.sessions.accepts(LoneState::kSession));
     CHECK(lone.proposer.zxid_prepared() == Zxid{2});
     CHECK_FALSE(lone.machine.sessions().is_open(LoneState::kSession));
 
@@ -17,7 +17,7 @@ TEST_CASE("a proposal counts for the next one until it is discarded, and never f
     if (discarded) {
         lone.proposer.discard();
         lone.proposed.clear();
-        CHECK_FALSE(lone.proposer.knows(LoneState::kSession));
+        CHECK_FALSE(lone.sessions.knows(LoneState::kSession));
         CHECK(lone.proposer.zxid_prepared() == Zxid{});
     }
     lone.propose_create("/a/b");
@@ -29,8 +29,8 @@ TEST_CASE("nothing is prepared after a session's end that does not list its ephe
     LoneState lone;
     lone.open_with_ephemerals();
     lone.propose(Proposer::CloseSession{});
-    CHECK(lone.proposer.knows(LoneState::kSession));
-    CHECK_FALSE(lone.proposer.accepts(LoneState::kSession));
+    CHECK(lone.sessions.knows(LoneState::kSession));
+    CHECK_FALSE(lone.sessions.accepts(LoneState::kSession));
     CHECK_FALSE(lone.proposer.may_prepare());
     lone.apply_all();
     CHECK(lone.proposer.may_prepare());

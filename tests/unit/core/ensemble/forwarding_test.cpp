@@ -9,7 +9,7 @@ namespace zabd::core::test {
 
 TEST_CASE("a forwarded write is in flight until it is applied or refused", "[core][forwarding]") {
     MemberParts parts;
-    Forwarding forwarding(parts.core, parts.clients, parts.role, parts.peers, parts.sessions, parts.syncs);
+    Forwarding forwarding(parts.core, parts.clients, parts.role, parts.peers, parts.revalidations, parts.syncs);
     parts.serve_as(zab::Role::kFollowing);
     const auto header = [](std::int64_t session, Xid xid) {
         return wire::TxnHeader{.session = SessionId{session}, .xid = xid, .zxid{}, .type = wire::OpCode::kDelete};
@@ -32,7 +32,7 @@ TEST_CASE("a forwarded write is in flight until it is applied or refused", "[cor
 
 TEST_CASE("czxid conditions are forwarded only while every voter announces them", "[core][forwarding]") {
     MemberParts parts(options_of_three_voters());
-    Forwarding forwarding(parts.core, parts.clients, parts.role, parts.peers, parts.sessions, parts.syncs);
+    Forwarding forwarding(parts.core, parts.clients, parts.role, parts.peers, parts.revalidations, parts.syncs);
     parts.serve_as(zab::Role::kFollowing);
     const auto plain = wire::encoded(wire::SetDataRequest{"/", "new", 0});
     const auto conditional =
@@ -49,13 +49,13 @@ TEST_CASE("czxid conditions are forwarded only while every voter announces them"
     CHECK(forwarded_after(ServerId{3}, {.checks_czxids = false}) == plain);
 }
 
-TEST_CASE("a learner has one question about syncs under way", "[core][forwarding]") {
+TEST_CASE("a learner has one confirmation of syncs under way", "[core][forwarding]") {
     MemberParts parts;
-    Forwarding forwarding(parts.core, parts.clients, parts.role, parts.peers, parts.sessions, parts.syncs);
+    Forwarding forwarding(parts.core, parts.clients, parts.role, parts.peers, parts.revalidations, parts.syncs);
     parts.serve_as(zab::Role::kFollowing);
     for (const auto connection : {ConnectionId{1}, ConnectionId{2}, ConnectionId{3}}) {
         parts.syncs.join(connection);
-        forwarding.ask_sync(parts.out);
+        forwarding.confirm_syncs(parts.out);
     }
     CHECK(parts.sent().size() == 1);
     forwarding.handle_answer({wire::PacketType::kSync}, parts.out);

@@ -12,7 +12,7 @@ struct LeaderWithLearners : MemberParts {
 
     LeaderWithLearners() {
         serve_as(zab::Role::kLeading);
-        sessions.begin_leading({});
+        core.sessions().begin_serving({.leads = true});
         for (const auto link : {kLink, kOtherLink})
             requests.on(zab::LearnerChanged{.link = link, .up_to_date = true, .zabd = true});
     }
@@ -26,7 +26,7 @@ struct LeaderWithLearners : MemberParts {
         receive_request(link, wire::OpCode::kCreateSession, wire::encoded(std::int32_t{4000}));
     }
 
-    LeaderRequests requests{core, clients, role, peers, sessions, attachments, syncs};
+    LeaderRequests requests{core, clients, role, peers, revalidations, syncs};
 };
 
 }  // namespace
@@ -55,25 +55,25 @@ TEST_CASE("a forwarded request waits for allocated log space", "[core][leader_re
     leader.pipeline.on(LogSpaceLeft{.allocated_bytes = 0}, leader.out);
     leader.receive_create_session(MemberParts::kLink);
     leader.requests.handle_deferred(leader.out);
-    CHECK_FALSE(leader.pipeline.knows(LeaderWithLearners::kSession));
+    CHECK_FALSE(leader.pipeline.sessions().knows(LeaderWithLearners::kSession));
     leader.pipeline.on(LogSpaceLeft{.allocated_bytes = 16 << 20}, leader.out);
     leader.requests.handle_deferred(leader.out);
-    CHECK(leader.pipeline.knows(LeaderWithLearners::kSession));
+    CHECK(leader.pipeline.sessions().knows(LeaderWithLearners::kSession));
 }
 
-TEST_CASE("a question waits while the step has no work left, and goes with its learner", "[core][leader_requests]") {
+TEST_CASE("a request waits while the step has no work left, and goes with its learner", "[core][leader_requests]") {
     LeaderWithLearners leader;
     leader.work.grant(0);
     leader.receive_create_session(MemberParts::kLink);
     CHECK(leader.requests.has_deferred());
-    CHECK_FALSE(leader.pipeline.knows(LeaderWithLearners::kSession));
+    CHECK_FALSE(leader.pipeline.sessions().knows(LeaderWithLearners::kSession));
 
     const bool gone = GENERATE(false, true);
     if (gone) leader.requests.on(zab::LearnerChanged{.link = MemberParts::kLink});
     leader.work.grant(1000);
     leader.requests.handle_deferred(leader.out);
     CHECK_FALSE(leader.requests.has_deferred());
-    CHECK(leader.pipeline.knows(LeaderWithLearners::kSession) == !gone);
+    CHECK(leader.pipeline.sessions().knows(LeaderWithLearners::kSession) == !gone);
 }
 
 }  // namespace zabd::core::test

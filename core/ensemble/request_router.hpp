@@ -1,0 +1,66 @@
+// Routes what this server's clients need of the leader: writes, syncs and revalidations of sessions.
+//
+// Rules     A leader handles them together with the requests of its learners (leader_requests.hpp). A learner forwards
+//           them (forwarding.hpp). A standalone server leads an ensemble of one.
+// Invariant Nothing is in flight between two roles: stop_serving() forgets it all.
+#pragma once
+
+#include "core/context.hpp"
+#include "core/ensemble/forwarding.hpp"
+#include "core/ensemble/leader_requests.hpp"
+#include "core/ensemble/member_role.hpp"
+#include "core/ensemble/peers.hpp"
+#include "core/ensemble/revalidations.hpp"
+#include "core/ensemble/syncs.hpp"
+
+#include <cstddef>
+#include <string_view>
+
+namespace zabd::core {
+
+class RequestRouter {
+public:
+    /// The references outlive this.
+    RequestRouter(const CoreContext& core, const ClientCallbacks& clients, const MemberRole& role, Peers& peers)
+        : core_(core),
+          role_(role),
+          forwarding_(core, clients, role, peers, revalidations_, syncs_),
+          leader_requests_(core, clients, role, peers, revalidations_, syncs_) {}
+
+    // --- for clients ---
+    void submit(const Requester& requester, wire::OpCode op, std::string_view body, Outputs& out);
+    /// Counts the writes that were submitted here and are not applied yet, even if their clients have gone.
+    [[nodiscard]] const WriteWindow& window() const {
+        return role_.leads() ? leader_requests_.window() : forwarding_.window();
+    }
+    /// Whether the log has space for a write of so many bytes. A learner leaves that to its leader, until both disks
+    /// are full: each refusal of a forwarded write uses up some of their reserves.
+    [[nodiscard]] bool has_log_space_for(wire::OpCode op, std::size_t bytes) const;
+    /// The leader's answer will be in revalidations().
+    void revalidate(wire::Revalidation revalidation, ConnectionId connection, Outputs& out);
+    [[nodiscard]] Revalidations& revalidations() { return revalidations_; }
+    /// Asks for the confirmation of the next group of syncs(), unless there is none or a confirmation is pending.
+    void confirm_syncs(Outputs& out);
+    [[nodiscard]] Syncs& syncs() { return syncs_; }
+
+    // --- for the core ---
+    /// A learner's request, or the leader's answer.
+    void on(zab::PacketForCore&& from, Outputs& out);
+    void on(const Backpressure& pressure);
+    void time_passed();
+    void applied(const wire::TxnHeader& header);
+    void stop_serving();
+    [[nodiscard]] LeaderRequests& leader() { return leader_requests_; }
+    [[nodiscard]] const LeaderRequests& leader() const { return leader_requests_; }
+
+private:
+    CoreContext core_;
+    const MemberRole& role_;
+    Revalidations revalidations_;
+    Syncs syncs_;
+    Forwarding forwarding_;
+    LeaderRequests leader_requests_;
+    int pressure_percent_ = 0;
+};
+
+}  // namespace zabd::core
