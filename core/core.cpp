@@ -45,7 +45,7 @@ Lap Core::step(const Input& input, Outputs& out) {
     ZABD_ASSERT(!work.interrupted() || std::holds_alternative<TimeSpent>(input));
     bool follows_up = true;
     if (const auto* frame = std::get_if<ClientFrame>(&input)) {
-        follows_up = impl_->clients_.on(*frame, out) == ClientSessions::FollowUpWork::kAny;
+        follows_up = impl_->clients_.on(*frame, out) == Clients::FollowUpWork::kAny;
     } else if (const auto* spent = std::get_if<TimeSpent>(&input)) {
         follows_up = work.interrupted();
         impl_->on(*spent, out);

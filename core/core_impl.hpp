@@ -1,6 +1,6 @@
 // The parts of the core, and how they are joined. Included by the core's own sources only.
 //
-//   client_sessions.hpp   clients: sessions, requests in order, replies, events
+//   clients.hpp   clients: sessions, requests in order, replies, events
 //          │ submits, asks
 //          ▼
 //   member.hpp            other servers: the role, links, what learners ask their leader
@@ -14,7 +14,7 @@
 
 #include "base/ids.hpp"
 #include "base/time.hpp"
-#include "core/clients/client_sessions.hpp"
+#include "core/clients/clients.hpp"
 #include "core/core.hpp"
 #include "core/ensemble/session_upkeep.hpp"
 #include "core/ensemble/zab_outputs.hpp"
@@ -102,7 +102,7 @@ struct Core::Impl {
     RequestRouter router_{context_, callbacks_, role_, peers_};
     SessionUpkeep upkeep_{context_, callbacks_, role_, router_};
     ZabOutputs zab_outputs_{context_, election_, peers_, router_};
-    ClientSessions clients_{context_, role_, router_};
+    Clients clients_{context_, role_, router_};
     znode::FirstInLine first_in_line_{pipeline_.zxid_applied()};
     znode::Reaper reaper_;
     WriteProgress progress_;

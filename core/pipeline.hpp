@@ -2,7 +2,7 @@
 // and put into the checkpoint.
 //
 // Parts     the Proposer makes transactions, zab orders them, and the StateMachine applies them. This class passes each
-//           transaction from one to the next. Requests, replies and connections belong to client_sessions.hpp.
+//           transaction from one to the next. Requests, replies and connections belong to clients.hpp.
 // Zxids     applied <= committed <= proposed, and durable <= proposed. A quorum may be faster or slower than our disk.
 //           Only a learner applies what is not durable (Unlogged). While a snapshot is being installed, the old
 //           state may be ahead of the new log.

@@ -9,7 +9,7 @@
 // Closing   This class closes no connection. It returns kClose, and the caller does that next.
 #pragma once
 
-#include "core/audit.hpp"
+#include "core/clients/audit.hpp"
 #include "core/clients/client_state.hpp"
 #include "core/clients/login_limit.hpp"
 #include "core/clients/replies.hpp"

@@ -1,4 +1,4 @@
-// One client connection: who the client is, and its queue in each stage (client_sessions.hpp).
+// One client connection: who the client is, and its queue in each stage (clients.hpp).
 //
 // The queues are kept here so that a request costs one look-up. Only its own stage can change a queue.
 #pragma once
@@ -218,6 +218,6 @@ struct Client {
     void adopt(const ClientImage& from);
 };
 
-using Clients = std::unordered_map<ConnectionId, Client>;
+using ClientMap = std::unordered_map<ConnectionId, Client>;
 
 }  // namespace zabd::core

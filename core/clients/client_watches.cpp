@@ -71,7 +71,7 @@ void ClientWatches::maintain() {
 /// An excess of a sixteenth is tolerated, so that a client that is refused a watch does not lose the others too.
 bool ClientWatches::over_budget() const { return table_.memory_bytes() > bytes_max() + bytes_max() / 16; }
 
-Client* ClientWatches::eviction_candidate(Clients& clients) const {
+Client* ClientWatches::eviction_candidate(ClientMap& clients) const {
     if (!dropped_.empty() || !over_budget()) return nullptr;
     const auto rank = [&](const auto& entry) { return std::tuple(table_.count_of(entry.first), entry.first); };
     const auto most = std::ranges::max_element(clients, {}, rank);

@@ -48,7 +48,7 @@ public:
     /// The watches take more memory than there is.
     [[nodiscard]] bool over_budget() const;
     /// The client with the most watches, if over_budget(); else nullptr.
-    [[nodiscard]] Client* eviction_candidate(Clients& clients) const;
+    [[nodiscard]] Client* eviction_candidate(ClientMap& clients) const;
 
 private:
     [[nodiscard]] std::uint64_t bytes_max() const;

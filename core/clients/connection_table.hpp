@@ -57,8 +57,8 @@ public:
         return *client;
     }
     /// In no order. Callers may change the clients, but add and remove none.
-    [[nodiscard]] Clients& all() { return clients_; }
-    [[nodiscard]] const Clients& all() const { return clients_; }
+    [[nodiscard]] ClientMap& all() { return clients_; }
+    [[nodiscard]] const ClientMap& all() const { return clients_; }
     /// Ascending, for loops whose order reaches an output.
     [[nodiscard]] std::vector<ConnectionId> in_order() const {
         std::vector<ConnectionId> ids;
@@ -107,7 +107,7 @@ public:
     }
 
 private:
-    Clients clients_;
+    ClientMap clients_;
     boost::unordered_flat_map<ConnectionId, Client*> index_;  // a search in clients_ reads other clients' memory
     boost::unordered_flat_map<SessionId, Client*> owners_;
 };

@@ -57,7 +57,7 @@ struct Fanout {
 class EventQueues {
 public:
     /// The references outlive this.
-    EventQueues(const CoreContext& core, Clients& clients, znode::Watches& watches)
+    EventQueues(const CoreContext& core, ClientMap& clients, znode::Watches& watches)
         : core_(core), clients_(clients), watches_(watches) {}
 
     /// Fires the watches of Pipeline::changes(). Returns the clients that had no event waiting and have one now; valid
@@ -89,7 +89,7 @@ private:
     void pop_share(Client& client);
 
     CoreContext core_;
-    Clients& clients_;
+    ClientMap& clients_;
     znode::Watches& watches_;
 
     std::shared_ptr<Fanout> open_;  // events are still added to it

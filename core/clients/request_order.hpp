@@ -15,7 +15,7 @@
 #pragma once
 
 #include "base/ids.hpp"
-#include "core/audit.hpp"
+#include "core/clients/audit.hpp"
 #include "core/clients/availability.hpp"
 #include "core/clients/client_state.hpp"
 #include "core/clients/connection_table.hpp"

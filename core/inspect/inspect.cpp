@@ -11,7 +11,7 @@
 namespace zabd::core {
 namespace {
 
-SessionView view_of(const Pipeline& pipeline, const ClientSessions& clients, SessionId id, Millis timeout) {
+SessionView view_of(const Pipeline& pipeline, const Clients& clients, SessionId id, Millis timeout) {
     SessionView view{.id = id, .timeout = timeout};
     view.ephemerals = pipeline.state().tree.ephemeral_count_of(id);
     const auto connection = clients.connections().connection_of(id);

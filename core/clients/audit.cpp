@@ -1,4 +1,4 @@
-#include "core/audit.hpp"
+#include "core/clients/audit.hpp"
 
 #include "core/request.hpp"
 #include "znode/acl_rules.hpp"

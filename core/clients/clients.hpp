@@ -17,8 +17,8 @@
 //           one.
 #pragma once
 
-#include "core/audit.hpp"
 #include "core/clients/admission.hpp"
+#include "core/clients/audit.hpp"
 #include "core/clients/authentication.hpp"
 #include "core/clients/availability.hpp"
 #include "core/clients/client_image.hpp"
@@ -48,12 +48,12 @@
 
 namespace zabd::core {
 
-class ClientSessions {
+class Clients {
 public:
     /// The references outlive this.
-    ClientSessions(const CoreContext& core, const MemberRole& role, RequestRouter& router);
+    Clients(const CoreContext& core, const MemberRole& role, RequestRouter& router);
     /// The parts refer to each other.
-    ClientSessions(const ClientSessions&) = delete;
+    Clients(const Clients&) = delete;
 
     void on(const ClientOpened& opened, Outputs& out);
     void on(const Lookup& lookup, Outputs& out);

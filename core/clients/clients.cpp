@@ -1,4 +1,4 @@
-#include "core/clients/client_sessions.hpp"
+#include "core/clients/clients.hpp"
 
 #include "base/assert.hpp"
 #include "core/clients/reads.hpp"
@@ -22,7 +22,7 @@ bool lacks_ephemerals(const Options& options, SessionId session) {
 
 }  // namespace
 
-ClientSessions::ClientSessions(const CoreContext& core, const MemberRole& role, RequestRouter& router)
+Clients::Clients(const CoreContext& core, const MemberRole& role, RequestRouter& router)
     : core_(core),
       role_(role),
       router_(router),
@@ -44,7 +44,7 @@ ClientSessions::ClientSessions(const CoreContext& core, const MemberRole& role, 
 
 // --- the path of a frame ---------------------------------------------------------------------------------------------
 
-ClientSessions::FollowUpWork ClientSessions::on(const ClientFrame& input, Outputs& out) {
+Clients::FollowUpWork Clients::on(const ClientFrame& input, Outputs& out) {
     using enum Client::Phase;
     auto* found = connections_.find(input.connection);
     if (!found || found->phase == kClosing) return FollowUpWork::kNone;
@@ -74,7 +74,7 @@ ClientSessions::FollowUpWork ClientSessions::on(const ClientFrame& input, Output
 
 /// Backpressure: if watch events arise faster than we can send them, transactions are applied more slowly, which
 /// narrows the window. A slow consumer does not cause that: with a full send buffer it gets no turn.
-void ClientSessions::serve_clients(Outputs& out) {
+void Clients::serve_clients(Outputs& out) {
     const bool crowded = replies_.events().bytes() > core_.event_bytes_max() / 2;
     const auto serve = [&](Client& client) {
         if (client.unsent.has_events() && replies_.has_buffer_space(client))
@@ -90,14 +90,14 @@ void ClientSessions::serve_clients(Outputs& out) {
     core_.pipeline.set_pace(!late || !turns_left_over_ ? Pace::kFull : crowded ? Pace::kNone : Pace::kOnePerStep);
 }
 
-bool ClientSessions::serve_woken_clients(Outputs& out) {
+bool Clients::serve_woken_clients(Outputs& out) {
     if (!sharing_.has_turns()) turns_left_over_ = false;  // the credit that they waited for may have been used
     if (!sharing_.has_turns() || turns_left_over_) return false;
     serve_clients(out);
     return !turns_left_over_ && !core_.work.interrupted();
 }
 
-bool ClientSessions::serve_client(Client& client, Outputs& out) {
+bool Clients::serve_client(Client& client, Outputs& out) {
     if (client.lookup) return lookups_.serve(client, out), false;
     if (!client.pending.empty() && !order_.answer_ready(client, out)) return true;
     do {
@@ -113,11 +113,11 @@ bool ClientSessions::serve_client(Client& client, Outputs& out) {
     return client.unsent.has_events() || !client.held.empty();
 }
 
-void ClientSessions::wake_if_waiting(Client& client) {
+void Clients::wake_if_waiting(Client& client) {
     if (!client.held.empty() || client.unsent.has_events()) scheduler_.wake(client);
 }
 
-void ClientSessions::release_closed(Outputs& out) {
+void Clients::release_closed(Outputs& out) {
     for (const auto connection : replies_.take_closed()) {
         auto& client = connections_.at(connection);
         admission_.release(client);
@@ -132,7 +132,7 @@ void ClientSessions::release_closed(Outputs& out) {
 // --- admitted requests -----------------------------------------------------------------------------------------------
 
 /// A ping reads nothing, and its client drops the connection if the answer is late.
-bool ClientSessions::may_overtake(Client& client, std::string_view frame, Outputs& out) const {
+bool Clients::may_overtake(Client& client, std::string_view frame, Outputs& out) const {
     const auto request = parse_request(frame, {});
     return request && request->header.op == OpCode::kPing && client.phase == Client::Phase::kOpen &&
            !client.pending.has_lost() && client.login != Client::Login::kChecking &&
@@ -140,7 +140,7 @@ bool ClientSessions::may_overtake(Client& client, std::string_view frame, Output
            replies_.poll_buffer_space(client, out);
 }
 
-void ClientSessions::execute(Client& client, std::string_view frame, Instant since, Outputs& out) {
+void Clients::execute(Client& client, std::string_view frame, Instant since, Outputs& out) {
     if (client.phase == Client::Phase::kNew) return handshakes_.handle(client, frame, out);
     ZABD_ASSERT(client.login != Client::Login::kChecking);
     auto parsed = parse_request(frame, since);
@@ -172,13 +172,13 @@ void ClientSessions::execute(Client& client, std::string_view frame, Instant sin
     answer_last(client, request, kZxidUnknown, ErrorCode::kUnimplemented, out);
 }
 
-void ClientSessions::handle_login(Client& client, const Request& request, Outputs& out) {
+void Clients::handle_login(Client& client, const Request& request, Outputs& out) {
     const auto verdict = request.header.op == OpCode::kAuth ? authentication_.handle_auth(client, request, out)
                                                             : authentication_.handle_sasl(client, request, out);
     if (verdict == Authentication::Verdict::kClose) replies_.close(client, out);
 }
 
-void ClientSessions::handle_write(Client& client, const Request& request, Outputs& out) {
+void Clients::handle_write(Client& client, const Request& request, Outputs& out) {
     const auto op = request.header.op;
     loads_.note(client, request);
     if (!router_.has_log_space_for(op, request.frame.size())) {
@@ -200,40 +200,40 @@ void ClientSessions::handle_write(Client& client, const Request& request, Output
 }
 
 /// Without a leader a client can do nothing but close a session that only this server knows.
-void ClientSessions::handle_write_read_only(Client& client, const Request& request, Outputs& out) {
+void Clients::handle_write_read_only(Client& client, const Request& request, Outputs& out) {
     if (request.header.op != OpCode::kCloseSession || !availability_.read_only().remove_reader(client.session))
         return order_.add_refusal(client, request, ErrorCode::kNotReadOnly, out);
     answer_last(client, request, core_.zxid_applied(), ErrorCode::kOk, out);
 }
 
-void ClientSessions::answer_last(Client& client, const Request& request, Zxid zxid, ErrorCode error, Outputs& out) {
+void Clients::answer_last(Client& client, const Request& request, Zxid zxid, ErrorCode error, Outputs& out) {
     replies_.send_header(client, request, zxid, error, out);
     replies_.close(client, out);
 }
 
 // --- signs of life ---------------------------------------------------------------------------------------------------
 
-void ClientSessions::keep_alive(Client& client, Outputs& out) {
+void Clients::keep_alive(Client& client, Outputs& out) {
     if (client.phase != Client::Phase::kOpen && client.phase != Client::Phase::kResuming) return;
     handshakes_.note_heard(client, out);
     availability_.touch(client);
 }
 
 /// A client with a full send buffer is paused because it reads slowly. It must show that it is alive by reading.
-void ClientSessions::keep_paused_alive(Outputs& out) {
+void Clients::keep_paused_alive(Outputs& out) {
     if (core_.now.monotonic < keep_alive_at_) return;
     keep_alive_at_ = core_.now.monotonic + core_.options.sessions.timeout_min / 16;
     for (const auto connection : admission_.paused())
         if (auto& client = connections_.at(connection); replies_.has_buffer_space(client)) keep_alive(client, out);
 }
 
-void ClientSessions::on(const ClientUnread& unread, Outputs& out) {
+void Clients::on(const ClientUnread& unread, Outputs& out) {
     if (auto* client = connections_.find(unread.connection)) keep_alive(*client, out);
 }
 
 // --- other inputs ----------------------------------------------------------------------------------------------------
 
-void ClientSessions::on(const ClientOpened& opened, Outputs&) {
+void Clients::on(const ClientOpened& opened, Outputs&) {
     auto& client = connections_.add(opened.connection);
     client.attached_at = core_.zxid_applied();
     client.identities.assign(opened.identities.begin(), opened.identities.end());
@@ -244,7 +244,7 @@ void ClientSessions::on(const ClientOpened& opened, Outputs&) {
     client.status.established = core_.now.wall;
 }
 
-void ClientSessions::on(const Lookup& lookup, Outputs& out) {
+void Clients::on(const Lookup& lookup, Outputs& out) {
     on(lookup.client, out);
     ++core_.status.traffic.received;
     auto& client = connections_.at(lookup.client.connection);
@@ -255,12 +255,12 @@ void ClientSessions::on(const Lookup& lookup, Outputs& out) {
     scheduler_.wake(client);
 }
 
-void ClientSessions::on(const ClientCertificate& certificate, Outputs&) {
+void Clients::on(const ClientCertificate& certificate, Outputs&) {
     if (auto* client = connections_.find(certificate.connection))
         authentication_.add_certificate(*client, certificate.subject);
 }
 
-void ClientSessions::on(const SaslTokenChecked& checked, Outputs& out) {
+void Clients::on(const SaslTokenChecked& checked, Outputs& out) {
     auto* client = connections_.find(checked.connection);
     if (!client || client->phase == Client::Phase::kClosing) return;
     if (authentication_.token_checked(*client, checked, out) == Authentication::Verdict::kClose)
@@ -268,7 +268,7 @@ void ClientSessions::on(const SaslTokenChecked& checked, Outputs& out) {
     order_.resume(*client, out);
 }
 
-void ClientSessions::on(const SentToClient& sent, Outputs& out) {
+void Clients::on(const SentToClient& sent, Outputs& out) {
     auto* client = connections_.find(sent.connection);
     if (!client) return;
     Replies::note_sent(*client, sent.bytes);
@@ -276,23 +276,23 @@ void ClientSessions::on(const SentToClient& sent, Outputs& out) {
     if (client->held.paused()) keep_alive(*client, out);
 }
 
-void ClientSessions::on(const SendBufferUse& use, Outputs&) {
+void Clients::on(const SendBufferUse& use, Outputs&) {
     replies_.buffers().set_use(use);
     for (const auto connection : replies_.buffers().take_woken()) scheduler_.wake(connection);
 }
 
-void ClientSessions::on(const SendBuffersFull& buffers, Outputs&) {
+void Clients::on(const SendBuffersFull& buffers, Outputs&) {
     replies_.buffers().set_full(buffers.full);
     for (const auto connection : replies_.buffers().take_woken()) scheduler_.wake(connection);
 }
 
-void ClientSessions::on(const HotRestarting& restart, Outputs&) {
+void Clients::on(const HotRestarting& restart, Outputs&) {
     admission_.set_hot_restarting(restart.now);
     replies_.set_hot_restarting(restart.now);
     for (auto& [id, client] : connections_.all()) wake_if_waiting(client);
 }
 
-void ClientSessions::on(const ClientClosed& closed, Outputs& out) {
+void Clients::on(const ClientClosed& closed, Outputs& out) {
     auto* client = connections_.find(closed.connection);
     if (!client) return;
     if (client->phase != Client::Phase::kClosing) {
@@ -303,7 +303,7 @@ void ClientSessions::on(const ClientClosed& closed, Outputs& out) {
     connections_.remove(*client);
 }
 
-void ClientSessions::on(const ResetStatistics& reset, Outputs&) {
+void Clients::on(const ResetStatistics& reset, Outputs&) {
     for (auto& [id, client] : connections_.all()) {
         auto& status = client.status;
         status.traffic = {};
@@ -321,7 +321,7 @@ void ClientSessions::on(const ResetStatistics& reset, Outputs&) {
 
 // --- hot restart -----------------------------------------------------------------------------------------------------
 
-std::optional<ClientImage> ClientSessions::image_of(ConnectionId connection) const {
+std::optional<ClientImage> Clients::image_of(ConnectionId connection) const {
     const auto found = connections_.all().find(connection);
     if (found == connections_.all().end()) return std::nullopt;
     auto image = found->second.image();
@@ -330,7 +330,7 @@ std::optional<ClientImage> ClientSessions::image_of(ConnectionId connection) con
 }
 
 /// The session is revalidated like those of all connected clients, as soon as there is a leader.
-void ClientSessions::on(const ClientInherited& inherited, Outputs& out) {
+void Clients::on(const ClientInherited& inherited, Outputs& out) {
     const auto& image = inherited.image;
     on(ClientOpened{inherited.connection, image.address, static_cast<std::uint16_t>(image.port)}, out);
     auto& client = connections_.at(inherited.connection);
@@ -343,12 +343,12 @@ void ClientSessions::on(const ClientInherited& inherited, Outputs& out) {
 
 // --- the state changes -----------------------------------------------------------------------------------------------
 
-void ClientSessions::remember_events(const Applied& applied) {
+void Clients::remember_events(const Applied& applied) {
     if (!applied.exact) return event_history_.skip_to(applied.header.zxid);
     event_history_.add(applied.header.zxid, core_.pipeline.changes().triggers, core_.pipeline.state().acls);
 }
 
-void ClientSessions::applied(const Applied& applied, Outputs& out) {
+void Clients::applied(const Applied& applied, Outputs& out) {
     const auto& header = applied.header;
     ZABD_ASSERT(applied.complete == (header.zxid == core_.zxid_applied()));
     if (header.type == wire::OpCode::kCreateSession) availability_.read_only().remove_reader(header.session);
@@ -362,7 +362,7 @@ void ClientSessions::applied(const Applied& applied, Outputs& out) {
     audit_.own(applied, {.ours = connected, .leads = role_.leads()}, out);
 }
 
-void ClientSessions::state_replaced(Outputs& out) {
+void Clients::state_replaced(Outputs& out) {
     event_history_.skip_to(core_.zxid_applied());
     replies_.seal_events();
     tenants_.reload_rules(out);  // the new tree has to count for its subtrees
@@ -371,7 +371,7 @@ void ClientSessions::state_replaced(Outputs& out) {
 
 // --- time, and deferred work -----------------------------------------------------------------------------------------
 
-void ClientSessions::time_passed(Outputs& out) {
+void Clients::time_passed(Outputs& out) {
     sharing_.begin_batch();
     loads_.time_passed();
     handshakes_.time_passed(out);
@@ -389,18 +389,18 @@ void ClientSessions::time_passed(Outputs& out) {
     handshakes_.rotate_passwords(out);
 }
 
-std::size_t ClientSessions::write_bytes() const {
+std::size_t Clients::write_bytes() const {
     return std::max(order_.pending_bytes(), router_.window().bytes()) + admission_.excess_bytes();
 }
 
-Unfinished ClientSessions::unfinished() const {
+Unfinished Clients::unfinished() const {
     if (outstanding() == 0 && replies_.events().empty()) return Unfinished::kNothing;
     const bool only_held =
         order_.pending() == 0 && !admission_.any_awaits_credit() && !availability_.any_waits() && role_.available();
     return only_held ? Unfinished::kSlowClients : Unfinished::kRequests;
 }
 
-void ClientSessions::check_invariants() const {
+void Clients::check_invariants() const {
     std::size_t queued = 0;
     std::size_t pending_bytes = 0;
     for (const auto& [id, client] : connections_.all()) {

@@ -6,7 +6,7 @@
 namespace zabd::core {
 namespace {
 
-ServerState state_of(const Pipeline& pipeline, const ClientSessions& clients) {
+ServerState state_of(const Pipeline& pipeline, const Clients& clients) {
     if (pipeline.standalone()) return ServerState::kStandalone;
     if (clients.read_only().active()) return ServerState::kReadOnly;
     return state_in(pipeline.zab().role());
