@@ -83,9 +83,9 @@ Core::Impl::Impl(const Options& options, Recovered recovered)
           [this](zab::Output&& output, Outputs& out) { execute(std::move(output), out); }),
       callbacks_{
           .session_of = [this](ConnectionId connection) { return clients_.connections().session_of(connection); },
-          .session_moved = [this](SessionId session, Outputs& out) { clients_.disconnect(session, out); },
+          .session_moved = [this](SessionId session, Outputs& out) { clients_.replies().disconnect(session, out); },
           .write_refused = [this](SessionId session, Xid xid, wire::ErrorCode error,
-                                  Outputs& out) { clients_.refused(session, xid, error, out); }},
+                                  Outputs& out) { clients_.order().refused(session, xid, error, out); }},
       peers_(packet_bounds(options), [this](const zab::Input& input, Outputs& out) { pipeline_.step_zab(input, out); }),
       reaper_(options.reaper) {}
 
@@ -121,13 +121,14 @@ void Core::Impl::on(const TimeIs& time, Outputs& out) {
 
 void Core::Impl::on(const TimeSpent& spent, Outputs& out) {
     ZABD_ASSERT(spent.time.count() >= 0);
-    clients_.charge(work_.end_lap(static_cast<std::uint64_t>(spent.time.count() * Work::kPerMicrosecond / 1000)));
+    clients_.time_sharing().charge(
+        work_.end_lap(static_cast<std::uint64_t>(spent.time.count() * Work::kPerMicrosecond / 1000)));
     if (!work_.interrupted()) return;
     if (work_.resume(WorkKind::kTransactions)) pipeline_.resume(out);
     if (work_.resume(WorkKind::kLearners)) router_.leader().handle_deferred(out);
     if (work_.resume(WorkKind::kClients)) clients_.serve_clients(out);
     if (work_.resume(WorkKind::kExpiry)) upkeep_.expire(out);
-    if (work_.resume(WorkKind::kWatches)) clients_.maintain_watches();
+    if (work_.resume(WorkKind::kWatches)) clients_.client_watches().maintain();
     if (work_.resume(WorkKind::kReaping)) reap(out);
     if (work_.resume(WorkKind::kShares) || shares_left_ != 0) grant_shares(out);
 }
@@ -153,13 +154,13 @@ void Core::Impl::grant_shares(Outputs& out) {
                 break;
             case 2:
                 work_.grant(share);
-                clients_.resume_held(out);
+                clients_.handshakes().resume_waiting(out);
                 clients_.serve_clients(out);
                 break;
             default:
                 work_.grant(share / 2 + 1);
                 upkeep_.expire(out);
-                clients_.maintain_watches();
+                clients_.client_watches().maintain();
         }
     }
 }
@@ -173,7 +174,7 @@ void Core::Impl::start(Outputs& out) {
     started_at_ = now_.monotonic;
     role_.start();
     if (!pipeline_.standalone()) pipeline_.sessions().join_ensemble();
-    clients_.begin_session_ids();
+    clients_.handshakes().begin_session_ids();
     // An ephemeral whose session is not open would stay for ever. Our own history never has one.
     pipeline_.state().tree.for_each_ephemeral_owner(
         [&](SessionId owner) { ZABD_ASSERT(pipeline_.sessions().table().is_open(owner)); });
@@ -236,7 +237,7 @@ void Core::Impl::on(const PeerBytes& bytes, Outputs& out) {
     if (*received + pipeline_.machine().memory_bytes() <= options_.two_states_bytes_max) return;
     pipeline_.make_consistent(out);
     pipeline_.evict_tree();
-    clients_.tree_evicted(out);
+    clients_.handshakes().time_passed(out);  // ends read-only mode
     out.items.emplace_back(Event{Event::Kind::kPeer, SessionId::kNone, pipeline_.zxid_applied(),
                                  "the snapshot does not fit beside our tree, which is now only on disk"});
 }
@@ -269,7 +270,7 @@ void Core::Impl::change_role(const zab::RoleChanged& changed, Outputs& out) {
         role_.stop_serving();
         router_.stop_serving();
         pipeline_.sessions().stop_serving();
-        clients_.leader_lost();
+        clients_.handshakes().leader_lost();
         reaper_.leader_lost();
     }
     role_.change(changed, out);
@@ -278,7 +279,7 @@ void Core::Impl::change_role(const zab::RoleChanged& changed, Outputs& out) {
     const auto seen = role_.begin_serving();
     if (!pipeline_.standalone()) pipeline_.set_config(now_.wall);
     upkeep_.begin_serving(seen, out);
-    clients_.leader_found(seen, out);
+    clients_.handshakes().leader_found(seen, out);
 }
 
 void Core::Impl::applied(const Applied& applied, Outputs& out) {
@@ -297,15 +298,16 @@ void Core::Impl::applied(const Applied& applied, Outputs& out) {
     }
     clients_.applied(applied, out);
     if (!applied.complete) return;
-    if (header.type == wire::OpCode::kCloseSession) clients_.disconnect(header.session, out);
-    if (pipeline_.standalone()) clients_.release_syncs(out);  // a write after a sync may be the next to be applied
+    if (header.type == wire::OpCode::kCloseSession) clients_.replies().disconnect(header.session, out);
+    if (pipeline_.standalone())
+        clients_.order().release_syncs(out);  // a write after a sync may be the next to be applied
 }
 
 void Core::Impl::assert_step_complete() {
     ZABD_ASSERT(!pipeline_.has_pending_outputs());
     ZABD_ASSERT(pipeline_.is_consistent() || pipeline_.has_unapplied());
     ZABD_ASSERT(!clients_.read_only().active() || !role_.serving());
-    ZABD_ASSERT(!clients_.has_unreleased());
+    ZABD_ASSERT(!clients_.replies().has_closed());
     ZABD_ASSERT(shares_left_ == 0);
     const std::pair position(pipeline_.machine().replacements(), pipeline_.zxid_applied());
     ZABD_ASSERT(position >= last_position_);
@@ -314,13 +316,13 @@ void Core::Impl::assert_step_complete() {
 
 void Core::Impl::run_follow_ups(Outputs& out) {
     role_.note_election();
-    clients_.detect_key_rotation(out);
+    clients_.handshakes().detect_key_rotation(out);
     do {
         router_.leader().handle_deferred(out);
-        clients_.handle_revalidations(out);
-        clients_.release_syncs(out);
+        clients_.handshakes().handle_revalidations(out);
+        clients_.order().release_syncs(out);
         router_.leader().answer_learners(out);
-        clients_.resume_held(out);
+        clients_.handshakes().resume_waiting(out);
     } while (clients_.serve_woken_clients(out));
     router_.leader().note_requests_handled();
     clients_.release_closed(out);

@@ -25,6 +25,7 @@
 #include "core/clients/client_state.hpp"
 #include "core/clients/client_watches.hpp"
 #include "core/clients/connection_table.hpp"
+#include "core/clients/dispatcher.hpp"
 #include "core/clients/handshakes.hpp"
 #include "core/clients/lookups.hpp"
 #include "core/clients/reads.hpp"
@@ -71,50 +72,36 @@ public:
     void on(const ClientInherited& inherited, Outputs& out);
     void on(const ResetStatistics& reset, Outputs& out);
 
-    // --- a transaction was applied ---
+    // --- the state changes ---
     /// Call it before applied(), and also during recovery.
     void remember_events(const Applied& applied);
     /// Queues the watch events, and replies to the client that sent the request.
     void applied(const Applied& applied, Outputs& out);
-    /// The leader has refused a write without a transaction.
-    void refused(SessionId session, Xid xid, wire::ErrorCode error, Outputs& out) {
-        order_.refused(session, xid, error, out);
-    }
-    /// The session has ended, or its client has connected to another server.
-    void disconnect(SessionId session, Outputs& out) { replies_.disconnect(session, out); }
-
-    // --- roles, and time ---
-    /// Call it before the first client. It determines which session ids are free.
-    void begin_session_ids() { handshakes_.begin_session_ids(); }
-    void leader_lost() { handshakes_.leader_lost(); }
-    void leader_found(AttachmentsSeen seen, Outputs& out) { handshakes_.leader_found(seen, out); }
     /// A leader's snapshot has replaced the state, so transactions were skipped.
     void state_replaced(Outputs& out);
-    void tree_evicted(Outputs& out) { handshakes_.time_passed(out); }
-    void time_passed(Outputs& out);
-    /// Continues what an input has made possible, in two steps: the leader's answers, then frames that were held.
-    void handle_revalidations(Outputs& out) { handshakes_.handle_revalidations(out); }
-    void resume_held(Outputs& out) { handshakes_.resume_waiting(out); }
-    /// Answers the reads that waited for syncs that have now completed.
-    void release_syncs(Outputs& out) { order_.release_syncs(out); }
 
-    // --- deferred work ---
+    // --- time, and deferred work ---
+    void time_passed(Outputs& out);
     /// Serves clients in turn while the step has work left.
     void serve_clients(Outputs& out);
     /// The same, unless clients were left over the last time: those wait for RunDeferredWork. True: some were served.
     [[nodiscard]] bool serve_woken_clients(Outputs& out);
-    void charge(std::uint64_t overrun) { sharing_.charge(overrun); }
-    void maintain_watches() { watches_.maintain(); }
     [[nodiscard]] bool has_work() const { return sharing_.has_turns() || watches_.has_work(); }
     [[nodiscard]] Unfinished unfinished() const;
 
-    /// After each input: notices a new key of session passwords.
-    void detect_key_rotation(Outputs& out) { handshakes_.detect_key_rotation(out); }
     /// After each input, last: frees what the stages keep for connections that were closed.
     void release_closed(Outputs& out);
-    [[nodiscard]] bool has_unreleased() const { return replies_.has_closed(); }
+
+    // --- the parts that the core drives itself ---
+    [[nodiscard]] Handshakes& handshakes() { return handshakes_; }
+    [[nodiscard]] RequestOrder& order() { return order_; }
+    [[nodiscard]] Replies& replies() { return replies_; }
+    [[nodiscard]] ClientWatches& client_watches() { return watches_; }
+    [[nodiscard]] TimeSharing& time_sharing() { return sharing_; }
 
     // --- queries ---
+    [[nodiscard]] const Handshakes& handshakes() const { return handshakes_; }
+    [[nodiscard]] const Replies& replies() const { return replies_; }
     [[nodiscard]] const ConnectionTable& connections() const { return connections_; }
     /// nullopt: it has a request in flight, or its session is just being opened or closed.
     [[nodiscard]] std::optional<ClientImage> image_of(ConnectionId connection) const;
@@ -124,24 +111,11 @@ public:
     [[nodiscard]] std::size_t outstanding() const { return admission_.frames_held() + order_.pending(); }
     /// See Inspector::write_bytes().
     [[nodiscard]] std::size_t write_bytes() const;
-    [[nodiscard]] std::uint64_t latency_max() const { return replies_.latency_max(); }
     [[nodiscard]] const Loads& loads() const { return loads_; }
-    [[nodiscard]] const session::Passwords& passwords() const { return handshakes_.passwords(); }
     [[nodiscard]] const session::ReadOnlyMode& read_only() const { return availability_.read_only(); }
     void check_invariants() const;
 
 private:
-    /// Checks an admitted frame, keeps its session alive, and passes it to Handshakes, Authentication or RequestOrder.
-    void execute(Client& client, std::string_view frame, Instant since, Outputs& out);
-    /// The frame is a ping that needs no admission. Its reply names a zxid from before the client's queued events.
-    [[nodiscard]] bool may_overtake(Client& client, std::string_view frame, Outputs& out) const;
-    void handle_login(Client& client, const Request& request, Outputs& out);
-    /// A write that this server cannot accept, for example with a full disk, is refused in the session's order.
-    void handle_write(Client& client, const Request& request, Outputs& out);
-    void handle_write_read_only(Client& client, const Request& request, Outputs& out);
-    /// Answers ahead of all queued requests, and closes the connection.
-    void answer_last(Client& client, const Request& request, Zxid zxid, wire::ErrorCode error, Outputs& out);
-
     /// True: it wants another turn.
     [[nodiscard]] bool serve_client(Client& client, Outputs& out);
     void wake_if_waiting(Client& client);
@@ -169,6 +143,7 @@ private:
     Authentication authentication_;
     RequestOrder order_;
     Handshakes handshakes_;
+    Dispatcher dispatcher_;
     Admission admission_;
     TimeSharing sharing_;
 

@@ -108,7 +108,9 @@ std::vector<std::string> Inspector::ephemerals_of(SessionId id, std::size_t max)
     return core_.impl_->pipeline_.state().tree.ephemerals_of(id, max);
 }
 
-wire::Password Inspector::password_of(SessionId id) const { return core_.impl_->clients_.passwords().password_of(id); }
+wire::Password Inspector::password_of(SessionId id) const {
+    return core_.impl_->clients_.handshakes().passwords().password_of(id);
+}
 
 SessionsStatus Inspector::sessions() const {
     const auto& core = *core_.impl_;

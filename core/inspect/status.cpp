@@ -70,7 +70,7 @@ Status Inspector::status() const {
     auto& queues = status.counters.queues = core_.impl_->pipeline_.meter().stats();
     queues.changes_removed = queues.changes_queued - pipeline.proposer().overlay().size();
     if (role.leads()) status.syncs_pending = router.leader().syncs_pending();
-    status.latency_ms_max_recent = clients.latency_max();
+    status.latency_ms_max_recent = clients.replies().latency_max();
     status.uptime = core_.impl_->now_.monotonic - core_.impl_->started_at_;
     return status;
 }
@@ -91,7 +91,7 @@ bool Inspector::is_connected(ConnectionId connection) const {
     return core_.impl_->clients_.connections().all().contains(connection);
 }
 std::string Inspector::why_cannot_rotate_key() const {
-    if (core_.impl_->clients_.passwords().accepts_former_key())
+    if (core_.impl_->clients_.handshakes().passwords().accepts_former_key())
         return "the key was just rotated, and clients may still need the former one";
     return core_.impl_->pipeline_.zab().why_cannot_rotate_key();
 }

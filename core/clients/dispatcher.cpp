@@ -1,0 +1,98 @@
+#include "core/clients/dispatcher.hpp"
+
+#include "base/assert.hpp"
+#include "znode/prepare.hpp"
+
+namespace zabd::core {
+namespace {
+
+using wire::ErrorCode;
+using wire::OpCode;
+
+bool lacks_ephemerals(const Options& options, SessionId session) {
+    return !options.sessions.may_create_ephemerals && began_at(session, options.zab.self);
+}
+
+}  // namespace
+
+/// A ping reads nothing, and its client drops the connection if the answer is late.
+bool Dispatcher::may_overtake(Client& client, std::string_view frame, Outputs& out) const {
+    const auto request = parse_request(frame, {});
+    return request && request->header.op == OpCode::kPing && client.phase == Client::Phase::kOpen &&
+           !client.pending.has_lost() && client.login != Client::Login::kChecking &&
+           authentication_.has_enforced_identity(client) && availability_.has_lease_for(client) &&
+           replies_.poll_buffer_space(client, out);
+}
+
+void Dispatcher::execute(Client& client, std::string_view frame, Instant since, Outputs& out) {
+    if (client.phase == Client::Phase::kNew) return handshakes_.handle(client, frame, out);
+    ZABD_ASSERT(client.login != Client::Login::kChecking);
+    auto parsed = parse_request(frame, since);
+    if (!parsed) return replies_.close(client, out);
+    auto& request = *parsed;
+    const auto op = request.header.op;
+    client.status.last_op = op;
+    if (request.header.xid >= 0) client.status.last_xid = request.header.xid;
+
+    if (op == OpCode::kAuth || op == OpCode::kSasl) return handle_login(client, request, out);
+    if (!authentication_.has_enforced_identity(client))
+        return answer_last(client, request, Zxid{}, ErrorCode::kSessionClosedRequireAuth, out);
+    // If the session has ended there is no answer: the client learns it when its connection ends.
+    if (!availability_.touch(client)) return void(client.dropped = true);
+    if (!tenants_.admits_session(client, out)) {
+        if (role_.accepts_writes()) order_.end_session(client, out);
+        return replies_.close(client, out);
+    }
+    if (op == OpCode::kPing) {
+        request.header.xid = wire::kXidPing;
+        const auto shown = client.unsent.has_events() ? client.unsent.oldest_events().before : core_.zxid_applied();
+        return replies_.send_header(client, request, shown, ErrorCode::kOk, out);
+    }
+    ZABD_ASSERT(!client.unsent.has_events());
+    if (availability_.read_only().active() && (is_write(op) || op == OpCode::kSync))
+        return handle_write_read_only(client, request, out);
+    if (is_write(op)) return handle_write(client, request, out);
+    if (is_answered_here(op)) return order_.add_read(client, request, out);
+    answer_last(client, request, kZxidUnknown, ErrorCode::kUnimplemented, out);
+}
+
+void Dispatcher::handle_login(Client& client, const Request& request, Outputs& out) {
+    const auto verdict = request.header.op == OpCode::kAuth ? authentication_.handle_auth(client, request, out)
+                                                            : authentication_.handle_sasl(client, request, out);
+    if (verdict == Authentication::Verdict::kClose) replies_.close(client, out);
+}
+
+void Dispatcher::handle_write(Client& client, const Request& request, Outputs& out) {
+    const auto op = request.header.op;
+    loads_.note(client, request);
+    if (!router_.has_log_space_for(op, request.frame.size())) {
+        ++core_.status.writes_refused;
+        out.items.emplace_back(client.hit(Limit::kDisk));
+        return order_.add_refusal(client, request, ErrorCode::kSystemError, out);
+    }
+    if (role_.may_follow_zookeeper() && !znode::zookeeper_can_parse(op, request.body))
+        return order_.add_refusal(client, request, ErrorCode::kMarshallingError, out);
+    if (core_.zab().hard_state().mixed() && request.frame.size() > core_.options.zab.zookeeper.request_bytes_max) {
+        out.items.emplace_back(client.hit(Limit::kTransactionBytes));
+        return order_.add_refusal(client, request, ErrorCode::kMarshallingError, out);
+    }
+    if (lacks_ephemerals(core_.options, client.session) && !znode::requested_ephemerals(op, request.body).empty())
+        return order_.add_refusal(client, request, ErrorCode::kEphemeralOnLocalSession, out);
+    if (!tenants_.admits_write(client, request, out))
+        return order_.add_refusal(client, request, ErrorCode::kSystemError, out);
+    order_.add_write(client, request, out);
+}
+
+/// Without a leader a client can do nothing but close a session that only this server knows.
+void Dispatcher::handle_write_read_only(Client& client, const Request& request, Outputs& out) {
+    if (request.header.op != OpCode::kCloseSession || !availability_.read_only().remove_reader(client.session))
+        return order_.add_refusal(client, request, ErrorCode::kNotReadOnly, out);
+    answer_last(client, request, core_.zxid_applied(), ErrorCode::kOk, out);
+}
+
+void Dispatcher::answer_last(Client& client, const Request& request, Zxid zxid, ErrorCode error, Outputs& out) {
+    replies_.send_header(client, request, zxid, error, out);
+    replies_.close(client, out);
+}
+
+}  // namespace zabd::core

@@ -1,0 +1,58 @@
+// Checks each admitted frame, and passes it to the part that handles it: Handshakes, Authentication or RequestOrder.
+//
+// Order     Pings and authentication are answered at once. A write that this server cannot accept, for example with a
+//           full disk, is refused in the session's order.
+// Invariant A request reaches RequestOrder only if its client has the enforced identity, and its session is alive.
+#pragma once
+
+#include "core/clients/authentication.hpp"
+#include "core/clients/handshakes.hpp"
+#include "core/clients/request_order.hpp"
+#include "core/inspect/loads.hpp"
+
+#include <string_view>
+
+namespace zabd::core {
+
+class Dispatcher {
+public:
+    /// The references outlive this.
+    Dispatcher(const CoreContext& core, const MemberRole& role, const RequestRouter& router, Availability& availability,
+               Authentication& authentication, Handshakes& handshakes, Tenants& tenants, Loads& loads,
+               RequestOrder& order, Replies& replies)
+        : core_(core),
+          role_(role),
+          router_(router),
+          availability_(availability),
+          authentication_(authentication),
+          handshakes_(handshakes),
+          tenants_(tenants),
+          loads_(loads),
+          order_(order),
+          replies_(replies) {}
+
+    /// The frame also keeps its session alive. `since`: when it arrived.
+    void execute(Client& client, std::string_view frame, Instant since, Outputs& out);
+    /// The frame is a ping that needs no admission. Its reply names a zxid from before the client's queued events.
+    [[nodiscard]] bool may_overtake(Client& client, std::string_view frame, Outputs& out) const;
+
+private:
+    void handle_login(Client& client, const Request& request, Outputs& out);
+    void handle_write(Client& client, const Request& request, Outputs& out);
+    void handle_write_read_only(Client& client, const Request& request, Outputs& out);
+    /// Answers ahead of all queued requests, and closes the connection.
+    void answer_last(Client& client, const Request& request, Zxid zxid, wire::ErrorCode error, Outputs& out);
+
+    CoreContext core_;
+    const MemberRole& role_;
+    const RequestRouter& router_;
+    Availability& availability_;
+    Authentication& authentication_;
+    Handshakes& handshakes_;
+    Tenants& tenants_;
+    Loads& loads_;
+    RequestOrder& order_;
+    Replies& replies_;
+};
+
+}  // namespace zabd::core
