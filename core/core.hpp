@@ -19,34 +19,20 @@
 //            - Each kind of deferred work has had its share of the last RunDeferredWork.
 #pragma once
 
-#include "base/hard_state.hpp"
 #include "core/full_state.hpp"
 #include "core/inputs.hpp"
 #include "core/inspect/inspect.hpp"
 #include "core/options.hpp"
 #include "core/outputs.hpp"
+#include "core/recovered.hpp"
 #include "core/status.hpp"
-#include "session/table.hpp"
-#include "znode/apply.hpp"
 
 #include <cstdint>
 #include <memory>
 #include <span>
 #include <string_view>
-#include <vector>
 
 namespace zabd::core {
-
-/// The state that was loaded from disk. The default is a new server, whose built-in nodes the checkpoint lacks.
-struct Recovered {
-    znode::State state;
-    session::Table sessions;
-    Zxid zxid;
-    bool fresh = true;
-    HardState hard_state{};
-    Zxid log_begin{};                // records after it can be read from the log
-    std::vector<Zxid> epoch_ends{};  // between log_begin and zxid: the last zxid of each epoch that is over
-};
 
 /// When the core needs TimeSpent (work.hpp).
 enum class Lap : std::uint8_t {
@@ -63,7 +49,7 @@ public:
     Lap step(const Input& input, Outputs& out);
     /// Work was deferred, and needs RunDeferredWork.
     [[nodiscard]] bool has_work() const;
-    [[nodiscard]] Inspector inspect() const { return Inspector(*this); }
+    [[nodiscard]] Inspector inspect() const { return Inspector(*impl_); }
 
     /// An optional hint for the CPU cache: these frames, with their length prefixes, will be the next inputs.
     void prefetch(std::string_view frames, std::span<const ConnectionId> senders = {}) const;
@@ -73,9 +59,7 @@ public:
     void check_invariants() const;
 
 private:
-    friend class Inspector;
-    struct Impl;
-    std::unique_ptr<Impl> impl_;
+    std::unique_ptr<CoreImpl> impl_;
 };
 
 }  // namespace zabd::core

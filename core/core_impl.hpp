@@ -15,7 +15,6 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "core/clients/clients.hpp"
-#include "core/core.hpp"
 #include "core/ensemble/session_upkeep.hpp"
 #include "core/ensemble/zab_outputs.hpp"
 #include "core/pipeline.hpp"
@@ -47,8 +46,8 @@ private:
     Millis stalled_{0};
 };
 
-struct Core::Impl {
-    Impl(const Options& options, Recovered recovered);
+struct CoreImpl {
+    CoreImpl(const Options& options, Recovered recovered);
 
     // Time.
     void on(const TimeIs& time, Outputs& out);

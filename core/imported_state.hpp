@@ -8,9 +8,9 @@
 // Errors    are return values. The object must not be used after an error.
 #pragma once
 
-#include "core/core.hpp"
 #include "core/full_state.hpp"
 #include "core/snapshot_state.hpp"
+#include "wire/txns.hpp"
 
 #include <cstddef>
 #include <optional>

@@ -19,11 +19,12 @@
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
 #include "base/ring.hpp"
-#include "core/core.hpp"
+#include "core/inputs.hpp"
 #include "core/log_times.hpp"
 #include "core/outputs.hpp"
 #include "core/proposer.hpp"
 #include "core/queue_meter.hpp"
+#include "core/recovered.hpp"
 #include "core/state_machine.hpp"
 #include "core/work.hpp"
 #include "session/tracker.hpp"
@@ -145,6 +146,7 @@ public:
     [[nodiscard]] const LogTimes::Times& times_of_applied() const { return log_times_.of_applied(); }
     [[nodiscard]] std::uint64_t proposals_received() const { return proposals_received_; }
     [[nodiscard]] QueueMeter& meter() { return meter_; }
+    [[nodiscard]] const QueueMeter& meter() const { return meter_; }
 
     // --- the state ---
     /// Transactions wait to be applied.

@@ -6,8 +6,10 @@
 //           that.
 #pragma once
 
-#include "core/core.hpp"
+#include "base/state_images.hpp"
+#include "session/table.hpp"
 #include "wire/snapshot_stream.hpp"
+#include "znode/apply.hpp"
 
 #include <cstdint>
 #include <functional>

@@ -31,7 +31,31 @@ struct Traffic {
 /// kStandalone: the configuration names no other server.
 enum class ServerState : std::uint8_t { kStandalone, kLooking, kLeading, kFollowing, kObserving, kReadOnly };
 /// Of a member of an ensemble that is not read-only.
-[[nodiscard]] ServerState state_in(zab::Role role);
+[[nodiscard]] inline ServerState state_in(zab::Role role) {
+    switch (role) {
+        case zab::Role::kLooking: return ServerState::kLooking;
+        case zab::Role::kLeading: return ServerState::kLeading;
+        case zab::Role::kFollowing: return ServerState::kFollowing;
+        case zab::Role::kObserving: return ServerState::kObserving;
+    }
+    return ServerState::kLooking;
+}
+
+/// What a server that stops reading from its clients would still have to wait for.
+enum class Unfinished : std::uint8_t {
+    kNothing,
+    kSlowClients,  // requests or events wait only for their own clients, which are slow consumers or throttled
+    kRequests,
+};
+
+/// Where the tree is. Eviction changes nothing on disk, so log and checkpoint still have it.
+enum class Residence : std::uint8_t {
+    kInMemory,
+    kEvicted,  // to free memory for a snapshot. No node can be read until that is installed
+    /// Evicted, and no snapshot will replace it. The core takes no more part in its ensemble, as if it had crashed:
+    /// recover another one from the disk.
+    kAbandoned,
+};
 
 /// Lengths of the queues on a request's way, and the times spent in them. Since the start; times in ms.
 struct QueueStats {

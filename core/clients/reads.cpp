@@ -38,11 +38,6 @@ bool add_watch(const ReadContext& context, std::string_view path, WatchKind kind
 
 constexpr std::size_t kStatAndHeaderBytes = 92;  // of a reply, or of a result in a multiRead; at most
 
-std::size_t result_bytes_of(OpCode op, const Node& node, const znode::State& state) {
-    if (op == OpCode::kGetChildren || op == OpCode::kGetChildren2) return state.tree.store().child_list_bytes(node);
-    return op == OpCode::kGetAcl ? state.acls.encoded_bytes(node.acl) : op == OpCode::kGetData ? node.data.size() : 0;
-}
-
 std::size_t identity_bytes(const Client& client) {
     std::size_t bytes = 0;
     for (const auto& identity : client.identities)
@@ -247,7 +242,7 @@ ReadOutcome multi_read(const ReadContext& context, std::string_view body, wire::
     std::size_t results = 0;
     for (auto& [op, request, found, bytes] : *operations) {
         found = readable(context, request.path);
-        if (found.node) bytes = result_bytes_of(op, *found.node, context.state);
+        if (found.node) bytes = result_bytes(op, *found.node, context.state);
         results += bytes;
     }
     const auto total = results + operations->size() * kStatAndHeaderBytes;
@@ -275,11 +270,6 @@ ReadOutcome with(std::string_view body, Answer answer) {
 
 }  // namespace
 
-std::size_t result_bytes(OpCode op, std::string_view path, const znode::State& state) {
-    const auto* node = state.tree.find(path);
-    return node ? result_bytes_of(op, *node, state) : 0;
-}
-
 bool is_answered_here(OpCode op) { return is_read(op) || wire::info_of(op).kind == wire::OpKind::kInOrder; }
 
 ReadSize size_of(const Request& request, const znode::State& state, const Client& client) {
@@ -289,7 +279,7 @@ ReadSize size_of(const Request& request, const znode::State& state, const Client
     const auto add = [&](OpCode op, std::string_view path) {
         const auto* node = state.tree.find(path);
         if (!node) return;
-        size.answer += result_bytes_of(op, *node, state);
+        size.answer += result_bytes(op, *node, state);
         if (node->acl == AclId::kOpen) return;
         size.examined += state.acls.encoded_bytes(node->acl);
         if (!std::exchange(checks_acl, true)) size.examined += identity_bytes(client);

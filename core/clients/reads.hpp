@@ -7,7 +7,7 @@
 #pragma once
 
 #include "core/clients/client_state.hpp"
-#include "core/clients/client_watches.hpp"
+#include "core/clients/read_context.hpp"
 #include "core/clients/replies.hpp"
 #include "core/context.hpp"
 #include "core/inspect/loads.hpp"
@@ -26,17 +26,6 @@
 
 namespace zabd::core {
 
-struct ReadContext {
-    const znode::State& state;
-    ClientWatches& watches;
-    const Client& client;
-    znode::Permissions& permissions;  // of that client
-    Work& work;                       // for what a read costs beyond the bytes of its reply
-    Outputs& out;                     // has the reply, and the limits that it hits
-    std::size_t reply_bytes_max = 0;  // for a listing or a multiRead
-    bool check_acls = true;
-};
-
 struct ReadOutcome {
     wire::ErrorCode error = wire::ErrorCode::kOk;
     bool keep_body = false;         // the reply has a body although `error` is set (multiRead)
@@ -51,9 +40,6 @@ inline constexpr wire::ErrorCode kConnectionLoss{-4};
 
 /// A read, sync or setWatches: this server answers it from its own state, in the session's order.
 [[nodiscard]] bool is_answered_here(wire::OpCode op);
-/// The bytes of data, names or ACL that a read of this path would return now.
-[[nodiscard]] std::size_t result_bytes(wire::OpCode op, std::string_view path, const znode::State& state);
-
 /// In bytes.
 struct ReadSize {
     std::size_t answer = 0;    // at most, except for the events that a setWatches has missed

@@ -13,7 +13,7 @@
 //           zxid of their transaction, by which a client can recognise them.
 #pragma once
 
-#include "core/clients/reads.hpp"
+#include "core/clients/read_context.hpp"
 #include "znode/event_history.hpp"
 
 #include <functional>

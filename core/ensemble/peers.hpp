@@ -7,8 +7,9 @@
 // Ignored   inputs and outputs for a link that is not open.
 #pragma once
 
-#include "core/core.hpp"
 #include "core/ensemble/snapshot_receiver.hpp"
+#include "core/inputs.hpp"
+#include "core/outputs.hpp"
 #include "wire/packet_splitter.hpp"
 
 #include <cstddef>

@@ -1,6 +1,7 @@
 #include "core/ensemble/snapshot_receiver.hpp"
 
 #include "base/assert.hpp"
+#include "core/full_state.hpp"
 #include "znode/path.hpp"
 
 #include <utility>

@@ -7,7 +7,7 @@
 //           transaction follows.
 #pragma once
 
-#include "core/core.hpp"
+#include "core/outputs.hpp"
 #include "core/snapshot_state.hpp"
 #include "wire/snapshot_stream.hpp"
 

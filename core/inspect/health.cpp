@@ -98,15 +98,14 @@ void add_node_warnings(HealthRecord& record, const znode::Tree& tree, const auto
 }  // namespace
 
 HealthRecord Inspector::health(bool admits_anonymous) const {
-    const auto& pipeline = core_.impl_->pipeline_;
+    const auto& pipeline = core_.pipeline_;
     const auto& zab = pipeline.zab();
     const auto current = status();
-    HealthRecord record{
-        .id = core_.impl_->options_.zab.self,
-        .epoch = current.epoch,
-        .leader = current.leader,
-        .lag = current.lag,
-        .refusal = write_refusal(current, pipeline, core_.impl_->router_, core_.impl_->progress_.stalled())};
+    HealthRecord record{.id = core_.options_.zab.self,
+                        .epoch = current.epoch,
+                        .leader = current.leader,
+                        .lag = current.lag,
+                        .refusal = write_refusal(current, pipeline, core_.router_, core_.progress_.stalled())};
     if (!zab.hard_state().mixed()) record.history = zab::lineage_of(zab.hard_state(), zab.zxid_proposed()).id;
     if (!pipeline.standalone()) add_members(record, zab);
 

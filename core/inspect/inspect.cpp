@@ -34,15 +34,15 @@ ConnectionStatus status_of(const Client& client) {
 // --- nodes -----------------------------------------------------------------------------------------------------------
 
 NodeAnswer Inspector::node(std::string_view path, znode::Identities identities) const {
-    return find_node(WalkContext::of(core_.impl_->pipeline_, core_.impl_->options_, identities), path);
+    return find_node(WalkContext::of(core_.pipeline_, core_.options_, identities), path);
 }
 
 WalkAnswer Inspector::walk(const WalkQuery& query, znode::Identities identities) const {
-    return core::walk(WalkContext::of(core_.impl_->pipeline_, core_.impl_->options_, identities), query);
+    return core::walk(WalkContext::of(core_.pipeline_, core_.options_, identities), query);
 }
 
 std::string Inspector::shown_path(std::string_view path, znode::Identities identities) const {
-    return core::shown_path(WalkContext::of(core_.impl_->pipeline_, core_.impl_->options_, identities), path);
+    return core::shown_path(WalkContext::of(core_.pipeline_, core_.options_, identities), path);
 }
 
 std::string Inspector::public_path(std::string_view path, bool admits_anonymous) const {
@@ -52,82 +52,77 @@ std::string Inspector::public_path(std::string_view path, bool admits_anonymous)
 
 NamedNodes<znode::Ephemerals::Key> Inspector::ephemerals_named(NameTest test, znode::Ephemerals::Key from,
                                                                std::size_t max, znode::Identities identities) const {
-    return core::ephemerals_named(WalkContext::of(core_.impl_->pipeline_, core_.impl_->options_, identities), test,
-                                  from, max);
+    return core::ephemerals_named(WalkContext::of(core_.pipeline_, core_.options_, identities), test, from, max);
 }
 
 NamedNodes<znode::Slot> Inspector::parents_of_named(NameTest test, znode::Slot from, std::size_t max,
                                                     znode::Identities identities) const {
-    return core::parents_of_named(WalkContext::of(core_.impl_->pipeline_, core_.impl_->options_, identities), test,
-                                  from, max);
+    return core::parents_of_named(WalkContext::of(core_.pipeline_, core_.options_, identities), test, from, max);
 }
 
 std::optional<WallTime> Inspector::first_in_line_since(std::string_view path) const {
-    const auto& tree = core_.impl_->pipeline_.state().tree;
+    const auto& tree = core_.pipeline_.state().tree;
     const auto* node = tree.find(path);
-    return node ? core_.impl_->first_in_line_.since(*node, tree) : std::nullopt;
+    return node ? core_.first_in_line_.since(*node, tree) : std::nullopt;
 }
 
-PathLoads Inspector::path_loads() const { return core_.impl_->clients_.loads().paths(); }
+PathLoads Inspector::path_loads() const { return core_.clients_.loads().paths(); }
 
 NamespaceLoads Inspector::namespace_loads(bool admits_anonymous) const {
     constexpr std::string_view kAnyChild = "/zookeeper";
     const bool named = public_path(kAnyChild, admits_anonymous) != kHiddenRest;
-    return core_.impl_->clients_.loads().namespaces().all(named);
+    return core_.clients_.loads().namespaces().all(named);
 }
 
-std::array<PeriodLoads, 2> Inspector::client_loads() const { return core_.impl_->clients_.loads().periods(); }
+std::array<PeriodLoads, 2> Inspector::client_loads() const { return core_.clients_.loads().periods(); }
 
 std::vector<DigestSample> Inspector::digests() const {
-    const auto& digests = core_.impl_->pipeline_.machine().digests().samples();
+    const auto& digests = core_.pipeline_.machine().digests().samples();
     return {digests.begin(), digests.end()};
 }
 
 // --- sessions --------------------------------------------------------------------------------------------------------
 
 SessionsAnswer Inspector::sessions_page(SessionId from, std::size_t max) const {
-    const auto& core = *core_.impl_;
-    const auto& all = core.pipeline_.sessions().table().all();
+    const auto& all = core_.pipeline_.sessions().table().all();
     SessionsAnswer answer{.total = all.size()};
     auto session = all.lower_bound(from);
     for (; session != all.end() && answer.sessions.size() < max; ++session)
-        answer.sessions.push_back(view_of(core.pipeline_, core.clients_, session->first, session->second));
+        answer.sessions.push_back(view_of(core_.pipeline_, core_.clients_, session->first, session->second));
     if (session != all.end()) answer.next = session->first;
     return answer;
 }
 
 std::optional<SessionView> Inspector::session(SessionId id) const {
-    const auto& core = *core_.impl_;
-    const auto& all = core.pipeline_.sessions().table().all();
+    const auto& all = core_.pipeline_.sessions().table().all();
     const auto found = all.find(id);
     if (found == all.end()) return std::nullopt;
-    return view_of(core.pipeline_, core.clients_, id, found->second);
+    return view_of(core_.pipeline_, core_.clients_, id, found->second);
 }
 
 std::vector<std::string> Inspector::ephemerals_of(SessionId id, std::size_t max) const {
-    return core_.impl_->pipeline_.state().tree.ephemerals_of(id, max);
+    return core_.pipeline_.state().tree.ephemerals_of(id, max);
 }
 
 wire::Password Inspector::password_of(SessionId id) const {
-    return core_.impl_->clients_.handshakes().passwords().password_of(id);
+    return core_.clients_.handshakes().passwords().password_of(id);
 }
 
 SessionsStatus Inspector::sessions() const {
-    const auto& core = *core_.impl_;
     SessionsStatus status;
-    for (const auto& [deadline, sessions] : core.pipeline_.sessions().expiry().buckets()) {
+    for (const auto& [deadline, sessions] : core_.pipeline_.sessions().expiry().buckets()) {
         const auto wall_ms =
-            static_cast<std::int64_t>(core.now_.wall) + (deadline - core.pipeline_.sessions().clock()).count();
+            static_cast<std::int64_t>(core_.now_.wall) + (deadline - core_.pipeline_.sessions().clock()).count();
         status.by_expiry_ms[wall_ms].assign(sessions.begin(), sessions.end());
     }
-    status.with_ephemerals = core.pipeline_.state().tree.ephemerals().usages().sessions();
+    status.with_ephemerals = core_.pipeline_.state().tree.ephemerals().usages().sessions();
     return status;
 }
 
 std::optional<znode::Ephemerals::Key> Inspector::list_ephemerals(znode::Ephemerals::Key from, std::size_t max,
                                                                  SessionPaths& list, std::size_t bytes_max) const {
     ZABD_ASSERT(is_consistent());
-    const auto& tree = core_.impl_->pipeline_.state().tree;
+    const auto& tree = core_.pipeline_.state().tree;
     const auto& slots = tree.ephemerals().slots();
     auto entry = slots.lower_bound(from);
     for (std::size_t bytes = 0; entry != slots.end() && max != 0 && bytes < bytes_max; ++entry, --max)
@@ -135,20 +130,20 @@ std::optional<znode::Ephemerals::Key> Inspector::list_ephemerals(znode::Ephemera
     return entry == slots.end() ? std::nullopt : std::optional(entry->first);
 }
 
-znode::LimitRules Inspector::limit_rules() const { return core_.impl_->clients_.limit_rules(); }
+znode::LimitRules Inspector::limit_rules() const { return core_.clients_.limit_rules(); }
 
 // --- connections -----------------------------------------------------------------------------------------------------
 
-std::optional<ClientImage> Inspector::image_of(ConnectionId id) const { return core_.impl_->clients_.image_of(id); }
+std::optional<ClientImage> Inspector::image_of(ConnectionId id) const { return core_.clients_.image_of(id); }
 
 std::optional<ConnectionStatus> Inspector::connection(ConnectionId id) const {
-    const auto& clients = core_.impl_->clients_.connections().all();
+    const auto& clients = core_.clients_.connections().all();
     const auto found = clients.find(id);
     return found == clients.end() ? std::nullopt : std::optional(status_of(found->second));
 }
 
 std::vector<ConnectionStatus> Inspector::connections_page(ConnectionId from, std::size_t max) const {
-    const auto& clients = core_.impl_->clients_.connections().all();
+    const auto& clients = core_.clients_.connections().all();
     std::vector<ConnectionId> ids;
     for (const auto& [id, client] : clients)
         if (id >= from) ids.push_back(id);
@@ -161,15 +156,15 @@ std::vector<ConnectionStatus> Inspector::connections_page(ConnectionId from, std
 }
 
 std::vector<ConnectionStatus> Inspector::connections() const {
-    return connections_page(ConnectionId::kNone, core_.impl_->clients_.connections().all().size());
+    return connections_page(ConnectionId::kNone, core_.clients_.connections().all().size());
 }
 
-std::vector<zab::LearnerStatus> Inspector::learners() const { return core_.impl_->pipeline_.zab().learners(); }
+std::vector<zab::LearnerStatus> Inspector::learners() const { return core_.pipeline_.zab().learners(); }
 
 // --- watches ---------------------------------------------------------------------------------------------------------
 
 WatchesAnswer Inspector::watches_page(WatchCursor from, std::size_t max, std::size_t bytes_max) const {
-    const auto& clients = core_.impl_->clients_;
+    const auto& clients = core_.clients_;
     const auto& watches = clients.watches();
     WatchesAnswer answer{.total = watches.count()};
     // The first so many connections that watch at all: each has at least one watch.
@@ -196,7 +191,7 @@ WatchesAnswer Inspector::watches_page(WatchCursor from, std::size_t max, std::si
 
 std::optional<std::size_t> Inspector::list_watches_by_path(std::size_t from, std::size_t max,
                                                            PathSessions& list) const {
-    const auto& clients = core_.impl_->clients_;
+    const auto& clients = core_.clients_;
     const char* listed = nullptr;  // the last path. Comparing its text for each watcher could take long
     const auto next =
         clients.watches().for_each_data_watch(from, max, [&](std::string_view path, ConnectionId watcher) {
@@ -208,6 +203,6 @@ std::optional<std::size_t> Inspector::list_watches_by_path(std::size_t from, std
     return next == 0 ? std::nullopt : std::optional(next);
 }
 
-znode::Watches::DataCounts Inspector::watch_counts() const { return core_.impl_->clients_.watches().data_counts(); }
+znode::Watches::DataCounts Inspector::watch_counts() const { return core_.clients_.watches().data_counts(); }
 
 }  // namespace zabd::core

@@ -71,42 +71,15 @@ struct WatchesAnswer {
 using SessionPaths = std::vector<std::pair<SessionId, std::string>>;
 using PathSessions = std::vector<std::pair<std::string, std::vector<SessionId>>>;
 
-/// Ends a path of which an ACL hides the rest.
-inline constexpr std::string_view kHiddenRest = "/…";
-
 /// Where a list of all ephemerals begins. Sessions of servers with an id from 128 on have negative ids.
 inline constexpr znode::Ephemerals::Key kFirstEphemeral{SessionId{INT64_MIN}, NodeId{}};
 
-using NameTest = bool (*)(std::string_view name);
-template <class Place>
-struct NamedNodes {
-    std::vector<NodeView> nodes{};
-    std::optional<Place> next{};  // nullopt: there are no more
-    std::size_t looked_at = 0;
-};
-
-/// What a server that stops reading from its clients would still have to wait for.
-enum class Unfinished : std::uint8_t {
-    kNothing,
-    kSlowClients,  // requests or events wait only for their own clients, which are slow consumers or throttled
-    kRequests,
-};
-
-/// Where the tree is. Eviction changes nothing on disk, so log and checkpoint still have it.
-enum class Residence : std::uint8_t {
-    kInMemory,
-    kEvicted,  // to free memory for a snapshot. No node can be read until that is installed
-    /// Evicted, and no snapshot will replace it. The core takes no more part in its ensemble, as if it had crashed:
-    /// recover another one from the disk.
-    kAbandoned,
-};
-
-class Core;
+struct CoreImpl;
 
 /// Valid until the core's next step.
 class Inspector {
 public:
-    explicit Inspector(const Core& core) : core_(core) {}
+    explicit Inspector(const CoreImpl& core) : core_(core) {}
 
     // --- the server ---
 
@@ -206,7 +179,7 @@ public:
     [[nodiscard]] std::vector<DigestSample> digests() const;
 
 private:
-    const Core& core_;
+    const CoreImpl& core_;
 };
 
 }  // namespace zabd::core

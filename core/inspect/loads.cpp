@@ -1,6 +1,6 @@
 #include "core/inspect/loads.hpp"
 
-#include "core/clients/reads.hpp"
+#include "core/clients/read_context.hpp"
 #include "core/request.hpp"
 
 #include <algorithm>
@@ -24,6 +24,11 @@ bool fits_label(std::string_view name) {
                c == '.';
     };
     return !name.empty() && name.size() <= NamespaceCounter::kNameBytesMax && std::ranges::all_of(name, plain);
+}
+
+std::size_t result_bytes_at(wire::OpCode op, std::string_view path, const znode::State& state) {
+    const auto* node = state.tree.find(path);
+    return node ? result_bytes(op, *node, state) : 0;
 }
 
 }  // namespace
@@ -51,7 +56,7 @@ void Loads::count(const Client& client, const Request& request, Answered answere
         if (sampled && !sample_next()) continue;
         // A listing is its whole reply, which saves a look-up.
         const bool lists = request.header.op == wire::OpCode::kGetChildren || op == wire::OpCode::kGetChildren2;
-        const auto read = write || lists ? answered.reply_bytes : result_bytes(op, path, core_.pipeline.state());
+        const auto read = write || lists ? answered.reply_bytes : result_bytes_at(op, path, core_.pipeline.state());
         count_path(path, write, write ? written : std::min(read, answered.reply_bytes),
                    sampled ? kSampleInterval : times);
     }

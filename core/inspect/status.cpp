@@ -1,7 +1,7 @@
-#include "core/status.hpp"
-
+// The queries about the server as a whole, its peers and its storage.
 #include "base/assert.hpp"
 #include "core/core_impl.hpp"
+#include "core/inspect/inspect.hpp"
 
 namespace zabd::core {
 namespace {
@@ -14,22 +14,12 @@ ServerState state_of(const Pipeline& pipeline, const Clients& clients) {
 
 }  // namespace
 
-ServerState state_in(zab::Role role) {
-    switch (role) {
-        case zab::Role::kLooking: return ServerState::kLooking;
-        case zab::Role::kLeading: return ServerState::kLeading;
-        case zab::Role::kFollowing: return ServerState::kFollowing;
-        case zab::Role::kObserving: return ServerState::kObserving;
-    }
-    return ServerState::kLooking;
-}
-
 Status Inspector::status() const {
     const auto& [pipeline, role, router, clients] =
-        std::tie(core_.impl_->pipeline_, core_.impl_->role_, core_.impl_->router_, core_.impl_->clients_);
+        std::tie(core_.pipeline_, core_.role_, core_.router_, core_.clients_);
     const auto& zab = pipeline.zab();
     const auto tree = pipeline.machine().stats();
-    auto status = core_.impl_->status_;
+    auto status = core_.status_;
     status.state = state_of(pipeline, clients);
     status.partitioned = role.serving() && zab.partitioned();
     status.serving = role.serving() && !status.partitioned;
@@ -67,48 +57,46 @@ Status Inspector::status() const {
     status.members_differing = zab.peer_reports().count(false);
     status.counters.proposals = pipeline.proposer().count();
     status.counters.proposals_received = pipeline.proposals_received();
-    auto& queues = status.counters.queues = core_.impl_->pipeline_.meter().stats();
+    auto& queues = status.counters.queues = pipeline.meter().stats();
     queues.changes_removed = queues.changes_queued - pipeline.proposer().overlay().size();
     if (role.leads()) status.syncs_pending = router.leader().syncs_pending();
     status.latency_ms_max_recent = clients.replies().latency_max();
-    status.uptime = core_.impl_->now_.monotonic - core_.impl_->started_at_;
+    status.uptime = core_.now_.monotonic - core_.started_at_;
     return status;
 }
 
-bool Inspector::is_consistent() const { return core_.impl_->pipeline_.is_consistent(); }
+bool Inspector::is_consistent() const { return core_.pipeline_.is_consistent(); }
 Unfinished Inspector::unfinished() const {
-    return core_.has_work() ? Unfinished::kRequests : core_.impl_->clients_.unfinished();
+    return core_.has_work() ? Unfinished::kRequests : core_.clients_.unfinished();
 }
 
-std::size_t Inspector::outstanding() const { return core_.impl_->clients_.outstanding(); }
-std::size_t Inspector::write_bytes() const { return core_.impl_->clients_.write_bytes(); }
-Zxid Inspector::zxid_applied() const { return core_.impl_->pipeline_.zxid_applied(); }
-Zxid Inspector::log_needed() const { return core_.impl_->pipeline_.zab().log_needed(); }
-bool Inspector::wants_log_segment() const { return core_.impl_->pipeline_.proposer().wants_log_segment(); }
-const zab::Members& Inspector::members() const { return core_.impl_->pipeline_.zab().members(); }
-Inherited Inspector::hot_restart_state() const { return {core_.impl_->pipeline_.zab().recorded()}; }
+std::size_t Inspector::outstanding() const { return core_.clients_.outstanding(); }
+std::size_t Inspector::write_bytes() const { return core_.clients_.write_bytes(); }
+Zxid Inspector::zxid_applied() const { return core_.pipeline_.zxid_applied(); }
+Zxid Inspector::log_needed() const { return core_.pipeline_.zab().log_needed(); }
+bool Inspector::wants_log_segment() const { return core_.pipeline_.proposer().wants_log_segment(); }
+const zab::Members& Inspector::members() const { return core_.pipeline_.zab().members(); }
+Inherited Inspector::hot_restart_state() const { return {core_.pipeline_.zab().recorded()}; }
 bool Inspector::is_connected(ConnectionId connection) const {
-    return core_.impl_->clients_.connections().all().contains(connection);
+    return core_.clients_.connections().all().contains(connection);
 }
 std::string Inspector::why_cannot_rotate_key() const {
-    if (core_.impl_->clients_.handshakes().passwords().accepts_former_key())
+    if (core_.clients_.handshakes().passwords().accepts_former_key())
         return "the key was just rotated, and clients may still need the former one";
-    return core_.impl_->pipeline_.zab().why_cannot_rotate_key();
+    return core_.pipeline_.zab().why_cannot_rotate_key();
 }
 
-bool Inspector::can_step_down() const {
-    return core_.impl_->role_.serving() && core_.impl_->pipeline_.zab().can_step_down();
-}
+bool Inspector::can_step_down() const { return core_.role_.serving() && core_.pipeline_.zab().can_step_down(); }
 
-Residence Inspector::residence() const { return core_.impl_->pipeline_.residence(); }
+Residence Inspector::residence() const { return core_.pipeline_.residence(); }
 
 void Inspector::for_each_images(const ImagesVisitor& visit) const {
     ZABD_ASSERT(residence() == Residence::kInMemory);
-    visit_full_state(core_.impl_->pipeline_.state(), core_.impl_->pipeline_.sessions().table(), zxid_applied(), visit);
+    visit_full_state(core_.pipeline_.state(), core_.pipeline_.sessions().table(), zxid_applied(), visit);
 }
 
 std::optional<std::vector<LogRecord>> Inspector::unapplied_records() const {
-    const auto& pipeline = core_.impl_->pipeline_;
+    const auto& pipeline = core_.pipeline_;
     if (pipeline.machine().awaits_replacement() || !is_consistent() || residence() != Residence::kInMemory)
         return std::nullopt;
     std::vector<LogRecord> records;

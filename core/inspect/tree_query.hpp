@@ -9,7 +9,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -67,5 +69,16 @@ struct WalkAnswer {
 
 using TreeQuery = std::variant<NodeQuery, WalkQuery>;
 using TreeAnswer = std::variant<NodeAnswer, WalkAnswer>;
+
+/// Ends a path of which an ACL hides the rest.
+inline constexpr std::string_view kHiddenRest = "/…";
+
+using NameTest = bool (*)(std::string_view name);
+template <class Place>
+struct NamedNodes {
+    std::vector<NodeView> nodes{};
+    std::optional<Place> next{};  // nullopt: there are no more
+    std::size_t looked_at = 0;
+};
 
 }  // namespace zabd::core

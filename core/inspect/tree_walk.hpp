@@ -8,7 +8,7 @@
 //           siblings before its position have to be skipped, and count as looked at.
 #pragma once
 
-#include "core/inspect/inspect.hpp"
+#include "core/inspect/tree_query.hpp"
 #include "core/options.hpp"
 #include "core/pipeline.hpp"
 #include "znode/acl_rules.hpp"
