@@ -2,6 +2,7 @@
 
 #include "base/assert.hpp"
 
+#include <array>
 #include <type_traits>
 #include <variant>
 
@@ -72,38 +73,47 @@ void CoreImpl::on(const TimeSpent& spent, Outputs& out) {
     if (work_.resume(WorkKind::kExpiry)) upkeep_.expire(out);
     if (work_.resume(WorkKind::kWatches)) clients_.client_watches().maintain();
     if (work_.resume(WorkKind::kReaping)) reap(out);
-    if (work_.resume(WorkKind::kShares) || shares_left_ != 0) grant_shares(out);
+    if (work_.resume(WorkKind::kStages) || !stages_left_.empty()) run_stages(out);
 }
 
 void CoreImpl::on(const RunDeferredWork&, Outputs& out) {
-    shares_left_ = 4;
-    grant_shares(out);
+    static constexpr std::array kStages{Stage::kTransactions, Stage::kLearners, Stage::kClients, Stage::kCleanup};
+    stages_left_ = kStages;
+    run_stages(out);
 }
 
-/// Each kind of work has a share of its own, so that none can starve another.
-void CoreImpl::grant_shares(Outputs& out) {
-    const auto share = options_.work_per_step / 2 + 1;
-    while (shares_left_ != 0 && !work_.interrupted() && !work_.awaits_time(WorkKind::kShares)) {
+/// Each stage begins a time slice and has a budget of its own, so that none can starve another.
+void CoreImpl::run_stages(Outputs& out) {
+    while (!stages_left_.empty() && !work_.interrupted() && !work_.awaits_time(WorkKind::kStages)) {
+        const auto stage = stages_left_.front();
+        stages_left_ = stages_left_.subspan(1);
         work_.shorten_lap();
-        switch (shares_left_--) {
-            case 4:
-                work_.grant(pipeline_.is_consistent() ? share : 2 * share);
-                pipeline_.run_deferred(out);
-                break;
-            case 3:
-                work_.grant(share / 2 + 1);
-                router_.leader().handle_deferred(out);
-                break;
-            case 2:
-                work_.grant(share);
-                clients_.handshakes().resume_waiting(out);
-                clients_.serve_clients(out);
-                break;
-            default:
-                work_.grant(share / 2 + 1);
-                upkeep_.expire(out);
-                clients_.client_watches().maintain();
-        }
+        run(stage, out);
+    }
+}
+
+void CoreImpl::run(Stage stage, Outputs& out) {
+    const auto half = options_.work_per_step / 2 + 1;
+    const auto quarter = half / 2 + 1;
+    switch (stage) {
+        case Stage::kTransactions:
+            work_.grant(pipeline_.is_consistent() ? half : 2 * half);
+            pipeline_.run_deferred(out);
+            break;
+        case Stage::kLearners:
+            work_.grant(quarter);
+            router_.leader().handle_deferred(out);
+            break;
+        case Stage::kClients:
+            work_.grant(half);
+            clients_.handshakes().resume_waiting(out);
+            clients_.serve_clients(out);
+            break;
+        case Stage::kCleanup:
+            work_.grant(quarter);
+            upkeep_.expire(out);
+            clients_.client_watches().maintain();
+            break;
     }
 }
 
@@ -195,11 +205,11 @@ void CoreImpl::on(const SnapshotInstalled& installed, Outputs& out) {
 
 void CoreImpl::execute(zab::Output&& output, Outputs& out) {
     std::visit(
-        [&](auto& asked) {
-            if constexpr (requires { zab_outputs_.execute(asked, out); }) {
-                zab_outputs_.execute(asked, out);
-            } else if constexpr (std::is_same_v<std::decay_t<decltype(asked)>, zab::RoleChanged>) {
-                change_role(asked, out);
+        [&](auto& typed) {
+            if constexpr (requires { zab_outputs_.execute(typed, out); }) {
+                zab_outputs_.execute(typed, out);
+            } else if constexpr (std::is_same_v<std::decay_t<decltype(typed)>, zab::RoleChanged>) {
+                change_role(typed, out);
             } else {
                 fatal("the pipeline executes this output itself");
             }
@@ -250,7 +260,7 @@ void CoreImpl::assert_step_complete() {
     ZABD_ASSERT(pipeline_.is_consistent() || pipeline_.has_unapplied());
     ZABD_ASSERT(!clients_.read_only().active() || !role_.serving());
     ZABD_ASSERT(!clients_.replies().has_closed());
-    ZABD_ASSERT(shares_left_ == 0);
+    ZABD_ASSERT(stages_left_.empty());
     const std::pair position(pipeline_.machine().replacements(), pipeline_.zxid_applied());
     ZABD_ASSERT(position >= last_position_);
     last_position_ = position;

@@ -22,6 +22,7 @@
 #include "znode/reaper.hpp"
 
 #include <cstdint>
+#include <span>
 #include <utility>
 
 namespace zabd::core {
@@ -82,7 +83,11 @@ struct CoreImpl {
     void change_role(const zab::RoleChanged& changed, Outputs& out);
     void applied(const Applied& applied, Outputs& out);
 
-    void grant_shares(Outputs& out);
+    /// The kinds of deferred work, in the order in which RunDeferredWork does them.
+    enum class Stage : std::uint8_t { kTransactions, kLearners, kClients, kCleanup };
+    void run_stages(Outputs& out);
+    void run(Stage stage, Outputs& out);
+
     void start(Outputs& out);
     void reap(Outputs& out);
     [[nodiscard]] bool may_reap() const;
@@ -106,8 +111,8 @@ struct CoreImpl {
     znode::Reaper reaper_;
     WriteProgress progress_;
 
-    int shares_left_ = 0;   // of the RunDeferredWork in progress
-    bool started_ = false;  // the first TimeIs has come: recovery is over
+    std::span<const Stage> stages_left_;  // of the RunDeferredWork in progress
+    bool started_ = false;                // the first TimeIs has come: recovery is over
     Instant started_at_;
     std::pair<std::uint64_t, Zxid> last_position_;  // snapshots installed and zxid applied, as last asserted
 };

@@ -23,7 +23,10 @@ void visit_full_state(const znode::State& state, const session::Table& sessions,
                                                      sessions.has_zookeeper_password(session)));
     std::uint64_t bytes = 0;
     tree.for_each_in_subtree(*tree.find(znode::kRootPath), [&](const znode::Node& node) {
-        if (bytes >= kImageBytesPerPart) visit(std::exchange(images, begun())), bytes = 0;
+        if (bytes >= kImageBytesPerPart) {
+            visit(std::exchange(images, begun()));
+            bytes = 0;
+        }
         images.nodes.push_back({.record = tree.record_of(node), .data_changed = true, .data = node.data});
         bytes += sizeof(NodeImage) + images.nodes.back().record.name.size() + node.data.size();
     });

@@ -189,7 +189,11 @@ struct Outputs {
     std::string bytes;             // what is sent, as ranges refer to it
     std::vector<Audited> audited;  // apart from the items, where they would separate the replies to one client
 
-    void clear() { items.clear(), bytes.clear(), audited.clear(); }
+    void clear() {
+        items.clear();
+        bytes.clear();
+        audited.clear();
+    }
 };
 
 }  // namespace zabd::core

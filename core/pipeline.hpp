@@ -58,7 +58,10 @@ public:
     [[nodiscard]] const Ring<Committed>& queue() const { return queue_; }
 
     /// Requires that transactions wait.
-    void defer(zab::RoleChanged serving) { role_ = std::move(serving), before_role_ = queue_.size(); }
+    void defer(zab::RoleChanged serving) {
+        role_ = std::move(serving);
+        before_role_ = queue_.size();
+    }
     /// The role has ended before it was served.
     void drop_role() { role_.reset(); }
     /// Call it after each pop().
@@ -139,7 +142,10 @@ public:
     // --- the log ---
     void on(const LogRecovered& recovered, Outputs& out);
     void on(const LogDurable& durable, Outputs& out);
-    void on(const LogReportsDelayed& delayed, Outputs& out) { log_times_.delay(now_), step_zab(delayed, out); }
+    void on(const LogReportsDelayed& delayed, Outputs& out) {
+        log_times_.delay(now_);
+        step_zab(delayed, out);
+    }
     void on(const LogSpaceLeft& space, Outputs& out);
     /// The other inputs from storage concern only zab.
     void on(const zab::Input& input, Outputs& out) { step_zab(input, out); }
@@ -166,7 +172,10 @@ public:
     void set_config(WallTime time);
     /// Follows the memory of the voters and of the state.
     void update_memory_budget(Outputs& out);
-    void on(const MemoryLeft& left, Outputs&) { memory_ = left, proposer_.on(left); }
+    void on(const MemoryLeft& left, Outputs&) {
+        memory_ = left;
+        proposer_.on(left);
+    }
     void on(const Compact& slice, Outputs& out) { machine_.compact(slice.nodes, out); }
     [[nodiscard]] const MemoryLeft& memory() const { return memory_; }
     /// The last state that was applied and is durable in our log.
@@ -176,7 +185,10 @@ public:
     [[nodiscard]] const session::Tracker& sessions() const { return sessions_; }
 
     // --- the checkpoint ---
-    void on(const FlushImages&, Outputs& out) { make_consistent(out), put_checkpoint(out); }
+    void on(const FlushImages&, Outputs& out) {
+        make_consistent(out);
+        put_checkpoint(out);
+    }
     /// Emits the changes since the last PutCheckpoint, as soon as the log has them.
     void put_checkpoint(Outputs& out);
     /// The same, if Options::image_interval has passed or they are many.

@@ -35,9 +35,15 @@ public:
     }
     void left(bool write, std::size_t length) {
         --(write ? waiting_.writes : waiting_.reads);
-        if (length == 0) --waiting_.sessions, ++run_.drained;
+        if (length == 0) {
+            --waiting_.sessions;
+            ++run_.drained;
+        }
     }
-    void read_released(Instant arrived) { stats_.read_wait.add(ms_since(arrived)), ++run_.reads; }
+    void read_released(Instant arrived) {
+        stats_.read_wait.add(ms_since(arrived));
+        ++run_.reads;
+    }
     void write_answered(std::size_t reads_released) { stats_.reads_after_write.add(reads_released); }
 
     // --- transactions ---

@@ -18,7 +18,7 @@
 namespace zabd::core {
 
 /// A loop that the end of a lap can interrupt.
-enum class WorkKind : std::uint8_t { kTransactions, kLearners, kClients, kExpiry, kWatches, kReaping, kShares };
+enum class WorkKind : std::uint8_t { kTransactions, kLearners, kClients, kExpiry, kWatches, kReaping, kStages };
 
 class Work {
 public:

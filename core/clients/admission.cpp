@@ -52,7 +52,10 @@ void Admission::release(Client& client) {
 
 bool Admission::may_execute(Client& client, std::string_view frame, Outputs& out) {
     if (!accepts_frames(client)) return false;
-    if (!availability_.answers(client)) return availability_.wait(client), false;
+    if (!availability_.answers(client)) {
+        availability_.wait(client);
+        return false;
+    }
     if (client.phase == Client::Phase::kNew) return may_connect(client, out);
     if (client.login == Client::Login::kChecking) return false;  // it may need the identity
     if (!replies_.poll_buffer_space(client, out)) return false;
@@ -67,7 +70,10 @@ bool Admission::may_execute(Client& client, std::string_view frame, Outputs& out
         if (!may_answer(client, *request, size)) return false;
     }
     if (!tenants_.any()) return true;
-    if (hot_restarting_) return tenants_.skip_throttle(client.id), true;
+    if (hot_restarting_) {
+        tenants_.skip_throttle(client.id);
+        return true;
+    }
     return tenants_.admits_request(client, *request, size.answer, out);
 }
 
@@ -83,7 +89,10 @@ bool Admission::may_connect(Client& client, Outputs& out) {
 }
 
 bool Admission::may_write(Client& client, wire::OpCode op, std::size_t bytes) {
-    if (writes_suspended()) return availability_.wait(client), false;
+    if (writes_suspended()) {
+        availability_.wait(client);
+        return false;
+    }
     // A write after a sync that is not confirmed yet could be applied first, and the read before it would see it.
     if (client.pending.has_barrier() && !core_.pipeline.standalone()) return false;
     if (hot_restarting_) return true;
@@ -91,7 +100,10 @@ bool Admission::may_write(Client& client, wire::OpCode op, std::size_t bytes) {
     const auto cost = priority ? 0 : WriteWindow::cost_of(bytes);
     const bool is_next = priority || credit_queue_.empty() || (grant_ && grant_->spent <= grant_->share);
     const bool has_space = priority || !role_.leads() || core_.pipeline.ask_for_log_space(bytes);
-    if (!is_next || !has_space || !router_.window().admits(op)) return await_credit(client, cost), false;
+    if (!is_next || !has_space || !router_.window().admits(op)) {
+        await_credit(client, cost);
+        return false;
+    }
     if (grant_) grant_->spent += cost;
     return true;
 }

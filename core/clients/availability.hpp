@@ -37,8 +37,10 @@ public:
 
     /// Keeps the client's session alive. False: it has ended.
     bool touch(const Client& client) {
-        if (read_only_.active() && read_only_.is_reader(client.session))
-            return read_only_.keep_reader(client.session, core_.now.monotonic + client.timeout), true;
+        if (read_only_.active() && read_only_.is_reader(client.session)) {
+            read_only_.keep_reader(client.session, core_.now.monotonic + client.timeout);
+            return true;
+        }
         if (!core_.sessions().accepts(client.session)) return false;
         core_.sessions().touch(client.session, client.timeout);
         return true;

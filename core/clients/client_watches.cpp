@@ -13,7 +13,8 @@ bool ClientWatches::add(const Client& client, std::string_view path, znode::Watc
     if ((too_many || no_memory || tenants_.any()) && !table_.has(path, client.id, wire::WatcherType::kAny)) {
         if (too_many || no_memory) {
             const auto limit = too_many ? Limit::kConnectionWatches : Limit::kWatchMemory;
-            return out.items.emplace_back(client.hit(limit, path)), false;
+            out.items.emplace_back(client.hit(limit, path));
+            return false;
         }
         if (!tenants_.admits_watch(client, path, out)) return false;
     }
@@ -22,8 +23,10 @@ bool ClientWatches::add(const Client& client, std::string_view path, znode::Watc
 }
 
 bool ClientWatches::may_set_again(const Client& client, std::size_t count, Outputs& out) {
-    if (table_.count_of(client.id) + count > core_.options.watches_max)
-        return out.items.emplace_back(client.hit(Limit::kConnectionWatches)), false;
+    if (table_.count_of(client.id) + count > core_.options.watches_max) {
+        out.items.emplace_back(client.hit(Limit::kConnectionWatches));
+        return false;
+    }
     tenants_.count_watches(client, count);
     return true;
 }

@@ -52,7 +52,10 @@ Clients::FollowUpWork Clients::on(const ClientFrame& input, Outputs& out) {
         dispatcher_.execute(client, frame, core_.now.monotonic, out);
     } else {
         keep_alive(client, out);
-        if (availability_.wait_expired(client)) return replies_.close(client, out), FollowUpWork::kAny;
+        if (availability_.wait_expired(client)) {
+            replies_.close(client, out);
+            return FollowUpWork::kAny;
+        }
         admission_.hold(client, frame);
     }
     if (client.queued() != 0) admission_.update_pause(client, out);
@@ -87,7 +90,10 @@ bool Clients::serve_woken_clients(Outputs& out) {
 }
 
 bool Clients::serve_client(Client& client, Outputs& out) {
-    if (client.lookup) return lookups_.serve(client, out), false;
+    if (client.lookup) {
+        lookups_.serve(client, out);
+        return false;
+    }
     if (!client.pending.empty() && !order_.answer_ready(client, out)) return true;
     do {
         if (client.unsent.has_events()) {

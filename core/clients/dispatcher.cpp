@@ -38,7 +38,10 @@ void Dispatcher::execute(Client& client, std::string_view frame, Instant since, 
     if (!authentication_.has_enforced_identity(client))
         return answer_last(client, request, Zxid{}, ErrorCode::kSessionClosedRequireAuth, out);
     // If the session has ended there is no answer: the client learns it when its connection ends.
-    if (!availability_.touch(client)) return void(client.dropped = true);
+    if (!availability_.touch(client)) {
+        client.dropped = true;
+        return;
+    }
     if (!tenants_.admits_session(client, out)) {
         if (role_.accepts_writes()) order_.end_session(client, out);
         return replies_.close(client, out);

@@ -64,7 +64,10 @@ std::size_t EventQueues::notify_group(znode::Watches::WatcherGroup group) {
     const auto [entry, fresh] = lists_.try_emplace(group);
     auto& list = entry->second;
     if (fresh) {
-        watches_.for_each_in(group, [&](ConnectionId connection) { share(connection, link), ++list.watchers; });
+        watches_.for_each_in(group, [&](ConnectionId connection) {
+            share(connection, link);
+            ++list.watchers;
+        });
     } else {
         open_->links[list.last_link].next = link;
     }

@@ -57,8 +57,10 @@ void Lookups::serve(Client& client, Outputs& out) {
             std::visit([](auto& answer) { answer = {.error = wire::ErrorCode::kThrottledOp}; }, found.answer);
             return finish(client, std::move(found.answer), out);
         }
-        if (!tenants_.admits_request(client, *request, found.answer_bytes, out))
-            return void(delayed_.insert(client.id));
+        if (!tenants_.admits_request(client, *request, found.answer_bytes, out)) {
+            delayed_.insert(client.id);
+            return;
+        }
     }
     loads_.note(client, *request, {found.answer_bytes, work});
     replies_.count_reply(client, {{0, core_.zxid_applied()}, request->since, false, request->header.op},

@@ -82,7 +82,10 @@ void Replies::send(Client& client, std::size_t begin, std::size_t size, Outputs&
     core_.work.add(Work::of_bytes(size));
     auto* last = out.items.empty() ? nullptr : std::get_if<SendToClient>(&out.items.back());
     const bool continues = last && last->connection == client.id && last->begin + last->size == begin;
-    if (continues) return void(last->size += size);
+    if (continues) {
+        last->size += size;
+        return;
+    }
     out.items.emplace_back(SendToClient{client.id, begin, size});
 }
 

@@ -75,7 +75,10 @@ void encode_multi(std::span<const znode::OperationResult> results, wire::Encoder
 /// then in its results, not in the header.
 ErrorCode encode_write_reply(OpCode op, OpCode type, std::span<const znode::OperationResult> results,
                              wire::Encoder& out) {
-    if (type == OpCode::kMulti) return encode_multi(results, out), ErrorCode::kOk;
+    if (type == OpCode::kMulti) {
+        encode_multi(results, out);
+        return ErrorCode::kOk;
+    }
     ZABD_ASSERT(results.size() == 1);
     if (results[0].error != ErrorCode::kOk) return results[0].error;
     encode_result(op, results[0], out);
@@ -197,7 +200,10 @@ Client* RequestOrder::answer_write(const wire::TxnHeader& header, Outputs& out) 
     ZABD_ASSERT(header.zxid == core_.zxid_applied());
     auto* client = owner_of(header.session);
     auto& meter = core_.pipeline.meter();
-    if (!client || client->pending.empty()) return meter.applied(false), nullptr;
+    if (!client || client->pending.empty()) {
+        meter.applied(false);
+        return nullptr;
+    }
     // Only the front can be the request: a session's writes commit in the order in which it sent them.
     const auto& front = client->pending.front();
     const bool is_its_result = front.what == PendingRequest::For::kWrite && front.xid == header.xid &&
@@ -211,8 +217,10 @@ Client* RequestOrder::answer_write(const wire::TxnHeader& header, Outputs& out) 
     const bool failed = header.type == OpCode::kError;
     audit_.applied(*client, done, header, out);
     const bool opens = done.op == OpCode::kCreateSession;
-    if (failed && (opens || results.front().error == ErrorCode::kSessionMoved))
-        return replies_.close(*client, out), nullptr;
+    if (failed && (opens || results.front().error == ErrorCode::kSessionMoved)) {
+        replies_.close(*client, out);
+        return nullptr;
+    }
     if (opens) return client;
     ReplyWriter writer(out.bytes);
     const auto error = encode_write_reply(done.op, header.type, results, writer.encoder());
@@ -260,7 +268,10 @@ bool RequestOrder::answer_ready(Client& client, Outputs& out) {
         const bool barrier = front.what == PendingRequest::For::kBarrier;
         if (front.what == PendingRequest::For::kWrite) break;
         if (barrier && (front.lost || !router_.syncs().passed(front.group))) break;
-        if (!availability_.answers(client)) return availability_.wait(client), true;
+        if (!availability_.answers(client)) {
+            availability_.wait(client);
+            return true;
+        }
         if (barrier && !core_.pipeline.standalone()) {
             if (!core_.work.may_continue(WorkKind::kClients)) return false;
             replies_.send_all_events(client, out);
@@ -342,7 +353,10 @@ bool RequestOrder::submit_lost(Client& client, Outputs& out) {
     for (auto& waiting : client.pending.queue_) {
         if (client.phase == kClosing) return false;  // a submitted write may end the connection
         if (!waiting.lost) continue;
-        if (!role_.accepts_writes()) return availability_.wait(client), false;
+        if (!role_.accepts_writes()) {
+            availability_.wait(client);
+            return false;
+        }
         client.pending.set_lost(waiting, false);
         if (waiting.what == PendingRequest::For::kBarrier) {
             waiting.group = router_.syncs().join(client.id);

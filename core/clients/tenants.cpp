@@ -100,8 +100,10 @@ bool Tenants::admits_session(const Client& client, Outputs& out) {
     if (membership.counted) return true;
     for (const auto* account : membership.accounts) {
         const auto& max = account->limits().sessions;
-        if (membership.is_new && max && account->sessions >= *max)
-            return out.items.emplace_back(client.hit(Limit::kSessions, account->rule->first)), false;
+        if (membership.is_new && max && account->sessions >= *max) {
+            out.items.emplace_back(client.hit(Limit::kSessions, account->rule->first));
+            return false;
+        }
     }
     count_session(membership);
     return true;
@@ -175,7 +177,10 @@ bool Tenants::admits_request(const Client& client, const Request& request, std::
     auto& membership = join(client);
     const bool overdue = membership.passes_at && client.held.paused() && now >= membership.wakes_at;
     if (!membership.passes_at) membership.passes_at = charge(client, request, answer_bytes, out);
-    if (now >= *membership.passes_at || overdue) return skip_throttle(client.id), true;
+    if (now >= *membership.passes_at || overdue) {
+        skip_throttle(client.id);
+        return true;
+    }
     if (now >= membership.wakes_at) {
         membership.wakes_at = std::min(*membership.passes_at, now + client.timeout / 3);
         sleepers_.emplace(membership.wakes_at, client.id);
@@ -231,7 +236,8 @@ bool Tenants::admits_watch(const Client& client, std::string_view path, Outputs&
         const auto& limits = account.limits();
         if (!limits.watches || (account.is_subtree() && !znode::is_at_or_below(path, limits.tenant))) return true;
         if (watches_of(account) < *limits.watches) return true;
-        return out.items.emplace_back(client.hit(Limit::kWatches, account.rule->first)), false;
+        out.items.emplace_back(client.hit(Limit::kWatches, account.rule->first));
+        return false;
     });
     if (admitted) count_watches(client, 1);
     return admitted;
@@ -265,7 +271,8 @@ bool Tenants::admits_write(const Client& client, const Request& request, Outputs
         if (more == 0) return true;
         charges.push_back({request.header.xid, &account, more});
         if (ephemerals_of(account, more) + more <= *limits.ephemerals) return true;
-        return out.items.emplace_back(client.hit(Limit::kEphemerals, account.rule->first)), false;
+        out.items.emplace_back(client.hit(Limit::kEphemerals, account.rule->first));
+        return false;
     });
     if (!admitted) return false;
     for (const auto& charge : charges) {

@@ -52,7 +52,10 @@ public:
 
     /// Call it for every transaction, in any role.
     void applied(const wire::TxnHeader& header);
-    void stop_serving() { forwarded_.clear(), window_.clear(); }
+    void stop_serving() {
+        forwarded_.clear();
+        window_.clear();
+    }
     void time_passed(int pressure_percent) { window_.time_passed(core_.now.monotonic, pressure_percent); }
 
     [[nodiscard]] const WriteWindow& window() const { return window_; }

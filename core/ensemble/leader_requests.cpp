@@ -176,8 +176,10 @@ void LeaderRequests::handle_forwarded(const zab::PacketForCore& from, Outputs& o
     const auto request = wire::decode_request(from.packet.data.view());
     if (!request) return peers_.fail(from.link, "malformed REQUEST", out);
     if (request->op == OpCode::kSync) {
-        if (learners_.is_zookeeper(from.link))
-            return learners_.queue_answer(from.link, {core_.zab().zxid_proposed()}), answer_learners(out);
+        if (learners_.is_zookeeper(from.link)) {
+            learners_.queue_answer(from.link, {core_.zab().zxid_proposed()});
+            return answer_learners(out);
+        }
         syncs_.join(from.link);
         return confirm_syncs(out);
     }

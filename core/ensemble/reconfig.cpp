@@ -130,7 +130,10 @@ bool Reconfigs::propose(LinkId origin, const Requester& requester, std::string_v
     std::map<LinkId, ServerId> servers;
     // A client without permission must not hold up writes, nor make members try addresses.
     if (next && core_.pipeline.may_reconfig(requester)) servers = servers_to_check(core_, next->lines);
-    if (servers.empty()) return decide(requester, body, {}, out), true;
+    if (servers.empty()) {
+        decide(requester, body, {}, out);
+        return true;
+    }
 
     ++check_number_;
     for (const auto& [link, server] : servers) {

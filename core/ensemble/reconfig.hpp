@@ -44,7 +44,10 @@ public:
     void note_requests_handled() { in_progress_ = in_progress_ && core_.zab().members().proposed(); }
     /// The learner is gone, and takes its request for lost.
     void forget(LinkId origin);
-    void stop_serving() { in_progress_ = false, end_waiting(); }
+    void stop_serving() {
+        in_progress_ = false;
+        end_waiting();
+    }
 
 private:
     struct Waiting {

@@ -42,7 +42,10 @@ public:
     void add(std::size_t bytes);
     void complete_oldest();
     /// Nobody knows what becomes of the writes in flight.
-    void clear() { costs_.clear(), bytes_ = 0; }
+    void clear() {
+        costs_.clear();
+        bytes_ = 0;
+    }
     /// With each batch of inputs. `pressure_percent`: see Backpressure.
     void time_passed(Instant now, int pressure_percent);
 

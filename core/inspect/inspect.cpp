@@ -178,8 +178,10 @@ WatchesAnswer Inspector::watches_page(WatchCursor from, std::size_t max, std::si
     for (const auto id : watching) {
         const auto session = clients.connections().session_of(id);
         for (auto offset = id == from.connection ? from.offset : 0; offset < watches.count_of(id); ++offset) {
-            if (answer.watches.size() == max || bytes >= bytes_max)
-                return answer.next = WatchCursor{id, offset}, answer;
+            if (answer.watches.size() == max || bytes >= bytes_max) {
+                answer.next = WatchCursor{id, offset};
+                return answer;
+            }
             watches.for_each_of(id, offset, 1, [&](std::string_view path, const auto& kinds) {
                 answer.watches.push_back({std::string(path), session, id, kinds});
                 bytes += path.size();

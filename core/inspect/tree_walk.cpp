@@ -90,7 +90,10 @@ private:
 
     bool next_sibling_or_up() {
         while (node_ != &root_) {
-            if (node_->next_sibling != kNoSlot) return node_ = &tree_.at(node_->next_sibling), true;
+            if (node_->next_sibling != kNoSlot) {
+                node_ = &tree_.at(node_->next_sibling);
+                return true;
+            }
             skip_ = 0;
             node_ = &tree_.at(node_->parent);
         }
@@ -111,7 +114,10 @@ private:
     bool seek_after(const Cursor& cursor) {
         const auto [depth, node] = deepest_existing(cursor);
         const auto* closed = highest_unreadable(context_, *node, &root_);
-        if (closed && closed != node) return node_ = closed, next_sibling_or_up();
+        if (closed && closed != node) {
+            node_ = closed;
+            return next_sibling_or_up();
+        }
         node_ = node;
         if (depth == cursor.ids.size()) {
             skip_ = cursor.skip;
@@ -121,7 +127,9 @@ private:
         // The next node of the cursor is gone, and so is everything below it.
         skip_ = cursor.ids[depth];
         if (depth + 1 == cursor.ids.size()) skip_ = std::max(skip_, cursor.skip);
-        return descend_into(*node_) || (skip_ = 0, next_sibling_or_up());
+        if (descend_into(*node_)) return true;
+        skip_ = 0;
+        return next_sibling_or_up();
     }
 
     /// How many of the cursor's nodes still exist, and the last of them. Where a node exists, so do all above it, which

@@ -37,6 +37,18 @@ TEST_CASE("clients go on at another process with their sessions, identities and 
     CHECK_FALSE(next.data_of(ann, "/mine"));
 }
 
+TEST_CASE("a key rotation disconnects only the clients that have keyed passwords", "[core][takeover]") {
+    Server old;
+    const auto ann = old.connect(40'000), ben = old.connect(40'000);
+    auto with_zookeeper_password = taken(old, ben);
+    with_zookeeper_password.image.keyed_password = false;
+    Server next(old, old.now(), {}, {taken(old, ann), with_zookeeper_password});
+    next.step(RotateKey{{1, 2, 3}});
+    next.advance(Millis(5000));
+    CHECK(next.closed(ann));
+    CHECK_FALSE(next.closed(ben));
+}
+
 TEST_CASE("a client stays super only if the new process's configuration says so", "[core][takeover]") {
     auto options = default_options();
     options.authentication.super_digest = znode::digest_identity("super:new");
