@@ -23,7 +23,7 @@ struct CoreContext {
     const Options& options;
     const Now& now;  // as the last TimeIs said
     Pipeline& pipeline;
-    Status& status;  // its counters. Inspector::status() fills in the rest
+    Status& status;  // parts update its counters, and Inspector::status() fills in the rest
     Work& work;
 
     [[nodiscard]] Zxid zxid_applied() const { return pipeline.zxid_applied(); }

@@ -31,7 +31,7 @@ Core::Core(const Options& options, Recovered recovered)
     : impl_(std::make_unique<CoreImpl>(options, std::move(recovered))) {}
 Core::~Core() = default;
 
-Lap Core::step(const Input& input, Outputs& out) {
+TimeSlice Core::step(const Input& input, Outputs& out) {
     const auto& work = impl_->work_;
     ZABD_ASSERT(!work.interrupted() || std::holds_alternative<TimeSpent>(input));
     bool follows_up = true;
@@ -47,7 +47,9 @@ Lap Core::step(const Input& input, Outputs& out) {
         impl_->run_follow_ups(out);
         impl_->assert_step_complete();
     }
-    return work.interrupted() ? Lap::kInterrupted : work.lap_is_over() ? Lap::kOver : Lap::kRunning;
+    return work.interrupted()          ? TimeSlice::kInterrupted
+           : work.time_slice_is_over() ? TimeSlice::kOver
+                                       : TimeSlice::kRunning;
 }
 
 void Core::prefetch(std::string_view frames, std::span<const ConnectionId> senders) const {

@@ -1,22 +1,19 @@
 // The core of a server: one deterministic object that makes every decision about requests, sessions and agreement.
 //
-// Use        Call step() with each input, and begin each batch of inputs with TimeIs. Then execute `out.items` in
-//            order, and clear them.
-// Inputs     come from time, clients, peers, storage and the operator (inputs.hpp).
-// Outputs    go to clients, peers, storage and the operator (outputs.hpp).
-// Queries    all go through inspect(), and change nothing (inspect/inspect.hpp).
-// Effects    none: no clock, random source, thread, file or socket. The same inputs give the same outputs.
-// Batches    are short, by the time that the shell measures (work.hpp). Longer work is deferred: while has_work(), pass
-//            RunDeferredWork whenever no other input waits.
-// Order      The caller keeps outputs first in, first out for each connection, for the log and for the checkpoint.
-// Errors     none returned. A bad frame causes an error reply or CloseClient; a broken invariant stops the process.
-// Bounds     Writes wait for credit (write_window.hpp). PauseClient applies backpressure to long client queues.
-// Invariants after each complete step:
-//            - The applied zxid has not decreased, unless a leader's snapshot has replaced the state.
-//            - A half-applied transaction is still queued, so deferred work will finish it.
-//            - A server is never both read-only and serving with a leader.
-//            - All outputs of zab are executed, and the queues of all closed connections are released.
-//            - Each kind of deferred work has had its share of the last RunDeferredWork.
+// Use       Call step() with each input (inputs.hpp), and begin each batch of inputs with TimeIs. Then execute
+//           `out.items` (outputs.hpp), and clear them. All queries go through inspect(), and change nothing.
+// Effects   None: no clock, random source, thread, file or socket. The same inputs give the same outputs.
+// Time      A batch is short, by the time that the shell measures (work.hpp). Longer work is deferred: while
+//           has_work(), pass RunDeferredWork whenever no other input waits.
+// Order     The caller keeps outputs first in, first out for each connection, for the log and for the checkpoint.
+// Errors    A bad frame causes an error reply or CloseClient. A broken invariant stops the process.
+// Bounds    Writes wait for credit (write_window.hpp). PauseClient applies backpressure to long client queues.
+// Invariant After each complete step:
+//           - The applied zxid has not decreased, unless a leader's snapshot has replaced the state.
+//           - A half-applied transaction is still queued, so deferred work will finish it.
+//           - A server is never both read-only and serving with a leader.
+//           - All outputs of zab are executed, and the queues of all closed connections are released.
+//           - Each kind of deferred work has had its budget in the last RunDeferredWork.
 #pragma once
 
 #include "core/full_state.hpp"
@@ -35,7 +32,7 @@
 namespace zabd::core {
 
 /// When the core needs TimeSpent (work.hpp).
-enum class Lap : std::uint8_t {
+enum class TimeSlice : std::uint8_t {
     kRunning,
     kOver,         // before the next input of this batch
     kInterrupted,  // at once, and before any query: the step is not complete
@@ -46,7 +43,7 @@ public:
     Core(const Options& options, Recovered recovered);
     ~Core();
 
-    Lap step(const Input& input, Outputs& out);
+    TimeSlice step(const Input& input, Outputs& out);
     /// Work was deferred, and needs RunDeferredWork.
     [[nodiscard]] bool has_work() const;
     [[nodiscard]] Inspector inspect() const { return Inspector(*impl_); }

@@ -47,7 +47,7 @@ void CoreImpl::on(const TimeIs& time, Outputs& out) {
     clients_.on(time.send_buffers, out);
     if (!started_) start(out);
     work_.grant(options_.work_per_step);
-    work_.begin_lap(options_.work_per_lap);
+    work_.begin_time_slice(options_.work_per_time_slice);
     pipeline_.step_zab(zab::Tick{}, out);
     router_.time_passed();
     election_.report_if_due(out);
@@ -65,7 +65,7 @@ void CoreImpl::on(const TimeIs& time, Outputs& out) {
 void CoreImpl::on(const TimeSpent& spent, Outputs& out) {
     ZABD_ASSERT(spent.time.count() >= 0);
     clients_.time_sharing().charge(
-        work_.end_lap(static_cast<std::uint64_t>(spent.time.count() * Work::kPerMicrosecond / 1000)));
+        work_.end_time_slice(static_cast<std::uint64_t>(spent.time.count() * Work::kPerMicrosecond / 1000)));
     if (!work_.interrupted()) return;
     if (work_.resume(WorkKind::kTransactions)) pipeline_.resume(out);
     if (work_.resume(WorkKind::kLearners)) router_.leader().handle_deferred(out);
@@ -87,7 +87,7 @@ void CoreImpl::run_stages(Outputs& out) {
     while (!stages_left_.empty() && !work_.interrupted() && !work_.awaits_time(WorkKind::kStages)) {
         const auto stage = stages_left_.front();
         stages_left_ = stages_left_.subspan(1);
-        work_.shorten_lap();
+        work_.shorten_time_slice();
         run(stage, out);
     }
 }

@@ -1,15 +1,11 @@
 // The parts of the core, and how they are joined. Included by the core's own sources only.
 //
-//   clients.hpp   clients: sessions, requests in order, replies, events
-//          │ submits, asks
-//          ▼
-//   member.hpp            other servers: the role, links, what learners ask their leader
-//          │ proposes, steps zab
-//          ▼
-//   pipeline.hpp          a transaction's path: prepared, proposed, logged, committed, applied
-//          │ what was applied, and what zab asks for
-//          ▼
-//   Impl                  hands it back to the parts above
+// Each layer calls only those below it. CoreImpl routes the inputs, and passes applied transactions and zab's outputs
+// from the pipeline up to the other two.
+//
+//   clients/       connections, their requests in order, replies and watch events
+//   ensemble/      this server's role, its links to other servers, and the requests that need the leader
+//   pipeline.hpp   a transaction's path: prepared, proposed, logged, committed, applied
 #pragma once
 
 #include "base/ids.hpp"

@@ -1,10 +1,10 @@
 // Collects what has changed in the state since the checkpoint last got images of it.
 //
-// Contract  The caller reports every change of one state. So the images that take() returns turn the state of the
-//           previous take() into the present one, and their zxids never fall. clear() begins anew, for another state.
-// Nodes     are only marked when they change, and imaged when they are taken (znode/changed_nodes.hpp). While one is
-//           marked, no node may move in memory.
-// Start     The first take() returns images even if nothing has changed: they record that a state exists.
+// Use       The caller reports every change of one state. clear() begins anew, for another state. The first take()
+//           returns images even if nothing has changed: they record that a state exists.
+// Rules     A node is only marked when it changes, and take() makes its image (znode/changed_nodes.hpp). While any node
+//           is marked, no node may move in memory.
+// Invariant The images of take() turn the state of the previous take() into the present one. Their zxids never fall.
 #pragma once
 
 #include "base/ids.hpp"

@@ -1,11 +1,10 @@
 // A state read from ZooKeeper's files: a snapshot, which was written while transactions were being applied, and all
 // transactions since the snapshot was begun.
 //
-// Use       add() every element, then load(), then replay() each transaction that follows, then finish(). After that
-//           state() and sessions() are those of a server that has applied all of it.
-// Exact     only when every transaction that the snapshot may have seen has been replayed (znode::ApplyMode::kFuzzy).
-// Passwords sessions keep the passwords that ZooKeeper computes.
-// Errors    are return values. The object must not be used after an error.
+// Use       add() every element, then load(), then replay() each transaction that follows, then finish(). The state is
+//           exact only when every transaction that the snapshot may have seen is replayed (znode::ApplyMode::kFuzzy).
+// Rules     Sessions keep the passwords that ZooKeeper computes.
+// Errors    The object must not be used after a function has returned false.
 #pragma once
 
 #include "core/full_state.hpp"

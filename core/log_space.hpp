@@ -1,14 +1,14 @@
 // Decides which transactions may use the free disk space of the transaction log.
 //
-// Admission A write waits until the log has allocated space for it, for those in flight and for the reserve. If the
-//           disk turns out to be full, the write is refused. So it never blocks the log.
-// Large     All writes need space for the largest one so far, so that small ones cannot starve it. Once the next
-//           segment exists, a write counts as half of it at most, because no more space would come.
-// Reserve   Options::log_reserve_bytes, or a quarter of the log's segment if that is less. Writes leave all of it,
-//           refusals of forwarded writes a half, and sessions that open or move a quarter. Those that close may use it
-//           up.
-// Short     a quarter of the reserve is gone. A leader then stops spending it on reconnects (zab::LogSpaceLow). A disk
-//           without any free space does not count: it might not take a new epoch either.
+// - A write waits until the log has allocated space for it, for the writes in flight and for the reserve. If the disk
+//   turns out to be full, the write is refused. So a write never blocks the log.
+// - Every write needs space for the largest write so far, so that small writes cannot starve a large one. Once the next
+//   segment exists, a write counts as half of the allocated space at most, because no more would come.
+// - The reserve is Options::log_reserve_bytes, or a quarter of a segment if that is less. Writes leave all of the
+//   reserve, refusals of forwarded writes a half, and sessions that open or move a quarter. Sessions that close may use
+//   it up.
+// - Space is short when a quarter of the reserve is gone. A leader then stops spending it on reconnects
+//   (zab::LogSpaceLow). A disk without any free space does not count: it might not take a new epoch either.
 #pragma once
 
 #include "core/inputs.hpp"
@@ -39,7 +39,7 @@ public:
             space_.has_next_segment ? std::min(write_bytes_max_, space_.allocated_bytes / 2) : write_bytes_max_;
         return !limited() && in_flight_bytes + write_bytes + reserve() > space_.allocated_bytes;
     }
-    /// It looks ahead, so that writes seldom wait.
+    /// Looks ahead, so that writes seldom wait.
     [[nodiscard]] bool wants_next_segment(std::uint64_t in_flight_bytes) const {
         return !space_.has_next_segment && lacks_allocation(2 * in_flight_bytes);
     }

@@ -1,9 +1,8 @@
 // When each transaction was given to this server's log, and when it became durable there.
 //
-// Contract  The caller reports every record in log order, and every truncation. It keeps a record's times until the
-//           record is applied.
-// Unknown   Records that were in the log at the start have no times. Applying one leaves of_applied() as it was.
-// Precision The time of the batch of inputs, in ms.
+// Use       The caller reports every record in log order, and every truncation. A record's times are kept until it is
+//           applied. Records that were in the log at the start have no times, and do not change of_applied().
+// Time      All inputs of a batch have the same time, in ms.
 #pragma once
 
 #include "base/assert.hpp"

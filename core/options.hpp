@@ -63,13 +63,13 @@ struct Options {
 
     // Protection against noisy neighbours.
     std::uint64_t work_per_step = 200'000;       // about 2 ms; see work.hpp
-    std::uint64_t work_per_lap = 0;              // 0: the shell gives no TimeSpent
+    std::uint64_t work_per_time_slice = 0;       // 0: the shell gives no TimeSpent
     std::size_t send_buffer_bytes = 1 << 20;     // per client: at so much unsent output, its requests and events wait
     std::size_t large_answer_bytes = 256 << 10;  // see admission.hpp
     std::size_t event_bytes_max = 256 << 20;     // of events that wait for all clients together
     std::uint64_t in_flight_bytes_max = 256 << 20;  // of a member's window, and of writes that wait for its credit
     std::uint64_t state_bytes_max = 0;       // that this server has memory for; 0: any. See state_memory_budget.hpp
-    std::uint64_t watch_bytes_reserved = 0;  // watches may take these, and what the state leaves of its share
+    std::uint64_t watch_bytes_reserved = 0;  // watches may take these, and what the state leaves of its budget
     znode::LimitRules limit_rules;           // a rule of the same name in znode::kLimitsPath replaces one here
 
     // The ensemble.

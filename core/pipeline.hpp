@@ -1,19 +1,19 @@
 // The path of a transaction on this server: prepared and proposed (if this server leads), logged, committed, applied,
 // and put into the checkpoint.
 //
-// Parts     the Proposer makes transactions, zab orders them, and the StateMachine applies them. This class passes each
-//           transaction from one to the next. Requests, replies and connections belong to clients.hpp.
-// Zxids     applied <= committed <= proposed, and durable <= proposed. A quorum may be faster or slower than our disk.
-//           Only a learner applies what is not durable (Unlogged). While a snapshot is being installed, the old
+// The Proposer makes transactions, zab orders them, and the StateMachine applies them. This class passes each
+// transaction from one to the next.
+//
+// Rules     A leader proposes only if its log holds nothing but the applied transactions and its own proposals in
+//           flight. So each transaction is prepared against exactly the history that it will follow.
+// Order     - Transactions are applied in zxid order, one at a time. on_applied is called after each, and sees exactly
+//             the state at that zxid. Transactions wait while the work budget is used up (Unapplied).
+//           - Outputs of zab are executed first in, first out. If executing an output submits a transaction, the new
+//             outputs come after those that are already waiting, as they do on each link.
+// Errors    A log that does not fit its own history is a broken invariant, and stops the process.
+// Invariant applied <= committed <= proposed, and durable <= proposed. A quorum may be faster or slower than our disk,
+//           but only a learner applies what is not durable (Unlogged). While a snapshot is being installed, the old
 //           state may be ahead of the new log.
-// Leader    it proposes only if its log holds nothing but the applied transactions and its own proposals in flight. So
-//           each transaction is prepared against exactly the history that it will follow.
-// Order     transactions are applied in zxid order, one at a time. After each one on_applied is called, before the next
-//           one is applied, so the callback sees exactly the state at its zxid.
-// Work      transactions wait while the step's work budget is used up (Unapplied).
-// Nesting   outputs of zab are executed first in, first out. If executing one submits a transaction, the outputs
-//           of that come after those that are already waiting, as they do on each link.
-// Errors    none. A log that does not fit its own history is a broken invariant and stops the process.
 #pragma once
 
 #include "base/bytes.hpp"
@@ -44,9 +44,9 @@ namespace zabd::core {
 
 /// Transactions that zab has delivered and that are not applied yet. They wait here if the work budget runs out.
 ///
-/// Role      zab emits RoleChanged right after it has delivered the committed history. It is deferred here, so that the
+/// Order     zab emits RoleChanged right after it has delivered the committed history. It is deferred here, so that the
 ///           server serves only once those transactions are applied.
-/// Bound     what zab delivers in one step. It is told to deliver no more while anything waits here.
+/// Bounds    what zab delivers in one step. It is told to deliver no more while anything waits here.
 class Unapplied {
 public:
     void push(Committed committed) { queue_.push_back(std::move(committed)); }
@@ -77,9 +77,9 @@ private:
 
 /// What a learner has applied before it was durable in its own log.
 ///
-/// Rule      The log is written ahead: nothing on disk, and nothing that other members remember of this one, may show a
+/// Rules     The log is written ahead: nothing on disk, and nothing that other members remember of this one, may show a
 ///           transaction that a power cut can take from the log (hazard Z-14).
-/// Bound     zab delivers early only what its window holds.
+/// Bounds    zab delivers early only what its window holds.
 class Unlogged {
 public:
     /// The transaction at `zxid` is not durable, and is about to change the state `before`.
@@ -161,9 +161,9 @@ public:
     /// bounds its backlog.
     [[nodiscard]] bool can_apply() const;
     void set_pace(Pace pace) { pace_ = pace; }
-    /// Applies some of them.
+    /// Applies waiting transactions while work is left.
     void run_deferred(Outputs& out);
-    /// Continues applying after the end of a lap has interrupted it.
+    /// Continues applying after the end of a time slice has interrupted it.
     void resume(Outputs& out) { execute_all(true, out); }
     /// Finishes a transaction that is half applied, however long that takes.
     void make_consistent(Outputs& out);

@@ -56,7 +56,7 @@ std::uint64_t Proposer::prepare_write(const Requester& requester, const Write& w
     auto context = write_context(requester, next.zxid);
     const auto state_bytes = machine_.memory_bytes() + in_flight_.growth_bytes();
     context.growth_bytes_max = memory_budget_.left(state_bytes);
-    context.memory_exhausted = state_bytes >= memory_budget_.reach();
+    context.memory_exhausted = state_bytes >= memory_budget_.capacity();
     context.mixed = next.mixed;
     if (next.mixed) context.txn_bytes_max = options_.zab.zookeeper.txn_bytes_max;
     auto prepared = preparer_.prepare(write.op, write.body, context, txn_);

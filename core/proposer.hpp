@@ -1,11 +1,10 @@
 // Makes a leader's transactions, and keeps account of those that are proposed and not yet applied.
 //
-// History   A transaction is prepared against this leader's own history: the state, and after it the proposals in
-//           flight, up to zxid_prepared(). That history is the ensemble's only as far as it gets committed.
-// Contract  The caller proposes each transaction that prepare() returns, and reports every transaction that is applied.
-//           When the leadership ends it calls discard(). The proposals may then still be committed, or not.
-// Budgets   Proposals in flight count against free disk space and the memory budget, as if they were applied.
-// Errors    by value, in the transaction: an operation that fails becomes an error transaction.
+// Use       The caller proposes each transaction that prepare() returns, and reports every transaction that is applied.
+//           When the leadership ends, it calls discard(). The proposals may then still be committed, or not.
+// Rules     A transaction is prepared against the state and the proposals in flight, up to zxid_prepared().
+// Bounds    Proposals in flight count against free disk space and the memory budget, as if they were applied.
+// Errors    An operation that fails becomes an error transaction.
 #pragma once
 
 #include "base/assert.hpp"
@@ -62,7 +61,7 @@ public:
         growth_bytes_ += proposal.growth_bytes;
         queue_.push_back(Proposal(proposal));
     }
-    /// It may be a transaction of an earlier leader.
+    /// The transaction may be an earlier leader's.
     void applied(Zxid zxid) {
         if (!queue_.empty() && queue_.front().zxid == zxid) {
             log_bytes_ -= queue_.front().log_bytes;
@@ -76,7 +75,7 @@ public:
     [[nodiscard]] const Proposal& back() const { return queue_.back(); }
     [[nodiscard]] std::uint64_t log_bytes() const { return log_bytes_; }
     [[nodiscard]] std::uint64_t growth_bytes() const { return growth_bytes_; }
-    /// Then none may be added.
+    /// While this holds, no proposal may be added.
     [[nodiscard]] bool last_is_unlisted() const { return !queue_.empty() && queue_.back().unlisted; }
 
 private:
@@ -143,7 +142,7 @@ public:
     }
     [[nodiscard]] bool awaits_log_space() const { return log_space_.lacks_allocation(batched_log_bytes()); }
     [[nodiscard]] bool wants_log_segment() const { return log_space_.wants_next_segment(batched_log_bytes()); }
-    void on(const MemoryLeft& left) { memory_budget_.set_own_reach(machine_.memory_bytes() + left.free_bytes); }
+    void on(const MemoryLeft& left) { memory_budget_.set_own_capacity(machine_.memory_bytes() + left.free_bytes); }
     /// Follows the memory of the voters, and warns if the state comes close to it.
     void update_memory_budget(const zab::Participant& zab, Outputs& out);
     [[nodiscard]] const StateMemoryBudget& memory_budget() const { return memory_budget_; }

@@ -1,8 +1,8 @@
 // Measures the QueueStats. The pipeline and the stages of clients' requests report to it; no decision depends on it.
 //
-// Cost      A read that is answered at once does not come here. A write takes a few additions. The rest is done once
+// Bounds    A read that is answered at once does not come here. A write takes a few additions. The rest is done once
 //           for a batch, or for one transaction at a time.
-// Precision The time of the batch of inputs, in ms.
+// Time      All inputs of a batch have the same time, in ms.
 #pragma once
 
 #include "base/ids.hpp"

@@ -1,6 +1,6 @@
 // Builds a state from the elements of a snapshot, one element after the other.
 //
-// Ids       nodes and ACL lists get new ids, in the order in which they arrive. Equal ACL lists, which a stream may
+// Rules     nodes and ACL lists get new ids, in the order in which they arrive. Equal ACL lists, which a stream may
 //           contain under several ids, become one list.
 // Errors    add() returns false for an element that does not fit the earlier ones. The object must not be used after
 //           that.

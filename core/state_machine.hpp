@@ -1,15 +1,14 @@
 // The replicated state: tree, sessions and quotas. Only committed transactions and a leader's snapshot change it.
 //
-// History   The state is the ensemble's, whatever this server's role: it holds the committed transactions up to
-//           zxid_applied(), in order and without a gap. Proposals never touch it (proposer.hpp), so losing a leader or
-//           cutting the log undoes nothing here. A ZooKeeper leader's snapshot is the exception: it may hold later
-//           transactions too, until those are applied again (znode::ApplyMode).
-// Slices    The end of a session with many ephemerals takes several calls of apply(). Meanwhile the state is
-//           inconsistent: nothing may be read from it, prepared against it, or put into the checkpoint.
-// Snapshot  A leader's snapshot replaces the state once it is durable on disk, and zxid_applied() may then go back.
-//           While it waits for that, no transaction is applied and the checkpoint gets no images.
-// Eviction  frees the tree to get memory for a snapshot. Sessions, zxid_applied() and stats() stay as they were.
-// Errors    none. A transaction that does not fit the history is a broken invariant and stops the process.
+// Rules     - The end of a session with many ephemerals takes several calls of apply(). Meanwhile the state is
+//             inconsistent: nothing may be read from it, prepared against it, or put into the checkpoint.
+//           - A leader's snapshot replaces the state once the snapshot is durable, and zxid_applied() may then go back.
+//             Until then no transaction is applied, and the checkpoint gets no images.
+//           - Eviction frees the tree to get memory for a snapshot. Sessions, zxid_applied() and stats() stay.
+// Errors    A transaction that does not fit the history is a broken invariant, and stops the process.
+// Invariant In any role, the state holds the committed transactions up to zxid_applied(), in order and without a gap.
+//           Proposals never touch it (proposer.hpp), so losing a leader or truncating the log undoes nothing here. Only
+//           a ZooKeeper leader's fuzzy snapshot may hold later transactions too (znode::ApplyMode).
 #pragma once
 
 #include "base/bytes.hpp"
@@ -141,7 +140,7 @@ private:
     [[nodiscard]] std::size_t nodes_per_slice() const;
     /// Begins to apply the transaction in slices, if it ends a session with many ephemerals.
     void begin_slices_if_many(const wire::TxnHeader& header, std::string_view body);
-    /// True: it was the last one.
+    /// True: the transaction is complete.
     [[nodiscard]] bool apply_slice();
     void collect_images();
     /// Once for each percent, from znode::kSequenceWarningPercent on.

@@ -8,11 +8,11 @@ namespace zabd::core {
 void StateMemoryBudget::update(const zab::Participant& zab) {
     smallest_ = self_;
     bytes_max_ = own_bytes_max_;
-    others_reach_ = MemoryLeft::kUnlimited;
+    others_capacity_ = MemoryLeft::kUnlimited;
     for (const auto voter : zab.members().joint().voters()) {
         if (voter == self_) continue;
         if (const auto bytes = zab.peer_reports().memory_reach_of(voter))
-            others_reach_ = std::min(others_reach_, bytes);
+            others_capacity_ = std::min(others_capacity_, bytes);
         const auto theirs = zab.peer_reports().state_bytes_max_of(voter);
         if (theirs == 0 || (bytes_max_ != 0 && theirs >= bytes_max_)) continue;
         smallest_ = voter;
@@ -21,15 +21,15 @@ void StateMemoryBudget::update(const zab::Participant& zab) {
 }
 
 std::uint64_t StateMemoryBudget::left(std::uint64_t state_bytes) const {
-    const auto max = bytes_max_ == 0 ? reach() : std::min(bytes_max_, reach());
+    const auto max = bytes_max_ == 0 ? capacity() : std::min(bytes_max_, capacity());
     return max - std::min(state_bytes, max);
 }
 
-wire::MemoryShares StateMemoryBudget::shares() const {
+wire::MemoryShares StateMemoryBudget::report() const {
     return {.own = static_cast<std::int64_t>(own_bytes_max_),
             .smallest_voter = static_cast<std::int64_t>(smallest_),
             .smallest = static_cast<std::int64_t>(bytes_max_),
-            .reach = static_cast<std::int64_t>(own_reach_)};
+            .reach = static_cast<std::int64_t>(own_capacity_)};
 }
 
 std::string StateMemoryBudget::shortage(std::uint64_t state_bytes) const {

@@ -1,13 +1,12 @@
 // The memory budget of the replicated state.
 //
-// Rule      the state must fit into the smallest voter, which has to apply whatever is committed. So the leader refuses
-//           writes that would take it beyond that. Opening sessions and deleting nodes is always allowed, so that
-//           clients can free memory.
-// Voters    report their budgets to each other (zab/peer_reports.hpp). ZooKeeper and zabd 0.2.0 do not, and do
-//           not count. Nor do observers, because the ensemble can do without them.
-// Reach     A share is fixed. A voter's reach is measured: the size of its state plus its free memory. It is the lower
-//           bound only if something else has taken the share's memory, and counts only while the voter serves.
-// Warning   once when 80% of the budget is in use, on every member; again only after that has fallen below 70%.
+// - The state must fit into the smallest voter, which has to apply whatever is committed. So the leader refuses writes
+//   beyond that voter's budget. Opening sessions and deleting nodes is always allowed, so that clients can free memory.
+// - Voters report their budgets to each other (zab/peer_reports.hpp). ZooKeeper and zabd 0.2.0 do not, and do not
+//   count. Nor do observers, because the ensemble can do without them.
+// - A voter's budget is fixed. Its capacity is measured: the size of its state plus its free memory. The capacity is
+//   the lower of the two only if something else has taken the memory. It counts only while the voter serves.
+// - Every member warns once when 80% of the budget is in use, and again only after the use has fallen below 70%.
 #pragma once
 
 #include "base/ids.hpp"
@@ -30,12 +29,12 @@ public:
 
     /// Finds the smallest voter anew.
     void update(const zab::Participant& zab);
-    void set_own_reach(std::uint64_t bytes) { own_reach_ = bytes; }
-    [[nodiscard]] std::uint64_t reach() const { return std::min(own_reach_, others_reach_); }
-    /// The smallest share. 0: any.
+    void set_own_capacity(std::uint64_t bytes) { own_capacity_ = bytes; }
+    [[nodiscard]] std::uint64_t capacity() const { return std::min(own_capacity_, others_capacity_); }
+    /// The smallest voter's budget. 0: any.
     [[nodiscard]] std::uint64_t bytes_max() const { return bytes_max_; }
     [[nodiscard]] std::uint64_t left(std::uint64_t state_bytes) const;
-    [[nodiscard]] wire::MemoryShares shares() const;
+    [[nodiscard]] wire::MemoryShares report() const;
     /// The warning with its remedy, while it holds; else empty.
     [[nodiscard]] std::string shortage(std::uint64_t state_bytes) const;
     void warn_if_short(std::uint64_t state_bytes, Outputs& out);
@@ -45,8 +44,8 @@ private:
     std::uint64_t own_bytes_max_;
     ServerId smallest_;
     std::uint64_t bytes_max_;
-    std::uint64_t own_reach_ = MemoryLeft::kUnlimited;
-    std::uint64_t others_reach_ = MemoryLeft::kUnlimited;
+    std::uint64_t own_capacity_ = MemoryLeft::kUnlimited;
+    std::uint64_t others_capacity_ = MemoryLeft::kUnlimited;
     bool warned_ = false;
 };
 

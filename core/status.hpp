@@ -111,7 +111,7 @@ struct Counters {
     Summary commit_time;               // from the proposal until it is committed and durable here
     std::uint64_t syncs_log = 0;       // learners brought up to date from the log
     std::uint64_t syncs_snapshot = 0;  // learners brought up to date with a snapshot
-    std::uint64_t revalidations = 0;   // questions of learners whether a session is open
+    std::uint64_t revalidations = 0;   // of sessions, by learners
 
     // Learner.
     std::uint64_t proposals_received = 0;  // follower

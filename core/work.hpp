@@ -1,12 +1,12 @@
-// The work that the core has done, and how much more it may do before others get their turn.
+// The work that the core has done, and how much more it may do before the shell serves other inputs.
 //
-// Why       one thread serves all clients and the other members, so no batch of inputs may take long.
-// Unit      10 ns of the core's thread.
-// Laps      A lap is a time slice. The core has no clock, so it counts the minimum cost of each piece of work, and
-//           stops after a few pieces. The shell then reports the real duration (TimeSpent). The overrun counts as work
-//           too, so an unforeseen cost also ends the batch. After a slow lap, the next one has a single piece.
-// Rule      a loop asks may_continue() before each piece, and counts the piece afterwards. If the lap is over, the loop
-//           is resumed with TimeSpent. If the grant is used up, Core::has_work() is true.
+// Why       One thread serves all clients and the other members, so no batch of inputs may take long.
+// Time      A unit of work is 10 ns of the core thread. The core has no clock, so it counts the minimum cost of each
+//           piece of work, and ends a time slice after a few pieces. The shell then reports the real duration
+//           (TimeSpent). The overrun counts against the budget too, so an unforeseen cost also ends the batch. After a
+//           slow time slice, the next one has a single piece.
+// Use       A loop asks may_continue() before each piece, and counts the piece afterwards. If the time slice is over,
+//           TimeSpent resumes the loop. If the budget is used up, Core::has_work() is true.
 #pragma once
 
 #include <algorithm>
@@ -17,7 +17,7 @@
 
 namespace zabd::core {
 
-/// A loop that the end of a lap can interrupt.
+/// A loop that the end of a time slice can interrupt.
 enum class WorkKind : std::uint8_t { kTransactions, kLearners, kClients, kExpiry, kWatches, kReaping, kStages };
 
 class Work {
@@ -36,33 +36,33 @@ public:
     [[nodiscard]] std::uint64_t done() const { return counted_ + overruns_; }
     [[nodiscard]] std::uint64_t counted() const { return counted_; }
 
-    // --- laps ---
-    /// With 0 units, as before the first call, no lap ever ends.
-    void begin_lap(std::uint64_t units) {
-        lap_units_ = units;
-        lap_begin_ = counted_;
-        lap_end_ = units == 0 ? kUnlimited : counted_ + units;
+    // --- time slices ---
+    /// With 0 units, as before the first call, no time slice ever ends.
+    void begin_time_slice(std::uint64_t units) {
+        time_slice_units_ = units;
+        time_slice_begin_ = counted_;
+        time_slice_end_ = units == 0 ? kUnlimited : counted_ + units;
     }
-    /// The lap ends after the next piece, because nothing is known of its cost.
-    void shorten_lap() {
-        if (lap_units_ != 0) lap_end_ = std::min(lap_end_, counted_ + 1);
+    /// The time slice ends after the next piece, because nothing is known of its cost.
+    void shorten_time_slice() {
+        if (time_slice_units_ != 0) time_slice_end_ = std::min(time_slice_end_, counted_ + 1);
     }
-    [[nodiscard]] bool lap_is_over() const { return counted_ >= lap_end_; }
-    /// Begins the next lap. Returns the overrun if this one was slow, and else 0.
-    std::uint64_t end_lap(std::uint64_t measured) {
-        const auto overrun = measured - std::min(measured, counted_ - lap_begin_);
+    [[nodiscard]] bool time_slice_is_over() const { return counted_ >= time_slice_end_; }
+    /// Begins the next time slice. Returns the overrun if this one was slow, and else 0.
+    std::uint64_t end_time_slice(std::uint64_t measured) {
+        const auto overrun = measured - std::min(measured, counted_ - time_slice_begin_);
         overruns_ += overrun;
-        begin_lap(lap_units_);
-        if (overrun <= kSlowLaps * lap_units_) return 0;
-        shorten_lap();
+        begin_time_slice(time_slice_units_);
+        if (overrun <= kSlowTimeSlices * time_slice_units_) return 0;
+        shorten_time_slice();
         return overrun;
     }
 
     // --- interruptible loops ---
-    [[nodiscard]] bool may_continue(WorkKind kind) { return left() && !(lap_is_over() && awaits_time(kind)); }
-    /// For a loop that needs a new lap. True: the current lap has work in it, so the loop is interrupted.
+    [[nodiscard]] bool may_continue(WorkKind kind) { return left() && !(time_slice_is_over() && awaits_time(kind)); }
+    /// For a loop that needs a new time slice. True: the current time slice has work in it, so the loop is interrupted.
     [[nodiscard]] bool awaits_time(WorkKind kind) {
-        if (lap_units_ == 0 || counted_ == lap_begin_) return false;
+        if (time_slice_units_ == 0 || counted_ == time_slice_begin_) return false;
         interrupted_ |= bit_of(kind);
         return true;
     }
@@ -74,15 +74,15 @@ public:
 
 private:
     static constexpr std::uint64_t kUnlimited = std::numeric_limits<std::uint64_t>::max();
-    static constexpr std::uint64_t kSlowLaps = 8;  // a cold cache explains an overrun of so many laps
+    static constexpr std::uint64_t kSlowTimeSlices = 8;  // a cold cache explains an overrun of so many time slices
     static unsigned bit_of(WorkKind kind) { return 1U << std::to_underlying(kind); }
 
     std::uint64_t counted_ = 0;
     std::uint64_t overruns_ = 0;
     std::uint64_t allowed_ = kUnlimited;  // of done()
-    std::uint64_t lap_units_ = 0;
-    std::uint64_t lap_begin_ = 0;  // this and the next: of counted()
-    std::uint64_t lap_end_ = kUnlimited;
+    std::uint64_t time_slice_units_ = 0;
+    std::uint64_t time_slice_begin_ = 0;  // this and the next: of counted()
+    std::uint64_t time_slice_end_ = kUnlimited;
     unsigned interrupted_ = 0;  // a bit for each WorkKind
 };
 

@@ -2,7 +2,7 @@
 //
 // Batches   The first input after clear_batch() begins a batch, and the core gets the time before it. The owner
 //           executes outputs() and then calls clear_batch().
-// Measures  the core's laps (core/work.hpp), the stages of sampled writes, and the longest turn.
+// Measures  the core's time slices (core/work.hpp), the stages of sampled writes, and the longest turn.
 // Threads   the core thread only.
 #pragma once
 
@@ -28,7 +28,7 @@ class CoreDriver {
 public:
     /// Creates the core. A second call, after corrupt data was moved away, discards the core and its outputs.
     void open(core::Options options, core::Recovered recovered) {
-        options.work_per_lap = kWorkPerLap;
+        options.work_per_time_slice = kWorkPerTimeSlice;
         outputs_.clear();
         core_ = nullptr;
         core_ = std::make_shared<core::Core>(options, std::move(recovered));
@@ -47,7 +47,7 @@ public:
     }
 
     void submit(const core::Input& input) {
-        batch_open_ ? end_lap() : begin_batch();
+        batch_open_ ? end_time_slice() : begin_batch();
         sender_ = ConnectionId::kNone;
         step_with_stages(input);
     }
@@ -56,8 +56,8 @@ public:
         const bool same_sender = std::exchange(sender_, frame.connection) == frame.connection;
         if (!batch_open_) {
             begin_batch();
-        } else if (!same_sender || lap_ == core::Lap::kOver) {
-            end_lap();
+        } else if (!same_sender || time_slice_ == core::TimeSlice::kOver) {
+            end_time_slice();
         }
         if (!stages_.due()) return step_with_stages(frame);
         stages_.before_frame(outputs_);
@@ -66,7 +66,7 @@ public:
     }
     /// Charges the last client of the batch. Call it before the outputs are executed.
     void end_inputs() {
-        if (batch_open_) end_lap();
+        if (batch_open_) end_time_slice();
     }
     [[nodiscard]] core::Outputs& outputs() { return outputs_; }
     /// What an output sends. Valid until the next input or the end of the batch.
@@ -94,18 +94,18 @@ public:
 
 private:
     static constexpr std::size_t kBytesReservedMax = 8 << 20;  // capacity for replies that is kept between batches
-    static constexpr std::uint64_t kWorkPerLap = 1200;         // about 32 small reads between two clock reads
-    /// In a longer lap the thread may have been preempted, which is no client's fault. To find out takes a system call.
-    static constexpr std::chrono::microseconds kLapTrustedMax{200};
+    static constexpr std::uint64_t kWorkPerTimeSlice = 1200;   // about 32 small reads between two clock reads
+    /// In a longer time slice the thread may have been preempted, which is no client's fault. To find out takes a system call.
+    static constexpr std::chrono::microseconds kTimeSliceTrustedMax{200};
 
     void begin_batch() {
         ZABD_ASSERT(core_);
         batch_open_ = true;
         stages_.on_batch_begin();
-        lap_begin_ = std::chrono::steady_clock::now();
-        turns_.on_batch_begin(lap_begin_);
-        step(core::TimeIs{{instant_of(lap_begin_), wall_now()}, send_buffers()});
-        if (lap_ == core::Lap::kOver) end_lap();
+        time_slice_begin_ = std::chrono::steady_clock::now();
+        turns_.on_batch_begin(time_slice_begin_);
+        step(core::TimeIs{{instant_of(time_slice_begin_), wall_now()}, send_buffers()});
+        if (time_slice_ == core::TimeSlice::kOver) end_time_slice();
     }
     void step_with_stages(const core::Input& input) {
         if (!stages_.measuring()) return step(input);
@@ -114,22 +114,22 @@ private:
         stages_.after_step(core_->inspect().zxid_applied());
     }
     void step(const core::Input& input) {
-        lap_ = core_->step(input, outputs_);
-        while (lap_ == core::Lap::kInterrupted) end_lap();
+        time_slice_ = core_->step(input, outputs_);
+        while (time_slice_ == core::TimeSlice::kInterrupted) end_time_slice();
     }
-    void end_lap() {
+    void end_time_slice() {
         const auto now = std::chrono::steady_clock::now();
-        std::chrono::nanoseconds time = now - std::exchange(lap_begin_, now);
-        if (time > kLapTrustedMax) time = std::min<std::chrono::nanoseconds>(time, turns_.used_lately());
-        lap_ = core_->step(core::TimeSpent{time}, outputs_);
+        std::chrono::nanoseconds time = now - std::exchange(time_slice_begin_, now);
+        if (time > kTimeSliceTrustedMax) time = std::min<std::chrono::nanoseconds>(time, turns_.used_lately());
+        time_slice_ = core_->step(core::TimeSpent{time}, outputs_);
     }
 
     std::shared_ptr<core::Core> core_;
     core::Outputs outputs_;
     std::function<core::SendBufferUse()> send_buffers_;
     bool batch_open_ = false;  // the core has the time of this batch
-    core::Lap lap_ = core::Lap::kRunning;
-    std::chrono::steady_clock::time_point lap_begin_;
+    core::TimeSlice time_slice_ = core::TimeSlice::kRunning;
+    std::chrono::steady_clock::time_point time_slice_begin_;
     ConnectionId sender_ = ConnectionId::kNone;  // of the last input, if that was a frame
     StageSampler stages_;
     TurnMeter turns_;

@@ -1,12 +1,12 @@
 // At which member each session's client has last reconnected (hazard Z-66).
 //
-// Source    the leader proposes a record (wire/attachment.hpp) for each reconnect, and the client gets its connect
-//           reply when that is applied. So the history says which attachment is the newest, also after the leader has
-//           changed. A leader that is low on disk space writes none, and its members know that (zab::LogSpaceLow).
-// Unknown   a session has no entry until its client reconnects, and none from before this process's start or its last
-//           snapshot. That is enough: a member that had the session before closes its connection when it applies the
-//           record, and it applies all earlier epochs before it serves.
-// Memory    one entry for each open session at most.
+// Rules     - The leader proposes a record (wire/attachment.hpp) for each reconnect, and the client gets its connect
+//             reply when the record is applied. So the history says which attachment is the newest, also under the next
+//             leader. A leader that is low on disk space writes no records, and says so (zab::LogSpaceLow).
+//           - Reconnects before this process's start or its last snapshot are unknown. That is safe: the session's
+//             former member closes the connection when it applies the record, and it applies all earlier epochs before
+//             it serves.
+// Bounds    One entry for each open session at most.
 #pragma once
 
 #include "base/assert.hpp"

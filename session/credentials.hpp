@@ -1,11 +1,11 @@
 // Session ids and passwords.
 //
-// Ids       the top byte is the low byte of the server id. On a standalone server, 40 bits of the start time in ms and
-//           a counter follow, as in ZooKeeper; on a member of an ensemble, a number above the end of its history.
-// Passwords the first 128 bits of HMAC-SHA-256(secret, id as 8 bytes big-endian). Every ephemeral shows a session id,
-//           so ids are public, and only the secret protects a session from being hijacked. It stays the same across
-//           restarts.
-// ZooKeeper servers compute the password from the id alone (docs/zab.md, mixed ensembles).
+// Format    - An id's top byte is the low byte of the server id. On a standalone server, 40 bits of the start time in
+//             ms and a counter follow, as in ZooKeeper. On a member, a number above the end of its history follows.
+//           - A password is the first 128 bits of HMAC-SHA-256(secret, id as 8 bytes big-endian). ZooKeeper computes
+//             its passwords from the id alone (docs/zab.md, mixed ensembles).
+// Why       Every ephemeral shows a session id, so only the secret protects a session from being hijacked. The secret
+//           stays the same across restarts.
 #pragma once
 
 #include "base/ids.hpp"

@@ -1,9 +1,9 @@
 // Expiry of silent sessions, in buckets: one per tick.
 //
-// Rule      a session expires at the first multiple of the tick after now + timeout. That is between `timeout` and
+// Rules     a session expires at the first multiple of the tick after now + timeout. That is between `timeout` and
 //           `timeout` + tick after its last touch. Each bucket is looked at once.
 // Time      is the caller's. It should stand still while sessions cannot be heard.
-// Cost      touch() is O(1) if the bucket stays the same, else O(log buckets).
+// Bounds    touch() is O(1) if the bucket stays the same, else O(log buckets).
 #pragma once
 
 #include "base/ids.hpp"

@@ -1,12 +1,11 @@
 // Which writes a leader takes from the local sessions of ZooKeeper members (hazard Z-68).
 //
-// Source    with localSessionsEnabled, a ZooKeeper server opens sessions without a transaction, and forwards their
-//           writes like any other. Before the first ephemeral it asks for a createSession, which makes the session
-//           global.
-// Doubt     no packet says that a session is local, so it looks like a global one that has ended. A member may forward
-//           a write of that until it has applied the end. So the leader remembers ended sessions, for longer than
-//           a member can lag without losing its link. A new link has no connections from before.
-// Memory    one entry for each session that has ended in that time.
+// Source    With localSessionsEnabled, a ZooKeeper server opens sessions without a transaction, and forwards their
+//           writes like any other. Before the first ephemeral, its createSession makes the session global.
+// Why       No packet says that a session is local, so it looks like a global session that has ended. A member may
+//           forward the writes of an ended session until it has applied the end. So the leader remembers ended sessions
+//           for longer than a member can lag without losing its link. A new link has no older connections.
+// Bounds    One entry for each session that has ended in that time.
 #pragma once
 
 #include "base/ids.hpp"

@@ -1,13 +1,13 @@
 // The sessions that were last attached at this member, and when it last heard their clients.
 //
-// Reports   A learner tells its leader which of them it has heard since the last report.
-// Age       outlasts elections and connections. A new leader gives every session a full timeout, and the owner takes
-//           that back for the dormant ones.
-// Dormant   A session is dormant if it was silent for half of its timeout. A living client pings after a third, so it
-//           keeps the full timeout for finding a member after an outage.
-// Doubt     A session that is missing here only lives longer. So the caller clears this if it may have missed that a
-//           session was attached elsewhere.
-// Time      is that of the session clock (shared_sessions.hpp).
+// Rules     - A learner reports to its leader which of these sessions it has heard since the last report.
+//           - A session misses heartbeats if it was silent for half of its timeout. A living client pings after a
+//             third.
+//           - A new leader gives every session a full timeout, so that clients can find a member after an outage. A
+//             member takes that back for its sessions that miss heartbeats. So their age outlasts elections.
+//           - A session that is missing here only lives longer. So the Tracker forgets them all if it may have missed
+//             an attachment at another member.
+// Time      All times are those of the session clock (tracker.hpp).
 #pragma once
 
 #include "base/bytes.hpp"
@@ -25,9 +25,9 @@ class OwnSessions {
 public:
     /// The session is ours, and its age is 0.
     void renew(SessionId session, Millis timeout, Instant now) { renewed(session, timeout, now); }
-    /// The same, and it is in the next report.
+    /// The same, and the session is in the next report.
     void renew_and_report(SessionId session, Millis timeout, Instant now);
-    /// It has ended, or was attached elsewhere. The next report has it all the same, if it was heard.
+    /// The session has ended, or was attached elsewhere. The next report has it all the same, if it was heard.
     void remove(SessionId session) { sessions_.erase(session); }
 
     /// In the form of an answer to PING, ordered by id. Never null.

@@ -27,7 +27,8 @@ namespace zabd::session {
 
 class PasswordRotation {
 public:
-    /// Notes whether a ZooKeeper server is a member. Each change ends the rotation. True: the first one has just joined.
+    /// Notes whether a ZooKeeper server is a member. Each change ends the rotation. True: the first one has just
+    /// joined.
     [[nodiscard]] bool update_members(bool mixed);
     /// These connections have keyed passwords, and need new ones within `time`.
     void begin(const std::vector<ConnectionId>& connections, Instant now, Millis time);

@@ -1,12 +1,12 @@
 // Makes and checks the passwords of sessions.
 //
-// Key       A password is made from the session's id with the ensemble's secret key (session/credentials.hpp). The key
-//           changes when a leader sends its own, and when an operator rotates it.
-// Former    After a key rotation the former key stays valid until every disconnected client must have reconnected or
-//           lost its session. It is kept in memory only.
-// ZooKeeper A session that was open while a ZooKeeper server was a member gets the password that ZooKeeper computes
-//           from the id alone, if Options::zookeeper_passwords allows that. Its keyed password holds too.
-// Promise   matches() accepts what password_of() returns.
+// Rules     - A password is made from the session's id with the ensemble's secret key (credentials.hpp). The key
+//             changes when a leader sends its own, and when an operator rotates it.
+//           - After a rotation the former key stays valid until every disconnected client must have reconnected or lost
+//             its session. The former key is kept in memory only.
+//           - A session that was open while a ZooKeeper server was a member gets the password that ZooKeeper computes
+//             from the id alone, if Options::zookeeper_passwords allows that. Its keyed password is valid too.
+// Invariant matches() accepts what password_of() returns.
 #pragma once
 
 #include "base/hard_state.hpp"

@@ -1,9 +1,8 @@
 // Whether this server lets clients read without a leader, and the sessions that it has opened meanwhile.
 //
-// Readers   A session that is opened in this mode is a reader. It is in no history, so no other server knows it, and
-//           this server alone expires it.
-// After     Readers outlast the mode. If a reader's client reconnects in time, its session is created under the same
-//           id, and is then no reader any more.
+// A session that is opened in this mode is called a reader. It is in no history, so no other server knows it, and this
+// server alone expires it. Readers outlast the mode: if a reader's client reconnects in time, a createSession makes it
+// an ordinary session with the same id.
 #pragma once
 
 #include "base/assert.hpp"

@@ -1,6 +1,6 @@
 // The open sessions. Replicated: the state follows from the history of transactions.
 //
-// Changes   are made when a createSession or closeSession transaction is applied, and by recovery.
+// Use       The Tracker changes the table when a createSession or closeSession transaction is applied, and by recovery.
 // Order     iteration is by ascending id, so the same history gives the same output.
 #pragma once
 

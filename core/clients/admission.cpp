@@ -98,7 +98,7 @@ bool Admission::may_write(Client& client, wire::OpCode op, std::size_t bytes) {
     if (hot_restarting_) return true;
     const bool priority = WriteWindow::has_priority(op);
     const auto cost = priority ? 0 : WriteWindow::cost_of(bytes);
-    const bool is_next = priority || credit_queue_.empty() || (grant_ && grant_->spent <= grant_->share);
+    const bool is_next = priority || credit_queue_.empty() || (grant_ && grant_->spent <= grant_->quantum);
     const bool has_space = priority || !role_.leads() || core_.pipeline.ask_for_log_space(bytes);
     if (!is_next || !has_space || !router_.window().admits(op)) {
         await_credit(client, cost);
@@ -137,10 +137,10 @@ void Admission::set_held_bytes(HeldFrames& held, std::size_t bytes) {
     held.bytes_ = bytes;
 }
 
-/// A share has several writes, which saves system calls. All shares together are less than the smallest window.
+/// A quantum has several writes, which saves system calls. All quanta together are less than the smallest window.
 void Admission::begin_grant(Client& client) {
     client.held.awaits_credit_ = false;
-    grant_ = Grant{.share = core_.options.write_window_bytes / 4 / (credit_queue_.size() + 1)};
+    grant_ = Grant{.quantum = core_.options.write_window_bytes / 4 / (credit_queue_.size() + 1)};
 }
 
 void Admission::end_grant(Client& client, const FairQueue::Turn& turn) {

@@ -1,17 +1,15 @@
 // The first stage: decides when a client's frame may be executed, and holds it until then.
 //
 // Order     A client's frames are admitted in the order of their arrival, each after the client's events.
-// Lease     see availability.hpp.
-// Buffers   A client's requests wait while its send buffer is full (replies.hpp), so they are executed as fast as it
-//           reads. Replies above Options::large_answer_bytes also wait for space in SendBuffers.
-// Promises  A read after a write must be answered right after that write, even if the send buffer is full by then. So
-//           the sizes of such reads may come to Options::large_answer_bytes at most, by estimate. Such reads also wait
-//           while all clients together have Options::outstanding_max requests pending.
-// Credit    A write needs credit in the member's window (write_window.hpp). Clients that wait for it get equal numbers
-//           of bytes, so a client that writes little goes first.
-// Rate      see tenants.hpp.
-// Pause     Backpressure: the shell stops reading from a client with a long queue. No client is paused for what others
-//           have sent.
+// Rules     - A frame needs a lease (availability.hpp), and must pass its tenants' rate limits (tenants.hpp).
+//           - A client's requests wait while its send buffer is full (replies.hpp), so they are executed as fast as it
+//             reads. Replies above Options::large_answer_bytes also wait for space in SendBuffers.
+//           - A read after a write must be answered right after that write, even if the send buffer is full by then. So
+//             the estimated sizes of such reads may add up to Options::large_answer_bytes at most. Such reads also wait
+//             while all clients together have Options::outstanding_max requests pending.
+//           - A write needs credit in the member's window (write_window.hpp). Clients that wait for credit get equal
+//             numbers of bytes, so a client that writes little goes first.
+// Bounds    The shell stops reading from a client with a long queue. No client is paused for what others have sent.
 #pragma once
 
 #include "core/clients/availability.hpp"
@@ -62,7 +60,7 @@ public:
         return !credit_queue_.empty() && router_.window().has_credit() &&
                !(role_.leads() && core_.pipeline.proposer().awaits_log_space());
     }
-    /// The next of those clients. Between the other two calls, its writes are admitted up to its share.
+    /// The next such client. From begin_grant() to end_grant(), its writes are admitted up to its quantum.
     [[nodiscard]] FairQueue::Turn next_for_credit() { return credit_queue_.next(); }
     void begin_grant(Client& client);
     void end_grant(Client& client, const FairQueue::Turn& turn);
@@ -100,7 +98,7 @@ private:
     FairQueue credit_queue_;
     /// From begin_grant() to end_grant().
     struct Grant {
-        std::uint64_t share = 0;  // bytes
+        std::uint64_t quantum = 0;  // bytes
         std::uint64_t spent = 0;
         std::optional<std::uint64_t> next_cost{};  // of the write at which the client has to wait again
     };

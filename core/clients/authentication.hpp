@@ -1,12 +1,11 @@
 // Gives a connection its identities: from a certificate, from auth packets, and by SASL.
 //
-// Scope     Identities belong to the connection, not to the session. A client that reconnects logs in again.
-// Order     An auth packet is answered at once, whatever waits, and later requests have the new identity already.
-// SASL      A shell checks each token. A connection has one token there at most, and the caller holds its later frames
-//           until the answer has come (Client::Login::kChecking).
-// Bounds    A connection that has Options::identities_max identities may not log in again. login_limit.hpp slows down
-//           guessing.
-// Closing   This class closes no connection. It returns kClose, and the caller does that next.
+// Rules     Identities belong to the connection, not to the session. A client that reconnects authenticates again.
+// Order     An auth packet is answered at once, whatever waits, and later requests have the new identity already. A
+//           shell checks each SASL token, and meanwhile the caller holds the client's later frames.
+// Bounds    A connection that has AuthenticationOptions::identities_max identities gets no more. login_limit.hpp slows
+//           down guessing.
+// Errors    This class closes no connection. It returns kClose, and the caller closes the connection.
 #pragma once
 
 #include "core/clients/audit.hpp"
@@ -30,7 +29,7 @@ public:
     Authentication(const CoreContext& core, Replies& replies, Audit& audit)
         : core_(core), replies_(replies), audit_(audit), login_limit_(core.options.authentication.failed_logins_max) {}
 
-    /// False: the client may do nothing but log in (Options::enforced_schemes).
+    /// False: the client may do nothing but log in (AuthenticationOptions::enforced_schemes).
     [[nodiscard]] bool has_enforced_identity(const Client& client) const;
     void add_certificate(Client& client, std::string_view subject) const;
     /// After a hot restart: removes the identities that this process's configuration would not give.

@@ -1,16 +1,16 @@
 // Decides whether this server may answer a client now, and keeps the clients that wait until it may.
 //
-// Rule      A client is answered while the member is available and its lease covers the client's timeout, and in
-//           read-only mode. Its requests also need a consistent state. Its pings do not.
-// Lease     If a member was confirmed at some time (zab::Participant::confirmed_at), no leader expires the sessions of
-//           its active clients within their timeouts from then (session/tracker.hpp). The member answers for a quarter
-//           of the timeout. A client trusts an answer for two thirds, so it never trusts an expired session. The lease
-//           lasts at least a second, so timeouts below 4 s have no such guarantee.
-// Deadline  A client waits until half of its timeout is over, which leaves it the other half to find another member. A
-//           client that is still connecting loses nothing by leaving, and a client of a lagging member gains by it.
-//           These wait only for Options::hold_max, except that an election among ZooKeeper servers may take seconds.
-// Waking    wait() registers a blocked client. take_woken() returns it once, after a change that may unblock it. If it
-//           is still blocked, the caller registers it again.
+// Rules     - A client is answered while the member is available and has a lease for it, and in read-only mode.
+//             Requests also need a consistent state. Pings do not.
+//           - The lease begins when the member was last confirmed (zab::Participant::confirmed_at), and lasts a quarter
+//             of the client's timeout. No leader expires an active client's session within its timeout from then
+//             (session/tracker.hpp). A client trusts an answer for two thirds of the timeout, so it never trusts an
+//             expired session. A lease lasts at least a second, so timeouts below 4 s have no such guarantee.
+// Time      A client waits until half of its timeout is over, which leaves it the other half to find another member. A
+//           client that is still connecting loses nothing by leaving, and a client of a lagging member gains. Both wait
+//           only for Options::hold_max, except that an election among ZooKeeper servers may take seconds.
+// Use       wait() registers a blocked client. take_woken() returns the client once, after a change that may unblock
+//           it. The caller registers it again if it is still blocked.
 #pragma once
 
 #include "base/assert.hpp"
@@ -35,7 +35,7 @@ public:
     [[nodiscard]] session::ReadOnlyMode& read_only() { return read_only_; }
     [[nodiscard]] const session::ReadOnlyMode& read_only() const { return read_only_; }
 
-    /// Keeps the client's session alive. False: it has ended.
+    /// Keeps the client's session alive. False: the session has ended.
     bool touch(const Client& client) {
         if (read_only_.active() && read_only_.is_reader(client.session)) {
             read_only_.keep_reader(client.session, core_.now.monotonic + client.timeout);

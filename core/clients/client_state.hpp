@@ -74,8 +74,7 @@ struct PendingRequest {
 };
 
 /// A client's requests that were admitted and are not answered yet, oldest first, and their sums.
-///
-/// Owner     Only RequestOrder changes them.
+/// Only RequestOrder changes them.
 class PendingRequests {
 public:
     [[nodiscard]] bool empty() const { return queue_.empty(); }
@@ -132,7 +131,7 @@ private:
 
 /// Events that a client has still to be sent: one of the lists of a Fanout (event_queues.hpp).
 struct Fanout;
-struct EventShare {
+struct EventList {
     std::shared_ptr<const Fanout> fanout;
     std::uint32_t first_link = 0;
 };
@@ -147,8 +146,8 @@ public:
 
 private:
     friend class Replies;
-    friend class EventQueues;  // a part of it
-    Ring<EventShare, 4> events_;
+    friend class EventQueues;  // a part of Replies
+    Ring<EventList, 4> events_;
     std::size_t bytes_ = 0;  // given to the shell, and not reported as sent
     bool awaits_socket_ = false;
 };
@@ -163,7 +162,7 @@ private:
     bool scheduled_ = false;
     std::uint64_t finish_ = 0;  // see FairQueue
     std::uint64_t debt_ = 0;
-    std::uint64_t recent_overrun_ = 0;  // the largest, fading with each lap
+    std::uint64_t recent_overrun_ = 0;  // the largest, fading with each time slice
 };
 
 struct Client {

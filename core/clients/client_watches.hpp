@@ -1,12 +1,10 @@
 // The watches of this server's clients, and their limits.
 //
-// Limits    a connection watches Options::watches_max paths at most, and a tenant what its rule says. All watches
+// Bounds    A connection watches Options::watches_max paths at most, and a tenant what its rule says. All watches
 //           together take Options::watch_bytes_reserved, and what the state leaves of Options::state_bytes_max. A
-//           request for a watch beyond any of these fails.
-// Memory    if the state grows into what the watches have taken, clients are disconnected: this server cannot refuse
-//           what is committed.
-// Dropping  the watches of a connection that has gone are removed in slices. Until then they count, and fire for
-//           nobody.
+//           request for a watch beyond any of these limits fails. If the state grows into the watches' memory, clients
+//           are disconnected: this server cannot refuse what is committed.
+// Time      The watches of a closed connection are removed in slices. Until then they count, and fire for nobody.
 #pragma once
 
 #include "core/clients/client_image.hpp"

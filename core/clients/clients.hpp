@@ -1,20 +1,16 @@
-// The clients of this server: their connections, their sessions, and their requests in order.
+// The clients of this server: their connections, and their requests in order.
 //
 // This class passes each frame forward through three stages. Each stage owns one queue of the client, and calls no
 // earlier stage: it wakes the client in the Scheduler, or closes it in Replies, and this class does the rest.
 //
 //   admit     Admission      Client::held      when the frame may run: lease, buffer, credit, rate limit
-//   execute   RequestOrder   Client::pending   in which order requests are submitted and answered. Before it,
-//                                              Handshakes gets the first frame, and execute() checks the others
+//   execute   RequestOrder   Client::pending   in which order the requests that pass the Dispatcher are answered
 //   reply     Replies        Client::unsent    replies, watch events, and the end of the connection
 //
-// Owner     A session is owned by one connection at most (connection_table.hpp), and only that one is answered.
-// Order     A session's requests are answered in the order in which it sent them (request_order.hpp). Pings and logins
-//           are answered at once.
-// Alive     A client counts as heard while this server chooses not to read from it.
-// Nesting   Submitting a write gives zab an input, so this class may be called again before the submission returns.
-//           That may close the client, but references to it stay valid: only ClientClosed and release_closed() remove
-//           one.
+// Rules     A client counts as heard while this server chooses not to read from it.
+// Order     Submitting a write gives zab an input, so this class may be called again before the submission returns. The
+//           nested call may close the client, but references to the Client stay valid: only ClientClosed and
+//           release_closed() remove it.
 #pragma once
 
 #include "core/clients/admission.hpp"
@@ -116,7 +112,7 @@ public:
     void check_invariants() const;
 
 private:
-    /// True: it wants another turn.
+    /// True: the client wants another turn.
     [[nodiscard]] bool serve_client(Client& client, Outputs& out);
     void wake_if_waiting(Client& client);
     /// The client is alive, although none of its requests is executed.

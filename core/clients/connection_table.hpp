@@ -1,13 +1,13 @@
 // The connections of this server's clients, and which connection owns which session.
 //
-// Session   A connection gets its session at the handshake, and never has another one.
-// Owner     A session has at most one owner on this server. Only the owner is answered when a transaction of the
-//           session is applied. Every connection in the phase kOpen or kResuming owns its session.
-// Since     A connection owns a new session from the submission of its createSession. It owns an older one from the
-//           connect reply, so a connection that still waits for the leader's answer owns nothing.
-// Until     A connection that is being closed stays the owner until it is removed, the session is disowned, or another
-//           connection becomes the owner.
-// Validity  A Client stays at its address from add() to remove().
+// Rules     - A connection gets its session at the handshake, and never has another one. Only a session's owner is
+//             answered when a transaction of the session is applied.
+//           - A connection owns a new session from the submission of its createSession. It owns an older session from
+//             the connect reply, and not while it waits for the revalidation.
+//           - A connection that is being closed stays the owner until it is removed, the session is disowned, or
+//             another connection becomes the owner.
+// Invariant A session has at most one owner on this server. Every connection in the phase kOpen or kResuming owns its
+//           session. A Client stays at its address from add() to remove().
 #pragma once
 
 #include "base/assert.hpp"

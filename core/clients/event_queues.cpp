@@ -26,7 +26,7 @@ const std::vector<Client*>& EventQueues::add(const Applied& applied) {
         auto watchers = fired_.once.size();
         if (watchers != 0) {
             const auto link = add_link();
-            for (const auto connection : fired_.once) share(connection, link);
+            for (const auto connection : fired_.once) push_list(connection, link);
         }
         for (const auto group : fired_.groups) watchers += notify_group(group);
         core_.status.counters.watches_fired.at(static_cast<std::size_t>(trigger.type) - 1).add(watchers);
@@ -65,7 +65,7 @@ std::size_t EventQueues::notify_group(znode::Watches::WatcherGroup group) {
     auto& list = entry->second;
     if (fresh) {
         watches_.for_each_in(group, [&](ConnectionId connection) {
-            share(connection, link);
+            push_list(connection, link);
             ++list.watchers;
         });
     } else {
@@ -76,14 +76,14 @@ std::size_t EventQueues::notify_group(znode::Watches::WatcherGroup group) {
 }
 
 /// The watches of a connection may outlive it for a moment.
-void EventQueues::share(ConnectionId connection, std::uint32_t first_link) {
-    core_.work.add(Work::of_bytes(sizeof(EventShare)));
+void EventQueues::push_list(ConnectionId connection, std::uint32_t first_link) {
+    core_.work.add(Work::of_bytes(sizeof(EventList)));
     const auto found = clients_.find(connection);
     if (found == clients_.end() || found->second.phase == Client::Phase::kClosing) return;
     auto& client = found->second;
     if (client.unsent.events_.empty()) begun_.push_back(&client);
     client.unsent.events_.push_back({open_, first_link});
-    ++shares_;
+    ++lists_queued_;
 }
 
 void EventQueues::count(std::size_t bytes) {
@@ -99,10 +99,10 @@ void EventQueues::seal() {
     if (!lists_.empty()) lists_.clear();
 }
 
-void EventQueues::pop_share(Client& client) {
-    const auto share = client.unsent.events_.pop_front();
-    if (share.fanout.use_count() == 1) bytes_ -= share.fanout->bytes;
-    --shares_;
+void EventQueues::pop_list(Client& client) {
+    const auto list = client.unsent.events_.pop_front();
+    if (list.fanout.use_count() == 1) bytes_ -= list.fanout->bytes;
+    --lists_queued_;
 }
 
 std::size_t EventQueues::drain_oldest(Client& client, std::string& bytes) {
@@ -137,12 +137,12 @@ std::size_t EventQueues::drain_oldest(Client& client, std::string& bytes) {
     }
     core_.work.add(Work::kSocket);
     core_.status.counters.event_bytes += bytes.size() - begin - frames * wire::kFramePrefixBytes;
-    while (lists-- != 0) pop_share(client);
+    while (lists-- != 0) pop_list(client);
     return frames;
 }
 
 void EventQueues::drop(Client& client) {
-    while (!client.unsent.events_.empty()) pop_share(client);
+    while (!client.unsent.events_.empty()) pop_list(client);
 }
 
 Client* EventQueues::furthest_behind() const {

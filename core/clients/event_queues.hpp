@@ -3,7 +3,7 @@
 // Why       deleting a thousand nodes below a thousand recursive watches causes a million events. Writing them at once
 //           would stop all clients and take much memory. So applying a transaction only notes which client gets which
 //           event, and each client is sent its events in its turns, as fast as it reads.
-// Form      a Fanout holds the frames of successive events, each once, and lists of them: one for each group of
+// Format    a Fanout holds the frames of successive events, each once, and lists of them: one for each group of
 //           persistent watches, and one for each event that fires standard watches. A client holds the lists that
 //           concern it. So the cost is that of the events plus that of the watchers, not their product.
 // Order     a client gets its events in the order in which they happened, each once. The caller sends all of them
@@ -69,8 +69,8 @@ public:
     /// Later events go into another Fanout.
     void seal();
 
-    [[nodiscard]] bool empty() const { return shares_ == 0; }
-    [[nodiscard]] std::size_t bytes() const { return bytes_ + shares_ * sizeof(EventShare); }
+    [[nodiscard]] bool empty() const { return lists_queued_ == 0; }
+    [[nodiscard]] std::size_t bytes() const { return bytes_ + lists_queued_ * sizeof(EventList); }
     /// The client with the oldest event that waits; nullptr if none does. O(clients).
     [[nodiscard]] Client* furthest_behind() const;
 
@@ -84,9 +84,9 @@ private:
     [[nodiscard]] std::uint32_t add_link();
     /// Returns how many watchers the audience has.
     std::size_t notify_group(znode::Watches::WatcherGroup group);
-    void share(ConnectionId connection, std::uint32_t first_link);
+    void push_list(ConnectionId connection, std::uint32_t first_link);
     void count(std::size_t bytes);
-    void pop_share(Client& client);
+    void pop_list(Client& client);
 
     CoreContext core_;
     ClientMap& clients_;
@@ -95,8 +95,8 @@ private:
     std::shared_ptr<Fanout> open_;  // events are still added to it
     std::uint64_t revision_ = 0;    // of the watches, to which lists_ belong
     boost::unordered_flat_map<znode::Watches::WatcherGroup, List> lists_;
-    std::size_t bytes_ = 0;   // of all fanouts
-    std::size_t shares_ = 0;  // of all clients
+    std::size_t bytes_ = 0;         // of all fanouts
+    std::size_t lists_queued_ = 0;  // of all clients
 
     // Scratch.
     znode::Watches::Fired fired_;

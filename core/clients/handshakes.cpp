@@ -120,7 +120,7 @@ void Handshakes::reattach(Client& client, const wire::ConnectRequest& request, O
     replies_.disconnect(request.session, out);
     client.session = request.session;
     client.phase = Client::Phase::kValidating;
-    ask_leader(client, out);
+    revalidate(client, out);
 }
 
 void Handshakes::open_read_only(Client& client, const wire::ConnectRequest& request, Outputs& out) {
@@ -144,15 +144,15 @@ void Handshakes::open_read_only(Client& client, const wire::ConnectRequest& requ
 
 // --- the leader's answer ---------------------------------------------------------------------------------------------
 
-/// The question would renew a dormant session. It is asked when the client is heard again.
+/// A revalidation would renew a session that misses heartbeats, so it waits until the client is heard again.
 void Handshakes::resume(Client& client, Outputs& out) {
     const bool idle = client.phase == Client::Phase::kResuming && client.queued() == 0 && !client.dropped;
     const bool silent = core_.sessions().own().misses_heartbeats(client.session, core_.sessions().clock());
-    if (!idle || !needs_confirmation(client) || !silent) return ask_leader(client, out);
+    if (!idle || !needs_confirmation(client) || !silent) return revalidate(client, out);
     client.phase = Client::Phase::kOpen;
 }
 
-void Handshakes::ask_leader(Client& client, Outputs& out) {
+void Handshakes::revalidate(Client& client, Outputs& out) {
     using enum Client::Phase;
     if (client.phase == kNew || client.phase == kClosing) return;
     ZABD_ASSERT(client.session != SessionId::kNone);
@@ -203,9 +203,9 @@ void Handshakes::attach(Client& client, bool valid, Outputs& out) {
 void Handshakes::promote_reader(Client& client, Outputs& out) {
     if (!role_.accepts_writes()) return replies_.close(client, out);
     if (!connections_.owner_of(client.session)) return create_session(client, out);
-    // An earlier reconnect has forwarded the createSession since this one asked. A new question arrives after that.
+    // An earlier reconnect has forwarded the createSession since our revalidation. A new one arrives after it.
     replies_.disconnect(client.session, out);
-    ask_leader(client, out);
+    revalidate(client, out);
 }
 
 // --- the connect reply -----------------------------------------------------------------------------------------------

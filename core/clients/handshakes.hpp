@@ -1,33 +1,32 @@
 // Decides which session a connection gets, and whether it keeps it.
 //
 //   kNew ──► kOpening ─────┐     a new session: its createSession is in flight
-//     ├────► kValidating ──┤     a reconnect: the leader is asked whether the session is open
+//     ├────► kValidating ──┤     a reconnect: the leader revalidates the session
 //     └────────────────────┤     read-only mode: nobody is asked
 //                          ▼
 //         kResuming ◄──► kOpen   the leader confirms that the session is still open, and ours
 //
-// A reader of read_only_mode.hpp that reconnects goes from kValidating to kOpening. Every phase may end in kClosing.
+// A session that was opened in read-only mode goes from kValidating to kOpening. Every phase may end in kClosing.
 //
-// Reply     A connection gets one connect reply at most. If that names a session, the connection owns it.
-// Owner     Before the leader is asked about a reconnect, the session's former owner on this server is closed. A wrong
-//           password closes only the connection that gave it. Resuming takes a session from nobody.
-// Ids       A new session has an id that is neither open nor being opened.
+// - A connection gets one connect reply at most. If the reply names a session, the connection owns that session.
+// - Before a reconnect is revalidated, the session's former connection to this server is closed. A wrong password
+//   closes only the connection that gave it.
+// - A new session has an id that is neither open nor opening.
 //
 // Failover: without a leader, only writes that turn out to be committed are answered. Connections stay, and what
 // clients send is kept in order. Once this server serves again:
-//   1. It closes the connections whose sessions may have been attached elsewhere meanwhile (hazard Z-66). Where the
-//      history has a record of that, it has done so while applying it. If records may be missing, because a leader
-//      since wrote none or a snapshot has skipped them, it closes all.
-//   2. It asks the leader about every other session that is connected here (or itself, if it leads). The question takes
-//      a session from nobody. For a dormant session it waits until the client is heard again.
-//   3. For each session that is still open and ours it submits the writes again, in order, that it had submitted and
-//      not seen applied. Such a write is in no history and never will be: this server has the new leader's whole
-//      history; what reached the same leader over an earlier link was committed before it answered (2); and it takes
-//      nothing more from that link (hazard Z-44). RequestOrder bounds how often.
-//   4. Then it handles the frames that were kept.
-// Frames are also kept while a leader is there but does not confirm this server. availability.hpp says when that is,
-// and when connections are closed. In read-only mode, clients that accept it may connect again to read after
-// Options::hold_max.
+//   1. It closes the connections whose sessions may have been attached elsewhere meanwhile (hazard Z-66). Applying the
+//      record of an attachment does that. Records may be missing, because a leader wrote none or a snapshot has skipped
+//      them. Then it closes all connections.
+//   2. It revalidates every other session that is connected here, which takes a session from no other member. A session
+//      that misses heartbeats is revalidated when its client is heard again.
+//   3. For each session that is still open and ours, it submits again, in order, the writes that it has not seen
+//      applied. RequestOrder bounds how often. Such a write is in no history and never will be: this server has the new
+//      leader's whole history; what reached the same leader over an earlier link was committed before the answer of
+//      step 2; and the leader takes nothing more from that link (hazard Z-44).
+//   4. It handles the frames that were kept.
+// Frames are also kept while the leader does not confirm this server. availability.hpp says when that is, and when
+// connections are closed. After Options::hold_max, clients that accept read-only mode may connect again to read.
 #pragma once
 
 #include "base/ids.hpp"
@@ -68,7 +67,7 @@ public:
 
     /// The client has given a sign of life.
     void note_heard(Client& client, Outputs& out) {
-        if (client.phase == Client::Phase::kOpen && needs_confirmation(client)) ask_leader(client, out);
+        if (client.phase == Client::Phase::kOpen && needs_confirmation(client)) revalidate(client, out);
         client.heard = core_.now.monotonic;
     }
     void handle_revalidations(Outputs& out);
@@ -104,7 +103,7 @@ private:
         return core_.sessions().attachments().elsewhere(session, core_.options.zab.self, client.attached_at);
     }
     /// Asks the leader, which may be this server, about the client's session. Its frames wait for the answer.
-    void ask_leader(Client& client, Outputs& out);
+    void revalidate(Client& client, Outputs& out);
     void open_session(Client& client, Outputs& out);
     void create_session(Client& client, Outputs& out);
     void reattach(Client& client, const wire::ConnectRequest& request, Outputs& out);

@@ -1,6 +1,6 @@
 // Limits how fast an address can guess passwords.
 //
-// Rule      A minute begins with an address's first failed login. After `failures_max` failures, none of its logins is
+// Rules     A minute begins with an address's first failed login. After `failures_max` failures, none of its logins is
 //           checked for the rest of that minute. A success resets nothing, because an attacker with one account could
 //           otherwise guess the other passwords indefinitely.
 // Bounds    kAddressesMax addresses. Beyond that the oldest is forgotten.

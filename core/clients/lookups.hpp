@@ -1,10 +1,10 @@
 // Serves clients that read without a session, as callers of the HTTP API do.
 //
-// Client    A lookup is a client with one request. It waits for its turn and for its tenants' rate limits, and counts
-//           in the load metrics. It needs no leader, so the tree can be inspected without a quorum.
-// Charge    It counts as the request that a ZooKeeper client would send, with the bytes of its own answer: getData
-//           for a node, and getChildren2 of the root for a slice.
-// Bound     A caller holds an HTTP connection while it waits. If kDelayedMax are throttled, further lookups that would
+// Rules     - A lookup is a client with one request. It waits for its turn and for its tenants' rate limits. It needs
+//             no leader, so the tree can be inspected without a quorum.
+//           - For limits and load metrics, a lookup counts as the request that a ZooKeeper client would send, with the
+//             bytes of its own answer: getData for a node, and getChildren2 of the root for a slice of a subtree.
+// Bounds    A caller holds an HTTP connection while it waits. If kDelayedMax are throttled, further lookups that would
 //           have to wait are refused with kThrottledOp, and are not charged. See Lookup::continues.
 #pragma once
 

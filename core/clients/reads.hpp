@@ -1,7 +1,7 @@
 // The operations that change nothing, answered from the tree of this server.
 //
 // Effects   none, except that some register or remove watches.
-// Results   body and error are those of ZooKeeper, and so is the order of the checks.
+// Source    body and error are those of ZooKeeper, and so is the order of the checks.
 // Bounds    the watches (client_watches.hpp). A listing or a multiRead is sized before it is built, and refused if it
 //           is too large, because a small request must not cause an unlimited reply.
 #pragma once

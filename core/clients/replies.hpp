@@ -1,11 +1,11 @@
 // The last stage: all that goes out to a client, which is replies, watch events and the end of its connection.
 //
-// Buffer    A client's send buffer is full while Options::send_buffer_bytes wait for its socket. The limit is far lower
+// Bounds    A client's send buffer is full while Options::send_buffer_bytes wait for its socket. The limit is far lower
 //           during SendBuffersFull. Callers ask before they produce more.
-// Events    wait in event_queues.hpp. The caller sends them before any reply that could show the change.
-// Closing   Any stage may close a connection. Nothing is sent to it afterwards, and its frames are ignored. The Client
-//           stays valid, and take_closed() returns it, so that the earlier stages can release it.
-// Session   The end of a connection does not end its session, and its writes in flight commit all the same.
+// Order     Events wait in event_queues.hpp. The caller sends them before any reply that could show the change.
+// Rules     Any stage may close a connection. Nothing is sent to it afterwards, and its frames are ignored. The Client
+//           stays valid, and take_closed() returns it, so that the earlier stages can release it. The session does not
+//           end, and its writes in flight commit all the same.
 #pragma once
 
 #include "base/ids.hpp"
@@ -39,8 +39,8 @@ struct Answered {
 
 /// The free space in the send buffers of all clients together, and the clients whose large answers wait for it.
 ///
-/// Space     is what the shell has reported at the start of the batch, less what was sent since.
-/// Largest   An answer may take three quarters of the buffers. Slow readers can hold the rest for long.
+/// Rules     The free space is what the shell has reported at the start of the batch, less what was sent since.
+/// Bounds    An answer may take three quarters of the buffers. Slow readers can hold the rest for long.
 class SendBuffers {
 public:
     /// Answers of up to `small_bytes` never wait.

@@ -1,17 +1,17 @@
 // The middle stage: executes and answers each client's requests in the order in which it sent them.
 //
-// Queue     A request that cannot be answered at once joins Client::pending. Only the front of that queue is answered.
-// Writes    are submitted on admission, so many are in flight. One rule answers them in all roles: an applied
-//           transaction answers the write at the front of the queue of its session's owner, if the xid is the same and
-//           the transaction is later than Client::attached_at. Earlier ones belong to the session's former connections.
-// Reads     wait for the requests before them, and are answered before the client's next write is applied. So a read
-//           sees every earlier write of its session, and no later one. It never sees a half-applied transaction.
-// Barriers  are syncs, and reads that must not be stale. They also wait for their group (syncs.hpp). In an ensemble the
-//           caller passes no write while the client has a barrier: the write could be applied first.
-// Refusals  keep their place in the queue, like reads.
-// Events    A client is sent all its events before any reply that could show the change.
-// Lost      When the leader is lost, the writes and barriers in flight keep their places, and resume() submits them
-//           again in order. Until then the caller passes no new request of that client.
+// A request that cannot be answered at once joins Client::pending. Only the front of that queue is answered.
+//
+// - A write is submitted on admission, so many are in flight. In all roles, an applied transaction answers the write at
+//   the front of its session's queue, if the xid is the same and the transaction is later than Client::attached_at.
+//   Earlier transactions belong to the session's former connections.
+// - A read waits for the requests before it, and is answered before the client's next write is applied. So it sees
+//   every earlier write of its session, no later one, and no half-applied transaction. A refusal waits likewise.
+// - A barrier is a sync, or a read that must not be stale. It also waits for its group (syncs.hpp). In an ensemble the
+//   caller passes no write while the client has a barrier: the write could be applied first.
+// - A client is sent all its events before any reply that could show the change.
+// - When the leader is lost, the writes and barriers in flight keep their places, and resume() submits them again in
+//   order. Until then the caller passes no new request of that client.
 #pragma once
 
 #include "base/ids.hpp"

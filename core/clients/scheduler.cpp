@@ -8,7 +8,8 @@
 
 namespace zabd::core {
 
-/// One slow lap may be bad luck, such as a page fault. So a client pays no more than its recent laps have overrun too.
+/// One slow time slice may be bad luck, such as a page fault. So a client pays no more than its recent time slices have
+/// overrun too.
 void Scheduler::charge(Client& client, std::uint64_t overrun) {
     auto& ticket = client.turn;
     ticket.debt_ = (ticket.scheduled_ ? ticket.debt_ : 0) + std::min(overrun, ticket.recent_overrun_);

@@ -21,7 +21,7 @@ namespace zabd::core {
 /// The order in which clients are served that wait for the CPU or for credit: weighted fair queuing with equal
 /// weights (Demers, Keshav, Shenker, SIGCOMM 1989).
 ///
-/// Rule      imagine that all clients in the queue were served at once, each with an equal share. The one that would
+/// Rules     imagine that all clients in the queue were served at once, each with an equal share. The one that would
 ///           finish its next piece of work first goes first. So a small request passes any number of large ones, and
 ///           over time all clients that want much get the same amount of work.
 /// Time      is virtual: the work that each client in the queue would have got so far.
@@ -82,7 +82,7 @@ public:
         client.turn.finish_ = turns_.served(turn, cost);
     }
 
-    /// After each lap that has served the client, with the result of Work::end_lap().
+    /// After each time slice that has served the client, with the result of Work::end_time_slice().
     static void charge(Client& client, std::uint64_t overrun);
     [[nodiscard]] static std::uint64_t take_debt(Client& client) { return std::exchange(client.turn.debt_, 0); }
     /// The client may be served outside a turn.

@@ -1,16 +1,14 @@
 // setWatches and setWatches2: a client that has reconnected sets its watches again, and gets the events that it missed.
 //
-// One-shot  as in ZooKeeper: if the node has changed since the client's last reply (relativeZxid), the watch fires at
-//           once and is not set.
-// Persistent  the client gets every event since that zxid, in order, as if it had been connected: znode::EventHistory has
-//           them.
-// History   does not reach back so far: what changed is not known, so a persistent watch that may have missed something
-//           gets an event of its own path. All clients understand that as "look again".
-// Cost      a watch that has missed nothing costs a look-up (znode::LastChanges). Else the history since then is
-//           searched: milliseconds, if the client has not asked for anything for long.
-// Repeats   clients report the zxid of their last reply, not of their last event. So events that came between that
-//           reply and the loss of the connection come again: no server can know whether they arrived. They carry the
-//           zxid of their transaction, by which a client can recognise them.
+// Rules     - If a node has changed since the client's last reply (relativeZxid), a one-shot watch on it fires at once
+//             and is not set, as in ZooKeeper.
+//           - A persistent watch gets every event since that zxid, in order, from znode::EventHistory. If those events
+//             are no longer kept, a watch that may have missed one gets an event of its own path. All clients
+//             understand that as "look again".
+//           - Clients report the zxid of their last reply, not of their last event. So the events after that reply come
+//             again: no server can know whether they arrived. A client can recognise them by their zxids.
+// Bounds    A watch that has missed nothing costs a look-up (znode::LastChanges). Otherwise the kept events are
+//           searched, which takes milliseconds if the client has not asked for anything for long.
 #pragma once
 
 #include "core/clients/read_context.hpp"

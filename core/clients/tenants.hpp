@@ -1,17 +1,17 @@
 // The limits of tenants (znode/limit_rules.hpp), as this server enforces them on its own clients.
 //
-// Rules     those of Options::limit_rules and of the node znode::kLimitsPath, which is replicated like any other.
-// Counting  each member counts what is connected to it, so no request waits for another member, and any leader will do.
-//           Only the ephemerals of a subtree are counted in the tree, with this member's writes in flight.
-// Rates     A rate limit throttles a client: its request waits. A tenant may use a second's worth at once. Each
-//           operation of a multi is a request. Pings, logins, setWatches and the end of a session are free. A client
-//           that is paused gets no answers to its pings, so one of its requests passes in each third of its timeout,
-//           whatever the rate.
-// Counts    At the limit, a request for one more watch or ephemeral fails. A new rule removes no existing ones.
-// Sessions  are checked at their first request after any logins, because only then is it known who they are. One that
-//           reconnects is always let in: the loss of a member must not cost sessions.
-// Super     users belong to no tenant, so that an operator can always change the rules.
-// Cost      without rules, callers need only any(). A tenant's watches and ephemerals are added up over its connections
+// Source    Options::limit_rules, and the node znode::kLimitsPath, which is replicated like any other.
+// Rules     - Each member counts its own clients, so no request waits for another member, and any leader will do. Only
+//             the ephemerals of a subtree are counted in the tree, with this member's writes in flight.
+//           - A rate limit throttles a client: its request waits. A tenant may use a second's worth at once. Each
+//             operation of a multi is a request. Pings, authentication, setWatches and the end of a session are free. A
+//             paused client gets no answers to its pings, so one of its requests passes in each third of its timeout,
+//             whatever the rate.
+//           - At the limit, a request for one more watch or ephemeral fails. A new rule removes no existing ones.
+//           - A session is checked at its first request after authentication, because only then is its tenant known. A
+//             session that reconnects is always let in: the loss of a member must not cost sessions.
+//           - Super users belong to no tenant, so that an operator can always change the rules.
+// Bounds    Without rules, callers need only any(). A tenant's watches and ephemerals are added up over its connections
 //           only when an upper bound has reached the limit.
 #pragma once
 
@@ -60,7 +60,7 @@ public:
                                       Outputs& out);
     /// Whether admits_request() would say no. Charges nothing.
     [[nodiscard]] bool would_delay(const Client& client, const Request& request, Outputs& out);
-    /// Its next request is executed, whatever admits_request() has said.
+    /// The connection's next request is executed, whatever admits_request() has said.
     void skip_throttle(ConnectionId connection);
     [[nodiscard]] std::optional<ConnectionId> next_woken();
 
@@ -126,7 +126,8 @@ private:
     znode::Watches& watches_;
 
     znode::LimitRules rules_;
-    /// What they were read from: StateMachine::replacements(), and the node's mzxid or kZxidUnknown. nullopt: not yet.
+    /// What rules_ were read from: StateMachine::replacements(), and the node's mzxid or kZxidUnknown. nullopt: not
+    /// yet.
     std::optional<std::pair<std::uint64_t, Zxid>> source_;
     std::map<std::pair<std::string, std::string>, Account> accounts_;  // by the rule's name and the tenant
     std::vector<Account*> subtrees_;

@@ -15,7 +15,7 @@ bool TimeSharing::begin_turn() {
                      .debt = for_credit_ ? 0 : Scheduler::take_debt(*client),
                      .begin = core_.work.counted(),
                      .end = core_.work.done() + std::max<std::uint64_t>(core_.options.work_per_step / 16, 1)};
-    core_.work.shorten_lap();
+    core_.work.shorten_time_slice();
     return true;
 }
 

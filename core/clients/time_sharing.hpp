@@ -1,8 +1,8 @@
-// Gives clients their turns, and charges each lap (work.hpp) to the client that it has served.
+// Gives clients their turns, and charges each time slice (work.hpp) to the client that it has served.
 //
-// Turns     of the Scheduler and turns for Admission's credit alternate. A turn lasts a sixteenth of a batch.
-// Laps      A turn begins with a new lap, and may span several. A client's first request is a lap by itself, so a
-//           pipeline of slow requests is noticed after one of them.
+// Order     The Scheduler's turns alternate with the turns of clients that wait for Admission's credit.
+// Time      A turn lasts a sixteenth of a batch. It begins with a new time slice, and may span several. A client's
+//           first request is a time slice by itself, so a pipeline of slow requests is noticed after one of them.
 #pragma once
 
 #include "core/clients/admission.hpp"
@@ -40,15 +40,17 @@ public:
         return true;
     }
     /// During serve().
-    [[nodiscard]] bool turn_continues() const { return core_.work.done() < open_->end && !core_.work.lap_is_over(); }
+    [[nodiscard]] bool turn_continues() const {
+        return core_.work.done() < open_->end && !core_.work.time_slice_is_over();
+    }
 
     void begin_batch() { served_ = last_sender_ = ConnectionId::kNone; }
     /// A frame of the client is about to be executed outside a turn.
     void note_bypass(const Client& client) {
         served_ = client.id;
-        if (std::exchange(last_sender_, client.id) != client.id) core_.work.shorten_lap();
+        if (std::exchange(last_sender_, client.id) != client.id) core_.work.shorten_time_slice();
     }
-    /// After each lap, with the result of Work::end_lap().
+    /// After each time slice, with the result of Work::end_time_slice().
     void charge(std::uint64_t overrun);
 
 private:
@@ -70,7 +72,7 @@ private:
 
     std::optional<OpenTurn> open_;
     bool for_credit_ = false;                         // the open turn, or else the last one
-    ConnectionId served_ = ConnectionId::kNone;       // in this lap
+    ConnectionId served_ = ConnectionId::kNone;       // in this time slice
     ConnectionId last_sender_ = ConnectionId::kNone;  // in this batch
 };
 

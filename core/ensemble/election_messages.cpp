@@ -48,7 +48,7 @@ void ElectionMessages::report_if_due(Outputs& out) {
     const auto durable = core_.pipeline.durable_state();
     const auto& samples = core_.pipeline.machine().digests().samples();
     const auto end = std::ranges::upper_bound(samples, durable.zxid, {}, &DigestSample::zxid);
-    zab::LocalDigests own{{samples.begin(), end}, corrupt_, core_.pipeline.proposer().memory_budget().shares()};
+    zab::LocalDigests own{{samples.begin(), end}, corrupt_, core_.pipeline.proposer().memory_budget().report()};
     own.digests.push_back(durable);
     core_.pipeline.step_zab(own, out);
 }

@@ -1,10 +1,9 @@
 // The messages on the election links: zab's notifications and heartbeats, and reports about their data.
 //
-// Frames    a frame holds a heartbeat, a notification, a report, or a notification and then a report. Each notification
-//           that is sent has a report. Of a frame that is received, zab gets the report first.
-// Own data  once in each zab::kReportInterval zab gets this server's digests, which it reports and compares with those
-//           of the others. A standalone server has nobody to compare with.
-// Errors    a notification that does not decode is ignored. One from a ZooKeeper that is too old gives an event.
+// Format    A frame holds a heartbeat, a notification, a report, or a notification and then a report. Each notification
+//           that is sent has a report. When a frame with both is received, zab gets the report first.
+// Time      Once in each zab::kReportInterval, zab gets this member's digests, to report and compare them.
+// Errors    A malformed notification is ignored. A notification from a ZooKeeper that is too old gives an event.
 #pragma once
 
 #include "base/ids.hpp"

@@ -1,12 +1,12 @@
 // The requests that a learner forwards to its leader: writes, syncs, and session revalidations.
 //
-// Writes    a forwarded write is in flight until its transaction is applied here, or the leader refuses it without one.
-//           The transactions come in the order of the requests, among those of other servers. A refusal may come early.
-// czxids    conditions on them go to the leader once all voters have announced them. Until then this server's tree
-//           decides, which misses a node that is replaced while the write is under way.
-// Answers   to a sync or about a session count once everything is applied here that was committed when they came.
-// Role      only a learner that serves has writes in flight. When it stops, nobody here knows what becomes of them.
-// Errors    a malformed answer closes the link. One that nobody asked for is ignored.
+// Order     A forwarded write is in flight until its transaction is applied here, or the leader refuses it without a
+//           transaction. The transactions come in the order of the requests, but a refusal may come early. The answer
+//           to a sync or revalidation counts once all that was committed at its arrival is applied here.
+// Rules     Conditions on czxids go to the leader once all voters have announced them. Until then this server's tree
+//           decides, which misses a node that is replaced while the write is in flight.
+// Errors    A malformed answer closes the link. An unexpected answer is ignored.
+// Invariant Only a learner that serves has writes in flight. When it stops serving, their outcome is unknown.
 #pragma once
 
 #include "base/bytes.hpp"
@@ -45,7 +45,7 @@ public:
     void forward(const Requester& requester, wire::OpCode op, std::string_view body, Outputs& out);
     /// `revalidation` is an encoded wire::Revalidation. The answer goes to Revalidations.
     void revalidate(Bytes revalidation, Outputs& out);
-    /// Asks about the next group of syncs, unless there is none or a question is on its way.
+    /// Asks the leader to confirm the next group of syncs, unless there is none or a confirmation is pending.
     void confirm_syncs(Outputs& out);
     /// A packet from the leader.
     void handle_answer(const wire::QuorumPacket& packet, Outputs& out);

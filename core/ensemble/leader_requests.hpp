@@ -1,13 +1,12 @@
 // The requests that a leader handles for its learners and its own clients: writes, syncs, and session revalidations.
 //
-// Writes    each forwarded write becomes one transaction, if need be an error: the learner waits for it.
-// Sessions  a session belongs to the member where its client has last reconnected (attachments.hpp). Only the leader
-//           moves it, and refuses the writes that any other member forwards for it.
-// Order     a member's questions are handled in the order in which they came. They wait while nothing can be proposed,
-//           the step has no work left, or the member has no credit (member_queues.hpp). Those of a learner that is gone
-//           are dropped, and all are when the role ends.
-// Answers   wait until the learner knows of all that was proposed before them (learner_answers.hpp).
-// Errors    a malformed question closes the link. So does a write if the log has no space even for its refusal.
+// Rules     - Each forwarded write becomes one transaction, if need be an error, because the learner waits for it.
+//           - A session belongs to the member where its client has last reconnected (session/attachments.hpp). Only the
+//             leader moves a session, and it refuses the session's writes from any other member.
+// Order     A member's requests are handled in the order of their arrival. They wait while nothing can be proposed, the
+//           work budget is used up, or the member has no credit (member_queues.hpp). They are dropped when their
+//           learner is gone, or the role ends. Answers wait in learner_answers.hpp.
+// Errors    A malformed request closes the link. So does a write if the log has no space even for its refusal.
 #pragma once
 
 #include "base/bytes.hpp"
@@ -44,7 +43,7 @@ public:
     [[nodiscard]] const WriteWindow& window() const { return queues_.window_of(LinkId::kNone); }
     /// `revalidation` is an encoded wire::Revalidation. The answer goes to Revalidations.
     void revalidate(Bytes revalidation, Outputs& out);
-    /// Asks the quorum to confirm the next group of syncs, unless there is none or a question is on its way.
+    /// Asks the quorum to confirm the next group of syncs, unless there is none or a confirmation is pending.
     void confirm_syncs(Outputs& out);
     void on(const LineChecked& checked) { reconfigs_.on(checked); }
 

@@ -1,12 +1,11 @@
 // The up-to-date learners of this leader, and the answers that wait to be sent to them.
 //
-// Rule      the answer to a SYNC or REVALIDATE is sent once everything that was proposed when the question arrived is
-//           committed, and after the COMMIT or INFORM that says so on the same link. Then the learner's stream holds
-//           all of it (hazard Z-35). A learner may lag behind what is committed, so this is checked for each learner.
-// Order     answers are sent in the order of the questions, per link.
-// ZooKeeper its learners recognise the answer to a SYNC by its position among the COMMITs: it must come directly after
-//           the COMMIT of the last transaction that was proposed when the SYNC arrived. If a later COMMIT came first,
-//           the learner would take that COMMIT for the answer.
+// Order     On each link, answers are sent in the order of the requests. The answer to a SYNC or REVALIDATE follows the
+//           COMMIT or INFORM of everything that was proposed when the request arrived (hazard Z-35). A learner may lag
+//           behind what is committed, so this is checked for each learner.
+// Source    A ZooKeeper learner recognises the answer to a SYNC by its position: it must come directly after the COMMIT
+//           of the last transaction that was proposed when the SYNC arrived. If a later COMMIT came first, the learner
+//           would take that COMMIT for the answer.
 #pragma once
 
 #include "base/assert.hpp"

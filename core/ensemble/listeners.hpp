@@ -3,8 +3,9 @@
 // A server opens its ports by this table (server/config/listeners.hpp). A leader applies the same rules to each line
 // of a reconfig.
 //
-// Lines     A client port follows when the line names another one than before. One that the line no longer names stays,
-//           unless it could not be opened. The plain port also closes when only a secure one is left in the line.
+// Rules     A client port moves when the line names another one than before. A port that the line no longer names
+//           stays, unless it could not be opened. The plain port also closes when only a secure one is left in the
+//           line.
 #pragma once
 
 #include "wire/server_lines.hpp"

@@ -3,7 +3,7 @@
 // Why       A current zabd learner keeps to its window by itself. ZooKeeper and older versions forward all that their
 //           own limits allow. Their links are still read, so that ACKs and pings arrive, and their requests wait here.
 // Order     A member's requests keep their order. Of those that may go, the oldest goes first.
-// Own       This server's clients have the link LinkId::kNone.
+// Use       This server's clients have the link LinkId::kNone.
 #pragma once
 
 #include "base/ids.hpp"
@@ -27,7 +27,7 @@ public:
     explicit MemberQueues(const Options& options) : options_(options) { add(LinkId::kNone); }
 
     void add(LinkId link) { members_.try_emplace(link, options_); }
-    /// With its requests.
+    /// Also drops the member's requests.
     void remove(LinkId link);
     /// Removes all learners and all requests, and forgets what is in flight.
     void clear();

@@ -1,11 +1,10 @@
 // The role in which this server serves its clients, and the metrics of elections and downtime.
 //
-// Lag       zab's role is ahead of this one. zab names a role to serve in only when the history before it is delivered,
-//           and the pipeline passes that on only when the history is applied. So a server that serves has the state
-//           that its leader began with. The news that a role has ended may lag too, so available() also asks zab.
-// Order     start(), and then for each change: stop_serving() if serving(), change(), and begin_serving() if the new
-//           role serves.
-// Alone     a standalone server leads once, and counts no election.
+// Order     zab's role is ahead of this one. zab announces a role only when the history before it is delivered, and the
+//           pipeline passes the role on only when that history is applied. So a server that serves has the state that
+//           its leader began with. The end of a role may be announced late too, so available() also asks zab.
+// Use       start(), and then for each change: stop_serving() if serving(), change(), and begin_serving() if the new
+//           role serves. A standalone server leads once, and counts no election.
 #pragma once
 
 #include "base/ids.hpp"

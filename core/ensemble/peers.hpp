@@ -1,10 +1,9 @@
 // Links on the quorum port: turns received bytes into packets for zab, and packets into bytes.
 //
-// Snapshots after a SNAP packet the link carries the raw bytes of a snapshot. They are kept until zab asks for them
+// Format    After a SNAP packet the link carries the raw bytes of a snapshot. They are kept until zab asks for them
 //           (receive_snapshot), and then go to a SnapshotReceiver until the snapshot is complete or broken.
-// Errors    malformed bytes close the link, and zab is told that it is closed. So does a proposal whose content is not
-//           a transaction: once in the log, it would make every later start fail.
-// Ignored   inputs and outputs for a link that is not open.
+// Errors    Malformed bytes close the link, and zab is told so. So does a proposal that holds no transaction: once in
+//           the log, it would make every later start fail. Inputs and outputs for a closed link are ignored.
 #pragma once
 
 #include "core/ensemble/snapshot_receiver.hpp"

@@ -1,11 +1,11 @@
 // The leader's answer to reconfig requests. It makes ZooKeeper's checks, in ZooKeeper's order. It also refuses
 // lines that a server could not read, or with which it could not serve.
 //
-// Contract  Each request becomes one transaction: the new members, or an error.
-// Checks    Only a server itself knows its other ports, its addresses and its certificate. So each synchronised one
-//           whose addresses change is asked first (CheckLine). An objection refuses the request, and so does silence.
-// In turn   Nothing is proposed during the checks and the change, so other requests wait meanwhile. A reconfig among
-//           them was asked for during the change, and gets ReconfigInProgress even though that is committed by now.
+// Rules     Each request becomes one transaction: the new members, or an error. Only a server itself knows its other
+//           ports, its addresses and its certificate. So each synchronised server whose addresses change is asked first
+//           (CheckLine). An objection refuses the request, and so does silence.
+// Order     Nothing is proposed during the checks and the change, so other requests wait. A second reconfig that has
+//           waited gets ReconfigInProgress, even though the first is committed by then.
 #pragma once
 
 #include "core/context.hpp"

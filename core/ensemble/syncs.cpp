@@ -6,7 +6,7 @@
 
 namespace zabd::core {
 
-Syncs::Members& Syncs::next() {
+Syncs::Waiters& Syncs::next() {
     if (next_.number == 0) next_.number = ++number_last_;
     return next_;
 }

@@ -1,11 +1,11 @@
 // Syncs that wait for the leader's confirmation. A sync is answered when the leader has proved that it still led at
 // some moment after the sync arrived, and when everything it had proposed by then has been applied here.
 //
-// Groups    only one question to the leader is under way at a time. Syncs that arrive meanwhile join the next group. So
-//           a single sync is asked about at once, and many share one confirmation. Groups are numbered, and pass in
-//           that order.
-// Members   of a group are connections of this server and, on the leader, links of learners that have forwarded a sync.
-// Use       join() adds a sync. While must_ask(), call ask() and send the question. Call confirm() with its answer, and
+// Rules     One confirmation is pending at a time. Syncs that arrive meanwhile form the next group. So a single sync is
+//           confirmed without delay, and many need only one confirmation. A group holds connections of this server and,
+//           on the leader, the links of learners that have forwarded a sync.
+// Order     Groups are numbered, and pass in that order.
+// Use       join() adds a sync. If must_ask(), call ask() and request a confirmation. Call confirm() when it comes, and
 //           next_passed() whenever more transactions have been applied.
 #pragma once
 
@@ -28,10 +28,10 @@ public:
     /// not decrease.
     Group join_confirmed(ConnectionId connection, Zxid bound);
 
-    /// Syncs are waiting, and no question is under way.
+    /// Syncs are waiting, and no confirmation is pending.
     [[nodiscard]] bool must_ask() const { return asked_.number == 0 && next_.number != 0; }
-    /// The question for the next group is being sent. Returns a connection of the group, whose session can be named in
-    /// the question; kNone if the group has only links.
+    /// The next group's confirmation is requested. Returns a connection of the group, whose session can be named in
+    /// the request; kNone if the group has only links.
     ConnectionId ask();
     /// The leader has answered: the group passes once `bound` is applied. Returns the links in the group, in the order
     /// in which they joined. Requires asking().
@@ -52,18 +52,18 @@ public:
     void clear();
 
 private:
-    struct Members {
+    struct Waiters {
         Group number = 0;  // 0: the group is empty
         Zxid bound;        // once confirmed
         std::vector<ConnectionId> connections;
         std::vector<LinkId> links;
         [[nodiscard]] std::size_t size() const { return connections.size() + links.size(); }
     };
-    Members& next();
+    Waiters& next();
 
-    Members next_;
-    Members asked_;
-    std::deque<Members> confirmed_;
+    Waiters next_;
+    Waiters asked_;
+    std::deque<Waiters> confirmed_;
     Group number_last_ = 0;  // the highest number given to a group
     Group passed_ = 0;
 };

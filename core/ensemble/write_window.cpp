@@ -16,16 +16,16 @@ void WriteWindow::complete_oldest() {
     const auto cost = costs_.pop_front();
     bytes_ -= cost;
     completed_ += static_cast<double>(cost);
-    withheld_ += static_cast<double>(cost) * share_withheld_;
+    withheld_ += static_cast<double>(cost) * fraction_withheld_;
 }
 
 void WriteWindow::time_passed(Instant now, int pressure_percent) {
     const std::chrono::duration<double> passed = now - std::exchange(now_, now);
     const auto decayed = [&](double bytes) { return bytes < 1 ? 0 : bytes / (1 + passed.count()); };
     const auto pressure = pressure_percent / 100.0;
-    share_withheld_ = pressure * pressure;
+    fraction_withheld_ = pressure * pressure;
     completed_ = decayed(completed_);
-    withheld_ = std::min(decayed(withheld_), completed_ * share_withheld_);
+    withheld_ = std::min(decayed(withheld_), completed_ * fraction_withheld_);
     size_ = size_for(completed_);
 }
 

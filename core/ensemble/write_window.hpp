@@ -1,14 +1,14 @@
 // Flow control: how much one member may have in flight, from the submission of its writes until they are applied.
 //
-// Size      the geometric mean of K and the bytes completed in the last second, where K is twice the smallest size
-//           (Options::write_window_bytes). So the window follows the rate at which the quorum drains it.
-// Fairness  A member that fills its window gets the rate size / latency, which settles at K / latency^2. All members
-//           share one queue and so one latency. They get equal rates without a packet about it, under any leader.
-// Pressure  A slow consumer of applied writes does not delay their completion. So under pressure a part of their credit
-//           comes back only within the next second, which acts like more latency.
-// Count     Options::outstanding_max writes are in flight at most.
-// Sessions  Opening and closing one needs no credit, and may go up to twice that count.
-// Large     A write passes if any credit is left, so none is too large for the window.
+// Rules     - The window's size is the geometric mean of K and the bytes completed in the last second, where K is twice
+//             Options::write_window_bytes. So the window follows the rate at which the quorum drains it.
+//           - A slow consumer of applied writes does not delay their completion. So under Backpressure a part of their
+//             credit comes back only within the next second, which acts like more latency.
+//           - A write passes if any credit is left, so no write is too large for the window.
+// Why       A member that fills its window gets the rate size / latency, which settles at K / latency^2. All members
+//           have the same queue, and so the same latency. They get equal rates without a packet, under any leader.
+// Bounds    Options::outstanding_max writes are in flight at most. Opening or closing a session needs no credit, and
+//           may go up to twice that count.
 #pragma once
 
 #include "base/ring.hpp"
@@ -63,7 +63,7 @@ private:
     Instant now_{};
     double completed_ = 0;  // this and the next are bytes, and decay with a time constant of one second
     double withheld_ = 0;
-    double share_withheld_ = 0;
+    double fraction_withheld_ = 0;
 };
 
 }  // namespace zabd::core

@@ -2,8 +2,8 @@
 //
 // Source    Space-Saving (Metwally, Agrawal, El Abbadi: Efficient Computation of Frequent and Top-k Elements in Data
 //           Streams, 2005). A new entry replaces the lightest one and inherits its weight, but none of its counters.
-// Promise   Whatever has more than 1/kEntriesMax of all weight is among the entries.
-// Cost      O(kEntriesMax) for each call, at worst.
+// Invariant Whatever has more than 1/kEntriesMax of all weight is among the entries.
+// Bounds    O(kEntriesMax) for each call, at worst.
 #pragma once
 
 #include <algorithm>

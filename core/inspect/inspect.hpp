@@ -6,8 +6,8 @@
 // Bounds    a slice looks at no more than the caller allows, and says where the next one begins. What changes between
 //           two slices may or may not be seen. What exists during all slices is seen exactly once (a watch: unless
 //           other watches of the same connection are removed meanwhile).
-// ACLs      are checked as for a client with the given identities. Without READ permission on a node they learn only
-//           that it exists, as the list of its parent's children shows.
+// Rules     ACLs are checked as for a client with the given identities. Without READ permission on a node it learns
+//           only that it exists, as the list of its parent's children shows.
 #pragma once
 
 #include "base/ids.hpp"

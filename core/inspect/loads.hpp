@@ -1,9 +1,8 @@
 // Counts which paths are used most and which clients cost most, in limited memory and time.
 //
-// Exact     are the first kExactPerSecond operations of each second, and every large request. Only the paths of
-//           a large multi's small operations are sampled.
-// Sample    Of the other requests one in kSampleInterval is counted, and stands for so many. The distances vary by a
-//           fixed sequence, so that a client with a regular rhythm cannot hide.
+// Rules     The first kExactPerSecond operations of each second are counted exactly, and so is every large request,
+//           except for the paths of a large multi's small operations. Of the rest, one in kSampleInterval is counted,
+//           and stands for so many. The intervals vary by a fixed sequence, so that a regular client cannot hide.
 // Bounds    kPathsMax paths of at most kPathBytesMax bytes; longer paths are not counted. kClientsMax clients in each
 //           period. The lightest are evicted (heavy_hitters.hpp).
 #pragma once

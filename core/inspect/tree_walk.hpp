@@ -1,11 +1,11 @@
 // Walks through the tree in slices (inspect.hpp). Each slice begins where the one before ended, whatever has happened
 // to the tree in between.
 //
-// Cursor    names the node that was looked at last, by its path and by the ids of all nodes on that path. If the node
-//           is gone, its position is found by the ids: siblings are in the order of their ids, and an id is never
-//           reused. A cursor grants nothing: each slice checks the ACLs of the nodes above it anew.
-// Cost      of a slice: the nodes that it looks at, and the depth at which it begins. If the cursor's node is gone, the
-//           siblings before its position have to be skipped, and count as looked at.
+// Format    A cursor names the node that was looked at last, by its path and by the ids of all nodes on that path. If
+//           the node is gone, its position is found by the ids: siblings are in the order of their ids, and an id is
+//           never reused. A cursor grants nothing: each slice checks the ACLs of the nodes above it anew.
+// Bounds    A slice costs the nodes that it looks at, and the depth at which it begins. If the cursor's node is gone,
+//           the siblings before its position have to be skipped, and count as looked at.
 #pragma once
 
 #include "core/inspect/tree_query.hpp"

@@ -367,9 +367,9 @@ void Server::begin_batch() {
 
 void Server::step(const core::Input& input) {
     begin_batch();
-    // Some laps are slow: they take up to a whole batch of a crowded server.
-    for (auto lap = core_->step(input, outputs_); lap != core::Lap::kRunning; ++laps_)
-        lap = core_->step(core::TimeSpent{Duration(laps_ % 7 == 0 ? laps_ % 23 : 0)}, outputs_);
+    // Some time slices are slow: they take up to a whole batch of a crowded server.
+    for (auto time_slice = core_->step(input, outputs_); time_slice != core::TimeSlice::kRunning; ++time_slices_)
+        time_slice = core_->step(core::TimeSpent{Duration(time_slices_ % 7 == 0 ? time_slices_ % 23 : 0)}, outputs_);
     if (!recovering_) oracle_.stepped(core_->inspect().zxid_applied());
     execute_all();
 }

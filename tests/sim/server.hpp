@@ -270,7 +270,7 @@ private:
     bool batch_open_ = false;
     bool goes_on_ = false;  // a RunDeferredWork is on its way
     bool buffers_full_ = false;
-    std::uint64_t laps_ = 0;
+    std::uint64_t time_slices_ = 0;
     std::size_t frames_in_batch_ = 0;
     std::map<ConnectionId, Connection> connections_;
     std::uint64_t connection_last_ = 0;

@@ -75,7 +75,7 @@ ServerOptions drawn_server(Random& random) {
 void crowd(Random& random, ServerOptions& options) {
     auto& core = options.core;
     core.work_per_step = static_cast<std::uint64_t>(drawn(random, {1, 200, 2000}));
-    core.work_per_lap = core.work_per_step / 16 + 1;
+    core.work_per_time_slice = core.work_per_step / 16 + 1;
     core.send_buffer_bytes = static_cast<std::size_t>(drawn(random, {64, 2000, 1 << 20}));
     core.large_answer_bytes = static_cast<std::size_t>(drawn(random, {100, 2000}));
     core.two_states_bytes_max = 0;

@@ -41,7 +41,7 @@ inline Options default_options() {
     Options options;
     options.start = WallTime{1'700'000'000'000};
     options.prepare.extended_types = true;
-    options.work_per_lap = 100;
+    options.work_per_time_slice = 100;
     return options;
 }
 
@@ -233,9 +233,10 @@ public:
     void step(const Input& input) {
         Outputs out;
         std::size_t measured = 0;
-        for (auto lap = core_.step(input, out); lap != Lap::kRunning;) {
+        for (auto time_slice = core_.step(input, out); time_slice != TimeSlice::kRunning;) {
             const auto bytes = bytes_for(slow_, out);
-            lap = core_.step(TimeSpent{time_per_byte_ * static_cast<int>(bytes - std::exchange(measured, bytes))}, out);
+            time_slice =
+                core_.step(TimeSpent{time_per_byte_ * static_cast<int>(bytes - std::exchange(measured, bytes))}, out);
         }
         for (auto& item : out.items) std::visit([&](auto& output) { execute(output, out.bytes); }, item);
         audited_.insert(audited_.end(), out.audited.begin(), out.audited.end());
