@@ -2,7 +2,7 @@
 
 #include "base/assert.hpp"
 #include "zab/configuration.hpp"
-#include "zab/participant.hpp"
+#include "zab/options.hpp"
 
 #include <set>
 #include <utility>

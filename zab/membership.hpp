@@ -17,6 +17,9 @@ namespace zabd::zab {
 
 /// "server=2", for messages.
 [[nodiscard]] std::string server_name(ServerId server);
+/// Continues a sentence that begins with a server's name.
+inline constexpr const char* kTooOld =
+    "runs ZooKeeper 3.4 or older, which cannot share an ensemble with zabd. Upgrade it to 3.5 or later first";
 
 class Membership {
 public:

@@ -54,9 +54,6 @@ Options without_window(Options options) {
 
 }  // namespace
 
-const char* const kTooOld =
-    "runs ZooKeeper 3.4 or older, which cannot share an ensemble with zabd. Upgrade it to 3.5 or later first";
-
 struct Participant::Impl {
     Impl(const Options& options, const Recovered& recovered)
         : standalone(options.standalone()), replica(standalone ? without_window(options) : options, recovered) {}

@@ -12,10 +12,10 @@
 //           received before UPTODATE counts as committed.
 #pragma once
 
-#include "base/summary.hpp"
 #include "base/time.hpp"
 #include "zab/events.hpp"
 #include "zab/lag.hpp"
+#include "zab/learner_status.hpp"
 #include "zab/members.hpp"
 #include "zab/options.hpp"
 #include "zab/peer_reports.hpp"
@@ -28,25 +28,6 @@
 #include <vector>
 
 namespace zabd::zab {
-
-/// Continues a sentence that begins with a server's name.
-extern const char* const kTooOld;
-
-/// A learner of this leader.
-struct LearnerStatus {
-    ServerId server{};
-    bool observes = false;
-    bool up_to_date = false;     // synchronised
-    Zxid acked{};                // durable in its log. Observers do not report this: last one sent
-    bool multi_address = false;  // it accepts lines with several addresses; assumed of ZooKeeper
-    Millis lag{0};
-    LinkId link{};
-    bool checks_lines = false;  // see wire::LearnerInfo
-    bool votes = false;
-    bool disk_full = false;
-    Summary ack_ms{};   // of one proposal at a time, from sending it
-    Summary backlog{};  // records that it had not acknowledged then
-};
 
 class Participant {
 public:

@@ -17,7 +17,8 @@
 #include "zab/events.hpp"
 #include "zab/history.hpp"
 #include "zab/lag.hpp"
-#include "zab/participant.hpp"
+#include "zab/members.hpp"
+#include "zab/options.hpp"
 
 #include <algorithm>
 #include <cstddef>

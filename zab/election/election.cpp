@@ -1,7 +1,7 @@
 #include "zab/election/election.hpp"
 
 #include "base/assert.hpp"
-#include "zab/participant.hpp"
+#include "zab/options.hpp"
 
 #include <algorithm>
 #include <utility>

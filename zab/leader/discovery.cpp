@@ -6,7 +6,7 @@
 #include "wire/jute.hpp"
 #include "zab/ensemble_id.hpp"
 #include "zab/membership.hpp"
-#include "zab/participant.hpp"
+#include "zab/options.hpp"
 
 #include <algorithm>
 #include <tuple>

@@ -4,7 +4,7 @@
 #include "base/text.hpp"
 #include "wire/ensemble_key.hpp"
 #include "zab/membership.hpp"
-#include "zab/participant.hpp"
+#include "zab/options.hpp"
 
 #include <cstdint>
 #include <utility>

@@ -1,7 +1,7 @@
 #include "zab/leader/leader_epoch.hpp"
 
 #include "base/assert.hpp"
-#include "zab/participant.hpp"
+#include "zab/options.hpp"
 
 #include <algorithm>
 

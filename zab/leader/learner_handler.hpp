@@ -17,7 +17,7 @@
 #include "zab/leader/leader_epoch.hpp"
 #include "zab/leader/learner_feed.hpp"
 #include "zab/leader/learner_liveness.hpp"
-#include "zab/participant.hpp"
+#include "zab/learner_status.hpp"
 #include "zab/replica.hpp"
 
 #include <cstdint>

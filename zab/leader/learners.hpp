@@ -13,8 +13,8 @@
 #include "zab/events.hpp"
 #include "zab/leader/leader_epoch.hpp"
 #include "zab/leader/learner_handler.hpp"
+#include "zab/learner_status.hpp"
 #include "zab/membership.hpp"
-#include "zab/participant.hpp"
 #include "zab/replica.hpp"
 
 #include <cstddef>

@@ -6,7 +6,7 @@
 #include "wire/jute.hpp"
 #include "zab/branches.hpp"
 #include "zab/ensemble_id.hpp"
-#include "zab/participant.hpp"
+#include "zab/options.hpp"
 
 #include <algorithm>
 #include <string>

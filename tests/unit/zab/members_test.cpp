@@ -3,7 +3,7 @@
 #include "tests/catch.hpp"
 #include "wire/server_lines.hpp"
 #include "zab/configuration.hpp"
-#include "zab/participant.hpp"
+#include "zab/options.hpp"
 
 #include <set>
 
