@@ -18,10 +18,8 @@
 #include "wire/requests.hpp"
 #include "wire/stat.hpp"
 #include "wire/txns.hpp"
-#include "znode/acl_table.hpp"
 #include "znode/changed_nodes.hpp"
-#include "znode/quota.hpp"
-#include "znode/tree.hpp"
+#include "znode/state.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -55,24 +53,6 @@ struct Changes {
     std::vector<std::string> paths;        // of triggers whose paths are not in the transaction
 
     void clear();
-};
-
-/// The replicated state except the sessions.
-struct State {
-    State();  // new: the built-in nodes only
-    /// Recovered. Counts the users of each ACL list, finds the quotas in the tree and counts their usage. The tree has
-    /// a root, and the table has all ACL lists that the tree uses.
-    State(AclTable acls_restored, Tree tree_restored);
-
-    AclTable acls;
-    Tree tree;
-    Quotas quotas;
-
-    /// The whole state, as images in order of ids: the start of a checkpoint. The caller adds zxid and sessions.
-    [[nodiscard]] StateImages images() const;
-    [[nodiscard]] std::uint64_t memory_bytes() const { return tree.memory_bytes() + acls.memory_bytes(); }
-    /// O(n), for tests and the simulator.
-    void check_invariants() const;
 };
 
 /// Whether the bytes decode as a transaction. It may still be inapplicable to the state.

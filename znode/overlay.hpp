@@ -12,10 +12,10 @@
 #include "base/ids.hpp"
 #include "base/ring.hpp"
 #include "wire/acl.hpp"
-#include "znode/apply.hpp"
 #include "znode/ephemerals.hpp"
 #include "znode/node_store.hpp"
 #include "znode/path_index.hpp"
+#include "znode/state.hpp"
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
