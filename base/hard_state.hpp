@@ -30,7 +30,7 @@ struct HardState {
     /// that were open in this time accept passwords as ZooKeeper makes them.
     Zxid mixed_from{};
     Zxid mixed_until{};
-    std::string members{};  // zab::Members::stored()
+    std::string members{};  // zab::ConfigurationTracker::stored()
     Lineage lineage{};      // without an id if the key's number says all: see zab::lineage_of()
     Timelines timelines{};
 

@@ -27,7 +27,7 @@ struct CoreContext {
     Work& work;
 
     [[nodiscard]] Zxid zxid_applied() const { return pipeline.zxid_applied(); }
-    [[nodiscard]] const zab::Participant& zab() const { return pipeline.zab(); }
+    [[nodiscard]] const zab::QuorumPeer& zab() const { return pipeline.zab(); }
     [[nodiscard]] session::Tracker& sessions() const { return pipeline.sessions(); }
     /// These two are the options of their names, or less if memory is short.
     [[nodiscard]] std::uint64_t event_bytes_max() const {

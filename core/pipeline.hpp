@@ -29,7 +29,7 @@
 #include "core/work.hpp"
 #include "session/tracker.hpp"
 #include "zab/events.hpp"
-#include "zab/participant.hpp"
+#include "zab/quorum_peer.hpp"
 #include "znode/apply.hpp"
 
 #include <cstddef>
@@ -126,7 +126,7 @@ public:
     /// them: the outer call executes them.
     void step_zab(const zab::Input& input, Outputs& out);
     [[nodiscard]] bool has_pending_outputs() const { return executing_ || !zab_outputs_.empty(); }
-    [[nodiscard]] const zab::Participant& zab() const { return zab_; }
+    [[nodiscard]] const zab::QuorumPeer& zab() const { return zab_; }
     [[nodiscard]] bool standalone() const { return standalone_; }
 
     // --- proposals ---
@@ -229,7 +229,7 @@ private:
     Work& work_;
     session::Tracker sessions_;
     StateMachine machine_;
-    zab::Participant zab_;
+    zab::QuorumPeer zab_;
     bool standalone_;
     Proposer proposer_;
     OnApplied on_applied_;

@@ -103,7 +103,7 @@ bool Proposer::has_log_space(LogUse use, std::uint64_t txn_bytes) const {
     return log_space_.fits(in_flight_.log_bytes() + txn_bytes + options_.log_overhead_bytes_max, use);
 }
 
-void Proposer::update_memory_budget(const zab::Participant& zab, Outputs& out) {
+void Proposer::update_memory_budget(const zab::QuorumPeer& zab, Outputs& out) {
     memory_budget_.update(zab);
     memory_budget_.warn_if_short(machine_.memory_bytes(), out);
 }

@@ -144,7 +144,7 @@ public:
     [[nodiscard]] bool wants_log_segment() const { return log_space_.wants_next_segment(batched_log_bytes()); }
     void on(const MemoryLeft& left) { memory_budget_.set_own_capacity(machine_.memory_bytes() + left.free_bytes); }
     /// Follows the memory of the voters, and warns if the state comes close to it.
-    void update_memory_budget(const zab::Participant& zab, Outputs& out);
+    void update_memory_budget(const zab::QuorumPeer& zab, Outputs& out);
     [[nodiscard]] const StateMemoryBudget& memory_budget() const { return memory_budget_; }
 
     void check_invariants() const;

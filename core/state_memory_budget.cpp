@@ -5,13 +5,13 @@
 
 namespace zabd::core {
 
-void StateMemoryBudget::update(const zab::Participant& zab) {
+void StateMemoryBudget::update(const zab::QuorumPeer& zab) {
     smallest_ = self_;
     bytes_max_ = own_bytes_max_;
     others_capacity_ = MemoryLeft::kUnlimited;
     for (const auto voter : zab.members().joint().voters()) {
         if (voter == self_) continue;
-        if (const auto bytes = zab.peer_reports().memory_reach_of(voter))
+        if (const auto bytes = zab.peer_reports().memory_capacity_of(voter))
             others_capacity_ = std::min(others_capacity_, bytes);
         const auto theirs = zab.peer_reports().state_bytes_max_of(voter);
         if (theirs == 0 || (bytes_max_ != 0 && theirs >= bytes_max_)) continue;

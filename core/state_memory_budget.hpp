@@ -13,7 +13,7 @@
 #include "core/inputs.hpp"
 #include "core/outputs.hpp"
 #include "wire/member_report.hpp"
-#include "zab/participant.hpp"
+#include "zab/quorum_peer.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -28,7 +28,7 @@ public:
         : self_(self), own_bytes_max_(own_bytes_max), smallest_(self), bytes_max_(own_bytes_max) {}
 
     /// Finds the smallest voter anew.
-    void update(const zab::Participant& zab);
+    void update(const zab::QuorumPeer& zab);
     void set_own_capacity(std::uint64_t bytes) { own_capacity_ = bytes; }
     [[nodiscard]] std::uint64_t capacity() const { return std::min(own_capacity_, others_capacity_); }
     /// The smallest voter's budget. 0: any.

@@ -1,4 +1,4 @@
-// The inputs and outputs of a Participant.
+// The inputs and outputs of a QuorumPeer.
 //
 // Order     execute outputs in the order given: first in, first out for the transaction log, for the hard state and for
 //           each link. Report disk completions in the order of their requests.
@@ -51,7 +51,7 @@ struct Confirm {};
 /// accepted meanwhile. If no follower has our whole history within one tick, we continue to lead. Ignored if no
 /// follower could become the leader.
 struct StepDown {};
-/// Leader: rotate the key for session passwords on all members. Ignored unless Participant::why_cannot_rotate_key() is
+/// Leader: rotate the key for session passwords on all members. Ignored unless QuorumPeer::why_cannot_rotate_key() is
 /// empty.
 struct RotateKey {
     ClusterSecret random{};
@@ -162,7 +162,7 @@ struct HeartbeatReceived {
     ServerId from{};
     std::string_view data;  // valid during the step
 };
-/// Learner: these sessions were touched, in the form of an answer to PING. Requires Participant::reports_touches().
+/// Learner: these sessions were touched, in the form of an answer to PING. Requires QuorumPeer::reports_touches().
 struct ReportTouches {
     Bytes touches;
 };
@@ -223,7 +223,7 @@ struct CloseLink {
     LinkId link{};
     std::string reason;
 };
-/// Send a notification to each of these voters, with its report (Participant::peer_reports()). It replaces an earlier
+/// Send a notification to each of these voters, with its report (QuorumPeer::peer_reports()). It replaces an earlier
 /// one that could not be sent yet.
 struct SendNotification {
     std::vector<ServerId> to;
@@ -304,7 +304,7 @@ struct LearnerChanged {
     bool zabd = false;
     Zxid committed_known{};  // if up to date: it knows that all up to here is committed. COMMITs follow for the rest
 };
-/// The committed or the proposed membership has changed: see Participant::members().
+/// The committed or the proposed membership has changed: see QuorumPeer::members().
 struct MembersChanged {};
 /// Clients have not been served for a while. Repeated at growing intervals.
 struct Unserved {

@@ -73,7 +73,7 @@ std::uint64_t PeerReports::state_bytes_max_of(ServerId server) const {
     return received == relayed_budgets_.end() ? 0 : received->second;
 }
 
-std::uint64_t PeerReports::memory_reach_of(ServerId server) const {
+std::uint64_t PeerReports::memory_capacity_of(ServerId server) const {
     const auto peer = peers_.find(server);
     if (peer == peers_.end() || !serves_with_us(peer->second)) return 0;
     return static_cast<std::uint64_t>(peer->second.report.memory.reach);

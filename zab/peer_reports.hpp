@@ -43,7 +43,7 @@ public:
     /// process has never heard from it, the budget that others have relayed. 0: unknown.
     [[nodiscard]] std::uint64_t state_bytes_max_of(ServerId server) const;
     /// See wire::MemoryShares. 0 unless the server serves with this one.
-    [[nodiscard]] std::uint64_t memory_reach_of(ServerId server) const;
+    [[nodiscard]] std::uint64_t memory_capacity_of(ServerId server) const;
     /// Whether each of them has announced czxid conditions in its last report, however long ago.
     [[nodiscard]] bool all_check_czxids(const std::set<ServerId>& servers) const;
     /// This member is corrupt or has diverged, and a majority without it is healthy.

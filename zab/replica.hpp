@@ -12,12 +12,12 @@
 #pragma once
 
 #include "base/time.hpp"
+#include "zab/configuration_tracker.hpp"
 #include "zab/disk_state.hpp"
 #include "zab/ensemble_id.hpp"
 #include "zab/events.hpp"
 #include "zab/history.hpp"
 #include "zab/lag.hpp"
-#include "zab/members.hpp"
 #include "zab/options.hpp"
 
 #include <algorithm>
@@ -42,8 +42,8 @@ public:
     [[nodiscard]] const Options& options() const { return options_; }
     [[nodiscard]] const History& history() const { return history_; }
     [[nodiscard]] const HardState& hard_state() const { return hard_state_; }
-    [[nodiscard]] const Members& members() const { return members_; }
-    [[nodiscard]] Members& members() { return members_; }  // call save_members() after a change
+    [[nodiscard]] const ConfigurationTracker& members() const { return members_; }
+    [[nodiscard]] ConfigurationTracker& members() { return members_; }  // call save_members() after a change
     [[nodiscard]] Zxid durable() const { return durable_; }
     [[nodiscard]] Zxid committed() const { return committed_; }
     [[nodiscard]] Zxid delivered() const { return delivered_; }
@@ -144,7 +144,7 @@ private:
     std::uint64_t timelines_begun_ = 0;
     bool timelines_unsaved_ = false;
     std::vector<AppendToLog> held_appends_;  // until they are saved
-    Members members_;
+    ConfigurationTracker members_;
     std::optional<std::uint64_t> revision_saved_;  // of the members
     Instant now_{};
     Instant uptime_{};

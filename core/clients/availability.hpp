@@ -2,7 +2,7 @@
 //
 // Rules     - A client is answered while the member is available and has a lease for it, and in read-only mode.
 //             Requests also need a consistent state. Pings do not.
-//           - The lease begins when the member was last confirmed (zab::Participant::confirmed_at), and lasts a quarter
+//           - The lease begins when the member was last confirmed (zab::QuorumPeer::confirmed_at), and lasts a quarter
 //             of the client's timeout. No leader expires an active client's session within its timeout from then
 //             (session/tracker.hpp). A client trusts an answer for two thirds of the timeout, so it never trusts an
 //             expired session. A lease lasts at least a second, so timeouts below 4 s have no such guarantee.
@@ -105,7 +105,7 @@ private:
     const MemberRole& role_;
     session::ReadOnlyMode read_only_;
     std::set<ConnectionId> waiting_;
-    Instant woken_for_{};  // zab::Participant::confirmed_at(), when that last woke the clients
+    Instant woken_for_{};  // zab::QuorumPeer::confirmed_at(), when that last woke the clients
 };
 
 }  // namespace zabd::core

@@ -15,7 +15,7 @@ using wire::OpCode;
 using wire::PacketType;
 
 /// A ZooKeeper server sends no report, so the last one under its id may be of a zabd server that it has replaced.
-bool voters_check_czxids(const zab::Participant& zab) {
+bool voters_check_czxids(const zab::QuorumPeer& zab) {
     return !zab.hard_state().mixed() && zab.peer_reports().all_check_czxids(zab.members().joint().voters());
 }
 

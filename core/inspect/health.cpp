@@ -25,7 +25,7 @@ constexpr Millis kFullDiskStallMax{300};
 constexpr std::size_t kLongListsNamed = 3;
 constexpr auto kFullDiskText = "the disk is full. Free at least one log segment (preAllocSize)";
 
-std::string unserved_text(const Status& status, const zab::Participant& zab) {
+std::string unserved_text(const Status& status, const zab::QuorumPeer& zab) {
     if (status.state == ServerState::kReadOnly) return "no quorum: only read-only clients are served";
     if (status.partitioned) return "no quorum: heartbeats of the leader or of its followers are missing";
     if (status.lag > zab::Lag::kSlow)
@@ -37,7 +37,7 @@ std::string unserved_text(const Status& status, const zab::Participant& zab) {
 
 /// A learner accepts proposals without checking for disk space, so its full disk stalls writes instead of refusing
 /// them.
-bool depends_on_full_disk(const zab::Participant& zab) {
+bool depends_on_full_disk(const zab::QuorumPeer& zab) {
     if (zab.role() != zab::Role::kLeading) return zab.disk_full();
     const auto learners = zab.learners();
     std::set with_space{zab.leader().value()};
@@ -64,7 +64,7 @@ std::optional<HealthRecord::Refusal> write_refusal(const Status& status, const P
     return std::nullopt;
 }
 
-void add_members(HealthRecord& record, const zab::Participant& zab) {
+void add_members(HealthRecord& record, const zab::QuorumPeer& zab) {
     const auto& membership = zab.members().committed().membership;
     record.voters = membership.voters();
     record.observers = membership.observers();

@@ -20,9 +20,9 @@
 #include "wire/acl.hpp"
 #include "wire/connect.hpp"
 #include "wire/health_record.hpp"
+#include "zab/configuration_tracker.hpp"
 #include "zab/events.hpp"
-#include "zab/members.hpp"
-#include "zab/participant.hpp"
+#include "zab/learner_status.hpp"
 #include "znode/acl_rules.hpp"
 #include "znode/ephemerals.hpp"
 #include "znode/limit_rules.hpp"
@@ -94,7 +94,7 @@ public:
 
     // --- peers ---
 
-    [[nodiscard]] const zab::Members& members() const;
+    [[nodiscard]] const zab::ConfigurationTracker& members() const;
     [[nodiscard]] std::vector<zab::LearnerStatus> learners() const;
     /// Whether this server leads and could transfer leadership to a follower.
     [[nodiscard]] bool can_step_down() const;

@@ -1,7 +1,7 @@
 #include "server/config/stored_members.hpp"
 
 #include "server/config/keys_ensemble.hpp"
-#include "zab/members.hpp"
+#include "zab/configuration_tracker.hpp"
 
 #include <fmt/format.h>
 
@@ -41,7 +41,7 @@ std::string conflict_text(zab::MembersConflict conflict, const EnsembleLines& re
 
 bool votes_alone(const Config& config, std::string_view stored) {
     if (!config.ensemble) return true;
-    const auto members = zab::Members::committed_in(stored);
+    const auto members = zab::ConfigurationTracker::committed_in(stored);
     const bool newer = members && members->version() > wire::version_in(config.ensemble->config_text);
     return (newer ? members->membership : config.ensemble->membership).voters() == std::set{config.ensemble->self};
 }
@@ -63,7 +63,7 @@ std::string members_at_start(const Config& config, const HardState& found, const
     // Without a server in common, the data were copied from another ensemble.
     const auto& servers = config.ensemble->servers;
     const bool ours = std::ranges::find_first_of(servers, change->lines.servers) != servers.end();
-    return found.members + (ours ? zab::Members::stored_change(*change) : "");
+    return found.members + (ours ? zab::ConfigurationTracker::stored_change(*change) : "");
 }
 
 Result<void> check_stored_members(const Config& config, std::string_view stored) {

@@ -21,7 +21,7 @@ namespace zabd::server {
 /// acknowledged but not yet written to its files. Only /zookeeper/config shows that change.
 [[nodiscard]] std::string members_at_start(const Config& config, const HardState& found, const znode::Tree& tree);
 
-/// Refuses a start whose files contradict the members in the data directory (zab/members.hpp).
+/// Refuses a start whose files contradict the members in the data directory (zab/configuration_tracker.hpp).
 Result<void> check_stored_members(const Config& config, std::string_view stored);
 
 }  // namespace zabd::server

@@ -43,7 +43,7 @@ void ReconfigShell::answer(const core::CheckLine& check, std::string objection) 
     });
 }
 
-bool ReconfigShell::follow(const zab::Members& members, PeerShell& peers) {
+bool ReconfigShell::follow(const zab::ConfigurationTracker& members, PeerShell& peers) {
     const auto& committed = members.committed();
     config_.set_members(committed);
     peers.set_members(*config_.ensemble, members.proposed());

@@ -6,7 +6,7 @@
 
 #include "server/ensemble/dynamic_config_writer.hpp"
 #include "server/ensemble/peer_shell.hpp"
-#include "zab/members.hpp"
+#include "zab/configuration_tracker.hpp"
 
 #include <atomic>
 #include <future>
@@ -23,7 +23,7 @@ public:
 
     void execute(const core::CheckLine& check);
     /// Returns whether the committed members have another version than at the last call.
-    bool follow(const zab::Members& members, PeerShell& peers);
+    bool follow(const zab::ConfigurationTracker& members, PeerShell& peers);
 
 private:
     /// Thread-safe.

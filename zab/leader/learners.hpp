@@ -62,7 +62,7 @@ public:
     void set_mixed(bool mixed, Outputs& out);
     void end_mixed_if_all_are_zabd(Outputs& out);
 
-    /// See Participant::confirmed_at().
+    /// See QuorumPeer::confirmed_at().
     [[nodiscard]] Instant confirmed_at() const { return quorum_.confirmed_at; }
     /// Our epoch is established, and no quorum is heard.
     [[nodiscard]] bool partitioned() const { return quorum_.partitioned; }
@@ -81,7 +81,7 @@ public:
     /// a space.
     [[nodiscard, gnu::cold]] std::string waiting_for() const;
 
-    // For Participant's status; see there.
+    // For QuorumPeer's status; see there.
     [[nodiscard]] std::size_t synced(bool observers) const;
     [[nodiscard]] std::vector<LearnerStatus> statuses() const;
     [[nodiscard, gnu::cold]] std::string why_cannot_reconfigure(Instant now, const Membership& next) const;

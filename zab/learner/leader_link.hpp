@@ -62,7 +62,7 @@ public:
     [[nodiscard]] Millis silent_for(Instant now) const { return now - heard_; }
     /// The last packet, in Replica::uptime().
     [[nodiscard]] Instant heard_uptime() const { return heard_uptime_; }
-    /// See Participant::confirmed_at().
+    /// See QuorumPeer::confirmed_at().
     [[nodiscard]] Instant confirmed_at(Instant now) const;
 
 private:

@@ -58,7 +58,7 @@ void ClaimsChecker::on_disk_lost(ServerId server, bool empty) {
 }
 
 void ClaimsChecker::on_hard_state_saved(ServerId server, const HardState& state) {
-    if (state.has_history || zab::founder(state)) lost_.erase(server);
+    if (state.has_history || zab::is_founder(state)) lost_.erase(server);
 }
 
 void ClaimsChecker::on_truncated(ServerId server, Zxid zxid) {
@@ -70,7 +70,7 @@ void ClaimsChecker::on_recovery(const Recovery& recovery, const Model&) {
     if (const auto lost = lost_.find(recovery.server); lost != lost_.end()) {
         // Saved by a disk that then said that it had failed, it may never have been reported.
         const auto& state = recovery.disk.hard_state;
-        const bool got_back = state.has_history || zab::founder(state);
+        const bool got_back = state.has_history || zab::is_founder(state);
         if (got_back && !lost->second) check_lost(recovery.server);
         got_back ? void(lost_.erase(lost)) : void(lost->second = true);
     }

@@ -1,6 +1,6 @@
 #include "tests/sim/mishandled/judge.hpp"
 
-#include "zab/members.hpp"
+#include "zab/configuration_tracker.hpp"
 
 #include <algorithm>
 

@@ -4,7 +4,7 @@
 #include "tests/sim/operator.hpp"
 #include "tests/sim/partitions.hpp"
 #include "zab/branches.hpp"
-#include "zab/members.hpp"
+#include "zab/configuration_tracker.hpp"
 
 #include <algorithm>
 

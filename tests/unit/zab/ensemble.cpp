@@ -48,7 +48,7 @@ void Ensemble::start(int id) {
         if (!last && zxid > it.log_begin && it.checkpoint[n + 1].zxid.epoch() != zxid.epoch())
             recovered.epoch_ends.push_back(zxid);
     }
-    it.participant = std::make_unique<Participant>(options, recovered);
+    it.participant = std::make_unique<QuorumPeer>(options, recovered);
     for (const auto& record : it.log)
         if (record.zxid > recovered.applied) input(it, Logged{record.zxid, record.txn});
     input(it, Start{});

@@ -6,7 +6,7 @@
 // State     what was delivered, as a list. A snapshot is that list.
 #pragma once
 
-#include "zab/participant.hpp"
+#include "zab/quorum_peer.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -40,7 +40,7 @@ public:
     using History = std::vector<LogRecord>;
     struct Server {
         ServerId id{};
-        std::unique_ptr<Participant> participant;  // null: down
+        std::unique_ptr<QuorumPeer> participant;  // null: down
         RoleChanged role;
         History state;     // delivered, from the very beginning
         History received;  // of a snapshot, to be installed

@@ -1,7 +1,7 @@
 // Peers whose packets cannot be: they lose their link, and we go on.
 #include "tests/catch.hpp"
 #include "wire/jute.hpp"
-#include "zab/participant.hpp"
+#include "zab/quorum_peer.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -88,12 +88,12 @@ public:
     }
     void propose() { step(Submit{participant_.next_zxid(), "mine"}); }
 
-    [[nodiscard]] const Participant& participant() const { return participant_; }
+    [[nodiscard]] const QuorumPeer& participant() const { return participant_; }
     [[nodiscard]] const std::string& closed() const { return closed_; }
     [[nodiscard]] const wire::QuorumPacket& sent() const { return sent_; }  // last
 
 private:
-    Participant participant_;
+    QuorumPeer participant_;
     std::string closed_;
     wire::QuorumPacket sent_;
 };

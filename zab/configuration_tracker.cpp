@@ -1,4 +1,4 @@
-#include "zab/members.hpp"
+#include "zab/configuration_tracker.hpp"
 
 #include "base/assert.hpp"
 #include "zab/configuration.hpp"
@@ -23,7 +23,7 @@ bool has_wildcard(const wire::EnsembleLines& lines, ServerId server) {
 
 }  // namespace
 
-Members::Members(const Options& options, std::string_view stored)
+ConfigurationTracker::ConfigurationTracker(const Options& options, std::string_view stored)
     : self_(options.self),
       fixed_(!options.reconfigurable()),
       committed_(fixed_ ? Configuration{{}, options.membership, options.config_text} : trusted(options.config_text)),
@@ -36,18 +36,18 @@ Members::Members(const Options& options, std::string_view stored)
     if (end != stored.npos) announce(trusted(stored.substr(end)));
 }
 
-std::optional<Configuration> Members::committed_in(std::string_view stored) {
+std::optional<Configuration> ConfigurationTracker::committed_in(std::string_view stored) {
     const auto text = stored.substr(0, stored.find(kBeforeAnnounced));
     return wire::version_in(text) == Zxid{} ? std::nullopt : std::optional(trusted(text));
 }
 
-bool Members::supersede(std::string_view config_text) const {
+bool ConfigurationTracker::supersede(std::string_view config_text) const {
     if (wire::version_in(config_text) >= committed_.version()) return false;
     const auto theirs = Configuration::parse(config_text);
     return !theirs || !theirs->membership.has_quorums_of(committed_.membership);
 }
 
-bool Members::is_stale_sole_voter(std::string_view config_text) const {
+bool ConfigurationTracker::is_stale_sole_voter(std::string_view config_text) const {
     const auto version = wire::version_in(config_text);
     if (committed_.version() == Zxid{} || version <= committed_.version() || version.counter() != 0) return false;
     const auto theirs = Configuration::parse(config_text);
@@ -55,18 +55,18 @@ bool Members::is_stale_sole_voter(std::string_view config_text) const {
            !theirs->membership.has_quorums_of(committed_.membership);
 }
 
-std::string Members::stored_change(const Configuration& members) {
+std::string ConfigurationTracker::stored_change(const Configuration& members) {
     return std::string(kBeforeAnnounced) + members.text;
 }
 
-std::string Members::stored() const {
+std::string ConfigurationTracker::stored() const {
     if (proposed_ && !logged_) return committed_.text + stored_change(*proposed_);
     const auto& text = committed_.text;
     // A dynamic file has a version even without reconfiguration. It must not make these lines overrule later files.
     return fixed_ && !text.empty() ? text.substr(0, text.rfind("version=")) + "version=0" : text;
 }
 
-Configuration Members::first_version(Zxid version) const {
+Configuration ConfigurationTracker::first_version(Zxid version) const {
     ZABD_ASSERT(!fixed_ && latest().version() == Zxid{});
     auto lines = latest().lines;
     lines.version = version;
@@ -74,14 +74,14 @@ Configuration Members::first_version(Zxid version) const {
     return Configuration::of(lines).value();
 }
 
-void Members::note_own_line(std::string_view config_text) {
+void ConfigurationTracker::note_own_line(std::string_view config_text) {
     if (own_line_ || committed_.version() != Zxid{} || !has_wildcard(committed_.lines, self_)) return;
     const auto theirs = wire::parse_server_lines(config_text);
     if (theirs && theirs->servers.contains(self_) && !has_wildcard(*theirs, self_))
         own_line_ = theirs->servers.at(self_);
 }
 
-Result<void> Members::log(Zxid zxid, std::string_view txn) {
+Result<void> ConfigurationTracker::log(Zxid zxid, std::string_view txn) {
     const auto text = fixed_ || zxid <= committed_.version() ? std::nullopt : members_in_txn(txn);
     if (!text) return {};
     auto members = Configuration::parse(*text);
@@ -93,15 +93,15 @@ Result<void> Members::log(Zxid zxid, std::string_view txn) {
     return {};
 }
 
-void Members::truncate(Zxid up_to) {
+void ConfigurationTracker::truncate(Zxid up_to) {
     if (proposed_ && logged_ && proposed_->version() > up_to) propose(std::nullopt, false);
 }
 
-void Members::commit(Zxid up_to) {
+void ConfigurationTracker::commit(Zxid up_to) {
     if (proposed_ && logged_ && proposed_->version() <= up_to) learn(*proposed_);
 }
 
-void Members::announce(Configuration members) {
+void ConfigurationTracker::announce(Configuration members) {
     if (fixed_ || (proposed_ && logged_ && proposed_->version() >= members.version())) return;
     commit(members.version());
     if (members.version() > committed_.version()) {
@@ -111,11 +111,11 @@ void Members::announce(Configuration members) {
     }
 }
 
-void Members::commit_announced() {
+void ConfigurationTracker::commit_announced() {
     if (proposed_ && !logged_) learn(*proposed_);
 }
 
-void Members::learn(Configuration members) {
+void ConfigurationTracker::learn(Configuration members) {
     if (fixed_ || members.version() < committed_.version()) return;
     // A server without data has its members from its dynamic file, where its own line may be a wildcard.
     const bool names_us = members.version() != Zxid{} && has_wildcard(committed_.lines, self_) &&
@@ -126,7 +126,7 @@ void Members::learn(Configuration members) {
     propose(latest().version() > committed_.version() ? proposed_ : std::nullopt, logged_);
 }
 
-void Members::propose(std::optional<Configuration> members, bool logged) {
+void ConfigurationTracker::propose(std::optional<Configuration> members, bool logged) {
     proposed_ = std::move(members);
     logged_ = logged;
     joint_ = proposed_ ? Membership::joint(committed_.membership, proposed_->membership) : committed_.membership;

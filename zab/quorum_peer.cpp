@@ -1,4 +1,4 @@
-#include "zab/participant.hpp"
+#include "zab/quorum_peer.hpp"
 
 #include "base/assert.hpp"
 #include "base/time.hpp"
@@ -54,7 +54,7 @@ Options without_window(Options options) {
 
 }  // namespace
 
-struct Participant::Impl {
+struct QuorumPeer::Impl {
     Impl(const Options& options, const Recovered& recovered)
         : standalone(options.standalone()), replica(standalone ? without_window(options) : options, recovered) {}
 
@@ -130,13 +130,13 @@ struct Participant::Impl {
     Instant confirmed_at{};
 };
 
-Participant::Participant(const Options& options, const Recovered& recovered)
+QuorumPeer::QuorumPeer(const Options& options, const Recovered& recovered)
     : impl_(std::make_unique<Impl>(options, recovered)) {
     ZABD_ASSERT(options.counter_max > 0);
 }
-Participant::~Participant() = default;
+QuorumPeer::~QuorumPeer() = default;
 
-void Participant::step(Instant now, const Input& input, std::vector<Output>& out) {
+void QuorumPeer::step(Instant now, const Input& input, std::vector<Output>& out) {
     auto& self = *impl_;
     ZABD_ASSERT(now >= self.now);
     self.now = now;
@@ -155,7 +155,7 @@ void Participant::step(Instant now, const Input& input, std::vector<Output>& out
 
 // --- recovery --------------------------------------------------------------------------------------------------------
 
-void Participant::Impl::on(const Logged& logged, Outputs& out) {
+void QuorumPeer::Impl::on(const Logged& logged, Outputs& out) {
     ZABD_ASSERT(!started);
     replica.recover(logged);
     if (!standalone) return replica.trim();
@@ -163,7 +163,7 @@ void Participant::Impl::on(const Logged& logged, Outputs& out) {
     replica.deliver(out);
 }
 
-void Participant::Impl::on(const Start&, Outputs& out) {
+void QuorumPeer::Impl::on(const Start&, Outputs& out) {
     ZABD_ASSERT(!started);
     started = true;
     confirmed_at = now;
@@ -181,33 +181,33 @@ void Participant::Impl::on(const Start&, Outputs& out) {
 
 // --- the disk --------------------------------------------------------------------------------------------------------
 
-void Participant::Impl::on_storage_progress(Outputs& out) {
+void QuorumPeer::Impl::on_storage_progress(Outputs& out) {
     if (leader) leader->on_storage_progress(now, out);
     if (learner) learner->on_storage_progress(now, out);
     replica.deliver(out);
 }
 
-void Participant::Impl::on(const LogDurable& durable, Outputs& out) {
+void QuorumPeer::Impl::on(const LogDurable& durable, Outputs& out) {
     replica.on(durable);
     on_storage_progress(out);
 }
 
-void Participant::Impl::on(const LogTruncated&, Outputs& out) {
+void QuorumPeer::Impl::on(const LogTruncated&, Outputs& out) {
     replica.disk().finish_rewrite(replica.uptime());
     on_storage_progress(out);
 }
 
-void Participant::Impl::on(const SnapshotInstalled& installed, Outputs& out) {
+void QuorumPeer::Impl::on(const SnapshotInstalled& installed, Outputs& out) {
     replica.on(installed);
     on_storage_progress(out);
 }
 
-void Participant::Impl::on(const HardStateSaved& saved, Outputs& out) {
+void QuorumPeer::Impl::on(const HardStateSaved& saved, Outputs& out) {
     replica.on(saved, out);
     on_storage_progress(out);
 }
 
-void Participant::Impl::on(const LogRead& read, Outputs& out) {
+void QuorumPeer::Impl::on(const LogRead& read, Outputs& out) {
     if (replica.on(read, out)) {
         replica.deliver(out);
     } else if (leader) {
@@ -217,7 +217,7 @@ void Participant::Impl::on(const LogRead& read, Outputs& out) {
 
 // --- links -----------------------------------------------------------------------------------------------------------
 
-void Participant::Impl::on(const LinkOpened& opened, Outputs& out) {
+void QuorumPeer::Impl::on(const LinkOpened& opened, Outputs& out) {
     if (leader && !opened.dialled) return leader->on(now, opened);
     // Others may hear before us that a change makes us their leader.
     const auto& membership = replica.members().joint();
@@ -230,63 +230,63 @@ void Participant::Impl::on(const LinkOpened& opened, Outputs& out) {
     }
 }
 
-void Participant::Impl::on(const DialFailed& failed, Outputs&) {
+void QuorumPeer::Impl::on(const DialFailed& failed, Outputs&) {
     if (learner) learner->on(failed);
 }
 
-void Participant::Impl::on(const LinkClosed& closed, Outputs& out) {
+void QuorumPeer::Impl::on(const LinkClosed& closed, Outputs& out) {
     early_learners.on(closed);
     if (leader) leader->on(now, closed, out);
     if (learner) learner->on(closed);
 }
 
-void Participant::Impl::on(const LinkActive& active, Outputs&) {
+void QuorumPeer::Impl::on(const LinkActive& active, Outputs&) {
     if (leader) leader->on(now, active);
     if (learner) learner->on(now, active);
 }
 
-void Participant::Impl::on(const LinkCongested& congested, Outputs& out) {
+void QuorumPeer::Impl::on(const LinkCongested& congested, Outputs& out) {
     if (leader) leader->on(now, congested, out);
 }
 
-void Participant::Impl::on(const Packet& packet, Outputs& out) {
+void QuorumPeer::Impl::on(const Packet& packet, Outputs& out) {
     if (leader) return leader->on(now, packet, out);
     if (learner && packet.link == learner->link()) return learner->on(now, packet, out);
     early_learners.on(packet, out);
 }
 
-void Participant::Impl::on(const HeartbeatReceived& received, Outputs& out) {
+void QuorumPeer::Impl::on(const HeartbeatReceived& received, Outputs& out) {
     if (leader) leader->on(now, received, out);
     if (learner) learner->on(now, received, out);
 }
 
-void Participant::Impl::on(const SnapshotOpened& opened, Outputs& out) {
+void QuorumPeer::Impl::on(const SnapshotOpened& opened, Outputs& out) {
     if (leader) leader->on(now, opened, out);
 }
 
-void Participant::Impl::on(const SnapshotStreamed& streamed, Outputs& out) {
+void QuorumPeer::Impl::on(const SnapshotStreamed& streamed, Outputs& out) {
     if (leader) leader->on(now, streamed, out);
 }
 
-void Participant::Impl::on(const SnapshotProgress& progress, Outputs& out) {
+void QuorumPeer::Impl::on(const SnapshotProgress& progress, Outputs& out) {
     if (learner) learner->on(now, progress, out);
 }
 
-void Participant::Impl::on(const Confirm& confirm, Outputs& out) {
+void QuorumPeer::Impl::on(const Confirm& confirm, Outputs& out) {
     if (leader) leader->on(confirm, out);
 }
 
-void Participant::Impl::on(const StepDown& step_down, Outputs&) {
+void QuorumPeer::Impl::on(const StepDown& step_down, Outputs&) {
     if (leader && serving) leader->on(now, step_down);
 }
 
-void Participant::Impl::on(const RotateKey& rotate, Outputs& out) {
+void QuorumPeer::Impl::on(const RotateKey& rotate, Outputs& out) {
     if (leader && serving) leader->on(rotate, out);
 }
 
 // --- election --------------------------------------------------------------------------------------------------------
 
-void Participant::Impl::on(const ElectionMessage& message, Outputs& out) {
+void QuorumPeer::Impl::on(const ElectionMessage& message, Outputs& out) {
     consistency_check.on(message, out);
     if (message.unauthenticated) return;
     failure_detector.note_activity(message.from);
@@ -297,7 +297,7 @@ void Participant::Impl::on(const ElectionMessage& message, Outputs& out) {
 }
 
 /// Every notification has its sender's committed members. A learner gets newer ones from its leader instead.
-bool Participant::Impl::compare_members(const ElectionMessage& message, Outputs& out) {
+bool QuorumPeer::Impl::compare_members(const ElectionMessage& message, Outputs& out) {
     if (replica.members().fixed()) return false;
     const auto& received = message.notification;
     replica.members().note_own_line(received.config);
@@ -313,11 +313,11 @@ bool Participant::Impl::compare_members(const ElectionMessage& message, Outputs&
     return true;
 }
 
-void Participant::Impl::notify(ServerId server, Outputs& out) const {
+void QuorumPeer::Impl::notify(ServerId server, Outputs& out) const {
     voter.notify({server}, {.misses_leader = learner && learner->misses_leader()}, out);
 }
 
-void Participant::Impl::on(const ElectionLink& link, Outputs& out) {
+void QuorumPeer::Impl::on(const ElectionLink& link, Outputs& out) {
     if (standalone) return;
     consistency_check.on(link);
     failure_detector.on(link);
@@ -330,7 +330,7 @@ void Participant::Impl::on(const ElectionLink& link, Outputs& out) {
 
 // --- roles -----------------------------------------------------------------------------------------------------------
 
-void Participant::Impl::on(const Tick&, Outputs& out) {
+void QuorumPeer::Impl::on(const Tick&, Outputs& out) {
     // A leader that applies slowly narrows the windows of all members, so only its log can fall behind.
     replica.measure_lag(learner ? learner->committed_known() : replica.committed(),
                         learner ? std::min(replica.durable(), replica.delivered()) : replica.durable());
@@ -349,7 +349,7 @@ void Participant::Impl::on(const Tick&, Outputs& out) {
     early_learners.tick(now, out);
 }
 
-std::string Participant::Impl::why_not_serving() const {
+std::string QuorumPeer::Impl::why_not_serving() const {
     ZABD_ASSERT(!serving);
     if (leader) return leader->why_not_serving();
     if (learner) return learner->why_not_serving();
@@ -357,7 +357,7 @@ std::string Participant::Impl::why_not_serving() const {
 }
 
 /// Changes of role that an input has brought about.
-void Participant::Impl::after_step(Outputs& out) {
+void QuorumPeer::Impl::after_step(Outputs& out) {
     if (voter.update_members()) failure_detector.update_members();
     if (leader && leader->failure()) end_role(*leader->failure(), out);
     if (learner && learner->failure()) end_role(*learner->failure(), out);
@@ -381,7 +381,7 @@ void Participant::Impl::after_step(Outputs& out) {
     ZABD_ASSERT(confirmed_at <= now);
 }
 
-void Participant::Impl::begin_role(ServerId winner, Outputs& out) {
+void QuorumPeer::Impl::begin_role(ServerId winner, Outputs& out) {
     failure_detector.begin(now, winner);
     if (winner == replica.options().self) {
         leader.emplace(replica, false, now);
@@ -400,7 +400,7 @@ void Participant::Impl::begin_role(ServerId winner, Outputs& out) {
     }
 }
 
-void Participant::Impl::begin_serving(Outputs& out) {
+void QuorumPeer::Impl::begin_serving(Outputs& out) {
     serving = true;
     replica.deliver_early(learner.has_value());
     RoleChanged changed{.serving = true, .leader = replica.options().self};
@@ -422,7 +422,7 @@ void Participant::Impl::begin_serving(Outputs& out) {
     out.emplace_back(std::move(changed));
 }
 
-void Participant::Impl::end_role(std::string reason, Outputs& out) {
+void QuorumPeer::Impl::end_role(std::string reason, Outputs& out) {
     if (leader) {
         leader->end(out);
         voter.end_role(now, {.successor = leader->successor(), .designated = leader->epoch().designated()});
@@ -439,71 +439,71 @@ void Participant::Impl::end_role(std::string reason, Outputs& out) {
 
 // --- status ----------------------------------------------------------------------------------------------------------
 
-bool Participant::accepts() const { return impl_->serving && impl_->leader && impl_->leader->accepts(); }
-Zxid Participant::next_zxid() const { return impl_->leader->next_zxid(); }
+bool QuorumPeer::accepts() const { return impl_->serving && impl_->leader && impl_->leader->accepts(); }
+Zxid QuorumPeer::next_zxid() const { return impl_->leader->next_zxid(); }
 
-Role Participant::role() const {
+Role QuorumPeer::role() const {
     if (impl_->leader) return Role::kLeading;
     if (!impl_->learner) return Role::kLooking;
     return impl_->learner->role();
 }
 
-bool Participant::hears_quorum() const {
+bool QuorumPeer::hears_quorum() const {
     return impl_->leader && impl_->leader->learners().hears_quorum(impl_->now, impl_->replica.options().tick);
 }
 
-std::string Participant::why_not_serving() const {
+std::string QuorumPeer::why_not_serving() const {
     return impl_->serving || impl_->standalone ? "" : impl_->why_not_serving();
 }
-bool Participant::disk_full() const { return impl_->replica.disk().full(); }
-bool Participant::diverged() const {
+bool QuorumPeer::disk_full() const { return impl_->replica.disk().full(); }
+bool QuorumPeer::diverged() const {
     return !impl_->serving && (impl_->voter.election().outvoted() || !impl_->consistency_check.claim().empty());
 }
 
-bool Participant::partitioned() const { return impl_->partitioned(); }
-std::set<ServerId> Participant::unheard() const { return impl_->failure_detector.unheard(); }
+bool QuorumPeer::partitioned() const { return impl_->partitioned(); }
+std::set<ServerId> QuorumPeer::unheard() const { return impl_->failure_detector.unheard(); }
 
-Instant Participant::uptime() const { return impl_->replica.uptime(); }
-bool Participant::lagging() const { return impl_->lagging; }
-const Lag& Participant::lag() const { return impl_->replica.lag(); }
-bool Participant::reports_touches() const { return impl_->learner && impl_->learner->reports_touches(); }
-bool Participant::serving() const { return impl_->serving; }
-Instant Participant::confirmed_at() const { return impl_->confirmed_at; }
-const wire::RecordedEpochs& Participant::recorded() const { return impl_->replica.recorded(); }
+Instant QuorumPeer::uptime() const { return impl_->replica.uptime(); }
+bool QuorumPeer::lagging() const { return impl_->lagging; }
+const Lag& QuorumPeer::lag() const { return impl_->replica.lag(); }
+bool QuorumPeer::reports_touches() const { return impl_->learner && impl_->learner->reports_touches(); }
+bool QuorumPeer::serving() const { return impl_->serving; }
+Instant QuorumPeer::confirmed_at() const { return impl_->confirmed_at; }
+const wire::RecordedEpochs& QuorumPeer::recorded() const { return impl_->replica.recorded(); }
 
-std::optional<ServerId> Participant::leader() const {
+std::optional<ServerId> QuorumPeer::leader() const {
     if (impl_->leader) return impl_->replica.options().self;
     return impl_->learner ? std::optional(impl_->learner->leader()) : std::nullopt;
 }
 
-const Members& Participant::members() const { return impl_->replica.members(); }
-const PeerReports& Participant::peer_reports() const { return impl_->consistency_check.peer_reports(); }
-std::string Participant::why_cannot_reconfigure(const Membership& next) const {
+const ConfigurationTracker& QuorumPeer::members() const { return impl_->replica.members(); }
+const PeerReports& QuorumPeer::peer_reports() const { return impl_->consistency_check.peer_reports(); }
+std::string QuorumPeer::why_cannot_reconfigure(const Membership& next) const {
     return impl_->leader->learners().why_cannot_reconfigure(impl_->now, next);
 }
-std::optional<ServerId> Participant::learner_with_fixed_members() const {
+std::optional<ServerId> QuorumPeer::learner_with_fixed_members() const {
     return impl_->leader->learners().learner_with_fixed_members();
 }
 
-const HardState& Participant::hard_state() const { return impl_->replica.hard_state(); }
-const LogRecord* Participant::record_after(Zxid zxid) const { return impl_->replica.history().next(zxid); }
-Zxid Participant::zxid_proposed() const { return impl_->replica.history().last(); }
-Zxid Participant::zxid_durable() const { return impl_->replica.durable(); }
-Zxid Participant::zxid_committed() const { return impl_->replica.committed(); }
-std::size_t Participant::in_flight() const { return impl_->replica.in_flight(); }
-std::size_t Participant::synced_voters() const { return impl_->leader ? impl_->leader->learners().synced(false) : 0; }
-std::size_t Participant::synced_observers() const { return impl_->leader ? impl_->leader->learners().synced(true) : 0; }
+const HardState& QuorumPeer::hard_state() const { return impl_->replica.hard_state(); }
+const LogRecord* QuorumPeer::record_after(Zxid zxid) const { return impl_->replica.history().next(zxid); }
+Zxid QuorumPeer::zxid_proposed() const { return impl_->replica.history().last(); }
+Zxid QuorumPeer::zxid_durable() const { return impl_->replica.durable(); }
+Zxid QuorumPeer::zxid_committed() const { return impl_->replica.committed(); }
+std::size_t QuorumPeer::in_flight() const { return impl_->replica.in_flight(); }
+std::size_t QuorumPeer::synced_voters() const { return impl_->leader ? impl_->leader->learners().synced(false) : 0; }
+std::size_t QuorumPeer::synced_observers() const { return impl_->leader ? impl_->leader->learners().synced(true) : 0; }
 
-std::vector<LearnerStatus> Participant::learners() const {
+std::vector<LearnerStatus> QuorumPeer::learners() const {
     return impl_->leader ? impl_->leader->learners().statuses() : std::vector<LearnerStatus>{};
 }
 
-std::string Participant::why_cannot_rotate_key() const {
+std::string QuorumPeer::why_cannot_rotate_key() const {
     return impl_->serving && impl_->leader ? impl_->leader->learners().why_cannot_rotate_key()
                                            : "this server is not the leader";
 }
-bool Participant::can_step_down() const { return impl_->serving && impl_->leader && impl_->leader->can_step_down(); }
+bool QuorumPeer::can_step_down() const { return impl_->serving && impl_->leader && impl_->leader->can_step_down(); }
 
-Zxid Participant::log_needed() const { return impl_->leader ? impl_->leader->learners().log_needed() : kZxidUnknown; }
+Zxid QuorumPeer::log_needed() const { return impl_->leader ? impl_->leader->learners().log_needed() : kZxidUnknown; }
 
 }  // namespace zabd::zab

@@ -1,4 +1,4 @@
-#include "zab/participant.hpp"
+#include "zab/quorum_peer.hpp"
 
 #include "tests/catch.hpp"
 
@@ -47,7 +47,7 @@ public:
         return step(Logged{Zxid::of(epoch, counter), Bytes::copy_of(txn)});
     }
 
-    Participant participant;
+    QuorumPeer participant;
 };
 
 TEST_CASE("a server alone serves as soon as it starts", "[zab][participant]") {

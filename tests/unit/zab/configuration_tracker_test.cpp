@@ -1,4 +1,4 @@
-#include "zab/members.hpp"
+#include "zab/configuration_tracker.hpp"
 
 #include "tests/catch.hpp"
 #include "wire/server_lines.hpp"
@@ -26,7 +26,8 @@ TEST_CASE("the members of a ZooKeeper ensemble are read although zabd would refu
 
 TEST_CASE("the first version has the addresses at which others dial a wildcard", "[zab][members]") {
     const std::string other = "server.2=b:1:2:participant\n";
-    Members members({.config_text = "server.1=0.0.0.0:1:2;2181\n" + other + "version=0", .reconfig_enabled = true}, "");
+    ConfigurationTracker members(
+        {.config_text = "server.1=0.0.0.0:1:2;2181\n" + other + "version=0", .reconfig_enabled = true}, "");
     const auto version = Zxid::of(1, 0);
     members.note_own_line("server.1=0.0.0.0:5:6\n" + other);
     members.note_own_line("no lines");
@@ -77,9 +78,10 @@ TEST_CASE("a file may change the members unless it leaves out a quorum of them",
 }
 
 TEST_CASE("fixed members are recorded without a version, and overrule no file", "[zab][members]") {
-    const auto stored = Members({.config_text = lines_by_role("ppp") + "version=100000000"}, "").stored();
+    const auto stored = ConfigurationTracker({.config_text = lines_by_role("ppp") + "version=100000000"}, "").stored();
     CHECK(recorded_members(stored).voters().size() == 3);
-    const Members later({.config_text = lines_by_role("pppp") + "version=0", .reconfig_enabled = true}, stored);
+    const ConfigurationTracker later({.config_text = lines_by_role("pppp") + "version=0", .reconfig_enabled = true},
+                                     stored);
     CHECK(later.committed().membership.voters().size() == 4);
 }
 

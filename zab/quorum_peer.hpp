@@ -13,10 +13,10 @@
 #pragma once
 
 #include "base/time.hpp"
+#include "zab/configuration_tracker.hpp"
 #include "zab/events.hpp"
 #include "zab/lag.hpp"
 #include "zab/learner_status.hpp"
-#include "zab/members.hpp"
 #include "zab/options.hpp"
 #include "zab/peer_reports.hpp"
 
@@ -29,10 +29,10 @@
 
 namespace zabd::zab {
 
-class Participant {
+class QuorumPeer {
 public:
-    Participant(const Options& options, const Recovered& recovered);
-    ~Participant();
+    QuorumPeer(const Options& options, const Recovered& recovered);
+    ~QuorumPeer();
 
     /// Appends to `out`.
     void step(Instant now, const Input& input, std::vector<Output>& out);
@@ -75,7 +75,7 @@ public:
     [[nodiscard]] const HardState& hard_state() const;
     /// As History::next().
     [[nodiscard]] const LogRecord* record_after(Zxid zxid) const;
-    [[nodiscard]] const Members& members() const;
+    [[nodiscard]] const ConfigurationTracker& members() const;
     [[nodiscard]] const PeerReports& peer_reports() const;
     /// Leader: why this membership would have no working quorum now, or "".
     [[nodiscard]] std::string why_cannot_reconfigure(const Membership& next) const;

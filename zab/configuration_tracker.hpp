@@ -23,10 +23,10 @@ namespace zabd::zab {
 
 struct Options;
 
-class Members {
+class ConfigurationTracker {
 public:
     /// Takes the newer of the options' members and the stored ones.
-    Members(const Options& options, std::string_view stored);
+    ConfigurationTracker(const Options& options, std::string_view stored);
 
     /// The committed ones in stored(); nullopt: there are none with a version.
     static std::optional<Configuration> committed_in(std::string_view stored);
@@ -87,7 +87,7 @@ private:
 //           new file omits a quorum of the old voters: that quorum could keep committing, which is split brain.
 // Limits    Servers are compared by number, because addresses may change. A file may add any number of voters.
 
-/// Separates the committed from the announced membership in Members::stored().
+/// Separates the committed from the announced membership in ConfigurationTracker::stored().
 inline constexpr std::string_view kBeforeAnnounced = "\n\n";
 
 struct ConfiguredMembers {
@@ -103,7 +103,7 @@ enum class MembersConflict {
     kVersionReused,    // other lines under the recorded version
 };
 
-/// The committed part of Members::stored(), with or without a version. No servers: nothing is recorded.
+/// The committed part of ConfigurationTracker::stored(), with or without a version. No servers: nothing is recorded.
 [[nodiscard]] wire::EnsembleLines recorded_members(std::string_view stored);
 [[nodiscard]] MembersConflict members_conflict(const wire::EnsembleLines& recorded,
                                                const ConfiguredMembers& configured);
