@@ -26,7 +26,10 @@ class Ring {
 public:
     Ring() = default;
     Ring(Ring&& other) noexcept { swap(other); }
-    Ring& operator=(Ring other) noexcept { return swap(other), *this; }
+    Ring& operator=(Ring other) noexcept {
+        swap(other);
+        return *this;
+    }
     ~Ring() {
         for (std::size_t i = 0; i < size_; ++i) std::destroy_at(place_of(i));
         if (places_) std::allocator<T>().deallocate(places_, capacity_);
@@ -114,7 +117,10 @@ public:
     Element* operator->() const { return &**this; }
     Element& operator[](difference_type n) const { return *ring_->element(static_cast<std::size_t>(index_ + n)); }
 
-    Iterator& operator+=(difference_type n) { return index_ += n, *this; }
+    Iterator& operator+=(difference_type n) {
+        index_ += n;
+        return *this;
+    }
     Iterator& operator-=(difference_type n) { return *this += -n; }
     Iterator& operator++() { return *this += 1; }
     Iterator& operator--() { return *this -= 1; }

@@ -30,7 +30,10 @@ std::optional<std::string_view> FrameSplitter::next() {
     if (!kept_.empty()) return finish_kept_frame();
     if (fed_.size() >= kFramePrefixBytes) {
         const auto size = announced_bytes(fed_);
-        if (size > frame_bytes_max_) return failed_bytes_ = size, std::nullopt;
+        if (size > frame_bytes_max_) {
+            failed_bytes_ = size;
+            return std::nullopt;
+        }
         if (fed_.size() - kFramePrefixBytes >= size) {
             const auto frame = fed_.substr(kFramePrefixBytes, size);
             fed_.remove_prefix(kFramePrefixBytes + size);
@@ -55,7 +58,10 @@ std::optional<std::string_view> FrameSplitter::finish_kept_frame() {
     };
     if (!extend_to(kFramePrefixBytes)) return std::nullopt;
     const auto size = announced_bytes(kept_);
-    if (size > frame_bytes_max_) return failed_bytes_ = size, std::nullopt;
+    if (size > frame_bytes_max_) {
+        failed_bytes_ = size;
+        return std::nullopt;
+    }
     if (!extend_to(kFramePrefixBytes + size)) return std::nullopt;
     kept_given_ = true;
     return std::string_view(kept_).substr(kFramePrefixBytes);

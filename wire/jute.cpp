@@ -19,7 +19,10 @@ std::optional<std::size_t> Decoder::get_count(std::size_t element_bytes_min) {
     const auto count = get_int();
     if (failed_ || count == -1) return std::nullopt;
     if (count < 0) return 0;
-    if (static_cast<std::uint64_t>(count) * element_bytes_min > in_.size()) return fail(), std::nullopt;
+    if (static_cast<std::uint64_t>(count) * element_bytes_min > in_.size()) {
+        fail();
+        return std::nullopt;
+    }
     return static_cast<std::size_t>(count);
 }
 

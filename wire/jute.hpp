@@ -68,7 +68,10 @@ public:
     bool get_counted_into(std::string_view& content) {
         const auto count = get_int();
         if (failed_ || count == -1) return false;
-        if (count < 0 || static_cast<std::size_t>(count) > in_.size()) return fail(), false;
+        if (count < 0 || static_cast<std::size_t>(count) > in_.size()) {
+            fail();
+            return false;
+        }
         content = {in_.data(), static_cast<std::size_t>(count)};
         in_.remove_prefix(static_cast<std::size_t>(count));
         return true;
@@ -77,14 +80,20 @@ public:
     /// Negative counts other than -1 mean an empty vector, as in Java.
     std::optional<std::size_t> get_count(std::size_t element_bytes_min);
 
-    void fail() { failed_ = true, in_ = {}; }
+    void fail() {
+        failed_ = true;
+        in_ = {};
+    }
     [[nodiscard]] bool failed() const { return failed_; }
     [[nodiscard]] std::string_view rest() const { return in_; }
 
 private:
     template <class Unsigned>
     Unsigned get_big_endian() {
-        if (in_.size() < sizeof(Unsigned)) return fail(), Unsigned{0};
+        if (in_.size() < sizeof(Unsigned)) {
+            fail();
+            return Unsigned{0};
+        }
         const auto value = load_big_endian<Unsigned>(in_.data());
         in_.remove_prefix(sizeof(Unsigned));
         return value;

@@ -27,24 +27,29 @@ public:
     std::int32_t get_int() { return static_cast<std::int32_t>(get_big_endian<std::uint32_t>()); }
     std::int64_t get_long() { return static_cast<std::int64_t>(get_big_endian<std::uint64_t>()); }
     std::string_view get_raw(std::size_t bytes) {
-        if (in_.size() < bytes) return end(Status::kIncomplete), std::string_view();
+        if (in_.size() < bytes) {
+            end(Status::kIncomplete);
+            return std::string_view();
+        }
         const auto content = in_.substr(0, bytes);
         in_.remove_prefix(bytes);
         return content;
     }
     /// A string or buffer; nullopt for null, and after a failure.
     std::optional<std::string_view> get_counted() {
-        const auto count = get_int();
-        if (status_ != Status::kWhole || count == -1) return std::nullopt;
-        if (count < 0 || static_cast<std::size_t>(count) > content_bytes_max_) return fail(), std::nullopt;
-        const auto content = get_raw(static_cast<std::size_t>(count));
+        const auto count = get_count(content_bytes_max_);
+        if (!count) return std::nullopt;
+        const auto content = get_raw(*count);
         return status_ == Status::kWhole ? std::optional(content) : std::nullopt;
     }
     /// Number of elements; nullopt for null, and after a failure.
     std::optional<std::size_t> get_count(std::size_t count_max) {
         const auto count = get_int();
         if (status_ != Status::kWhole || count == -1) return std::nullopt;
-        if (count < 0 || static_cast<std::size_t>(count) > count_max) return fail(), std::nullopt;
+        if (count < 0 || static_cast<std::size_t>(count) > count_max) {
+            fail();
+            return std::nullopt;
+        }
         return static_cast<std::size_t>(count);
     }
 

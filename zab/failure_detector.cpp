@@ -83,7 +83,8 @@ void FailureDetector::probe_silent_voters(bool serving, Outputs& out) {
     auto before = std::exchange(silent_rounds_, {});
     if (!serving || replica_.hard_state().mixed() || !replica_.members().joint().votes(replica_.options().self)) return;
     for (const auto voter : voter_.election().other_voters()) {
-        const auto rounds = silent_rounds_[voter] = before[voter] + 1;
+        const auto rounds = before[voter] + 1;
+        silent_rounds_[voter] = rounds;
         if (rounds % kSilentRoundsPerProbe == 0) notify({voter}, {.asks = true}, out);
     }
 }
@@ -97,7 +98,10 @@ std::set<ServerId> FailureDetector::unheard() const {
 
 FailureDetector::Verdict FailureDetector::check_silence(Instant now, ServerId leader, bool partitioned, Outputs& out) {
     const auto& options = replica_.options();
-    if (!partitioned) return pre_vote_.contact_restored(), Verdict::kStay;
+    if (!partitioned) {
+        pre_vote_.contact_restored();
+        return Verdict::kStay;
+    }
     if (pre_vote_.by_quorum(now, leader)) return Verdict::kLeaderAbandoned;
     if (pre_vote_.quorum_reachable_for(now) > options.silence) return Verdict::kLinksDead;
     if (options.serves_read_only && pre_vote_.missed_for(now) > options.silence) return Verdict::kReadOnly;

@@ -71,7 +71,10 @@ struct QuorumPeer::Impl {
     void on(const LogTruncated&, Outputs& out);
     void on(const LogReportsDelayed&, Outputs&) { replica.disk().note_progress(replica.uptime()); }
     void on(const LogSpaceLow& log, Outputs&) { replica.disk().on(log); }
-    void on(const HoldDeliveries& hold, Outputs& out) { replica.on(hold), on_storage_progress(out); }
+    void on(const HoldDeliveries& hold, Outputs& out) {
+        replica.on(hold);
+        on_storage_progress(out);
+    }
     void on(const DiskFull& disk, Outputs&) { replica.disk().on(disk); }
     void on(const LogBegins& begins, Outputs&) { replica.on(begins); }
     void on(const LogRead& read, Outputs& out);
@@ -89,7 +92,8 @@ struct QuorumPeer::Impl {
     void on(const ElectionMessage& message, Outputs& out);
     void on(const ElectionLink& link, Outputs& out);
     void on(const ReportReceived& received, Outputs& out) {
-        failure_detector.note_activity(received.from), consistency_check.on(received, out);
+        failure_detector.note_activity(received.from);
+        consistency_check.on(received, out);
     }
     void on(const HeartbeatReceived& received, Outputs& out);
     void on(const ReportTouches& report, Outputs& out) { learner->on(now, report, out); }

@@ -182,7 +182,10 @@ public:
 
 private:
     void on(const CreateNode& create, OperationResult& result);
-    void on(const wire::DeleteTxn& txn, OperationResult&) { fuzzy_ ? remove_if_exists(txn.path) : remove(txn.path); }
+    void on(const wire::DeleteTxn& txn, OperationResult&) {
+        if (fuzzy_) return remove_if_exists(txn.path);
+        remove(txn.path);
+    }
     void on(const wire::SetDataTxn& txn, OperationResult& result);
     void on(const wire::SetAclTxn& txn, OperationResult& result);
     void on(const wire::CheckTxn& txn, OperationResult&) { ZABD_ASSERT(fuzzy_ || tree_.find(txn.path)); }

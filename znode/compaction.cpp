@@ -36,8 +36,14 @@ bool Compaction::advance(NodeStore& store, Inventory& inventory, std::size_t nod
 
 std::size_t Compaction::pass_one_slot(NodeStore& store, Inventory& inventory) {
     const Slot slot = store.unlinked_from_;
-    if (slot == store.nodes_.size()) return store.unlinked_from_ = kNoSlot, 1;
-    if (store.at(slot).id != NodeId::kNone) return ++store.unlinked_from_, reallocate(store, inventory, slot);
+    if (slot == store.nodes_.size()) {
+        store.unlinked_from_ = kNoSlot;
+        return 1;
+    }
+    if (store.at(slot).id != NodeId::kNone) {
+        ++store.unlinked_from_;
+        return reallocate(store, inventory, slot);
+    }
     const auto last = static_cast<Slot>(store.nodes_.size() - 1);
     const auto effort = store.at(last).id == NodeId::kNone ? 1 : move(store, inventory, last, slot);
     store.nodes_.shrink();

@@ -48,7 +48,10 @@ void PathIndex::remove(std::uint32_t hash, Slot slot) {
     auto* bucket = &buckets_[bucket_of(hash)];
     for (;;) {
         for (auto places = bucket->places_of(hash); places != 0; places &= places - 1)
-            if (const auto i = std::countr_zero(places); bucket->slots[i] == slot) holder = bucket, place = i;
+            if (const auto i = std::countr_zero(places); bucket->slots[i] == slot) {
+                holder = bucket;
+                place = i;
+            }
         if (bucket->overflow == kNone) break;
         link = &bucket->overflow;
         bucket = &overflows_[*link];

@@ -76,8 +76,14 @@ private:
 #endif
             return places & ((1u << count) - 1);
         }
-        void set(std::uint32_t place, Entry entry) { hashes[place] = entry.hash, slots[place] = entry.slot; }
-        Entry pop() { return --count, Entry{hashes[count], slots[count]}; }
+        void set(std::uint32_t place, Entry entry) {
+            hashes[place] = entry.hash;
+            slots[place] = entry.slot;
+        }
+        Entry pop() {
+            --count;
+            return Entry{hashes[count], slots[count]};
+        }
     };
     static_assert(sizeof(Bucket) == 64);
     static constexpr std::uint32_t kNone = 0xffffffff;

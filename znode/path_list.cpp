@@ -55,7 +55,10 @@ void PathList::write_path(const Node& node, char* begin, std::size_t size) {
         size = parent.size;
         begin[size] = '/';
         std::ranges::copy(level->name(), begin + size + 1);
-        if (parent.written) return void(std::copy_n(parent.written, size, begin));
+        if (parent.written) {
+            std::copy_n(parent.written, size, begin);
+            return;
+        }
         parent.written = begin;
     }
 }

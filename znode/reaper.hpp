@@ -57,7 +57,10 @@ public:
     /// returns nullopt. The very first call only starts the interval.
     std::optional<std::string> next(const Tree& tree, const Now& now, Progress progress);
     /// The deletions that were proposed may never be applied.
-    void leader_lost() { round_ = {}, spared_.reset(); }
+    void leader_lost() {
+        round_ = {};
+        spared_.reset();
+    }
 
 private:
     using TtlEntry = Inventory::TtlDeadlines::value_type;

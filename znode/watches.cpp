@@ -181,7 +181,8 @@ void Watches::change_kinds(Slot slot, Watcher& watcher, Kinds kinds) {
         memory_bytes_ += kWatcherBytes;
     } else if (kinds == 0) {  // the owner's last path moves into the place
         ZABD_ASSERT(owner.paths.at(watcher.place) == slot);
-        const auto last = owner.paths[watcher.place] = owner.paths.back();
+        const auto last = owner.paths.back();
+        owner.paths[watcher.place] = last;
         owner.paths.pop_back();
         if (last != slot) position(paths_[last].watchers, watcher.connection)->place = watcher.place;
         if (owner.paths.empty()) owners_.erase(watcher.connection);

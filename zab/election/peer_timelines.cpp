@@ -73,11 +73,12 @@ void PeerTimelines::report(Instant now, ServerId server, std::vector<Output>& ou
     if (reported != reported_at_.end() && now - reported->second < kForeignPause) return;
     reported_at_[server] = now;
     if (!foreign(server)) {
-        return void(out.emplace_back(
+        out.emplace_back(
             Note{server_name(server) +
                      " was restored from the same state by another command, and has written since, so it gets no vote "
                      "from this server. If the last restore has missed it, stop it and move zabd/ out of its dataDir",
-                 true}));
+                 true});
+        return;
     }
     out.emplace_back(Note{why_foreign(server), true});
 }

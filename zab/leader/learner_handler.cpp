@@ -101,7 +101,8 @@ void LearnerHandler::begin_sync(Instant now, std::optional<Zxid> unreadable_afte
     out.emplace_back(Note{sync_note(plan, name(), last_, history.begin())});
     if (plan.kind == SyncPlan::Kind::kSnap) {
         phase_ = Phase::kOpening;
-        return void(out.emplace_back(OpenSnapshot{link_}));
+        out.emplace_back(OpenSnapshot{link_});
+        return;
     }
     phase_ = Phase::kCatchingUp;
     feed_.place(plan.cursor);

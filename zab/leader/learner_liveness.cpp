@@ -48,7 +48,10 @@ void LearnerLiveness::send_alive(Instant now, const QuorumContact& quorum, std::
                                  Outputs& out) {
     ZABD_ASSERT(knows_alive_);
     ZABD_ASSERT(quorum.confirmed_at <= now);
-    if (!echoes_) return void(out.emplace_back(SendPacket{link_, {wire::PacketType::kAlive, Zxid{}, {}}}));
+    if (!echoes_) {
+        out.emplace_back(SendPacket{link_, {wire::PacketType::kAlive, Zxid{}, {}}});
+        return;
+    }
     auto alive = echo_.next(now, quorum.confirmed_at);
     alive.committed = replica_.committed();
     alive.partitioned = quorum.partitioned;

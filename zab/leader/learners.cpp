@@ -79,7 +79,10 @@ void Learners::count_confirmations(Instant now) {
     std::set<ServerId> voters;
     for (const auto& [time, server] : times) {
         voters.insert(server);
-        if (membership().has_quorum(voters)) return void(quorum_.confirmed_at = std::max(quorum_.confirmed_at, time));
+        if (membership().has_quorum(voters)) {
+            quorum_.confirmed_at = std::max(quorum_.confirmed_at, time);
+            return;
+        }
     }
 }
 

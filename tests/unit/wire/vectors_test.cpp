@@ -111,27 +111,27 @@ bool read_request_body(OpCode op, Reader& reader) {
         case OpCode::kExists:
         case OpCode::kGetData:
         case OpCode::kGetChildren:
-        case OpCode::kGetChildren2: return reader.read<ReadRequest>(), true;
+        case OpCode::kGetChildren2: reader.read<ReadRequest>(); return true;
         case OpCode::kGetAcl:
-        case OpCode::kGetAllChildrenNumber: return reader.read<PathRequest>(), true;
+        case OpCode::kGetAllChildrenNumber: reader.read<PathRequest>(); return true;
         case OpCode::kSync:
-        case OpCode::kGetEphemerals: return reader.read<NullablePathRequest>(), true;
+        case OpCode::kGetEphemerals: reader.read<NullablePathRequest>(); return true;
         case OpCode::kCreate:
         case OpCode::kCreate2:
-        case OpCode::kCreateContainer: return reader.read<CreateRequest>(), true;
-        case OpCode::kCreateTtl: return reader.read<CreateTtlRequest>(), true;
+        case OpCode::kCreateContainer: reader.read<CreateRequest>(); return true;
+        case OpCode::kCreateTtl: reader.read<CreateTtlRequest>(); return true;
         case OpCode::kDelete:
-        case OpCode::kCheck: return reader.read<VersionedRequest>(), true;
-        case OpCode::kSetData: return reader.read<SetDataRequest>(), true;
-        case OpCode::kSetAcl: return reader.read<SetAclRequest>(), true;
-        case OpCode::kAuth: return reader.read<AuthRequest>(), true;
-        case OpCode::kSasl: return reader.read<SaslToken>(), true;
-        case OpCode::kSetWatches: return reader.read<SetWatchesRequest>(), true;
-        case OpCode::kSetWatches2: return reader.read<SetWatches2Request>(), true;
-        case OpCode::kAddWatch: return reader.read<AddWatchRequest>(), true;
+        case OpCode::kCheck: reader.read<VersionedRequest>(); return true;
+        case OpCode::kSetData: reader.read<SetDataRequest>(); return true;
+        case OpCode::kSetAcl: reader.read<SetAclRequest>(); return true;
+        case OpCode::kAuth: reader.read<AuthRequest>(); return true;
+        case OpCode::kSasl: reader.read<SaslToken>(); return true;
+        case OpCode::kSetWatches: reader.read<SetWatchesRequest>(); return true;
+        case OpCode::kSetWatches2: reader.read<SetWatches2Request>(); return true;
+        case OpCode::kAddWatch: reader.read<AddWatchRequest>(); return true;
         case OpCode::kCheckWatches:
-        case OpCode::kRemoveWatches: return reader.read<WatchesRequest>(), true;
-        case OpCode::kReconfig: return reader.read<ReconfigRequest>(), true;
+        case OpCode::kRemoveWatches: reader.read<WatchesRequest>(); return true;
+        case OpCode::kReconfig: reader.read<ReconfigRequest>(); return true;
         case OpCode::kMulti:
         case OpCode::kMultiRead: return read_operations(reader, read_request_body);
         default: return false;
@@ -150,24 +150,24 @@ bool read_reply_body(OpCode op, Reader& reader) {
         case OpCode::kRemoveWatches:
         case OpCode::kCloseSession: return true;
         case OpCode::kCreate:
-        case OpCode::kSync: return reader.read<PathReply>(), true;
+        case OpCode::kSync: reader.read<PathReply>(); return true;
         case OpCode::kCreate2:
         case OpCode::kCreateContainer:
-        case OpCode::kCreateTtl: return reader.read<PathStatReply>(), true;
+        case OpCode::kCreateTtl: reader.read<PathStatReply>(); return true;
         case OpCode::kExists:
         case OpCode::kSetData:
-        case OpCode::kSetAcl: return reader.read<StatReply>(), true;
+        case OpCode::kSetAcl: reader.read<StatReply>(); return true;
         case OpCode::kGetData:
-        case OpCode::kReconfig: return reader.read<DataReply>(), true;
-        case OpCode::kGetAcl: return reader.read<AclReply>(), true;
+        case OpCode::kReconfig: reader.read<DataReply>(); return true;
+        case OpCode::kGetAcl: reader.read<AclReply>(); return true;
         case OpCode::kGetChildren:
-        case OpCode::kGetEphemerals: return reader.read<NamesReply>(), true;
-        case OpCode::kGetChildren2: return reader.read<NamesStatReply>(), true;
-        case OpCode::kGetAllChildrenNumber: return reader.read<CountReply>(), true;
+        case OpCode::kGetEphemerals: reader.read<NamesReply>(); return true;
+        case OpCode::kGetChildren2: reader.read<NamesStatReply>(); return true;
+        case OpCode::kGetAllChildrenNumber: reader.read<CountReply>(); return true;
         case OpCode::kAddWatch:
-        case OpCode::kError: return reader.read<ErrorReply>(), true;
-        case OpCode::kSasl: return reader.read<SaslToken>(), true;
-        case OpCode::kWhoAmI: return reader.read<WhoAmIReply>(), true;
+        case OpCode::kError: reader.read<ErrorReply>(); return true;
+        case OpCode::kSasl: reader.read<SaslToken>(); return true;
+        case OpCode::kWhoAmI: reader.read<WhoAmIReply>(); return true;
         case OpCode::kMulti:
         case OpCode::kMultiRead: return read_operations(reader, read_reply_body);
         default: return false;
@@ -176,7 +176,10 @@ bool read_reply_body(OpCode op, Reader& reader) {
 
 template <class Handshake>
 bool read_handshake(const std::optional<Handshake>& handshake, Reader& reader) {
-    if (!handshake) return reader.in.fail(), false;
+    if (!handshake) {
+        reader.in.fail();
+        return false;
+    }
     Encoder out(reader.bytes);
     encode(out, *handshake);
     return true;
@@ -222,7 +225,10 @@ private:
     }
     bool read_reply(Reader& reader) {
         const auto header = reader.read<ReplyHeader>();
-        if (header.xid == kXidWatchEvent) return reader.read<WatcherEvent>(), !reader.in.failed();
+        if (header.xid == kXidWatchEvent) {
+            reader.read<WatcherEvent>();
+            return !reader.in.failed();
+        }
         const bool body = header.error == ErrorCode::kOk || !reader.in.rest().empty();
         return (!body || read_reply_body(asked_.at(header.xid), reader)) && !reader.in.failed();
     }

@@ -192,7 +192,10 @@ bool Ensemble::work_election(std::size_t index) {
     auto& to = servers_[letter.to];
     auto& from = servers_[letter.from];
     if (cut(letter.from, letter.to)) return true;
-    if (!to.up()) return input(from, ElectionLink{letter.to, false}), true;
+    if (!to.up()) {
+        input(from, ElectionLink{letter.to, false});
+        return true;
+    }
     input(to, ElectionLink{letter.from, true});
     input(to, ElectionMessage{letter.from, letter.notification});
     return true;

@@ -235,8 +235,10 @@ void run_history(std::uint64_t seed) {
             }
             case 7:
                 // Of a quorum all but one must have what was committed.
-                if (lost_disks == 0 && !ensemble.server(id).up() && all_have_history(ensemble))
-                    ensemble.lose_disk(id), ++lost_disks;
+                if (lost_disks == 0 && !ensemble.server(id).up() && all_have_history(ensemble)) {
+                    ensemble.lose_disk(id);
+                    ++lost_disks;
+                }
                 break;
             default:
                 for (auto& [server_id, server] : ensemble.servers())

@@ -11,8 +11,10 @@ namespace {
 std::string repairs(const std::string& members, Counter lag) {
     std::set<ServerId> voters;
     std::vector<PeerReports> reviews;
-    for (std::uint32_t at = 0; at < members.size(); ++at)
-        voters.insert(ServerId{at}), reviews.emplace_back(ServerId{at});
+    for (std::uint32_t at = 0; at < members.size(); ++at) {
+        voters.insert(ServerId{at});
+        reviews.emplace_back(ServerId{at});
+    }
     std::string outcome(members.size(), '.');
     for (int round = 0; round < 20; ++round) {
         for (std::uint32_t at = 0; at < members.size(); ++at) {

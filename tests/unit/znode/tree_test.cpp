@@ -157,7 +157,10 @@ TEST_CASE("paths of equal hash are told apart", "[znode][tree]") {
     for (int i = 0; one.empty(); ++i) {
         const auto path = "/n" + std::to_string(i);
         const auto [before, fresh] = seen.emplace(hash_of_path(path), path);
-        if (!fresh) one = before->second, other = path;
+        if (!fresh) {
+            one = before->second;
+            other = path;
+        }
     }
     CAPTURE(one, other);
     Grove grove;

@@ -318,7 +318,8 @@ TEST_CASE("empty voters vote for the one that has a history, once all are there"
     node.hear(kThree, three);
     CHECK_FALSE(node.election.forms_new());
     CHECK_FALSE(node.election.winner() == kOne);
-    two.leader = 3, two.zxid = 0x5;
+    two.leader = 3;
+    two.zxid = 0x5;
     node.hear(kTwo, two);
     CHECK(node.election.winner() == kThree);
 }
