@@ -255,7 +255,7 @@ void QuorumPeer::Impl::on(const LinkCongested& congested, Outputs& out) {
 
 void QuorumPeer::Impl::on(const Packet& packet, Outputs& out) {
     if (leader) return leader->on(now, packet, out);
-    if (learner && packet.link == learner->link()) return learner->on(now, packet, out);
+    if (learner && packet.link == learner->link().id()) return learner->on(now, packet, out);
     early_learners.on(packet, out);
 }
 
@@ -377,11 +377,11 @@ void QuorumPeer::Impl::after_step(Outputs& out) {
     }
     if (!serving && ((leader && leader->epoch().may_serve()) || (learner && learner->may_serve()))) begin_serving(out);
     if (!serving) return;
-    if ((leader || learner->has_leaders_key()) && replica.name_history(out)) voter.announce_identity();
+    if ((leader || learner->promise().has_leaders_key()) && replica.name_history(out)) voter.announce_identity();
     if (partitioned()) return;  // heartbeats may still come on the election link, but no write would get through
     confirmed_at = std::max(confirmed_at, standalone ? now
                                           : leader   ? leader->learners().confirmed_at()
-                                                     : learner->confirmed_at(now));
+                                                     : learner->link().confirmed_at(now));
     ZABD_ASSERT(confirmed_at <= now);
 }
 
@@ -414,8 +414,8 @@ void QuorumPeer::Impl::begin_serving(Outputs& out) {
     } else {
         changed.role = learner->role();
         changed.leader = learner->leader();
-        changed.epoch = learner->epoch();
-        changed.link = learner->link();
+        changed.epoch = learner->promise().epoch();
+        changed.link = learner->link().id();
     }
     // We serve the history of the newest epoch that we have promised to follow in.
     ZABD_ASSERT(standalone || changed.epoch == replica.hard_state().current_epoch);
@@ -432,7 +432,7 @@ void QuorumPeer::Impl::end_role(std::string reason, Outputs& out) {
         voter.end_role(now, {.successor = leader->successor(), .designated = leader->epoch().designated()});
     } else {
         learner->end(out);
-        voter.end_role(now, {.designated = learner->designated()});
+        voter.end_role(now, {.designated = learner->receiver().designated()});
     }
     leader.reset();
     learner.reset();
@@ -461,7 +461,8 @@ std::string QuorumPeer::why_not_serving() const {
 }
 bool QuorumPeer::disk_full() const { return impl_->replica.disk().full(); }
 bool QuorumPeer::diverged() const {
-    return !impl_->serving && (impl_->voter.election().outvoted() || !impl_->consistency_check.claim().empty());
+    return !impl_->serving &&
+           (impl_->voter.election().peer_timelines().outvoted() || !impl_->consistency_check.claim().empty());
 }
 
 bool QuorumPeer::partitioned() const { return impl_->partitioned(); }
@@ -470,7 +471,7 @@ std::set<ServerId> QuorumPeer::unheard() const { return impl_->failure_detector.
 Instant QuorumPeer::uptime() const { return impl_->replica.uptime(); }
 bool QuorumPeer::lagging() const { return impl_->lagging; }
 const Lag& QuorumPeer::lag() const { return impl_->replica.lag(); }
-bool QuorumPeer::reports_touches() const { return impl_->learner && impl_->learner->reports_touches(); }
+bool QuorumPeer::reports_touches() const { return impl_->learner && impl_->learner->link().accepts_touches(); }
 bool QuorumPeer::serving() const { return impl_->serving; }
 Instant QuorumPeer::confirmed_at() const { return impl_->confirmed_at; }
 const wire::RecordedEpochs& QuorumPeer::recorded() const { return impl_->replica.recorded(); }

@@ -76,8 +76,7 @@ public:
     [[nodiscard]] std::optional<ServerId> winner() const;
     /// After the decision, a quorum reported that it follows another server, which says that it leads.
     [[nodiscard]] bool superseded() const { return superseded_; }
-    /// See PeerTimelines::outvoted().
-    [[nodiscard]] bool outvoted() const { return peer_timelines_.outvoted(); }
+    [[nodiscard]] const PeerTimelines& peer_timelines() const { return peer_timelines_; }
     /// We treat the ensemble as new: our empty log is its whole history.
     [[nodiscard]] bool forms_new() const { return eligibility_ == Eligibility::kNew; }
     /// The highest epoch that other voters reported when we treated the ensemble as new. We may have promised it

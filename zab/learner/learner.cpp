@@ -19,7 +19,7 @@ Learner::Learner(Replica& replica, ServerId leader, Promise::Conditions conditio
 
 void Learner::end(Outputs& out) const {
     if (receiver_.phase() == ReplicationReceiver::Phase::kReceiving) out.emplace_back(DropSnapshot{});
-    if (link() != LinkId::kNone) out.emplace_back(CloseLink{link(), failure().value_or("")});
+    if (link_.id() != LinkId::kNone) out.emplace_back(CloseLink{link_.id(), failure().value_or("")});
 }
 
 // --- the link --------------------------------------------------------------------------------------------------------
@@ -42,17 +42,17 @@ void Learner::on_leader_lost() {
 }
 
 void Learner::on(const LinkClosed& closed) {
-    if (closed.link == link()) link_.fail("lost the connection to the leader " + server_name(leader()));
+    if (closed.link == link_.id()) link_.fail("lost the connection to the leader " + server_name(leader()));
 }
 
 void Learner::on(Instant now, const LinkActive& active) {
-    if (active.link == link()) link_.note_activity(now);
+    if (active.link == link_.id()) link_.note_activity(now);
 }
 
 // --- packets and the disk --------------------------------------------------------------------------------------------
 
 void Learner::on(Instant now, const Packet& packet, Outputs& out) {
-    if (packet.link != link() || failure()) return;
+    if (packet.link != link_.id() || failure()) return;
     link_.note_activity(now);
     handle(now, packet.packet, out);
 }
@@ -76,13 +76,13 @@ void Learner::handle(Instant now, const wire::QuorumPacket& packet, Outputs& out
         case PacketType::kUpToDate: return receiver_.handle_up_to_date(out);
         case PacketType::kPing:
             if (promise_.zabd_leader()) replica_.set_mixed(!packet.data.view().empty(), out);
-            if (receiver_.up_to_date()) out.emplace_back(AnswerPing{link(), packet.zxid});
+            if (receiver_.up_to_date()) out.emplace_back(AnswerPing{link_.id(), packet.zxid});
             return;
         case PacketType::kAlive: link_.on_alive(now, packet.data.view(), out); return receiver_.follow_alive(out);
         case PacketType::kRevalidate:
         case PacketType::kSync:
         case PacketType::kCheckLine:
-            if (receiver_.up_to_date()) out.emplace_back(PacketForCore{link(), leader(), packet});
+            if (receiver_.up_to_date()) out.emplace_back(PacketForCore{link_.id(), leader(), packet});
             return;
         default:
             return link_.fail_by_leader("sent a packet of type " +
@@ -92,7 +92,7 @@ void Learner::handle(Instant now, const wire::QuorumPacket& packet, Outputs& out
 }
 
 void Learner::on(Instant now, const SnapshotProgress& progress, Outputs& out) {
-    if (progress.link != link() || receiver_.phase() != ReplicationReceiver::Phase::kReceiving) return;
+    if (progress.link != link_.id() || receiver_.phase() != ReplicationReceiver::Phase::kReceiving) return;
     link_.note_activity(now);
     receiver_.on(progress, out);
 }

@@ -65,14 +65,10 @@ public:
     /// According to the committed membership.
     [[nodiscard]] Role role() const;
     [[nodiscard]] ServerId leader() const { return link_.leader(); }
-    [[nodiscard]] LinkId link() const { return link_.id(); }
     [[nodiscard]] bool dialling() const { return promise_.phase() == Promise::Phase::kDialling; }
-    // See the parts.
-    [[nodiscard]] Instant confirmed_at(Instant now) const { return link_.confirmed_at(now); }
-    [[nodiscard]] Epoch epoch() const { return promise_.epoch(); }
-    [[nodiscard]] bool has_leaders_key() const { return promise_.has_leaders_key(); }
-    [[nodiscard]] std::optional<ServerId> designated() const { return receiver_.designated(); }
-    [[nodiscard]] bool reports_touches() const { return link_.accepts_touches(); }
+    [[nodiscard]] const LeaderLink& link() const { return link_; }
+    [[nodiscard]] const Promise& promise() const { return promise_; }
+    [[nodiscard]] const ReplicationReceiver& receiver() const { return receiver_; }
 
 private:
     void handle(Instant now, const wire::QuorumPacket& packet, Outputs& out);
