@@ -84,10 +84,11 @@ Timelines extended(Timelines timelines, const Timeline& next) {
 
 Epoch effective_epoch(const Branch& branch, Epoch current) {
     if (branch.timelines.empty() || !branch.timelines.back().sole_voter) return current;
-    auto earned = branch.last.epoch();
+    auto confirmed = branch.last.epoch();
     for (const auto& timeline : branch.timelines)
-        if (!timeline.sole_voter && timeline.after <= branch.last) earned = std::max(earned, timeline.first.epoch());
-    return std::min(earned, current);
+        if (!timeline.sole_voter && timeline.after <= branch.last)
+            confirmed = std::max(confirmed, timeline.first.epoch());
+    return std::min(confirmed, current);
 }
 
 Branch epoch_branch(Timelines timelines, Epoch epoch) {

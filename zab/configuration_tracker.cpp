@@ -41,7 +41,7 @@ std::optional<Configuration> ConfigurationTracker::committed_in(std::string_view
     return wire::version_in(text) == Zxid{} ? std::nullopt : std::optional(trusted(text));
 }
 
-bool ConfigurationTracker::supersede(std::string_view config_text) const {
+bool ConfigurationTracker::supersedes(std::string_view config_text) const {
     if (wire::version_in(config_text) >= committed_.version()) return false;
     const auto theirs = Configuration::parse(config_text);
     return !theirs || !theirs->membership.has_quorums_of(committed_.membership);

@@ -46,7 +46,7 @@ public:
 
     /// Whether ours supersedes this membership, which is older and has different quorums. A server that uses it must
     /// not lead us.
-    [[nodiscard]] bool supersede(std::string_view config_text) const;
+    [[nodiscard]] bool supersedes(std::string_view config_text) const;
     /// Whether this is a sole voter's first membership, while ours has a version and other voters. Such a server has
     /// forgotten the ensemble and assigned that version itself.
     [[nodiscard]] bool is_stale_sole_voter(std::string_view config_text) const;

@@ -13,7 +13,7 @@ constexpr std::uint64_t kLegacyEnsemble = 1;  // any ensemble whose key has no m
 bool has_known_history(const HardState& state, Zxid last) {
     // The log comes from a leader that was lost before we had its whole history and its key. We acknowledged nothing of
     // it, so nothing can be lost.
-    if (founder(state)) return last == Zxid{};
+    if (is_founder(state)) return last == Zxid{};
     return state.has_history;
 }
 
@@ -50,7 +50,7 @@ Lineage lineage_of(const HardState& state, Zxid last) {
     return lineage;
 }
 
-HistoryId id_due(const HardState& state, Zxid last) {
+HistoryId id_to_assign(const HardState& state, Zxid last) {
     if (!state.has_history || state.mixed() || lineage_of(state, last).id != HistoryId::kNone) return HistoryId::kNone;
     return static_cast<HistoryId>(number_in_key(state));
 }
@@ -95,7 +95,7 @@ bool foreign(const HistoryIdentity& one, const HistoryIdentity& other) {
     return known_to_differ(one.ensemble, other.ensemble) || known_to_differ(one.history, other.history);
 }
 
-bool founder(const HardState& state) {
+bool is_founder(const HardState& state) {
     return !state.has_history && state.current_epoch == 0 && wire::ensemble_number(state.secret);
 }
 

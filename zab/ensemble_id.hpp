@@ -31,7 +31,7 @@ inline constexpr Epoch kRestoreEpochGap = 500;
 [[nodiscard]] Lineage lineage_of(const HardState& state, Zxid last);
 /// The id to assign to a history that has none, once the server serves and has its leader's key. kNone: no id is to be
 /// assigned.
-[[nodiscard]] HistoryId id_due(const HardState& state, Zxid last);
+[[nodiscard]] HistoryId id_to_assign(const HardState& state, Zxid last);
 /// The id in this server's reports (peer_reports.hpp); 0: it has none yet.
 [[nodiscard]] std::int64_t reported_id(const HardState& state);
 /// Whether reported_id() is `id`, or will be once this history is given its id.
@@ -59,6 +59,6 @@ enum class HistoryMatch : std::uint8_t { kSame, kSibling, kForeign };  // kSame 
 
 /// Our disk dates from when the ensemble was new, and we have not synchronised since. So it holds everything that we
 /// ever acknowledged, which is nothing.
-[[nodiscard]] bool founder(const HardState& state);
+[[nodiscard]] bool is_founder(const HardState& state);
 
 }  // namespace zabd::zab

@@ -102,17 +102,17 @@ FailureDetector::Verdict FailureDetector::check_silence(Instant now, ServerId le
         pre_vote_.contact_restored();
         return Verdict::kStay;
     }
-    if (pre_vote_.by_quorum(now, leader)) return Verdict::kLeaderAbandoned;
+    if (pre_vote_.quorum_misses(now, leader)) return Verdict::kLeaderAbandoned;
     if (pre_vote_.quorum_reachable_for(now) > options.silence) return Verdict::kLinksDead;
     if (options.serves_read_only && pre_vote_.missed_for(now) > options.silence) return Verdict::kReadOnly;
-    if (pre_vote_.asks(now))
+    if (pre_vote_.poll_due(now))
         notify(voter_.election().other_voters(), {.misses_leader = leader != options.self, .asks = true}, out);
     return Verdict::kStay;
 }
 
 bool FailureDetector::poll_support(std::vector<ServerId> servers, Outputs& out) {
     if (replica_.options().election_timeout() == Millis(0)) return false;
-    if (support_.asks(replica_.uptime())) {
+    if (support_.poll_due(replica_.uptime())) {
         std::erase_if(servers, [&](ServerId server) { return !replica_.members().joint().votes(server); });
         notify(std::move(servers), {.asks = true}, out);
     }
@@ -130,12 +130,12 @@ void WinnerSupport::begin(Instant now, ServerId winner, std::int64_t round) {
     winner_ = winner;
     round_ = round;
     begun_at_ = now;
-    ask_at_ = now + kPollInterval;
+    poll_at_ = now + kPollInterval;
 }
 
-bool WinnerSupport::asks(Instant now) {
-    if (now < ask_at_) return false;
-    ask_at_ = now + kPollInterval;
+bool WinnerSupport::poll_due(Instant now) {
+    if (now < poll_at_) return false;
+    poll_at_ = now + kPollInterval;
     return true;
 }
 
@@ -162,13 +162,13 @@ void PreVote::on(Instant now, const ElectionMessage& message) {
     answers_[message.from] = {now, settled ? server_id(received.leader) : std::nullopt, misses};
 }
 
-bool PreVote::asks(Instant now) {
-    if (now < ask_at_) return false;
-    ask_at_ = now + kPollInterval;
+bool PreVote::poll_due(Instant now) {
+    if (now < poll_at_) return false;
+    poll_at_ = now + kPollInterval;
     return true;
 }
 
-bool PreVote::by_quorum(Instant now, ServerId leader) const {
+bool PreVote::quorum_misses(Instant now, ServerId leader) const {
     const bool outage = unreachable_at_ && now - *unreachable_at_ <= 2 * kFresh;
     const bool missing_counts = leader != self_ && !outage;
     std::set<ServerId> without{self_};
@@ -182,10 +182,10 @@ Millis PreVote::quorum_reachable_for(Instant now) {
     std::set<ServerId> reachable{self_};
     for (const auto& [voter, answer] : answers_)
         if (now - answer.at <= kFresh) reachable.insert(voter);
-    if (!reach_) reach_ = {now, now};
-    if (membership_.has_quorum(reachable)) return now - reach_->answered_since;
-    if (now - reach_->asked_since > kFresh) unreachable_at_ = now;
-    reach_->answered_since = now;
+    if (!polling_) polling_ = {now, now};
+    if (membership_.has_quorum(reachable)) return now - polling_->answered_since;
+    if (now - polling_->begun_at > kFresh) unreachable_at_ = now;
+    polling_->answered_since = now;
     return Millis(0);
 }
 

@@ -53,7 +53,7 @@ public:
     void begin(Instant now, ServerId winner, std::int64_t round);
 
     /// Whether to ask now. True at most every kPollInterval.
-    [[nodiscard]] bool asks(Instant now);
+    [[nodiscard]] bool poll_due(Instant now);
     /// The others have had the time to answer.
     [[nodiscard]] bool due(Instant now) const { return now - begun_at_ > timeout_; }
     [[nodiscard]] std::set<ServerId> supporters(Instant now) const;
@@ -73,7 +73,7 @@ private:
     ServerId winner_{};
     std::int64_t round_ = 0;
     Instant begun_at_{};
-    Instant ask_at_{};
+    Instant poll_at_{};
 };
 
 /// Decides whether an election could succeed, before a learner that misses its leader or a leader that misses its
@@ -96,14 +96,14 @@ public:
     /// Records another server's notification.
     void on(Instant now, const ElectionMessage& message);
     /// Whether to ask now. True at most every kPollInterval.
-    [[nodiscard]] bool asks(Instant now);
+    [[nodiscard]] bool poll_due(Instant now);
     /// Whether a quorum misses this leader, as we do. If we are the leader, or the whole network was just down, only
     /// voters that have already left it count, because the others may hear it again in a moment.
-    [[nodiscard]] bool by_quorum(Instant now, ServerId leader) const;
+    [[nodiscard]] bool quorum_misses(Instant now, ServerId leader) const;
     /// For how long a quorum has been answering. Call it at every tick until contact_restored().
     [[nodiscard]] Millis quorum_reachable_for(Instant now);
-    [[nodiscard]] Millis missed_for(Instant now) const { return reach_ ? now - reach_->asked_since : Millis(0); }
-    void contact_restored() { reach_.reset(); }
+    [[nodiscard]] Millis missed_for(Instant now) const { return polling_ ? now - polling_->begun_at : Millis(0); }
+    void contact_restored() { polling_.reset(); }
 
 private:
     struct Answer {
@@ -114,12 +114,12 @@ private:
     ServerId self_;
     Membership membership_;
     std::map<ServerId, Answer> answers_;  // of voters
-    Instant ask_at_{};
-    struct Reach {
-        Instant asked_since;
+    Instant poll_at_{};
+    struct Polling {
+        Instant begun_at;
         Instant answered_since;  // by a quorum, without a break
     };
-    std::optional<Reach> reach_;
+    std::optional<Polling> polling_;
     std::optional<Instant> unreachable_at_;  // when a quorum last left our questions unanswered
 };
 

@@ -26,12 +26,12 @@ void PeerReports::next_round(Own own) {
         if (!serves_with_us(peer)) peer.agrees.reset();
     }
     // Without an id, the majority may have another history, and ours may be the only copy.
-    const bool odd = own_.position.ensemble != 0 && is_majority([](const Peer& peer) {
-                         return peer.agrees == false && peer.report.confirmed && !peer.report.damaged;
-                     });
-    const bool spare =
+    const bool diverged = own_.position.ensemble != 0 && is_majority([](const Peer& peer) {
+                              return peer.agrees == false && peer.report.confirmed && !peer.report.damaged;
+                          });
+    const bool replaceable =
         own_.corrupt && is_majority([](const Peer& peer) { return peer.agrees != false && !peer.report.damaged; });
-    rounds_to_repair_ = odd || spare ? std::max(rounds_to_repair_ - 1, 0) : kRepairDelayRounds;
+    rounds_to_repair_ = diverged || replaceable ? std::max(rounds_to_repair_ - 1, 0) : kRepairDelayRounds;
 }
 
 bool PeerReports::serves_with_us(const Peer& peer) const {

@@ -305,10 +305,10 @@ bool QuorumPeer::Impl::compare_members(const ElectionMessage& message, Outputs& 
     if (replica.members().fixed()) return false;
     const auto& received = message.notification;
     replica.members().note_own_line(received.config);
-    if (voter.corrects(now, received)) notify(message.from, out);
+    if (voter.correction_due(now, received)) notify(message.from, out);
     if (replica.history().last() != Zxid{} && replica.members().is_stale_sole_voter(received.config)) return true;
-    const bool stands = received.leader == static_cast<std::int64_t>(message.from);
-    if (stands && voter.looking() && replica.members().supersede(received.config)) return true;
+    const bool is_candidate = received.leader == static_cast<std::int64_t>(message.from);
+    if (is_candidate && voter.looking() && replica.members().supersedes(received.config)) return true;
     if (learner || (leader && leader->epoch().established())) return false;
     auto members = voter.newer_members(received);
     if (!members) return false;
@@ -377,7 +377,7 @@ void QuorumPeer::Impl::after_step(Outputs& out) {
     }
     if (!serving && ((leader && leader->epoch().may_serve()) || (learner && learner->may_serve()))) begin_serving(out);
     if (!serving) return;
-    if ((leader || learner->promise().has_leaders_key()) && replica.name_history(out)) voter.announce_identity();
+    if ((leader || learner->promise().has_leaders_key()) && replica.assign_history_id(out)) voter.announce_identity();
     if (partitioned()) return;  // heartbeats may still come on the election link, but no write would get through
     confirmed_at = std::max(confirmed_at, standalone ? now
                                           : leader   ? leader->learners().confirmed_at()
@@ -461,8 +461,8 @@ std::string QuorumPeer::why_not_serving() const {
 }
 bool QuorumPeer::disk_full() const { return impl_->replica.disk().full(); }
 bool QuorumPeer::diverged() const {
-    return !impl_->serving &&
-           (impl_->voter.election().peer_timelines().outvoted() || !impl_->consistency_check.claim().empty());
+    return !impl_->serving && (impl_->voter.election().peer_timelines().foreign_server_serves() ||
+                               !impl_->consistency_check.claim().empty());
 }
 
 bool QuorumPeer::partitioned() const { return impl_->partitioned(); }

@@ -146,8 +146,8 @@ void Replica::set_mixed(bool mixed, Outputs& out) {
                                 : "no ZooKeeper server is a member any more: new sessions get keyed passwords"});
 }
 
-bool Replica::name_history(Outputs& out) {
-    const auto id = id_due(hard_state_, history_.last());
+bool Replica::assign_history_id(Outputs& out) {
+    const auto id = id_to_assign(hard_state_, history_.last());
     if (id == HistoryId::kNone) return false;
     auto state = hard_state_;
     state.lineage.id = id;

@@ -103,7 +103,7 @@ public:
     void set_mixed(bool mixed, Outputs& out);
     /// Gives a migrated history its id, if that is due. Only while we serve, with the key that a quorum has. True:
     /// done.
-    bool name_history(Outputs& out);
+    bool assign_history_id(Outputs& out);
     /// We serve, so a leader has confirmed our history: it is not provisional any more.
     void confirm_history(Outputs& out);
     /// Everything up to here is committed. Never goes back.

@@ -28,12 +28,12 @@ public:
         while (buckets_.size() < kBucketsMin) buckets_.grow();
     }
 
-    /// The slot under `hash` for which `is_it(slot)`; kNoSlot if there is none.
+    /// The slot under `hash` for which `matches(slot)`; kNoSlot if there is none.
     template <class Predicate>
-    [[nodiscard]] Slot find(std::uint32_t hash, Predicate is_it) const {
+    [[nodiscard]] Slot find(std::uint32_t hash, Predicate matches) const {
         for (const auto* bucket = &buckets_[bucket_of(hash)]; bucket; bucket = next(*bucket)) {
             for (auto places = bucket->places_of(hash); places != 0; places &= places - 1)
-                if (const Slot slot = bucket->slots[std::countr_zero(places)]; is_it(slot)) return slot;
+                if (const Slot slot = bucket->slots[std::countr_zero(places)]; matches(slot)) return slot;
         }
         return kNoSlot;
     }

@@ -150,8 +150,8 @@ NodeRecord Tree::record_of(const Node& node) const {
 const Node& Tree::create(Creation creation) {
     const HashedPath hashed(creation.path);
     store_.prefetch(hashed);
-    const auto parent_path_ = parent_path(creation.path);
-    const Slot parent_slot = slot_of(parent_path_);
+    const auto above = parent_path(creation.path);
+    const Slot parent_slot = slot_of(above);
     ZABD_ASSERT(parent_slot != kNoSlot);
     Node& parent = store_.at(parent_slot);
     ZABD_ASSERT(kind_of(parent.owner()) != Kind::kEphemeral);
@@ -159,7 +159,7 @@ const Node& Tree::create(Creation creation) {
     ZABD_ASSERT(creation.parent_may_be_newer || sequence_exhausted(before) || sequence_exhausted(proposed) ||
                 proposed == before + 1);
     if (const auto creations = applied_creations(before, proposed, creation.may_wrap); creations != before) {
-        update(parent, parent_path_, [&](NodeDetails& details) {
+        update(parent, above, [&](NodeDetails& details) {
             details.creations = creations;
             details.pzxid = creation.zxid;
         });

@@ -72,7 +72,7 @@ void Watches::add(const Watch& watch) {
     auto at = position(path.watchers, watch.connection);
     if (at == path.watchers.end() || at->connection != watch.connection) {
         at = path.watchers.insert(at, {.connection = watch.connection});
-        ++path.gone;
+        ++path.tombstones;
     }
     change_kinds(slot, *at, at->kinds | bit(watch.kind));
 }
@@ -152,9 +152,9 @@ std::size_t Watches::remove_some(ConnectionId connection, std::size_t paths_max)
 
 void Watches::sweep(Slot slot) {
     auto& path = paths_[slot];
-    if (2 * std::size_t{path.gone} <= path.watchers.size()) return;
+    if (2 * std::size_t{path.tombstones} <= path.watchers.size()) return;
     std::erase_if(path.watchers, [](const Watcher& watcher) { return watcher.kinds == 0; });
-    path.gone = 0;
+    path.tombstones = 0;
     if (!path.watchers.empty()) return;
     index_.remove(hash_of_path(path.text), slot);
     memory_bytes_ -= kWatchedPathBytes + path.text.size();
@@ -176,7 +176,7 @@ void Watches::change_kinds(Slot slot, Watcher& watcher, Kinds kinds) {
     if (before == 0) {
         watcher.place = static_cast<std::uint32_t>(owner.paths.size());
         owner.paths.push_back(slot);
-        --path.gone;
+        --path.tombstones;
         subtrees_.add(slot, path.text);
         memory_bytes_ += kWatcherBytes;
     } else if (kinds == 0) {  // the owner's last path moves into the place
@@ -186,7 +186,7 @@ void Watches::change_kinds(Slot slot, Watcher& watcher, Kinds kinds) {
         owner.paths.pop_back();
         if (last != slot) position(paths_[last].watchers, watcher.connection)->place = watcher.place;
         if (owner.paths.empty()) owners_.erase(watcher.connection);
-        ++path.gone;
+        ++path.tombstones;
         subtrees_.remove(slot, path.text);
         memory_bytes_ -= kWatcherBytes;
     }
@@ -230,7 +230,7 @@ std::size_t Watches::count_of(ConnectionId connection) const {
 void Watches::count_some(std::size_t paths_max) {
     subtrees_.catch_up(paths_.size(), paths_max, [&](std::size_t slot) {
         const auto& path = paths_[slot];
-        return std::pair(std::string_view(path.text), path.watchers.size() - path.gone);
+        return std::pair(std::string_view(path.text), path.watchers.size() - path.tombstones);
     });
 }
 

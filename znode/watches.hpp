@@ -153,7 +153,7 @@ private:
         std::string text;
         std::vector<Watcher> watchers;           // empty: the slot is free
         std::array<std::uint32_t, 4> by_kind{};  // how many watchers have each WatchKind
-        std::uint32_t gone = 0;                  // number of tombstones
+        std::uint32_t tombstones = 0;            // among `watchers`
         Slot next_free = kNoSlot;
 
         [[nodiscard]] bool any(Kinds kinds) const;

@@ -48,7 +48,7 @@ Election::Election(ServerId self, Membership membership, std::string config_text
 // --- a round ---------------------------------------------------------------------------------------------------------
 
 void Election::begin(Instant now, const Begin& own, std::vector<Output>& out) {
-    part_ = Part::kTakes;
+    participation_ = Participation::kActive;
     state_ = PeerState::kLooking;
     ranking_.begin(now);
     ranking_.note(self_, {.has_disk_space = !own.disk_full, .priority = own.priority});
@@ -93,14 +93,14 @@ void Election::set_members(const Configuration& members) {
 }
 
 void Election::leave() {
-    part_ = Part::kLeft;
+    participation_ = Participation::kLeft;
     state_ = PeerState::kLooking;
     vote_ = {};
     successor_.reset();  // else the loss of its link would bring back a vote of the round that we have left
 }
 
 void Election::abstain(std::vector<Output>& out) {
-    part_ = Part::kAbstains;
+    participation_ = Participation::kAbstains;
     if (membership_.votes(self_)) send_to_all(out);
 }
 
@@ -115,17 +115,17 @@ void Election::on(Instant now, const ElectionMessage& message, std::vector<Outpu
         tally_.withdraw(message.from);
         return look_for_quorum(now);  // no answer: two voters that abstain would answer each other for ever
     }
-    if (part_ != Part::kLeft) answer(message, out);
+    if (participation_ != Participation::kLeft) answer(message, out);
     if (!admissible(message)) {
         if (membership_.votes(message.from)) availability_.note_misconfigured(message.from);
         return;
     }
-    if (part_ != Part::kTakes) return;
+    if (participation_ != Participation::kActive) return;
     if (wants_votes(received)) tally_.note_looking(message.from, received);
     bootstrap_.on(now, message);
-    const bool stands =
+    const bool is_candidate =
         takes_part() && received.state == PeerState::kLooking && received.leader == number(message.from);
-    if (peer_timelines_.foreign(message.from) || (stands && !peer_timelines_.may_elect(vote_of(received), own_)))
+    if (peer_timelines_.foreign(message.from) || (is_candidate && !peer_timelines_.may_elect(vote_of(received), own_)))
         peer_timelines_.report(now, message.from, out);
     if (!looking()) return check_superseded(message);
     const bool leads = received.state == PeerState::kLeading && received.leader == number(message.from);
@@ -254,7 +254,7 @@ void Election::update_eligibility(Instant now, std::vector<Output>& out) {
     }
     const auto verdict = bootstrap_.judge(now, availability_.unreachable(), disk_is_new_ && may_form_);
     if (verdict == kNew || verdict == kAssumedNew) {
-        if (verdict == kAssumedNew) out.emplace_back(availability_.assumption(now));
+        if (verdict == kAssumedNew) out.emplace_back(availability_.bootstrap_warning(now));
         set_eligibility(now, Eligibility::kNew, out);
     } else if (const auto eligibility =
                    verdict == kSupport && may_form_ && own_.epoch == 0 ? Eligibility::kSupports : Eligibility::kNone;
@@ -298,7 +298,7 @@ void Election::change_vote(Instant now, const Vote& vote, std::vector<Output>& o
 }
 
 void Election::look_for_quorum(Instant now) {
-    if (!looking() || part_ != Part::kTakes) return;
+    if (!looking() || participation_ != Participation::kActive) return;
     auto servers = tally_.voters_for(vote_);
     if (vote_.leader == number(self_) && (eligibility_ == Eligibility::kSupports || !peer_timelines_.may_lead(self_)))
         servers.clear();
@@ -384,8 +384,7 @@ void Election::answer(const ElectionMessage& message, std::vector<Output>& out) 
     const bool first = admissible(message) && tally_.looked_in(message.from) != received.round;
     const bool unaware = looking() && received.round == tally_.round() && takes_part() && received.zxid != -1 &&
                          (first || ranking_.beats(vote_, vote_of(received)));
-    const bool asks = !looking();
-    if (outsider || behind || unaware || asks) out.emplace_back(SendNotification{{message.from}, notification()});
+    if (outsider || behind || unaware || !looking()) out.emplace_back(SendNotification{{message.from}, notification()});
 }
 
 void Election::send_to_all(std::vector<Output>& out) const {

@@ -129,7 +129,7 @@ private:
     std::string config_text_;
     bool reconfigurable_ = false;
 
-    enum class Part : std::uint8_t { kTakes, kLeft, kAbstains } part_ = Part::kTakes;
+    enum class Participation : std::uint8_t { kActive, kLeft, kAbstains } participation_ = Participation::kActive;
     wire::PeerState state_ = wire::PeerState::kLooking;
     bool established_ = false;  // the winner's epoch is established
     Vote own_;                  // our vote for ourselves

@@ -60,7 +60,7 @@ bool PeerTimelines::may_elect(const Vote& vote, const Vote& own) const {
     return relation == HistoryMatch::kSame || (relation == HistoryMatch::kSibling && vote.zxid == own.zxid);
 }
 
-bool PeerTimelines::outvoted() const {
+bool PeerTimelines::foreign_server_serves() const {
     return std::ranges::any_of(heard_.messages(), [&](const auto& entry) {
         const auto& received = entry.second.notification.zabd;
         return received && received->established && foreign(entry.first);

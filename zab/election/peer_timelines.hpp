@@ -42,7 +42,7 @@ public:
     /// Whether we may vote for the server that `vote` names. `own`: our vote for ourselves.
     [[nodiscard]] bool may_elect(const Vote& vote, const Vote& own) const;
     /// A foreign server is serving, according to its last notification.
-    [[nodiscard]] bool outvoted() const;
+    [[nodiscard]] bool foreign_server_serves() const;
     /// nullptr: another server that has no timelines, or was not heard.
     [[nodiscard]] const Branch* branch_of(ServerId server) const;
     /// Whether the voter would refuse the candidate's epoch, judged by their timelines.

@@ -116,7 +116,7 @@ void Voter::withdraw(Outputs& out) {
 
 bool Voter::no_history() const {
     const auto& state = replica_.hard_state();
-    return (!state.has_history && !founder(state)) || replica_.snapshot_incomplete();
+    return (!state.has_history && !is_founder(state)) || replica_.snapshot_incomplete();
 }
 
 std::string Voter::why_no_leader(Instant now) const {
@@ -138,7 +138,7 @@ bool Voter::update_members() {
     return true;
 }
 
-bool Voter::corrects(Instant now, const wire::Notification& received) {
+bool Voter::correction_due(Instant now, const wire::Notification& received) {
     if (phase_ == Phase::kPausing || now < correct_at_) return false;
     if (wire::version_in(received.config) >= replica_.members().committed().version()) return false;
     correct_at_ = now + kCorrectionInterval;

@@ -105,7 +105,7 @@ public:
     /// Passes the committed membership to the election. True: it has changed.
     [[nodiscard]] bool update_members();
     /// True: the sender has an older membership, and it is time to send it ours.
-    [[nodiscard]] bool corrects(Instant now, const wire::Notification& received);
+    [[nodiscard]] bool correction_due(Instant now, const wire::Notification& received);
     /// The sender's members, if they are newer than ours and of our ensemble.
     [[nodiscard]] std::optional<Configuration> newer_members(const wire::Notification& received) const;
     /// Adopts and saves a newer membership. Requires that we have no role.

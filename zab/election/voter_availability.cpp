@@ -77,7 +77,7 @@ std::string VoterAvailability::why_no_leader(Instant now, std::string_view confi
     return text;
 }
 
-Note VoterAvailability::assumption(Instant now) const {
+Note VoterAvailability::bootstrap_warning(Instant now) const {
     const auto absent = voters_that([&](ServerId voter) { return heard_.absent(now, voter); });
     return {"forming a new ensemble without " + names_of(absent) +
                 ": silent for 5 s, and assumed to be empty like the other voters. A server that has a history "

@@ -41,7 +41,7 @@ public:
     /// The reasons that lie with other voters, in complete sentences. `config_text`: our server lines.
     [[nodiscard, gnu::cold]] std::string why_no_leader(Instant now, std::string_view config_text) const;
     /// The warning that we bootstrap a new ensemble without the absent voters.
-    [[nodiscard, gnu::cold]] Note assumption(Instant now) const;
+    [[nodiscard, gnu::cold]] Note bootstrap_warning(Instant now) const;
 
 private:
     [[nodiscard]] std::vector<ServerId> voters_that(const std::function<bool(ServerId)>& predicate) const;

@@ -83,16 +83,16 @@ void Broadcast::count_own_log(Instant now) {
 void Broadcast::commit(Instant now, Outputs& out) {
     ZABD_ASSERT(epoch_.established());
     const auto& members = replica_.members();
-    const auto reached = members.joint().committed(durable_);
-    ZABD_ASSERT(reached <= replica_.history().last());
-    if (reached > replica_.committed()) {
-        const bool changes = members.proposed() && members.proposed()->version() <= reached;
-        replica_.commit(reached, out);
-        if (changes) activate(out);
-        if (auto line = slow_commits_.committed(now, reached)) out.emplace_back(Note{std::move(*line), true});
+    const auto quorum_durable = members.joint().committed(durable_);
+    ZABD_ASSERT(quorum_durable <= replica_.history().last());
+    if (quorum_durable > replica_.committed()) {
+        const bool reconfigures = members.proposed() && members.proposed()->version() <= quorum_durable;
+        replica_.commit(quorum_durable, out);
+        if (reconfigures) activate(out);
+        if (auto line = slow_commits_.committed(now, quorum_durable)) out.emplace_back(Note{std::move(*line), true});
         for (auto& [link, learner] : learners_) {
             learner.send_commits(out);
-            if (learner.feed().observes() || changes) learner.send_records(now, out);
+            if (learner.feed().observes() || reconfigures) learner.send_records(now, out);
         }
     }
     replica_.deliver(out);
@@ -119,8 +119,8 @@ void Broadcast::activate(Outputs& out) {
 
 namespace {
 
-constexpr double kSlowShare = 1.0 / 512;  // of a new sample in the average
-constexpr double kQuickShare = 1.0 / 4;
+constexpr double kUsualWeight = 1.0 / 512;  // of a new sample in the average
+constexpr double kRecentWeight = 1.0 / 4;
 
 std::string ms(Millis time) { return std::to_string(time.count()) + " ms"; }
 
@@ -138,14 +138,14 @@ std::optional<std::string> SlowCommits::committed(Instant now, Zxid up_to) {
     if (!sample_ || up_to < sample_->zxid) return std::nullopt;
     const auto took = now - sample_->proposed_at;
     const auto took_ms = static_cast<double>(took.count());
-    if (!usual_ms_) usual_ms_ = lately_ms_ = took_ms;
-    lately_ms_ += (took_ms - lately_ms_) * kQuickShare;
+    if (!usual_ms_) usual_ms_ = recent_ms_ = took_ms;
+    recent_ms_ += (took_ms - recent_ms_) * kRecentWeight;
     std::optional<std::string> text;
-    if (lately_ms_ > kLeastMs && lately_ms_ > kTimes * *usual_ms_ && now >= quiet_until_.value_or(now)) {
+    if (recent_ms_ > kLeastMs && recent_ms_ > kTimes * *usual_ms_ && now >= quiet_until_.value_or(now)) {
         quiet_until_ = now + kPause;
         text = line(took);
     }
-    *usual_ms_ += (took_ms - *usual_ms_) * kSlowShare;
+    *usual_ms_ += (took_ms - *usual_ms_) * kUsualWeight;
     sample_.reset();
     return text;
 }

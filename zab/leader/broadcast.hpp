@@ -53,7 +53,7 @@ private:
     };
     std::optional<Sample> sample_;
     std::optional<double> usual_ms_;
-    double lately_ms_ = 0;
+    double recent_ms_ = 0;
     std::optional<Instant> quiet_until_;
 };
 

@@ -15,7 +15,7 @@ constexpr Millis kTransferCooldown{10'000};  // after an automatic attempt to st
 
 bool LeadershipTransfer::possible() const {
     return !epoch_.standalone() && epoch_.may_serve() &&
-           std::ranges::any_of(learners_, [](const auto& entry) { return entry.second.could_succeed(); });
+           std::ranges::any_of(learners_, [](const auto& entry) { return entry.second.could_lead(); });
 }
 
 bool LeadershipTransfer::wanted_for_disk_space(Instant now, Outputs& out) {
@@ -23,7 +23,7 @@ bool LeadershipTransfer::wanted_for_disk_space(Instant now, Outputs& out) {
     ZABD_ASSERT(!stepping_down());
     ZABD_ASSERT(!cooling_down(now));
     const auto has_disk_space = [](const auto& entry) {
-        return entry.second.could_succeed() && !entry.second.liveness().disk_full();
+        return entry.second.could_lead() && !entry.second.liveness().disk_full();
     };
     if (std::ranges::none_of(learners_, has_disk_space)) return false;
     attempt_at_ = now + kTransferCooldown;
@@ -36,7 +36,7 @@ bool LeadershipTransfer::wanted_for_priority(Instant now, Outputs& out) {
     ZABD_ASSERT(!cooling_down(now));
     for (const auto& [link, learner] : learners_) {
         const auto priority = learner.info().priority;
-        if (priority <= replica_.options().priority || !learner.could_succeed() || learner.liveness().disk_full())
+        if (priority <= replica_.options().priority || !learner.could_lead() || learner.liveness().disk_full())
             continue;
         if (learner.lag().recent() > std::max(Lag::kNegligible, replica_.lag().recent()) ||
             !learner.why_not_ready(now).empty())

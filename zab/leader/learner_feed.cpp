@@ -41,7 +41,7 @@ void LearnerFeed::go_live() {
 // --- records ---------------------------------------------------------------------------------------------------------
 
 bool LearnerFeed::send_records(Outputs& out) {
-    if (stage_ == Stage::kIdle || reading_ != 0 || waits_for_change()) return false;
+    if (stage_ == Stage::kIdle || reading_ != 0 || waits_for_reconfig()) return false;
     const bool waits = observes_ && stage_ == Stage::kAnnounced;
     const auto up_to = target();
     while (!waits && !congested_ && cursor_ < up_to) {
@@ -62,7 +62,7 @@ bool LearnerFeed::send_read(const LogRead& read, Outputs& out) {
     ZABD_ASSERT(read.tag == reading_);
     reading_ = 0;
     if (read.records.empty() || !follows(cursor_, read.records.front().zxid)) return false;
-    if (waits_for_change()) return true;
+    if (waits_for_reconfig()) return true;
     const auto up_to = target();
     for (const auto& record : read.records)
         if (record.zxid <= up_to) send_record(record, out);
@@ -73,7 +73,7 @@ Zxid LearnerFeed::target() const { return observes_ ? epoch_.committed_for_learn
 
 /// A learner must know that a change is committed before it acknowledges a later transaction. Between NEWLEADER and
 /// UPTODATE it gets no COMMITs, so it gets no change there either.
-bool LearnerFeed::waits_for_change() const {
+bool LearnerFeed::waits_for_reconfig() const {
     if (stage_ == Stage::kLive || !epoch_.established()) return false;
     if (stage_ == Stage::kCatchingUp) return replica_.members().proposed().has_value();
     return members_sent_ != replica_.members().latest().version();

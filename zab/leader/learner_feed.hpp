@@ -76,7 +76,7 @@ private:
     };
 
     [[nodiscard]] Zxid target() const;
-    [[nodiscard]] bool waits_for_change() const;
+    [[nodiscard]] bool waits_for_reconfig() const;
     void send_newleader(Outputs& out);
     void send_record(const LogRecord& record, Outputs& out);
     void send_commit(Zxid zxid, Outputs& out) const;

@@ -229,7 +229,7 @@ bool LearnerHandler::no_history() const {
     return info_.no_history && !(info_.intact && epoch_.history_initial() == Zxid{});
 }
 
-bool LearnerHandler::could_succeed() const {
+bool LearnerHandler::could_lead() const {
     return up_to_date() && votes_ && replica_.members().joint().may_lead(server());
 }
 

@@ -100,7 +100,7 @@ public:
     /// It had promised our epoch already, perhaps to another leader. That does not count.
     [[nodiscard]] bool promised_before() const { return promised_before_; }
     /// It is an up-to-date voter that may lead.
-    [[nodiscard]] bool could_succeed() const;
+    [[nodiscard]] bool could_lead() const;
     [[nodiscard]] LearnerStatus status() const;
     /// Why the leader must drop this learner, or "". This and the next function return the rest of a sentence that
     /// begins with the learner's name.

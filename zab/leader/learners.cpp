@@ -159,7 +159,7 @@ void Learners::end_mixed_if_all_are_zabd(Outputs& out) {
 bool Learners::quorum_lags_less(Millis lag) const {
     std::set<ServerId> ahead;
     for (const auto& [link, learner] : by_link_)
-        if (learner.could_succeed() && learner.lag().recent() < lag) ahead.insert(learner.server());
+        if (learner.could_lead() && learner.lag().recent() < lag) ahead.insert(learner.server());
     return epoch_.established() && membership().has_quorum(ahead);
 }
 
@@ -171,7 +171,7 @@ std::optional<ServerId> Learners::best_successor(std::uint8_t priority_min) cons
                           learner.info().priority, learner.server());
     };
     for (const auto& [link, learner] : by_link_) {
-        if (!learner.could_succeed() || learner.feed().acked() != replica_.history().last()) continue;
+        if (!learner.could_lead() || learner.feed().acked() != replica_.history().last()) continue;
         if ((replica_.disk().full() && learner.liveness().disk_full()) || learner.info().priority < priority_min)
             continue;
         if (!best || rank(learner) > rank(*best)) best = &learner;

@@ -58,8 +58,8 @@ void ReplicationReceiver::truncate(Zxid up_to, Outputs& out) {
 }
 
 void ReplicationReceiver::receive_snapshot(const wire::QuorumPacket& packet, Outputs& out) {
-    const bool sure = !promise_.no_history() && !replica_.hard_state().provisional;
-    if (sure && packet.zxid < replica_.committed())
+    const bool trusts_commits = !promise_.no_history() && !replica_.hard_state().provisional;
+    if (trusts_commits && packet.zxid < replica_.committed())
         return link_.fail_by_leader("sent a snapshot up to " + hex(packet.zxid) + ", older than our committed " +
                                     hex(replica_.committed()));
     if (packet.zxid.epoch() > promise_.epoch())
@@ -172,7 +172,7 @@ void ReplicationReceiver::handle_members(const wire::QuorumPacket& packet, Outpu
     if (promise_.phase() != Promise::Phase::kGiven) return link_.reject("MEMBERS");
     auto members = Configuration::parse(packet.data.view());
     if (!members) return link_.fail_by_leader("has members that we cannot use: " + members.error().where);
-    if (replica_.members().supersede(members->text))
+    if (replica_.members().supersedes(members->text))
         return link_.fail_by_leader("uses an older membership: it needs reconfigEnabled=true");
     if (replica_.members().is_stale_sole_voter(members->text))
         return link_.fail_by_leader("considers itself the only voter");

@@ -10,7 +10,7 @@ TEST_CASE("what a founder was fed, and never had to its end, is of no ensemble",
     HardState state;
     wire::mark_as_new(state.secret);
     state.accepted_epoch = 2;
-    REQUIRE(founder(state));
+    REQUIRE(is_founder(state));
     const Zxid fed(0x20000000d);
     CHECK(ensemble_id(state, Zxid{}) != 0);
     CHECK(ensemble_id(state, fed) == 0);  // else it keeps apart from the ensemble that fed it, for ever
@@ -36,12 +36,12 @@ TEST_CASE("a migrated history gets the number of its key, once no ZooKeeper serv
     const auto last = Zxid::of(3, 5);
     HardState state{.accepted_epoch = 3, .current_epoch = 3, .has_history = true, .mixed_until = kZxidUnknown};
     state.secret.back() = 77;
-    CHECK(id_due(state, last) == HistoryId::kNone);
+    CHECK(id_to_assign(state, last) == HistoryId::kNone);
     state.mixed_until = GENERATE(Zxid{}, Zxid::of(2, 9));  // all were taken over at once, or one by one
-    CHECK(id_due(state, last) == HistoryId{77});
+    CHECK(id_to_assign(state, last) == HistoryId{77});
     const auto for_older_versions = ensemble_id(state, last);
     state.lineage.id = HistoryId{77};
-    CHECK(id_due(state, last) == HistoryId::kNone);
+    CHECK(id_to_assign(state, last) == HistoryId::kNone);
     CHECK(ensemble_id(state, last) == for_older_versions);
 }
 

@@ -168,7 +168,7 @@ TEST_CASE("a follower that the leader's log cannot help any more gets a snapshot
     ensemble.check();
 }
 
-TEST_CASE("Z-34: a question is confirmed by answers to pings that were sent after it", "[zab][ensemble]") {
+TEST_CASE("Z-34: leadership is confirmed by answers to pings that were sent after the request", "[zab][ensemble]") {
     Ensemble ensemble({});
     REQUIRE(ensemble.run_until([&] { return ensemble.leader() != nullptr; }));
     REQUIRE(ensemble.run_until([&] { return ensemble.leader()->participant->synced_voters() == 2; }));

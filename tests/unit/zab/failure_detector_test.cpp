@@ -17,9 +17,9 @@ TEST_CASE("a leader that nobody connects to asks, and gives up unless a quorum b
 
     bench.wait(WinnerSupport::kPollInterval);
     CHECK_FALSE(failure_detector.check(bench.now, leader, bench.out));
-    const auto question = std::get<SendNotification>(bench.out.back());
-    CHECK(question.to == std::vector{ServerId{2}, ServerId{3}});
-    CHECK(question.notification.zabd->asks);
+    const auto poll = std::get<SendNotification>(bench.out.back());
+    CHECK(poll.to == std::vector{ServerId{2}, ServerId{3}});
+    CHECK(poll.notification.zabd->asks);
 
     const std::int64_t followed = GENERATE(1, 3);
     bench.wait(bench.replica.options().election_timeout());
@@ -65,32 +65,32 @@ ElectionMessage says(ServerId from, PeerState state, ServerId leader, bool misse
 TEST_CASE("a leader is missed by a quorum only if enough voters say so at the same time", "[zab]") {
     const Instant now{Millis(5000)};
     PreVote missed(kOne, Membership({kOne, kTwo, kLeader, kFour, kFive}, {kObserver}));
-    CHECK_FALSE(missed.by_quorum(now, kLeader));
+    CHECK_FALSE(missed.quorum_misses(now, kLeader));
     missed.on(now, says(kTwo, PeerState::kFollowing, kLeader, true));
     missed.on(now, says(kObserver, PeerState::kObserving, kLeader, true));  // has no vote
-    CHECK_FALSE(missed.by_quorum(now, kLeader));
+    CHECK_FALSE(missed.quorum_misses(now, kLeader));
 
     SECTION("a third one misses it") { missed.on(now, says(kFour, PeerState::kFollowing, kLeader, true)); }
     SECTION("a third one looks for a leader") { missed.on(now, says(kFour, PeerState::kLooking, kFour, false)); }
     SECTION("a third one follows another") { missed.on(now, says(kFour, PeerState::kFollowing, kFive, false)); }
-    CHECK(missed.by_quorum(now, kLeader));
-    CHECK(missed.by_quorum(now + PreVote::kFresh, kLeader));
-    CHECK_FALSE(missed.by_quorum(now + PreVote::kFresh + Millis(1), kLeader));
+    CHECK(missed.quorum_misses(now, kLeader));
+    CHECK(missed.quorum_misses(now + PreVote::kFresh, kLeader));
+    CHECK_FALSE(missed.quorum_misses(now + PreVote::kFresh + Millis(1), kLeader));
 
     missed.on(now, says(kTwo, PeerState::kFollowing, kLeader, false));  // it hears the leader again
-    CHECK_FALSE(missed.by_quorum(now, kLeader));
+    CHECK_FALSE(missed.quorum_misses(now, kLeader));
 }
 
 TEST_CASE("a ZooKeeper server that follows the leader does not miss it", "[zab]") {
     PreVote missed(kOne, Membership({kOne, kTwo, kLeader}));
     missed.on(Instant{}, says(kTwo, PeerState::kFollowing, kLeader, false, false));
-    CHECK_FALSE(missed.by_quorum(Instant{}, kLeader));
+    CHECK_FALSE(missed.quorum_misses(Instant{}, kLeader));
 }
 
 TEST_CASE("the others are asked ten times a second", "[zab]") {
     PreVote missed(kOne, Membership({kOne, kTwo, kLeader}));
     int asked = 0;
-    for (Instant now{Millis(1)}; now < Instant{Millis(1001)}; now += Millis(10)) asked += missed.asks(now);
+    for (Instant now{Millis(1)}; now < Instant{Millis(1001)}; now += Millis(10)) asked += missed.poll_due(now);
     CHECK(asked == 10);
 }
 

@@ -56,7 +56,7 @@ TEST_CASE("a peer of 0.3.0 is understood, and gets no copies", "[zab][heartbeats
 
 constexpr Instant at_ms(std::int64_t ms) { return Instant(Millis(ms)); }
 
-TEST_CASE("an echo confirms the time of the question, however late it comes", "[zab][contact]") {
+TEST_CASE("an echo confirms the time of the heartbeat, however late it comes", "[zab][contact]") {
     ClockEcho ours, theirs;
     CHECK_FALSE(theirs.next(at_ms(7000), at_ms(7000)).echoes);
     theirs.on(at_ms(7010), ours.next(at_ms(100), at_ms(100)));

@@ -50,7 +50,7 @@ public:
     QuorumPeer participant;
 };
 
-TEST_CASE("a server alone serves as soon as it starts", "[zab][participant]") {
+TEST_CASE("a server alone serves as soon as it starts", "[zab][quorum_peer]") {
     Script script;
     CHECK_FALSE(script.participant.serving());
     script.start();
@@ -59,7 +59,7 @@ TEST_CASE("a server alone serves as soon as it starts", "[zab][participant]") {
     CHECK(script.participant.leader() == ServerId{1});
 }
 
-TEST_CASE("a transaction is logged at once and delivered when the log has it", "[zab][participant]") {
+TEST_CASE("a transaction is logged at once and delivered when the log has it", "[zab][quorum_peer]") {
     Script script;
     script.start();
     CHECK(script.submit("a") == Lines{"append 0:1 a"});
@@ -72,7 +72,7 @@ TEST_CASE("a transaction is logged at once and delivered when the log has it", "
     CHECK(script.participant.zxid_committed() == Zxid::of(0, 1));
 }
 
-TEST_CASE("one sync delivers all that it made durable, in order, and nothing behind", "[zab][participant]") {
+TEST_CASE("one sync delivers all that it made durable, in order, and nothing behind", "[zab][quorum_peer]") {
     Script script;
     script.start();
     for (const auto* txn : {"a", "b", "c", "d"}) script.submit(txn);
@@ -81,7 +81,7 @@ TEST_CASE("one sync delivers all that it made durable, in order, and nothing beh
     CHECK(script.durable(0, 4) == Lines{"deliver 0:4 d"});
 }
 
-TEST_CASE("alone, recovered records are delivered as they come", "[zab][participant]") {
+TEST_CASE("alone, recovered records are delivered as they come", "[zab][quorum_peer]") {
     Script script(Zxid::of(2, 5));
     CHECK(script.logged(2, 6, "a") == Lines{"deliver 2:6 a"});
     CHECK(script.logged(3, 1, "b") == Lines{"deliver 3:1 b"});
@@ -89,7 +89,7 @@ TEST_CASE("alone, recovered records are delivered as they come", "[zab][particip
     CHECK(script.participant.next_zxid() == Zxid::of(3, 2));
 }
 
-TEST_CASE("alone, the epoch goes on across restarts, and moves when the counter runs out", "[zab][participant]") {
+TEST_CASE("alone, the epoch goes on across restarts, and moves when the counter runs out", "[zab][quorum_peer]") {
     Options options;
     options.counter_max = 3;
     Script script(Zxid::of(7, 2), options);
@@ -99,19 +99,19 @@ TEST_CASE("alone, the epoch goes on across restarts, and moves when the counter 
     CHECK(script.submit("b") == Lines{"append 8:1 b"});
 }
 
-TEST_CASE("Z-46: alone, the last counters of an epoch are left alone", "[zab][participant]") {
+TEST_CASE("Z-46: alone, the last counters of an epoch are left alone", "[zab][quorum_peer]") {
     Script script(Zxid::of(7, kCounterMax - 1));
     script.start();
     CHECK(script.submit("a") == Lines{"append 7:" + std::to_string(kCounterMax) + " a"});
     CHECK(script.submit("b") == Lines{"append 8:1 b"});
 }
 
-TEST_CASE("alone, a question about leadership is answered at once", "[zab][participant]") {
+TEST_CASE("a standalone server confirms its leadership at once", "[zab][quorum_peer]") {
     Script script;
     CHECK(script.start().step(Confirm{}) == Lines{"confirmed"});
 }
 
-TEST_CASE("random submissions and syncs keep the order", "[zab][participant]") {
+TEST_CASE("random submissions and syncs keep the order", "[zab][quorum_peer]") {
     std::mt19937 random(7);
     Script script;
     script.start();
