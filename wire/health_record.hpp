@@ -22,6 +22,7 @@ namespace zabd::wire {
 /// In both enums, kOther stands for a kind that a later release has added.
 enum class RefusalKind : std::uint8_t { kNotServing, kStalled, kDisk, kMemory, kOther };
 inline constexpr std::array<std::string_view, 4> kRefusalNames{"not_serving", "stalled", "disk", "memory"};
+static_assert(kRefusalNames.size() == static_cast<std::size_t>(RefusalKind::kOther));
 
 enum class WarningKind : std::uint8_t {
     kDiskFull,
@@ -39,6 +40,7 @@ enum class WarningKind : std::uint8_t {
 inline constexpr std::array<std::string_view, 10> kWarningNames{"disk_full",  "disk_space",  "memory",  "sequence",
                                                                 "child_list", "certificate", "archive", "damage",
                                                                 "restart",    "port"};
+static_assert(kWarningNames.size() == static_cast<std::size_t>(WarningKind::kOther));
 
 [[nodiscard]] std::string_view kind_name(RefusalKind kind);
 [[nodiscard]] std::string_view kind_name(WarningKind kind);

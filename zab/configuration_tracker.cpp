@@ -127,6 +127,7 @@ void ConfigurationTracker::learn(Configuration members) {
 }
 
 void ConfigurationTracker::propose(std::optional<Configuration> members, bool logged) {
+    ZABD_ASSERT(!fixed_);
     proposed_ = std::move(members);
     logged_ = logged;
     joint_ = proposed_ ? Membership::joint(committed_.membership, proposed_->membership) : committed_.membership;

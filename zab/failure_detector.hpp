@@ -90,6 +90,7 @@ class PreVote {
 public:
     static constexpr Millis kPollInterval{100};
     static constexpr Millis kFresh{350};  // three polls, one of which may be late
+    static_assert(kFresh > 3 * kPollInterval);
 
     PreVote(ServerId self, Membership membership) : self_(self), membership_(std::move(membership)) {}
 

@@ -1,5 +1,6 @@
 #include "zab/heartbeats.hpp"
 
+#include "base/assert.hpp"
 #include "wire/election_packets.hpp"
 
 #include <utility>
@@ -47,6 +48,7 @@ void Heartbeats::receive_copy(wire::Alive alive) {
 std::optional<wire::Alive> Heartbeats::next() {
     if (direct_) return std::exchange(direct_, std::nullopt);
     if (copies_.empty() || copies_.begin()->second.last_report > number_taken_) return std::nullopt;
+    ZABD_ASSERT(copies_.begin()->first > number_taken_);  // none twice, and none after a later one
     number_taken_ = copies_.begin()->first;
     return std::move(copies_.extract(copies_.begin()).mapped());
 }

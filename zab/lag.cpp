@@ -1,5 +1,7 @@
 #include "zab/lag.hpp"
 
+#include "base/assert.hpp"
+
 #include <algorithm>
 
 namespace zabd::zab {
@@ -8,6 +10,8 @@ namespace {
 constexpr Millis kSampleEvery{50};
 constexpr int kDecay = 10;
 constexpr Millis kPeakMax{6000};  // so a peak decays within a minute
+static_assert(Lag::kNegligible < Lag::kUnproven);
+static_assert(Lag::kUnproven < Lag::kSlow);
 
 }  // namespace
 
@@ -19,6 +23,8 @@ void Lag::measure(Instant now, const Progress& progress) {
                                             : progress.committed > unfinished_.back().zxid &&
                                                   now - unfinished_.back().at >= kSampleEvery;
     if (sample) unfinished_.push_back({now, progress.committed});
+    ZABD_ASSERT(unfinished_.empty() || unfinished_.front().zxid > progress.finished);
+    ZABD_ASSERT(unfinished_.empty() || unfinished_.back().zxid <= progress.committed);
     current_ = std::max(progress.stalled, unfinished_.empty() ? Millis(0) : now - unfinished_.front().at);
     note_peak(now, current_);
 }

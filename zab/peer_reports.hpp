@@ -20,6 +20,7 @@ class PeerReports {
 public:
     static constexpr int kFreshRounds = 4;        // an older report does not count
     static constexpr int kRepairDelayRounds = 6;  // longer, so that two corrupt members hear of each other first
+    static_assert(kRepairDelayRounds > kFreshRounds);
 
     struct Own {
         wire::HistoryPosition position{};     // empty while this member does not serve

@@ -386,6 +386,9 @@ void QuorumPeer::Impl::after_step(Outputs& out) {
 }
 
 void QuorumPeer::Impl::begin_role(ServerId winner, Outputs& out) {
+    ZABD_ASSERT(!leader);
+    ZABD_ASSERT(!learner);
+    ZABD_ASSERT(!consistency_check.distrusts());
     failure_detector.begin(now, winner);
     if (winner == replica.options().self) {
         leader.emplace(replica, false, now);
@@ -405,6 +408,7 @@ void QuorumPeer::Impl::begin_role(ServerId winner, Outputs& out) {
 }
 
 void QuorumPeer::Impl::begin_serving(Outputs& out) {
+    ZABD_ASSERT(!serving);
     serving = true;
     replica.deliver_early(learner.has_value());
     RoleChanged changed{.serving = true, .leader = replica.options().self};
@@ -427,6 +431,7 @@ void QuorumPeer::Impl::begin_serving(Outputs& out) {
 }
 
 void QuorumPeer::Impl::end_role(std::string reason, Outputs& out) {
+    ZABD_ASSERT(leader || learner);
     if (leader) {
         leader->end(out);
         voter.end_role(now, {.successor = leader->successor(), .designated = leader->epoch().designated()});

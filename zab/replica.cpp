@@ -215,6 +215,7 @@ void Replica::on(const LogDurable& durable) {
 }
 
 void Replica::on(const HardStateSaved&, Outputs& out) {
+    ZABD_ASSERT(timelines_unsaved_ || held_appends_.empty());
     disk_.finish_save(uptime_);
     if (disk_.saving()) return;
     timelines_unsaved_ = false;

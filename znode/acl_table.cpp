@@ -39,6 +39,7 @@ AclId AclTable::intern(const wire::AclList& list) {
     entries_.emplace(id, Entry{std::make_shared<const wire::AclList>(list), scratch_.size(), 1});
     memory_bytes_ += memory_bytes_of(list);
     new_.push_back(id);
+    ZABD_ASSERT(id_of_encoded_.size() == entries_.size());
     return id;
 }
 
@@ -79,6 +80,7 @@ void AclTable::release_unused(std::vector<AclImage>& images) {
         id_of_encoded_.erase(wire::encoded(*found->second.list));
         memory_bytes_ -= memory_bytes_of(*found->second.list);
         entries_.erase(found);
+        ZABD_ASSERT(id_of_encoded_.size() == entries_.size());
         images.push_back({id, std::nullopt});
     }
     unused_.clear();

@@ -55,6 +55,8 @@ std::size_t Compaction::move(NodeStore& store, Inventory& inventory, Slot from, 
     Node& old = store.at(from);
     ZABD_ASSERT(old.parent != kNoSlot);  // the root has the first slot
     ZABD_ASSERT(!old.changed_);
+    ZABD_ASSERT(to < from);
+    ZABD_ASSERT(store.at(to).id == NodeId::kNone);
     const auto path = store.path_of(old);
     inventory.remove(old, path);
 

@@ -104,6 +104,7 @@ public:
 
 private:
     static constexpr std::uint32_t kTypes = 8;
+    static_assert(static_cast<std::uint32_t>(wire::EventType::kNodeChildrenChanged) < kTypes);
     struct Event {
         Zxid zxid;
         AclId acl = AclId::kOpen;

@@ -1,5 +1,6 @@
 #include "znode/first_in_line.hpp"
 
+#include "base/assert.hpp"
 #include "znode/owner.hpp"
 #include "znode/path.hpp"
 
@@ -32,6 +33,7 @@ void FirstInLine::applied(const wire::TxnHeader& header, const std::vector<Trigg
         if (kind_of(first.owner()) != Kind::kEphemeral || sequence_of(first.name()) < number) continue;
         if (firsts_.size() == kParentsMax) skip_to(header.zxid);
         firsts_[parent->id] = {first.id, WallTime{header.time_ms}};
+        ZABD_ASSERT(firsts_.size() <= kParentsMax);
     }
 }
 

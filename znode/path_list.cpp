@@ -1,5 +1,6 @@
 #include "znode/path_list.hpp"
 
+#include "base/assert.hpp"
 #include "base/big_endian.hpp"
 #include "wire/jute.hpp"
 
@@ -47,6 +48,7 @@ void PathList::encode(std::string& out) {
         write_path(node, next, size);
         next += size;
     }
+    ZABD_ASSERT(next == out.data() + out.size());  // add() has counted exactly these bytes
 }
 
 void PathList::write_path(const Node& node, char* begin, std::size_t size) {

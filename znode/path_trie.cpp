@@ -64,6 +64,8 @@ PathTrie::Branch PathTrie::detach_child(Index parent, char initial) {
 }
 
 void PathTrie::split(Index at, std::size_t label_bytes) {
+    ZABD_ASSERT(label_bytes > 0);
+    ZABD_ASSERT(label_bytes < branches_[at].label.size());
     auto lower = std::exchange(branches_[at], Branch{.label = branches_[at].label.substr(0, label_bytes)});
     lower.label.erase(0, label_bytes);
     add_child(at, std::move(lower));

@@ -1,5 +1,7 @@
 #include "znode/reaper.hpp"
 
+#include "base/assert.hpp"
+
 #include <utility>
 
 namespace zabd::znode {
@@ -92,6 +94,8 @@ const Reaper::TtlEntry* Reaper::due_ttl_node(const Tree& tree, WallTime wall, Pr
 }
 
 std::string Reaper::add_to_round(const Tree& tree, const TtlEntry& entry) {
+    ZABD_ASSERT(!round_.end);
+    ZABD_ASSERT(round_.size < kRoundNodesMax);
     ++round_.size;
     round_.last = entry.first;
     return tree.path_of(tree.at(entry.second));

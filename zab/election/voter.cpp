@@ -48,6 +48,8 @@ std::optional<ServerId> Voter::elect(Instant now, Outputs& out) {
 }
 
 void Voter::begin_round(Instant now, Outputs& out) {
+    ZABD_ASSERT(phase_ == Phase::kPausing);
+    ZABD_ASSERT(replica_.settled());  // our vote promises a history that survives a power cut
     const auto& state = replica_.hard_state();
     const auto last = replica_.history().last();
     ZABD_ASSERT(replica_.durable() == last);

@@ -80,6 +80,8 @@ bool LearnerFeed::waits_for_reconfig() const {
 }
 
 void LearnerFeed::send_newleader(Outputs& out) {
+    ZABD_ASSERT(stage_ == Stage::kCatchingUp);
+    ZABD_ASSERT(reading_ == 0);
     ZABD_ASSERT(committed_sent_ <= cursor_);
     stage_ = Stage::kAnnounced;
     // Some ZooKeeper releases ACK NEWLEADER before the records that came without a COMMIT are durable.

@@ -12,6 +12,7 @@ SyncPlan plan_sync(const History& ours, Zxid committed, const LearnerHistory& le
     const auto common = ours.greatest_up_to(std::min(learner.last, committed));
     if (!common) return {};
     ZABD_ASSERT(*common <= committed);
+    ZABD_ASSERT(*common <= learner.last);
     if (*common == learner.last) return {kDiff, committed, *common};
     // Counter 0: the learner led or joined an epoch in which nothing was proposed. It has no record to truncate.
     if (learner.last.counter() == 0) return {kDiff, committed, *common};

@@ -44,6 +44,7 @@ void ReplicationReceiver::handle_sync_start(const wire::QuorumPacket& packet, Ou
 }
 
 void ReplicationReceiver::truncate(Zxid up_to, Outputs& out) {
+    ZABD_ASSERT(promise_.phase() == Promise::Phase::kGiven);
     if (!replica_.history().holds(up_to))
         return link_.fail_by_leader("sent TRUNC to " + hex(up_to) + ", which is not in our history");
     if (up_to < replica_.committed())
@@ -58,6 +59,8 @@ void ReplicationReceiver::truncate(Zxid up_to, Outputs& out) {
 }
 
 void ReplicationReceiver::receive_snapshot(const wire::QuorumPacket& packet, Outputs& out) {
+    ZABD_ASSERT(promise_.phase() == Promise::Phase::kGiven);
+    ZABD_ASSERT(!snapshot_);  // a link carries one at most
     const bool trusts_commits = !promise_.no_history() && !replica_.hard_state().provisional;
     if (trusts_commits && packet.zxid < replica_.committed())
         return link_.fail_by_leader("sent a snapshot up to " + hex(packet.zxid) + ", older than our committed " +
