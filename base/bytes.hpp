@@ -1,7 +1,8 @@
 // An immutable, reference-counted byte string, for example a znode's data.
 //
-// Null      and empty are different values, as on the wire. Both own no memory.
-// Threads   thread-safe: copies may be used and destroyed in different threads. Shared content never changes.
+// Null and empty are different values, as on the wire. Both own no memory.
+//
+// Threads   Thread-safe: copies may be used and destroyed in different threads. Shared content never changes.
 #pragma once
 
 #include "base/prefetch.hpp"

@@ -1,6 +1,7 @@
 // Ids and numbers that must not be mixed up, each with its own type. All are plain values, ordered like their numbers.
 //
-// Zxid      the high 32 bits are the epoch, the low 32 bits the counter. Zxids are compared as unsigned numbers.
+// Format    The high 32 bits of a zxid are the epoch, the low 32 bits the counter. Zxids are compared as unsigned
+//           numbers.
 #pragma once
 
 #include <compare>

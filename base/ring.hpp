@@ -1,9 +1,9 @@
 // A ring buffer, for the queues that every request passes through.
 //
-// Purpose   A std::deque allocates for every few elements, and the CPU cannot predict where its next block is.
-// Memory    None before the first element. The block doubles when it is full.
-// Validity  Elements move when the ring grows. So the argument of push_back() must not be one of them.
-//           An iterator is an index: it survives push_back(), and means another element after pop_front().
+// Why       A std::deque allocates for every few elements, and the CPU cannot predict where its next block is.
+// Bounds    No memory is allocated before the first element. The block doubles when it is full.
+// Use       Elements move when the ring grows. So the argument of push_back() must not be one of them. An iterator is
+//           an index: it survives push_back(), and means another element after pop_front().
 #pragma once
 
 #include "base/assert.hpp"
@@ -17,7 +17,7 @@
 
 namespace zabd {
 
-/// When it becomes empty, it frees a block for more than `kKeptMax` elements.
+/// When the ring becomes empty, it frees a block for more than `kKeptMax` elements.
 template <class T, std::size_t kKeptMax = 4096>
 class Ring {
     template <class Element>

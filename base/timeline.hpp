@@ -1,5 +1,5 @@
 // Timelines record which leadership wrote which transactions. Zxids alone cannot, because a copied or rolled-back data
-//           directory reuses the zxids of the original. zab/branches.hpp compares timelines.
+// directory reuses the zxids of the original. zab/branches.hpp compares timelines.
 #pragma once
 
 #include "base/ids.hpp"

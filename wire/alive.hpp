@@ -1,6 +1,6 @@
 // The data of ALIVE, the heartbeat between a zabd leader and its learners, and its copy on the election port.
 //
-// Versions  0.2.0 sends no such data. 0.3.0 sends and reads only the clocks and `disk_full`.
+// Release 0.2.0 sends no such data. 0.3.0 sends and reads only the clocks and `disk_full`.
 #pragma once
 
 #include "base/ids.hpp"
@@ -20,7 +20,7 @@ struct Alive {
 
     std::int64_t token = 0;                // names the sender's end of the quorum link
     std::int64_t number = 0;               // from 1 on each link. 0: the sender is 0.3.0
-    std::int64_t last_report = 0;          // the number of the last earlier one that had `touches`
+    std::int64_t last_report = 0;          // the number of the last earlier ALIVE that had `touches`
     Zxid committed{};                      // a leader's
     std::int32_t lag_ms = 0;               // a learner's recent lag
     bool partitioned = false;              // the leader does not hear a quorum

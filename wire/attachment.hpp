@@ -1,7 +1,7 @@
 // The record of an attachment: a client has reconnected to its session, at some member.
 //
-// Form      an error transaction of the session, with the error SessionMoved and an xid that names the member. ZooKeeper
-//           and earlier versions log and ignore it, like any error for a client that is not theirs.
+// Format    An error transaction of the session, with the error SessionMoved and an xid that names the member.
+//           ZooKeeper and earlier versions log and ignore it, like any error for a client that is not theirs.
 #pragma once
 
 #include "base/ids.hpp"

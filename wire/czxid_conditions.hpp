@@ -1,8 +1,9 @@
 // zabd's extension of setData, setACL, delete and multi: an operation fails with BadVersion unless its node has a given
 // czxid. A version alone cannot tell a node from a later one at the same path.
 //
-// Form      after the request's own fields: a vector of CzxidCondition, and kCzxidMark. No transaction contains them.
-// Versions  ZooKeeper and 0.3.0 do not read that far.
+// Format    After the request's own fields: a vector of CzxidCondition, and kCzxidMark. No transaction contains them.
+//
+// ZooKeeper and 0.3.0 do not read the conditions.
 #pragma once
 
 #include "base/ids.hpp"

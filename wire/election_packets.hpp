@@ -1,7 +1,8 @@
 // Packets on the election port: notifications, which carry a vote, and the hello that opens a link.
 //
 // Source    ZooKeeper's fast leader election, notification format 2. Older formats are read, to refuse their senders.
-// Extension zabd servers add a NotificationExtension at the end, which ZooKeeper servers do not read.
+//
+// zabd servers add a NotificationExtension at the end, which ZooKeeper servers do not read.
 #pragma once
 
 #include "base/ids.hpp"

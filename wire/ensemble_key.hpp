@@ -22,7 +22,7 @@ void mark_as_new(ClusterSecret& key, std::uint64_t number);
 [[nodiscard]] bool of_one_ensemble(const ClusterSecret& one, const ClusterSecret& other);
 /// The last eight bytes, with or without a mark.
 [[nodiscard]] std::uint64_t key_number(const ClusterSecret& key);
-/// The same, but nullopt if the key has no mark.
+/// Like key_number(), but nullopt if the key has no mark.
 [[nodiscard]] std::optional<std::uint64_t> ensemble_number(const ClusterSecret& key);
 
 }  // namespace zabd::wire

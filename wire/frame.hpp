@@ -1,8 +1,8 @@
 // Splits a byte stream into frames: a 4-byte big-endian length, then as many bytes.
 //
-// Bounds    a length below zero or above the limit ends the stream. Memory is allocated only for bytes that have
+// Bounds    A length below zero or above the limit ends the stream. Memory is allocated only for bytes that have
 //           arrived, not for the announced length.
-// Borrowing next() returns a view that is valid until the next call of feed() or next().
+// Use       next() returns a view that is valid until the next call of feed() or next().
 #pragma once
 
 #include <cstddef>
@@ -31,9 +31,9 @@ public:
     [[nodiscard]] std::optional<std::size_t> failed_bytes() const { return failed_bytes_; }
     /// Part of a frame has arrived, but not all of it.
     [[nodiscard]] bool mid_frame() const { return !kept_.empty() && !kept_given_; }
-    /// That part.
+    /// The bytes of the unfinished frame.
     [[nodiscard]] std::string_view unfinished() const { return mid_frame() ? std::string_view(kept_) : ""; }
-    /// The length in its prefix; 0 until that has arrived.
+    /// The length in the unfinished frame's prefix; 0 until the prefix has arrived.
     [[nodiscard]] std::size_t unfinished_frame_bytes() const;
     /// What follows the frame that next() has just returned.
     [[nodiscard]] std::string_view ahead() const { return fed_; }

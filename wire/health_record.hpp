@@ -1,8 +1,10 @@
 // A server's health record. The core builds it, the shells add warnings, and /readyz, zabctl, the admin UI and the
 // metrics display it.
 //
-// Format    Lines of "Name: value", after those of srvr (docs/monitoring.md). A reader skips names that it does not know.
-// Public    Whoever reaches a client port can read it. So texts name no file, no setting's value and no hidden node.
+// Format    Lines of "Name: value", after those of srvr (docs/monitoring.md). A reader skips names that it does not
+//           know.
+// Rules     Anybody who can connect to a client port can read the record. So texts name no file, no setting's value and
+//           no hidden node.
 #pragma once
 
 #include "base/ids.hpp"

@@ -1,11 +1,12 @@
 // Jute: ZooKeeper's encoding of all records on the wire and in the log.
 //
-// Format    big-endian. A string, buffer or vector is a 4-byte count and its content; count -1 is null. No tags, no
+// Format    Big-endian. A string, buffer or vector is a 4-byte count and its content; count -1 is null. No tags, no
 //           padding. A record is its fields, in the order in which fields() visits them.
-// Borrowing a decoded string_view points into the bytes it was decoded from, and is valid as long as they are.
-// Nulls     null is an error in a plain field, and nullopt in a std::optional.
-// Errors    after its first failure a Decoder reads zeros, so callers check once, at the end. Every length is checked
+// Use       A decoded string_view points into the bytes it was decoded from, and is valid as long as they are.
+// Errors    After its first failure a Decoder reads zeros, so callers check once, at the end. Every length is checked
 //           against the remaining bytes before memory is allocated.
+//
+// Null is an error in a plain field, and nullopt in a std::optional.
 #pragma once
 
 #include "base/assert.hpp"
@@ -64,7 +65,7 @@ public:
         if (!get_counted_into(*content)) content.reset();
         return content;
     }
-    /// The same in place. False: `content` is unchanged.
+    /// Like get_counted(), but in place. False: `content` is unchanged.
     bool get_counted_into(std::string_view& content) {
         const auto count = get_int();
         if (failed_ || count == -1) return false;

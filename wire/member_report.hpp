@@ -25,17 +25,17 @@ struct MemoryShares {
     std::int64_t own = 0;
     std::int64_t smallest_voter = 0;  // the known voter with the smallest budget, and that budget
     std::int64_t smallest = 0;
-    std::int64_t reach = 0;  // based on the sender's free memory now. Appended where 0.3.0 does not read
+    std::int64_t reach = 0;  // the sender's state plus its free memory now. Appended where 0.3.0 does not read
 
     static void fields(auto& self, auto&& visit) { visit(self.own, self.smallest_voter, self.smallest); }
     friend bool operator==(const MemoryShares&, const MemoryShares&) = default;
 };
 
 struct MemberReport {
-    HistoryPosition receiver{};  // as it last reported itself
+    HistoryPosition receiver{};  // as the receiver last reported it
     HistoryPosition sender{};    // applied; empty while it does not serve
     std::int64_t digest = 0;
-    Zxid sample_zxid{};  // the last one at which all members keep their digest
+    Zxid sample_zxid{};  // the last zxid at which all members keep their digest
     std::int64_t sample_digest = 0;
     bool confirmed = false;  // a majority has the sender's digest
     bool damaged = false;    // the sender's files are corrupt

@@ -1,10 +1,11 @@
 // Splits a byte stream into quorum packets, which have no length prefix, and into the raw bytes of a snapshot.
 //
 // Use       feed(), then next() until it returns nullopt. After a SNAP packet the caller reads the snapshot itself:
-//           release_unread() returns the bytes that were fed and not read; return_unread() gives back those after the snapshot.
-// Bounds    a packet's data have at most `data_bytes_max` bytes, and so have its identities together, of which there
+//           release_unread() returns the bytes that were fed and not read; return_unread() gives back those after the
+//           snapshot.
+// Bounds    A packet's data have at most `data_bytes_max` bytes, and so have its identities together, of which there
 //           are at most kIdentitiesMax. Memory is allocated only for bytes that have arrived.
-// Errors    a packet that is malformed or exceeds these bounds fails the stream. Bytes fed after that are dropped.
+// Errors    A packet that is malformed or exceeds these bounds fails the stream. Bytes fed after that are dropped.
 #pragma once
 
 #include "wire/quorum.hpp"

@@ -1,9 +1,11 @@
 // Packets between a leader and its learners on the quorum port.
 //
 // Source    ZooKeeper's learner protocol, 3.5 and later (docs/zab.md).
-// Format    packets have no length prefix: packet_splitter.hpp. After SNAP a snapshot follows, raw:
-// snapshot_stream.hpp. Extension bytes after LearnerInfo and LeaderInfo, by which zabd servers know each other.
-// ZooKeeper servers ignore them.
+// Format    Packets have no length prefix (packet_splitter.hpp). After SNAP a raw snapshot follows
+//           (snapshot_stream.hpp).
+//
+// zabd servers recognise each other by extension bytes after LearnerInfo and LeaderInfo. ZooKeeper servers ignore these
+// bytes.
 #pragma once
 
 #include "base/bytes.hpp"
@@ -63,7 +65,8 @@ inline constexpr std::size_t kDesignatedBytes = 8;
 
 inline constexpr std::int32_t kQuorumProtocol = 0x10000;
 
-/// All leaders that have served in these epochs have recorded attachments (attachment.hpp). 0: no such epochs are known.
+/// All leaders that have served in these epochs have recorded attachments (attachment.hpp). 0: no such epochs are
+/// known.
 struct RecordedEpochs {
     Epoch first = 0;
     Epoch last = 0;
@@ -80,10 +83,11 @@ struct LearnerInfo {
     std::int64_t config_version = 0;
     bool too_old = false;  // it has sent no such version: ZooKeeper before 3.5
     bool zabd = false;     // the sender is zabd: one ACK or COMMIT may cover several transactions
-    // The rest is sent by zabd only:
+    // Only a zabd learner sends the rest, which describes that learner:
     bool no_history = false;  // its disk is empty or was corrupt: do not count it until it has synchronised
     bool mixed = false;       // it knows of a ZooKeeper server in the ensemble
-    /// Its history begins with a snapshot that may contain uncommitted transactions. It cannot truncate these.
+    /// The learner's history begins with a snapshot that may contain uncommitted transactions. It cannot truncate
+    /// these.
     bool provisional = false;
     bool intact = false;         // its disk has everything that it ever acknowledged, even if that is nothing
     bool knows_alive = false;    // it understands ALIVE, and answers it
@@ -91,7 +95,7 @@ struct LearnerInfo {
     bool reconfigures = false;   // it supports reconfiguration
     bool multi_address = false;  // it accepts lines with several addresses
     std::uint8_t priority = 0;   // zabd.leaderPriority
-    /// Up to its current epoch. If present, it also understands the clocks in ALIVE.
+    /// Up to the learner's current epoch. If present, the learner also understands the clocks in ALIVE.
     std::optional<RecordedEpochs> recorded{};
     HistoryId history{};  // sent only with `recorded`. None: it takes its leader's
     bool keeps_timelines = false;
@@ -104,7 +108,7 @@ struct LeaderInfo {
     bool mixed = false;                   // zabd only: it knows of a ZooKeeper server in the ensemble
     bool forms_new = false;               // zabd only: nothing was ever logged in this ensemble
     bool withholds_secret = false;        // the leader is zabd, but omits the key because the link lacks TLS
-    /// Up to the new epoch. If there are any, it also understands Revalidation::claim.
+    /// Up to the new epoch. If there are any, the leader also understands Revalidation::claim.
     RecordedEpochs recorded{};
     Lineage lineage{};      // as the leader has stored it; sent only with the key
     Timelines timelines{};  // up to that of the new epoch; only for a learner that keeps them
@@ -140,7 +144,7 @@ struct Revalidation {
     SessionTouch touch;
     /// What a learner asks for. Without it the session is attached to the learner in any case.
     struct Claim {
-        bool resumes = false;  // it has a connection from earlier: the leader confirms that, and attaches nothing
+        bool resumes = false;  // it has an earlier connection: the leader confirms that, and attaches nothing
         Zxid since{};          // else: a client reconnects, and attachments elsewhere after this zxid may be newer
         static void fields(auto& self, auto&& visit) { visit(self.resumes, self.since); }
     };

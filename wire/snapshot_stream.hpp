@@ -1,8 +1,8 @@
 // The snapshot that follows a SNAP packet: sessions, ACL lists, nodes, an end mark. It has the format of ZooKeeper's
 // snapshot files, without their header and trailer.
 //
-// Order     parents before children. The root's path is "" in the stream, and "/" here.
-// Bounds    decoding is incremental: only an unfinished element is kept in memory, of at most `element_bytes_max`. A
+// Order     Parents before children. The root's path is "" in the stream, and "/" here.
+// Bounds    Decoding is incremental: only an unfinished element is kept in memory, of at most `element_bytes_max`. A
 //           longer element, or malformed bytes, fail the decoder. Paths and ACL ids are not checked here.
 #pragma once
 

@@ -1,9 +1,9 @@
 // Decodes jute from a stream that may not be complete yet. It distinguishes incomplete from malformed input.
 //
-// Borrowing a string or buffer is a view into the decoded bytes, and is valid as long as they are.
-// Errors    the first incomplete or malformed field sets the status. All later reads return zeros, so callers check
+// Use       A string or buffer is a view into the decoded bytes, and is valid as long as they are.
+// Errors    The first incomplete or malformed field sets the status. All later reads return zeros, so callers check
 //           once, at the end. If the input is incomplete, they start again at the same position when there is more.
-// Bounds    a length is checked as soon as it has arrived, before its content.
+// Bounds    A length is checked as soon as it has arrived, before its content.
 #pragma once
 
 #include "base/big_endian.hpp"

@@ -1,10 +1,10 @@
-// Changes transactions for ZooKeeper servers. What version 3.8.0 does not handle:
+// Changes transactions for ZooKeeper servers. Version 3.8.0 mishandles two kinds:
 //
-// create2   inside a multi: such a server applies the operations before it, omits the rest, and reports no error. A
-//           create has the same effect there; its leaders write it too. From 3.7.2, 3.8.2 and 3.9.0 on, servers need
-//           the create2 to answer with the node's stat, but no packet tells their version.
-// closeSession  with its list of ephemerals, if it is longer than kZookeeperTxnBytesMax: learners disconnect from their
-//           leader, again and again. Without the list they find the ephemerals themselves.
+// - Given a create2 inside a multi, such a server applies the operations before it, omits the rest, and reports no
+//   error. A create has the same effect there; its leaders write it too. From 3.7.2, 3.8.2 and 3.9.0 on, servers need
+//   the create2 to answer with the node's stat, but no packet tells their version.
+// - If a closeSession with its list of ephemerals is longer than kZookeeperTxnBytesMax, learners disconnect from their
+//   leader, again and again. Without the list they find the ephemerals themselves.
 #pragma once
 
 #include "base/bytes.hpp"

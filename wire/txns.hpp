@@ -1,9 +1,9 @@
 // Transactions: a leader proposes them, every server logs them and applies them to the tree.
 //
-// Format    a TxnHeader, then a body that depends on the type. The log and the packets to other servers have the same
+// Format    A TxnHeader, then a body that depends on the type. The log and the packets to other servers have the same
 //           bytes. Everything that depends on time or on the state when the request came is computed before and is in
 //           the transaction. So applying it is a pure function.
-// Borrowing a decoded body has views into the bytes it was decoded from.
+// Use       A decoded body has views into the bytes it was decoded from.
 #pragma once
 
 #include "base/ids.hpp"

@@ -1,10 +1,11 @@
 // Converts a transaction that ZooKeeper logged or proposed to zabd's format.
 //
-// Format    header, record, and since 3.6 usually a digest of the tree after the transaction (version 2). zabd's format
+// Format    Header, record, and since 3.6 usually a digest of the tree after the transaction (version 2). zabd's format
 //           has no digest.
-// Omissions older releases do not list the ephemerals that a closeSession deletes: then the list is empty here. Still
-//           older ones omit the parent's count of creations in a create: then it is -1 (see znode's ApplyMode::kFuzzy).
-// Reconfig  becomes a setData of /zookeeper/config, which has the same effect.
+//
+// - Older releases do not list the ephemerals that a closeSession deletes: then the list is empty here. Still older
+//   ones omit the parent's count of creations in a create: then it is -1 (see znode's ApplyMode::kFuzzy).
+// - A reconfig becomes a setData of /zookeeper/config, which has the same effect.
 #pragma once
 
 #include "wire/txns.hpp"

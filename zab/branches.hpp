@@ -1,10 +1,12 @@
 // Detects forks (split brain): compares two histories by the timelines that wrote them (base/timeline.hpp).
 //
-// Why it holds  A leader proposes only when a quorum has stored its timeline, and each later leader descends from a
-//               member of that quorum. So a timeline that wrote anything is in the chain of every later leader, and
-//               crashes and partitions never give kForked, however old one of the two branches is.
-// Unknown       There are no timelines, or they do not reach back far enough. Then ensemble_id.hpp has weaker evidence.
-// Effects       none. A branch may come from outside, so nothing about it is asserted.
+// Why       A leader proposes only when a quorum has stored its timeline, and each later leader descends from a member
+//           of that quorum. So a timeline that wrote anything is in the chain of every later leader, and crashes and
+//           partitions never give kForked, however old one of the two branches is.
+// Effects   none. A branch may come from outside, so nothing about it is asserted.
+//
+// The relation is kUnknown if there are no timelines, or they do not go back far enough. Then ensemble_id.hpp has
+// weaker evidence.
 #pragma once
 
 #include "base/ids.hpp"
@@ -26,14 +28,15 @@ enum class Relation : std::uint8_t {
     kUnknown,
 };
 [[nodiscard]] Relation compare(const Branch& ours, const Branch& theirs);
-/// Whether ours has all that is committed in theirs. Where the timelines do not tell, the zxids decide.
+/// Whether `ours` has every transaction that is committed in `theirs`. Where the timelines do not tell, the zxids
+/// decide.
 [[nodiscard]] bool includes(const Branch& ours, const Branch& theirs);
 /// False: ours would be forked from an epoch that begins with the candidate's branch.
 [[nodiscard]] bool may_follow(const Branch& ours, const Branch& candidate);
 
-/// None: the timelines do not say.
+/// The timeline that wrote `zxid`, or kNone if the timelines do not say.
 [[nodiscard]] TimelineId writer_of(const Timelines& timelines, Zxid zxid);
-/// With `next` at the end, and at most kTimelinesMax long.
+/// Appends `next`. The result has at most kTimelinesMax timelines.
 [[nodiscard]] Timelines extended(Timelines timelines, const Timeline& next);
 /// The current epoch, not counting epochs in which a sole voter wrote nothing. No quorum has confirmed those, so they
 /// must not outrank transactions that an ensemble has committed meanwhile.

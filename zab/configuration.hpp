@@ -1,4 +1,5 @@
-// A validated version of the ensemble's membership, and the new version that a reconfig request produces.
+// A Configuration is one validated version of /zookeeper/config: the server lines, and the Membership that they define.
+// A reconfig request produces the next version.
 //
 // Errors    ErrorKind::kBadConfig, in complete sentences.
 #pragma once

@@ -1,13 +1,16 @@
-// The ensemble's membership as this server knows it: the committed one, and a reconfiguration in progress.
+// Tracks the ensemble's Configuration as this server knows it: the committed one, and a reconfiguration in progress.
+//
+// - The version of the committed configuration only grows. It may be newer than our log, because other servers report
+//   theirs.
+// - The proposed configuration comes from a reconfig transaction in our log that we do not know to be committed. Or
+//   NEWLEADER announced it without such a transaction: the first version of an ensemble, or a change inside a
+//   ZooKeeper's snapshot. There is one at most, because a leader proposes a change only when the one before is
+//   committed.
+// - A server's file may give its own address as 0.0.0.0, which no peer can dial. The peers' files have its real
+//   addresses.
+// - Without reconfiguration the members are those of the options, and every change is ignored.
 //
 // Source    Shraer, Reed, Malkhi, Junqueira: Dynamic Reconfiguration of Primary/Backup Clusters (2012); docs/zab.md.
-// Committed their version only grows. They may be newer than our log: other servers tell us of them.
-// Proposed  a reconfig transaction in our log that we do not know to be committed. Or members that NEWLEADER announced
-//           without such a transaction: the first version of an ensemble, or a change inside a ZooKeeper's snapshot.
-//           There is one at most, because a leader proposes a change only when the one before is committed.
-// Own line  a server's file may give its own address as 0.0.0.0, which no peer can dial. The peers' files have its real
-//           addresses.
-// Fixed     without reconfiguration the members are those of the options, and every change is ignored.
 #pragma once
 
 #include "wire/server_lines.hpp"
@@ -28,7 +31,7 @@ public:
     /// Takes the newer of the options' members and the stored ones.
     ConfigurationTracker(const Options& options, std::string_view stored);
 
-    /// The committed ones in stored(); nullopt: there are none with a version.
+    /// The committed configuration in a text from stored(), or nullopt if it has no version.
     static std::optional<Configuration> committed_in(std::string_view stored);
     /// The part of stored() for a proposed change that is not in the log. It is valid alone, too.
     static std::string stored_change(const Configuration& members);
@@ -39,16 +42,16 @@ public:
     [[nodiscard]] const Configuration& latest() const { return proposed_ ? *proposed_ : committed_; }
     /// The joint configuration: during a reconfiguration, a quorum needs a quorum of both the old and the new members.
     [[nodiscard]] const Membership& joint() const { return joint_; }
-    /// Grows with every change of the above.
+    /// Grows with every change of committed() or proposed().
     [[nodiscard]] std::uint64_t revision() const { return revision_; }
     /// For the hard state: all that a start cannot find in the log. Fixed members have version 0.
     [[nodiscard]] std::string stored() const;
 
-    /// Whether ours supersedes this membership, which is older and has different quorums. A server that uses it must
-    /// not lead us.
+    /// Whether our committed configuration supersedes `config_text`, which is older and has different quorums. A server
+    /// that uses it must not lead us.
     [[nodiscard]] bool supersedes(std::string_view config_text) const;
-    /// Whether this is a sole voter's first membership, while ours has a version and other voters. Such a server has
-    /// forgotten the ensemble and assigned that version itself.
+    /// Whether `config_text` is a sole voter's first membership, while ours has a version and other voters. Such a
+    /// server has forgotten the ensemble and assigned that version itself.
     [[nodiscard]] bool is_stale_sole_voter(std::string_view config_text) const;
 
     /// The members of our file under their first version, with our addresses in place of a wildcard if we know them.
@@ -83,9 +86,9 @@ private:
 
 // Whether a server may start with the members of its configuration, given those that its data have recorded.
 //
-// Rule      A membership with a version changes only by a reconfig. One from a file changes with the file, unless the
+// Rules     A membership with a version changes only by a reconfig. One from a file changes with the file, unless the
 //           new file omits a quorum of the old voters: that quorum could keep committing, which is split brain.
-// Limits    Servers are compared by number, because addresses may change. A file may add any number of voters.
+//           Servers are compared by number, because addresses may change. A file may add any number of voters.
 
 /// Separates the committed from the announced membership in ConfigurationTracker::stored().
 inline constexpr std::string_view kBeforeAnnounced = "\n\n";

@@ -1,13 +1,14 @@
 // Decides whether this member may keep using its data, from the reports of its peers (peer_reports.hpp).
 //
-// Stale     Whatever a member has reported is committed and on its disk. If it starts with less than a peer remembers,
-//           its data directory was rolled back and may have lost acknowledged writes (hazard Z-15). A report precedes
-//           its notification, so the member finds out before it counts that peer's vote.
-// Claimed   A sole voter asks nobody before it leads. If it has always been alone, and an ensemble with another leader
-//           has it as a member, then it has lost or rolled back its data and runs on an outdated zoo.cfg.
-// Repair    Corrupt files or a diverged tree are repaired at most once a day, because the cause may persist and each
-//           repair uses disk space.
-// End       DistrustData comes once at most. From then on the member takes part in no election.
+// - Whatever a member has reported is committed and on its disk. If it starts with less than a peer remembers, its data
+//   directory was rolled back and may have lost acknowledged writes (hazard Z-15). A report precedes its notification,
+//   so the member finds out before it counts that peer's vote.
+// - A sole voter asks nobody before it leads. If it has always been alone, and an ensemble with another leader has it
+//   as a member, then it has lost or rolled back its data and runs on an outdated zoo.cfg: see claim().
+// - Corrupt files or a diverged tree are repaired at most once a day, because the cause may persist and each repair
+//   uses disk space.
+// - DistrustData comes once at most. From then on the member takes part in no election.
+//
 // Effects   none. Time is an argument.
 #pragma once
 

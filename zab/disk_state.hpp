@@ -3,9 +3,10 @@
 // Order     The shell answers saves of the hard state in the order in which they were asked for, each one once. The
 //           same holds for rewrites of the log, which are truncations and installations of a snapshot. So counting is
 //           enough.
-// Members   A save that changes the membership is pending until it and all earlier saves are done. Later saves do not
-//           extend that.
 // Effects   none. Time is an argument, in Replica::uptime().
+//
+// A save that changes the membership is pending until it and all earlier saves are done. It does not wait for later
+// saves.
 #pragma once
 
 #include "base/time.hpp"
@@ -40,7 +41,7 @@ public:
 
 private:
     int saves_pending_ = 0;
-    int saves_until_members_ = 0;  // so many of them must finish before the members are on disk
+    int saves_until_members_ = 0;  // so many saves must finish before the members are on disk
     int rewrites_pending_ = 0;
     Instant progress_at_{};
     bool log_space_low_ = false;

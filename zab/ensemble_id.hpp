@@ -1,17 +1,17 @@
 // Cluster IDs, which identify an entire history. They decide where timelines cannot (branches.hpp): with ZooKeeper and
 // releases before 0.4.0, before the first write after a restore, and if two timeline chains do not overlap.
 //
-// Ensemble  All releases announce the number in the session key, if the key was marked when the ensemble formed. A
-//           server that was migrated in place from ZooKeeper's files announces 1. One that was ever in a mixed ensemble
-//           announces 0.
-// History   Where that number does not tell histories apart, the hard state has an id of its own (base/lineage.hpp). A
-//           restore picks it at random. A migrated ensemble takes the number of its key, once a quorum has that key and
-//           no ZooKeeper server is a member. 0.2.0 neither stores nor announces this id.
-// Neither   A server with neither id refuses to join an ensemble that never had a ZooKeeper server, unless it has that
-//           ensemble's key. It also refuses if the ensemble is more than kRestoreEpochGap ahead.
-// Siblings  Members that were restored from one state by several commands may have different ids. As long as one has
-//           logged nothing it has nothing to lose, so it may take a sibling's id. But it votes for no sibling with
-//           records: that may be a member which was missed when the same backup was restored again.
+// - All releases announce the ensemble's number, which is part of the session key, if the key was marked when the
+//   ensemble formed. A server that was migrated in place from ZooKeeper's files announces 1. One that was ever in a
+//   mixed ensemble announces 0.
+// - Where that number does not tell histories apart, the hard state has an id of its own (base/lineage.hpp). A restore
+//   picks it at random. A migrated ensemble takes the number of its key, once a quorum has that key and no ZooKeeper
+//   server is a member. 0.2.0 neither stores nor announces this id.
+// - A server with neither id refuses to join an ensemble that never had a ZooKeeper server, unless it has that
+//   ensemble's key. It also refuses if the ensemble is more than kRestoreEpochGap ahead.
+// - Members that were restored from one state by several commands may have different ids. As long as one has logged
+//   nothing it has nothing to lose, so it may take a sibling's id. But it votes for no sibling with records: that may
+//   be a member which was missed when the same backup was restored again.
 #pragma once
 
 #include "base/hard_state.hpp"
@@ -25,7 +25,8 @@ namespace zabd::zab {
 /// A history that is more epochs ahead than this was restored or recovered.
 inline constexpr Epoch kRestoreEpochGap = 500;
 
-/// `last`, here and below: the last zxid of the log. 0: there is no history, or its ensemble is unknown.
+/// The ensemble's number, or 0 if there is no history or its ensemble is unknown. Here and below, `last` is the last
+/// zxid of the log.
 [[nodiscard]] std::uint64_t ensemble_id(const HardState& state, Zxid last);
 /// The stored lineage, with the id that operators and backups use for the history, if it has one yet.
 [[nodiscard]] Lineage lineage_of(const HardState& state, Zxid last);

@@ -1,9 +1,10 @@
 // The inputs and outputs of a QuorumPeer.
 //
-// Order     execute outputs in the order given: first in, first out for the transaction log, for the hard state and for
+// Order     Execute outputs in the order given: first in, first out for the transaction log, for the hard state and for
 //           each link. Report disk completions in the order of their requests.
-// Links     a link is one connection on the quorum port, between a learner and its leader. Its id is never reused.
-//           Inputs that still come from a closed link are ignored.
+//
+// A link is one connection on the quorum port, between a learner and its leader. Its id is never reused. Inputs that
+// still come from a closed link are ignored.
 #pragma once
 
 #include "base/bytes.hpp"
@@ -132,7 +133,7 @@ struct SnapshotStreamed {
 struct SnapshotProgress {
     LinkId link{};
     enum class Kind : std::uint8_t { kMore, kComplete, kBroken } kind = Kind::kMore;
-    std::size_t bytes = 0;  // that came with this
+    std::size_t bytes = 0;  // received since the last such input
 };
 /// Learner: answers InstallSnapshot. The snapshot has durably replaced log, checkpoint and state.
 struct SnapshotInstalled {
@@ -234,7 +235,7 @@ struct SendNotification {
 struct SendReport {
     ServerId to{};
 };
-/// Send the copy of an ALIVE, under the same condition.
+/// Send the copy of an ALIVE, if there is an election link on which nothing waits.
 struct SendHeartbeat {
     ServerId to{};
     Bytes data;

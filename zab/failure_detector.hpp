@@ -1,15 +1,14 @@
 // Decides when a leader or learner should leave its role early, by polling the other members on the election port.
 //
-// Support   Between the end of an election and the quorum connections that should follow, we ask whether the others
-//           support its winner. If too few do, the role ends (WinnerSupport).
-// Silence   A learner that misses its leader's heartbeats, or a leader that misses its quorum's, polls the voters. It
-//           leaves its role if a quorum has abandoned the leader, or has been reachable for Options::silence (PreVote).
-// Absent    A leader announces itself to absent members, because a member that was down may no longer know any of the
-//           others.
-// Unheard   Serving voters exchange reports. If a voter's reports stop, we probe it, which also reconnects a broken
-//           link. So a blocked election port is noticed before an election needs it.
-// Mixed     ZooKeeper ends an election, or resends its vote, only after a quiet period. So a voter sends none of these
-//           polls to a LOOKING ZooKeeper server, and only answers its notifications.
+// - Between the end of an election and the quorum connections that should follow, we ask whether the others support its
+//   winner. If too few do, the role ends (WinnerSupport).
+// - A learner that misses its leader's heartbeats, or a leader that misses its quorum's, polls the voters. It leaves
+//   its role if a quorum has abandoned the leader, or has been reachable for Options::silence (PreVote).
+// - A leader announces itself to absent members, because a member that was down may no longer know any of the others.
+// - Serving voters exchange reports. If a voter's reports stop, we probe it, which also reconnects a broken link. So a
+//   blocked election port is noticed before an election needs it.
+// - ZooKeeper ends an election, or resends its vote, only after a quiet period. So a voter sends none of these polls to
+//   a LOOKING ZooKeeper server, and only answers its notifications.
 #pragma once
 
 #include "base/ids.hpp"
@@ -37,7 +36,7 @@ namespace zabd::zab {
 ///           have started the next round or follow another server, and a voter may wait for a winner that never
 ///           considered itself elected. Until they are connected, both poll the others, and time out after a second
 ///           instead of init_limit.
-/// Counting  A zabd server counts if it has recently reported that it follows the winner, or is the winner and leads. A
+/// Rules     A zabd server counts if it has recently reported that it follows the winner, or is the winner and leads. A
 ///           ZooKeeper server does not answer polls, so its vote in the deciding round counts until it sends another.
 /// Effects   none. Time is an argument.
 class WinnerSupport {
@@ -52,7 +51,7 @@ public:
     /// Our election has ended.
     void begin(Instant now, ServerId winner, std::int64_t round);
 
-    /// Whether to ask now. True at most every kPollInterval.
+    /// Whether to poll now. True at most every kPollInterval.
     [[nodiscard]] bool poll_due(Instant now);
     /// The others have had the time to answer.
     [[nodiscard]] bool due(Instant now) const { return now - begun_at_ > timeout_; }
@@ -83,7 +82,7 @@ private:
 ///           seconds. But a learner that has not heard its leader for Options::silence may itself be partitioned. So it
 ///           polls all voters, and leaves at once only if a quorum misses the leader too. If it cannot even reach a
 ///           quorum, no election could succeed. Then it keeps its role, so that a stall does not cost an epoch.
-/// Counting  a voter misses the leader if it says so, or if it follows another leader or none. An answer counts for
+/// Rules     A voter misses the leader if it says so, or if it follows another leader or none. An answer counts for
 ///           kFresh. ZooKeeper's servers and older versions do not answer: with too many of them, sync_limit decides.
 /// Effects   none. Time is an argument.
 class PreVote {
@@ -96,7 +95,7 @@ public:
 
     /// Records another server's notification.
     void on(Instant now, const ElectionMessage& message);
-    /// Whether to ask now. True at most every kPollInterval.
+    /// Whether to poll now. True at most every kPollInterval.
     [[nodiscard]] bool poll_due(Instant now);
     /// Whether a quorum misses this leader, as we do. If we are the leader, or the whole network was just down, only
     /// voters that have already left it count, because the others may hear it again in a moment.
@@ -121,7 +120,7 @@ private:
         Instant answered_since;  // by a quorum, without a break
     };
     std::optional<Polling> polling_;
-    std::optional<Instant> unreachable_at_;  // when a quorum last left our questions unanswered
+    std::optional<Instant> unreachable_at_;  // when a quorum last left our polls unanswered
 };
 
 class FailureDetector {
@@ -142,7 +141,7 @@ public:
 
     /// A notification or a report has come.
     void note_activity(ServerId server) { silent_rounds_.erase(server); }
-    /// In each kReportInterval.
+    /// Call it once per kReportInterval.
     void probe_silent_voters(bool serving, Outputs& out);
     [[nodiscard]] std::set<ServerId> unheard() const;
 

@@ -1,13 +1,13 @@
 // The heartbeats (ALIVE packets) of one quorum link, in both directions. Only zabd servers exchange them.
 //
-// Two ways  On the quorum link an ALIVE suffers head-of-line blocking behind earlier data. So a copy goes over the
-//           election link, and the receiver takes whichever comes first. Copies may get lost; the quorum link loses
-//           nothing.
-// Identity  A copy counts only if it has the token that ALIVEs on this quorum link have. A peer that sends no token
-//           gets no copies.
+// - On the quorum link an ALIVE suffers head-of-line blocking behind earlier data. So a copy goes over the election
+//   link, and the receiver takes whichever comes first. Copies may get lost; the quorum link loses nothing.
+// - A copy counts only if it has the token that ALIVEs on this quorum link have. A peer that sends no token gets no
+//   copies.
+//
 // Order     next() returns no ALIVE twice, and none after a later one. It skips none that has a report of touched
 //           sessions, because the echo of a later one confirms that report.
-// Bounds    kEarlyMax copies wait for such a report. Further ones are dropped, as if they were lost.
+// Bounds    kEarlyMax copies wait for an ALIVE with such a report. Further ones are dropped, as if they were lost.
 #pragma once
 
 #include "base/ids.hpp"
@@ -43,7 +43,7 @@ public:
 
     void receive(wire::Alive alive);
     void receive_copy(wire::Alive alive);
-    /// Call it after each of the two above, until it returns nullopt.
+    /// Call it after receive() and receive_copy(), until it returns nullopt.
     [[nodiscard]] std::optional<wire::Alive> next();
 
     /// The peer reads all fields of wire::Alive, and accepts copies.
@@ -54,7 +54,7 @@ private:
     std::int64_t token_;
     std::optional<std::int64_t> peer_token_;
     std::int64_t number_sent_ = 0;
-    std::int64_t report_sent_ = 0;  // the number of the last one with a report
+    std::int64_t report_sent_ = 0;  // the number of the last ALIVE with a report
     std::int64_t number_taken_ = 0;
     std::optional<wire::Alive> direct_;           // from the quorum link
     std::map<std::int64_t, wire::Alive> copies_;  // by number
@@ -63,10 +63,10 @@ private:
 /// Proves that a link worked in both directions at a known time; leases rest on this. Receiving a packet is not enough,
 /// because it may have been delayed in the network or while a process was paused.
 ///
-/// Rule      Each ALIVE carries its sender's clock and echoes the last clock that the sender received. So an echo of
+/// Rules     Each ALIVE carries its sender's clock and echoes the last clock that the sender received. So an echo of
 ///           time t shows that the peer has heard us, on this link, at t or later. Clocks are never compared with each
 ///           other.
-/// Leader    A leader backdates its echoes to when a quorum last confirmed it. So the lease of a learner never outlasts
+///           A leader backdates its echoes to when a quorum last confirmed it. So the lease of a learner never outlasts
 ///           that of a partitioned leader.
 /// Effects   none. Time is an argument.
 class ClockEcho {

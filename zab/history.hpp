@@ -1,9 +1,9 @@
 // The history in our log, as far as ZAB needs it: where it begins and ends, where epochs end, and the newest records.
 //
-// Zxids     within an epoch the counter rises by exactly 1, starting at 1. With the last zxid of every epoch known, we
-//           can tell whether any zxid is in the history without reading its record (hazards Z-19, Z-20).
-// Window    the newest records are kept in memory: those that are not delivered yet, and some delivered ones for
-//           learners that lag a little. Older records are read from the log.
+// - Within an epoch the counter rises by exactly 1, starting at 1. With the last zxid of every epoch known, we can tell
+//   whether any zxid is in the history without reading its record (hazards Z-19, Z-20).
+// - The window keeps the newest records in memory: those that are not delivered yet, and some delivered ones for
+//   learners that lag a little. Older records are read from the log.
 #pragma once
 
 #include "base/ids.hpp"

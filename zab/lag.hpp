@@ -1,10 +1,11 @@
 // Replication lag: how far a member is behind its ensemble, in time. docs/zab.md lists what depends on it.
 //
-// Current   The age of the oldest committed transaction that the member has not finished, or the time for which it has
-//           had work and finished none, whichever is longer. A backlog that the whole quorum shares is not committed,
-//           and so is no lag.
-// Recent    The peak, which decays at a tenth of the speed of time. This is the hysteresis: a slow disk looks fast
-//           whenever it is idle.
+// - The current lag is the age of the oldest committed transaction that the member has not finished, or the time for
+//   which it has had work and finished none, whichever is longer. A backlog that the whole quorum shares is not
+//   committed, and so is no lag.
+// - The recent lag is the peak, which decays at a tenth of the speed of time. This is the hysteresis: a slow disk looks
+//   fast whenever it is idle.
+//
 // Effects   none. Time is an argument, in Replica::uptime().
 #pragma once
 
@@ -21,8 +22,8 @@ public:
     static constexpr Millis kSlow{1000};
     /// A member with less recent lag keeps up.
     static constexpr Millis kNegligible{200};
-    /// The initial recent lag of a learner that has just joined, because it may be in a crash loop. It decays within 3
-    /// s.
+    /// The initial recent lag of a learner that has just joined, because it may be in a crash loop. It is negligible
+    /// after three seconds.
     static constexpr Millis kUnproven{500};
 
     struct Progress {
@@ -30,7 +31,7 @@ public:
         Zxid finished;      // by the member
         Millis stalled{0};  // how long pending work has made no progress
     };
-    /// At every tick.
+    /// Call it at every tick.
     void measure(Instant now, const Progress& progress);
     /// Lag that is known in another way counts as recent.
     void note_peak(Instant now, Millis lag);

@@ -1,8 +1,9 @@
 // The members of the ensemble, and which sets of voters are a quorum.
 //
-// Quorum    more than half of the voters. With groups: more than half of the groups that have any weight, and in each
-//           of these more than half of its weight. A standalone server is an ensemble of one voter.
-// Use       always ask this object for a quorum; never compare counts.
+// Rules     A quorum is more than half of the voters. With groups it is more than half of the groups that have any
+//           weight, and in each of these more than half of its weight. A standalone server is an ensemble of one voter.
+// Use       Always ask this object for a quorum; never compare counts.
+// Source    ZooKeeper's QuorumVerifier.
 #pragma once
 
 #include "base/ids.hpp"
@@ -42,7 +43,7 @@ public:
     [[nodiscard]] bool has_quorum(const std::set<ServerId>& servers) const;
     /// The highest zxid that a quorum has on disk. `durable`: how far each voter's log is durable; absent: not at all.
     [[nodiscard]] Zxid committed(const std::map<ServerId, Zxid>& durable) const;
-    /// Observers may differ.
+    /// Whether the same sets of voters are quorums in both. Observers may differ.
     [[nodiscard]] bool has_quorums_of(const Membership& other) const {
         return voters_ == other.voters_ && groups_ == other.groups_;
     }
@@ -56,7 +57,7 @@ private:
     std::set<ServerId> voters_;
     std::set<ServerId> observers_;
     std::map<std::int64_t, Group> groups_;  // empty: a quorum is a majority
-    std::vector<Membership> parts_;         // of a joint one
+    std::vector<Membership> parts_;         // of a joint membership
 };
 
 }  // namespace zabd::zab

@@ -1,4 +1,4 @@
-// What a participant starts with: its options, which do not change while it runs, and the state of its disk.
+// What a QuorumPeer starts with: its options, which do not change while it runs, and the state of its disk.
 #pragma once
 
 #include "base/hard_state.hpp"

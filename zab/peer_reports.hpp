@@ -1,7 +1,8 @@
 // The state reports that members exchange, and what this member concludes from them about its own data (docs/zab.md).
 //
-// Position  A report tells its receiver the last position that the sender saw it at, which exposes a rollback.
-// Digests   If a majority with the same history agrees on a digest and this member has another, its tree has diverged.
+// - A report tells its receiver the last position that the sender saw it at, which exposes a rollback.
+// - If a majority with the same history agrees on a digest and this member has another, its tree has diverged.
+//
 // Effects   none. Time passes in rounds.
 #pragma once
 
@@ -43,9 +44,9 @@ public:
     /// The memory budget that the server last reported, however long ago, because it must be able to rejoin. If this
     /// process has never heard from it, the budget that others have relayed. 0: unknown.
     [[nodiscard]] std::uint64_t state_bytes_max_of(ServerId server) const;
-    /// See wire::MemoryShares. 0 unless the server serves with this one.
+    /// The size of the server's state plus its free memory, as last reported. 0 unless the server serves with this one.
     [[nodiscard]] std::uint64_t memory_capacity_of(ServerId server) const;
-    /// Whether each of them has announced czxid conditions in its last report, however long ago.
+    /// Whether each of `servers` has announced czxid conditions in its last report, however long ago.
     [[nodiscard]] bool all_check_czxids(const std::set<ServerId>& servers) const;
     /// This member is corrupt or has diverged, and a majority without it is healthy.
     [[nodiscard]] bool needs_repair() const { return rounds_to_repair_ <= 0; }

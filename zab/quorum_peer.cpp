@@ -223,7 +223,7 @@ void QuorumPeer::Impl::on(const LogRead& read, Outputs& out) {
 
 void QuorumPeer::Impl::on(const LinkOpened& opened, Outputs& out) {
     if (leader && !opened.dialled) return leader->on(now, opened);
-    // Others may hear before us that a change makes us their leader.
+    // Others may hear before us that a reconfig makes us their leader.
     const auto& membership = replica.members().joint();
     if (learner && (opened.dialled || membership.may_lead(learner->leader()))) return learner->on(now, opened, out);
     const auto members = membership.voters().size() + membership.observers().size();

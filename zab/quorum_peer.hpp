@@ -1,14 +1,15 @@
-// One server's part in ZAB: election, discovery, synchronisation, broadcast.
+// One server's part in ZAB, as a voter or an observer: election, discovery, synchronisation, broadcast.
+//
+// - Packets that must wait for the disk are held back in here. The shell only executes outputs in order.
+// - A standalone server leads from the start, on the same code path: its own disk is the quorum. It keeps its epoch
+//   across restarts and continues to count; shortly before the counter runs out it rolls over to counter 1 of the next
+//   epoch.
 //
 // Source    Junqueira, Reed, Serafini: Zab (DSN 2011), in the form of ZooKeeper 3.5 and later: docs/zab.md.
 // Effects   none. Events come in through step(); work to be done goes out through `out`, in order (events.hpp).
-// Disk      packets that must wait for the disk are held back in here. The shell only executes outputs in order.
-// Alone     a standalone server leads from the start, on the same code path: its own disk is the quorum. It keeps its
-//           epoch across restarts and continues to count; shortly before the counter runs out it rolls over to counter
-//           1 of the next epoch.
 // Errors    none returned. An invalid or unexpected packet closes the peer's link; a broken invariant aborts.
-// Time      an argument of every step; only differences count.
-// Invariants delivered <= committed. Only a learner that serves delivers what is not durable in its own log. Nothing
+// Time      An argument of every step; only differences count.
+// Invariant delivered <= committed. Only a learner that serves delivers what is not durable in its own log. Nothing
 //           received before UPTODATE counts as committed.
 #pragma once
 

@@ -1,14 +1,15 @@
 // What every role shares: history and hard state, and how far the history is durable, committed and delivered.
 //
-// Rule      a record is delivered when it is committed, in zxid order. Unless deliver_early() allows otherwise, it must
+// Rules     A record is delivered when it is committed, in zxid order. Unless deliver_early() allows otherwise, it must
 //           also be durable in our own log (hazard Z-14).
-// Disk      writes that were started in an earlier role count once they are done. settled(): no write is pending.
-// Members   after a new membership is committed, nothing is delivered or acknowledged until it is on disk. Otherwise
-//           the checkpoint could pass the reconfig transaction, or a restart could bring back the old membership.
-// Timelines a record is appended to the log only once the timeline that wrote it is on disk. Otherwise a crash could
-//           leave it attributed to another timeline.
-// Invariants delivered <= committed <= last of the history; durable <= last of the history. The current epoch is not
-//            above the accepted one, and neither ever decreases. Only a snapshot lowers the committed zxid.
+// Invariant delivered <= committed <= last of the history; durable <= last of the history. The current epoch is not
+//           above the accepted one, and neither ever decreases. Only a snapshot lowers the committed zxid.
+//
+// - Writes that were started in an earlier role count once they are done. settled(): no write is pending.
+// - After a new membership is committed, nothing is delivered or acknowledged until it is on disk. Otherwise the
+//   checkpoint could pass the reconfig transaction, or a restart could bring back the old membership.
+// - A record is appended to the log only once the timeline that wrote it is on disk. Otherwise a crash could leave it
+//   attributed to another timeline.
 #pragma once
 
 #include "base/time.hpp"
@@ -79,7 +80,7 @@ public:
     [[nodiscard]] const Lag& lag() const { return lag_; }
     /// We lag too much to begin serving. Twice as much ends a role.
     [[nodiscard]] bool lags_far() const { return lag_.current() > ticks(options_.sync_limit) / 2; }
-    /// At every tick. See Lag::Progress.
+    /// Call it at every tick. See Lag::Progress.
     void measure_lag(Zxid committed, Zxid finished) { lag_.measure(uptime_, {committed, finished, stalled()}); }
     /// "our disk has not finished a write for 1200 ms", or the like.
     [[nodiscard, gnu::cold]] std::string lag_text() const;
@@ -101,8 +102,8 @@ public:
     void save_members(Outputs& out);
     /// Records whether a ZooKeeper server is a member, for the transactions from here on.
     void set_mixed(bool mixed, Outputs& out);
-    /// Gives a migrated history its id, if that is due. Only while we serve, with the key that a quorum has. True:
-    /// done.
+    /// Gives a migrated history its id, if that is due. Only while we serve, with the key that a quorum has. Returns
+    /// whether it did.
     bool assign_history_id(Outputs& out);
     /// We serve, so a leader has confirmed our history: it is not provisional any more.
     void confirm_history(Outputs& out);
@@ -122,7 +123,7 @@ public:
     void on(const HardStateSaved& saved, Outputs& out);
     void on(const SnapshotInstalled& installed);
     void on(const LogBegins& begins) { history_.begin_at(begins.after); }
-    /// False: the records were read for somebody else.
+    /// False: the records were not read for a pending delivery.
     bool on(const LogRead& read, Outputs& out);
 
     /// A new tag for ReadLog; never 0.
@@ -143,7 +144,7 @@ private:
     Timelines leaders_timelines_;
     std::uint64_t timelines_begun_ = 0;
     bool timelines_unsaved_ = false;
-    std::vector<AppendToLog> held_appends_;  // until they are saved
+    std::vector<AppendToLog> held_appends_;  // until the timelines are saved
     ConfigurationTracker members_;
     std::optional<std::uint64_t> revision_saved_;  // of the members
     Instant now_{};

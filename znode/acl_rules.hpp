@@ -1,9 +1,11 @@
 // ACL schemes, identities, and the permission check.
 //
-// Schemes   world, auth (expanded when an ACL is set), digest, ip, x509 (the subject of a client's certificate), sasl
-//           (a user or principal), super (only as an identity).
-//           Entries of other schemes are refused when an ACL is set, and match nobody.
-// ip        "10.1.2.3", "10.0.0.0/8", "2001:db8::/32"; an IPv4 address in IPv6 form is that IPv4 address.
+// The schemes are world, auth (expanded when an ACL is set), digest, ip, x509 (the subject of a client's certificate),
+// sasl (a user or principal), super (only as an identity). Entries of other schemes are refused when an ACL is set, and
+// match nobody.
+//
+// Format    An ip entry is "10.1.2.3", "10.0.0.0/8" or "2001:db8::/32". An IPv4 address in IPv6 form is that IPv4
+//           address.
 // Source    ZooKeeper's rules. Permission bits are stored as given; an entry grants an operation if they share a bit.
 #pragma once
 
@@ -26,7 +28,7 @@ using Identities = std::span<const wire::Id>;
 
 /// Most entries of a list after its "auth" entries are expanded.
 inline constexpr std::size_t kAclEntriesMax = 100'000;
-/// Most bytes of identities that its "auth" entries may expand to.
+/// Most bytes of identities that a list's "auth" entries may expand to.
 inline constexpr std::size_t kAclExpansionBytesMax = 8 << 20;
 
 /// Does `list` grant one of the bits of `wanted` to a client with these identities? An empty list grants everything to

@@ -1,9 +1,10 @@
 // Interned ACL lists: equal lists are stored once, and each node holds the id of its list.
 //
-// Lifetime  by reference count. A list without users stays until release_unused(), so the id of a node that a
-//           transaction deletes is valid until the next transaction.
-// Ids       local to this server, never sent to other servers. They are given in order of first use, so the same
-//           history from the same start gives the same ids.
+// - Lists are reference-counted. A list without users stays until release_unused(), so the id of a node that a
+//   transaction deletes is valid until the next transaction.
+// - Ids are local to this server, and never sent to other servers. They are given in order of first use, so the same
+//   history from the same start gives the same ids.
+//
 // Errors    none. An unknown id is a broken invariant.
 #pragma once
 
@@ -32,7 +33,7 @@ public:
     void release(AclId id);
     [[nodiscard]] bool contains(AclId id) const;
     [[nodiscard]] const wire::AclList& list(AclId id) const;
-    /// For a caller that needs the list after its last node has gone. Not of kOpen.
+    /// For a caller that needs the list after its last node has gone. `id` must not be kOpen.
     [[nodiscard]] SharedAcl share(AclId id) const { return entries_.at(id).list; }
     [[nodiscard]] std::size_t encoded_bytes(AclId id) const;
 
@@ -47,7 +48,7 @@ public:
     /// the bytes are not an ACL list.
     [[nodiscard]] bool restore(AclId id, std::string_view encoded_list);
 
-    /// Without kOpen.
+    /// The number of lists, without kOpen.
     [[nodiscard]] std::size_t size() const { return entries_.size(); }
     /// What the lists take in memory, roughly.
     [[nodiscard]] std::uint64_t memory_bytes() const { return memory_bytes_; }

@@ -163,7 +163,7 @@ public:
         }
     }
 
-    /// Of the session that ends.
+    /// `paths` belong to the session that ends.
     void remove_ephemerals(const auto& paths) {
         for (std::size_t first = 0; first < paths.size(); first += Prefetch::kPathsMax) {
             const auto end = std::min(first + Prefetch::kPathsMax, paths.size());

@@ -1,14 +1,14 @@
 // Applies transactions to the tree. Nothing else changes the tree.
 //
-// Pure      the same transactions in the same order give the same state and the same changes on every server and in
-//           every replay.
-// Errors    a request that fails does so in prepare, and arrives here as an error transaction. A transaction that does
+// The same transactions in the same order give the same state and the same changes on every server and in every replay.
+//
+// Errors    A request that fails does so in prepare, and arrives here as an error transaction. A transaction that does
 //           not fit the tree is a broken invariant and aborts (but see ApplyMode). So apply() returns false only for
 //           bytes that do not decode or an unknown type: corruption, or a newer version's log.
-// Borrowing Changes contains views into the transaction's bytes and into itself. They are valid until the bytes are
+// Use       Changes contains views into the transaction's bytes and into itself. They are valid until the bytes are
 //           gone or the next apply().
-// Invariants asserted after each transaction, in both modes: every node is below the root, no watch fires without a
-//           changed node, a failed request changes no node, and a closed session owns no ephemeral.
+// Invariant After each transaction, in both modes, it is asserted that every node is below the root, no watch fires
+//           without a changed node, a failed request changes no node, and a closed session owns no ephemeral.
 #pragma once
 
 #include "base/state_images.hpp"

@@ -1,9 +1,9 @@
 // The dirty set: the nodes that have changed since their images were last taken for a checkpoint.
 //
-// Purpose   A node that changes often gets one image for many transactions, and one that is created and deleted in
+// Why       A node that changes often gets one image for many transactions, and one that is created and deleted in
 //           between gets none. While no image shares a node's data, new data overwrite them in place.
-// Contract  It must receive all changes of a tree, and be that tree's only ChangedNodes, because the dirty flags are in
-//           the nodes.
+// Use       The set must receive all changes of a tree, and be that tree's only ChangedNodes, because the dirty flags
+//           are in the nodes.
 #pragma once
 
 #include "base/state_images.hpp"

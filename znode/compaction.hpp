@@ -1,11 +1,12 @@
 // Defragments a tree's memory. Nothing that clients can see changes.
 //
-// Why       after deletes and changes of size, the nodes lie scattered over the slots, and their data over the heap, so
+// Why       After deletes and changes of size, the nodes lie scattered over the slots, and their data over the heap, so
 //           hardly a page of either is free.
-// How       one pass over the slots, in slices. The last node moves into each free slot, until the pass meets the end.
-//           Each node that it passes gets a new copy of what it has on the heap, which the allocator puts close
-//           together. Then the index shrinks.
-// Contract  the tree may change between two slices. During a slice nobody may hold a pointer to a node, or a slot.
+// Use       The tree may change between two slices. During a slice nobody may hold a pointer to a node, or a slot.
+//
+// A compaction is one pass over the slots, in slices. The last node moves into each free slot, until the pass meets the
+// end. Each node that it passes gets a new copy of what it has on the heap, which the allocator puts close together.
+// Then the index shrinks.
 #pragma once
 
 #include "znode/inventory.hpp"

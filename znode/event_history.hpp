@@ -1,13 +1,14 @@
 // The watch events of recent transactions. When a client with persistent watches reconnects, the events that it has
 // missed are replayed from here.
 //
-// Source    the triggers of znode/apply, as they were when each transaction was applied: the same ones that raise live
-//           events. So this history is local to each server, and begins with the first transaction that it applied
-//           after its start, or after a leader's snapshot.
-// Bound     bytes_max. The oldest transactions are dropped first, many at once.
-// Memory    16 bytes and the path for each event: 65 bytes for a node that is created at a path of 25 characters (its
+// The events are the triggers of znode/apply, as they were when each transaction was applied: the same ones that raise
+// live events. So this history is local to each server, and begins with the first transaction that it applied after its
+// start, or after a leader's snapshot.
+//
+// Bounds    The history takes at most bytes_max. The oldest transactions are dropped first, many at once.
+//           Each event takes 16 bytes and its path: 65 bytes for a node that is created at a path of 25 characters (its
 //           parent has an event too), 41 bytes for a change of its data.
-// Time      about 0.1 us to add a new node, and 5 ns to pass over an event: 1 ms for all that fit into 8 MiB.
+//           It takes about 0.1 us to add a new node, and 5 ns to pass over an event: 1 ms for all that fit into 8 MiB.
 #pragma once
 
 #include "base/ids.hpp"
@@ -28,9 +29,9 @@ namespace zabd::znode {
 
 /// When something has last changed below a path.
 ///
-/// Purpose   most clients watch what seldom changes. When they reconnect, one look here shows that they have missed
+/// Why       Most clients watch what seldom changes. When they reconnect, one look here shows that they have missed
 ///           nothing, and no history has to be searched.
-/// Form      a table of fixed size, indexed by a hash of the path. Paths that share an entry share the time of the
+/// Format    A table of fixed size, indexed by a hash of the path. Paths that share an entry share the time of the
 ///           later change, so below() may return too high a zxid, but never too low a one.
 class LastChanges {
 public:
@@ -47,7 +48,7 @@ public:
 private:
     static constexpr std::size_t kEntries = 1 << 16;
 
-    /// Of all bytes so far. The hash of an ancestor is a step on the way to that of its descendant.
+    /// The hash of a path's bytes so far. The hash of an ancestor is a step on the way to that of its descendant.
     using Hash = std::uint64_t;
     static constexpr Hash kEmpty = 0xcbf29ce484222325;
     [[nodiscard]] static Hash add(Hash hash, char next) {  // FNV-1a
@@ -75,7 +76,7 @@ public:
     /// Every event after this zxid is here.
     [[nodiscard]] Zxid complete_after() const { return complete_after_; }
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
-    /// Reaches further back than the events.
+    /// These go further back than the events.
     [[nodiscard]] const LastChanges& last_changes() const { return last_changes_; }
 
     struct Past {

@@ -1,8 +1,9 @@
 // Records when an ephemeral sequential node became the oldest child of its parent: for a lock, when it was granted.
 // The tree cannot answer that, because it does not keep the time of a deletion.
 //
-// Source    the transactions that this server applies, with their leader's time. So what happened before its
-//           checkpoint, or before a leader's snapshot, is not known.
+// The times are the leader's, from the transactions that this server applies. So what happened before this server's
+// checkpoint, or before a leader's snapshot, is not known.
+//
 // Bounds    One entry for each parent whose first child has had to wait. At kParentsMax all are forgotten.
 #pragma once
 

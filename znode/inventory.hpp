@@ -1,12 +1,13 @@
 // A tree's secondary indexes and size totals: how many bytes the nodes use, and which of them are deleted
 // automatically.
 //
-// Contents  The ephemerals by session, the containers, and the TTL nodes that have no children, by deadline. The nodes
-//           that have used 1% of their sequence counter or more, which takes 21 million creates.
-// Contract  The tree adds each node once, and removes it with the values that it has then. While a node is in here, the
+// - The indexes hold the ephemerals by session, the containers, and the TTL nodes that have no children, by deadline.
+//   Another holds the nodes that have used 1% of their sequence counter or more, which takes 21 million creates.
+// - The indexes keep the slots of their nodes. A node that moves to another slot is removed and added again.
+//
+// Use       The tree adds each node once, and removes it with the values that it has then. While a node is in here, the
 //           tree reports each change of its data and its counter, and its new details. A deadline depends on the node's
 //           mtime and children, so the tree removes the deadline before it changes these, and adds it afterwards.
-// Slots     are kept for the nodes in the indexes. A node that moves to another slot is removed and added again.
 #pragma once
 
 #include "base/ids.hpp"
@@ -63,7 +64,7 @@ public:
     };
     /// The node that has used most of its sequence counter; among equals, the youngest.
     [[nodiscard]] SequenceUse fullest_sequence() const;
-    /// Of all paths and data.
+    /// The size of all paths and data.
     [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
     [[nodiscard]] std::uint64_t memory_bytes() const { return memory_bytes_; }
 

@@ -6,11 +6,12 @@
 //   users=ephemerals=1000 for identity digest:*
 //   jobs=requests=200 ephemerals=5000 for subtree /jobs
 //
-// Tenant    all clients or paths that a rule's "for" clause matches share its limits. With *, each address or each
-//           identity of the scheme is a separate tenant. The clause extends to the end of the line, so it may contain
-//           spaces.
-// Digests   are named by their user. Anybody may claim a user with any password, so each password is a tenant of its
-//           own.
+// - A tenant is all clients or paths that a rule's "for" clause matches. They share its limits. With *, each address or
+//   each identity of the scheme is a separate tenant. The clause extends to the end of the line, so it may contain
+//   spaces.
+// - Digest identities are named by their user. Anybody may claim a user with any password, so each password is a tenant
+//   of its own.
+//
 // Errors    ErrorKind::kBadConfig, with a sentence that says what is wrong. Text from the rule is escaped in it.
 #pragma once
 
@@ -69,9 +70,9 @@ struct ParsedLimitRules {
 
 // Sets or removes one rule in the data of kLimitsPath. For zabctl and the admin endpoint.
 //
-// Lines     A rule that is set takes the place of the old one, or else comes last. Further rules of that name are
+// Rules     A rule that is set takes the place of the old one, or else comes last. Further rules of that name are
 //           dropped. All other lines stay as they are, also comments and lines that do not parse.
-// Races     The caller writes the result with the version that it has read, and retries after a conflict.
+// Use       The caller writes the result with the version that it has read, and retries after a conflict.
 
 /// How often a caller retries. Each conflict means that another operator's change has been made.
 inline constexpr int kLimitChangeAttemptsMax = 100;

@@ -1,8 +1,8 @@
 // A znode in the tree.
 //
-// Memory    A node takes one cache line, and looking up a path reads no other. That is all for a plain node: a
-//           persistent one that has not changed since its creation and never had a child. Most of its stat follows
-//           from czxid and ctime. All other nodes have a second line, their NodeDetails.
+// Bounds    A node takes one cache line, and looking up a path reads no other. That is all for a plain node: a
+//           persistent one that has not changed since its creation and never had a child. Most of its stat follows from
+//           czxid and ctime. All other nodes have a second line, their NodeDetails.
 #pragma once
 
 #include "base/assert.hpp"

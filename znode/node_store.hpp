@@ -1,12 +1,12 @@
 // The tree's memory: nodes in slots, found by path through a hash index (path_index.hpp), and linked to their
 // parents and siblings.
 //
-// Slots     free slots are reused first, so a tree that shrinks and grows does not need more and more memory.
-//           Only compaction.hpp gives slots back, and moves nodes for that.
-// Paths     are not stored. A node with the right hash is verified by comparing names up to the root, so a hash
-//           collision only costs time. The hash mixes 128 bits, so colliding paths can only be found by a search.
-// Sums      a node with many descendants has running sums of them. Any other has only their number, and a query walks
-//           them. So the sums take next to no memory.
+// - Free slots are reused first, so a tree that shrinks and grows does not need more and more memory. Only
+//   compaction.hpp gives slots back, and moves nodes for that.
+// - Paths are not stored. A node with the right hash is verified by comparing names up to the root, so a hash collision
+//   only costs time. The hash mixes 128 bits, so colliding paths can only be found by a search.
+// - A node with many descendants has running sums of them. Any other has only their number, and a query walks them. So
+//   the sums take next to no memory.
 #pragma once
 
 #include "znode/node.hpp"
@@ -75,10 +75,11 @@ public:
     }
     /// Three quarters of what a Java client reads by default.
     static constexpr std::uint64_t kLongListBytes = 768 << 10;
-    /// The paths of the nodes with such a list, and at least kMany descendants.
+    /// The paths of the nodes whose list of children has kLongListBytes or more, and that have at least kMany
+    /// descendants.
     [[nodiscard]] const std::set<std::string>& long_lists() const { return long_lists_; }
     [[nodiscard]] std::string path_of(const Node& node) const;
-    /// The same into `path`, except that the root's is "".
+    /// Like path_of(), but writes into `path`, and the root's path is "".
     void write_path(const Node& node, std::string& path) const;
 
     /// kNoSlot if there is no such node.
@@ -106,7 +107,7 @@ public:
             if (const auto& node = at(slot); node.id != NodeId::kNone) visit(node);
     }
     [[nodiscard]] std::size_t size() const { return index_.size(); }
-    /// With those that are free.
+    /// Includes the free slots.
     [[nodiscard]] std::size_t slot_count() const { return nodes_.size(); }
 
     /// O(children): checks their links, their order and the counts.

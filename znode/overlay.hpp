@@ -1,11 +1,12 @@
 // The tree as it will be after all proposals in flight are applied. A leader validates requests against it.
 //
-// Content   the nodes that proposals in flight change, by path. All other nodes are read from the tree. The overlay is
-//           cleared when leadership is lost.
-// Undo      the changes of one transaction see each other, and are kept or undone together. So a multi that fails
-//           halfway leaves no trace, not even in sequence counters.
-// Paths     are absolute; the root is "/".
-// Memory    grows with the proposals in flight.
+// - The overlay holds the nodes that proposals in flight change, by path. All other nodes are read from the tree. The
+//   overlay is cleared when leadership is lost.
+// - The changes of one transaction see each other, and are kept or undone together. So a multi that fails halfway
+//   leaves no trace, not even in sequence counters.
+// - Paths are absolute; the root is "/".
+//
+// Bounds    Memory grows with the proposals in flight.
 #pragma once
 
 #include "base/assert.hpp"
@@ -46,9 +47,9 @@ struct PendingNode {
 
 /// The ephemerals that proposals in flight create or delete, by session.
 ///
-/// Order     changes come in the order of their zxids. The oldest leave when they are applied, the newest when they are
+/// Order     Changes come in the order of their zxids. The oldest leave when they are applied, the newest when they are
 ///           undone.
-/// Cost      O(1) for each change. A session's changes are chained, so a query for one session looks at no other's.
+/// Bounds    O(1) for each change. A session's changes are chained, so a query for one session looks at no other's.
 class PendingEphemerals {
 public:
     struct Change {
@@ -152,7 +153,7 @@ public:
 
     /// Ephemerals that the session will own, sorted by path.
     [[nodiscard]] std::vector<std::string> ephemerals_of(SessionId session) const;
-    /// How many they are, and the bytes of their paths. O(1).
+    /// The number of ephemerals that the session will own, and the bytes of their paths. O(1).
     [[nodiscard]] EphemeralUsage ephemeral_usage_of(SessionId session) const;
 
 private:

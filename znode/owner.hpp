@@ -1,6 +1,6 @@
 // The kind of a znode, encoded in its owner field.
 //
-// Values    0: persistent. 2^63: container. Top byte 0xff (with extended types enabled): TTL, in ms in the low 40 bits.
+// Format    0: persistent. 2^63: container. Top byte 0xff (with extended types enabled): TTL, in ms in the low 40 bits.
 //           All others: an ephemeral, and the id of the session that owns it.
 #pragma once
 

@@ -1,9 +1,9 @@
 // A hash table from paths to nodes. It grows by one bucket at a time, so no insertion has to rebuild the table.
 //
-// Layout    linear hashing (Litwin, VLDB 1980). A bucket is one cache line of hashes and slots. If it is full, it links
+// Format    Linear hashing (Litwin, VLDB 1980). A bucket is one cache line of hashes and slots. If it is full, it links
 //           to overflow buckets. Looking up a path that does not exist reads one cache line and no node, and splitting
 //           a bucket reads no node either. About 14 bytes per entry.
-// Contract  stores hashes, not paths: the caller of find() chooses among the slots with the same hash.
+// Use       The table stores hashes, not paths: the caller of find() chooses among the slots with the same hash.
 #pragma once
 
 #include "base/prefetch.hpp"

@@ -1,8 +1,8 @@
 // The paths of many nodes, as a client gets them. Their size is known before they are written.
 //
-// Cost      each ancestor is visited once, however many of the nodes are below it. A path begins with a copy from an
+// Bounds    Each ancestor is visited once, however many of the nodes are below it. A path begins with a copy from an
 //           earlier one.
-// Contract  the store does not change while the list is in use.
+// Use       The store does not change while the list is in use.
 #pragma once
 
 #include "znode/node_store.hpp"
@@ -19,7 +19,7 @@ namespace zabd::znode {
 
 class PathList {
 public:
-    /// Both outlive this.
+    /// The arguments outlive this.
     PathList(const NodeStore& store, std::string_view prefix) : store_(store), prefix_(prefix) {}
 
     /// No effect unless the node's path begins with the prefix. Not for the root.

@@ -1,7 +1,7 @@
 // A set of paths that finds those at or above a given path, in time that is linear in that path's length.
 //
-// Why       looking up each ancestor in a table takes quadratic time.
-// Form      a radix tree over bytes (Morrison: PATRICIA, JACM 1968). A path may be any text.
+// Why       Looking up each ancestor in a table takes quadratic time.
+// Format    A radix tree over bytes (Morrison: PATRICIA, JACM 1968). A path may be any text.
 #pragma once
 
 #include <cstddef>
@@ -37,7 +37,7 @@ public:
             if (end == path.size()) return;
         }
     }
-    /// The last `top` of those.
+    /// The last `top` that for_each_covering() would visit.
     [[nodiscard]] std::optional<std::string_view> deepest_covering(std::string_view path) const;
 
 private:

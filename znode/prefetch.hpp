@@ -1,8 +1,8 @@
 // Brings the nodes of several paths into the CPU cache, shortly before they are used.
 //
-// Purpose   A lookup waits for memory three times in a row: for the index, the node, and its data. Here each of these
+// Why       A lookup waits for memory three times in a row: for the index, the node, and its data. Here each of these
 //           steps is done for all paths before the next one, so that their waits overlap.
-// Effects   only on timing. A path may be any text.
+// Effects   Only on timing. A path may be any text.
 #pragma once
 
 #include "znode/overlay.hpp"

@@ -1,9 +1,10 @@
 // Turns a write request into a transaction: makes the checks, in ZooKeeper's order, and computes every value.
 //
-// Input     the body of the client's request as received; the state together with the proposals in flight.
-// Output    a whole transaction, encoded: header and body. A failed request gives a transaction too, of type kError: it
-//           gets a zxid and is logged like any other. A failed multi remains a multi, with the errors inside.
-// Errors    by value, in the transaction. A malformed body gives MarshallingError, also inside a multi.
+// - The input is the body of the client's request as received, and the state together with the proposals in flight.
+// - The output is a whole transaction, encoded: header and body. A failed request gives a transaction too, of type
+//   kError: it gets a zxid and is logged like any other. A failed multi remains a multi, with the errors inside.
+//
+// Errors    By value, in the transaction. A malformed body gives MarshallingError, also inside a multi.
 #pragma once
 
 #include "base/ids.hpp"

@@ -1,11 +1,12 @@
 // Quotas: limits that clients write below /zookeeper/quota, and the usage that the server writes beside them.
 //
-// Nodes     the quota of path P is in /zookeeper/quota/P/zookeeper_limits, its usage in .../zookeeper_stats. The text
+// Format    The quota of path P is in /zookeeper/quota/P/zookeeper_limits, its usage in .../zookeeper_stats. The text
 //           is "count=N,bytes=N", optionally followed by "=;byteHardLimit=N;countHardLimit=N"; -1 means unset. A value
 //           that does not parse counts as unset, as clients may write anything into these nodes.
-// Usage     a node counts for the deepest quota at or above it, so a quota's own node counts too. Bytes are data only.
-//           Usage is counted here and never read from the text, which clients may overwrite.
-// Ignored   quotas on the root and on /zookeeper, which contains these nodes.
+//
+// - A node counts for the deepest quota at or above it, so a quota's own node counts too. Bytes are data only. Usage is
+//   counted here and never read from the text, which clients may overwrite.
+// - Quotas on the root and on /zookeeper, which contains the quota nodes, are ignored.
 #pragma once
 
 #include "znode/path_trie.hpp"

@@ -1,14 +1,15 @@
 // Finds the containers and TTL nodes that are to be deleted. Each is checked again when its deletion is prepared.
 //
-// Containers once per interval it looks for those without children that once had a child, or that are older than the
-//           limit for never-used containers. It returns them at a limited rate.
-// TTL nodes come from the tree's index of deadlines, in rounds. A round begins when the deletions of the one before are
-//           applied, so no node is proposed twice, and one that was saved by a write in flight is looked at again.
-//           Options can subject them to the containers' interval and rate, as in ZooKeeper.
-// Grace     nobody can refresh a TTL node during an outage. So those from before its end are spared for as long as it
-//           has lasted, and one interval at most.
-// Cost      one call looks at a few thousand nodes at most. The next one resumes from there.
-// Time      ages are measured by the wall clock, like ctime and mtime; the interval by the monotonic clock.
+// - Once per interval the reaper looks for containers without children that once had a child, or that are older than
+//   the limit for never-used containers. It returns them at a limited rate.
+// - TTL nodes come from the tree's index of deadlines, in rounds. A round begins when the deletions of the one before
+//   are applied, so no node is proposed twice, and one that was saved by a write in flight is looked at again. Options
+//   can subject them to the containers' interval and rate, as in ZooKeeper.
+// - Nobody can refresh a TTL node during an outage. So nodes from before the end of an outage get a grace period: as
+//   long as the outage has lasted, and one interval at most.
+//
+// Bounds    One call looks at a few thousand nodes at most. The next one resumes from there.
+// Time      Ages are measured by the wall clock, like ctime and mtime; the interval by the monotonic clock.
 #pragma once
 
 #include "base/time.hpp"
@@ -47,7 +48,7 @@ public:
         Millis all;     // since the last call. kUnknownTime: this is the first one
         Millis served;  // the part in which clients could be heard
     };
-    /// With each batch of inputs, in any role.
+    /// Call it with each batch of inputs, in any role.
     void time_passed(const Tree& tree, WallTime wall, Passed passed);
 
     struct Progress {
@@ -86,7 +87,7 @@ private:
     Instant next_at_{};
     std::deque<std::string> found_;
     Round round_;
-    Millis grace_{0};  // that is left
+    Millis grace_{0};  // what is left of the grace period
     WallTime outage_end_{};
     std::optional<Inventory::TtlDeadlines::key_type> spared_;  // during the grace, rounds begin after this node
 };

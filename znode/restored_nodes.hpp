@@ -1,9 +1,9 @@
 // Finds the parent and the path of each node while a tree is restored. A record names its parent only by id.
 //
-// Contract  Nodes are added in order of their ids, and fill the slots of a new store from the first one on. No node is
+// Use       Nodes are added in order of their ids, and fill the slots of a new store from the first one on. No node is
 //           removed or moved meanwhile.
 // Errors    A record may come from a corrupt file, so an invalid one is refused by value.
-// Memory    One id for each node. The last parent and its path are kept, because the next node often has the same.
+// Bounds    One id for each node. The last parent and its path are kept, because the next node often has the same.
 #pragma once
 
 #include "base/ids.hpp"

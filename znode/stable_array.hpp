@@ -1,6 +1,6 @@
 // An array that grows and shrinks at its end and never moves an element.
 //
-// Memory    A small array takes what it uses. A large one lies in huge pages, as it is read at random places.
+// Bounds    A small array takes what it uses. A large one lies in huge pages, as it is read at random places.
 #pragma once
 
 #include "base/assert.hpp"

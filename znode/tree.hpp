@@ -1,12 +1,13 @@
 // The tree of znodes: lookup by path, children, stats, ephemerals by session, and the digest.
 //
-// Layout    nodes are in a NodeStore and refer to each other by 32-bit slots. Paths are not stored: a node is found by
-//           the hash of its path and verified by comparing names up to the root. Children are in order of creation.
-// Parts     the NodeStore has the nodes and their links, and the Inventory their sizes and indexes. The tree gives the
-//           nodes their ids and stats, and keeps both parts and the digest in step.
-// Changes   are made only by znode/apply and by recovery. Each one updates the digest.
+// - Nodes are in a NodeStore and refer to each other by 32-bit slots. Paths are not stored: a node is found by the hash
+//   of its path and verified by comparing names up to the root. Children are in order of creation.
+// - The NodeStore has the nodes and their links, and the Inventory their sizes and indexes. The tree gives the nodes
+//   their ids and stats, and keeps both parts and the digest in step.
+// - Only znode/apply and recovery change the tree. Each change updates the digest.
+// - The digest is the sum, mod 2^64, of the digests of all nodes (digest.hpp).
+//
 // Errors    none: callers check first. A missing parent, for example, is a broken invariant.
-// Digest    the sum, mod 2^64, of the digests of all nodes (digest.hpp).
 #pragma once
 
 #include "base/bytes.hpp"
@@ -54,7 +55,7 @@ public:
     /// All nodes in the order of their memory, which is much faster.
     void for_each_node(auto visit) const { store_.for_each(visit); }
     [[nodiscard]] std::size_t descendant_count(const Node& node) const { return store_.descendant_count(node); }
-    /// Of the node and all below it, in O(1). Zeros if there is no such node.
+    /// The sums over the node and all below it, in O(1). Zeros if there is no such node.
     [[nodiscard]] NodeSums sums_at(std::string_view path) const;
     [[nodiscard]] const Inventory& inventory() const { return inventory_; }
     [[nodiscard]] const Ephemerals& ephemerals() const { return inventory_.ephemerals(); }

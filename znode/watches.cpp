@@ -23,7 +23,7 @@ constexpr std::uint8_t kDataTable = kData | kPersistent | kRecursive;
 constexpr std::uint8_t kChildTable = kChild | kPersistent;
 constexpr std::uint8_t kAll = kDataTable | kChildTable;
 
-// In memory, with spare capacity and the allocator's share.
+// In memory, with spare capacity and the allocator's overhead.
 constexpr std::size_t kWatchedPathBytes = 120;
 constexpr std::size_t kWatcherBytes = 32;
 

@@ -1,11 +1,12 @@
 // The watches of this server's connections. Not replicated.
 //
-// Kinds     standard watches are in one of two tables, data (getData, exists) or child (getChildren), and fire once.
-//           Persistent watches are in both tables. Persistent recursive watches see the path and all below it, but
-//           never kNodeChildrenChanged. One path can have watches of several kinds.
-// Order     the watchers of a path are in ascending order of connections: the same history gives the same output.
-// Bounds    the caller limits the number of watches, and removes those of a connection that has gone.
-// Cost      an event costs one pass over its path, and one step for each watcher of that path if any of their watches
+// Standard watches are in one of two tables, data (getData, exists) or child (getChildren), and fire once. Persistent
+// watches are in both tables. Persistent recursive watches see the path and all below it, but never
+// kNodeChildrenChanged. One path can have watches of several kinds.
+//
+// Order     The watchers of a path are in ascending order of connections: the same history gives the same output.
+// Bounds    The caller limits the number of watches, and removes those of a connection that has gone.
+//           An event costs one pass over its path, and one step for each watcher of that path if any of their watches
 //           fires once. Persistent watchers cost nothing here: they are reported as a WatcherGroup. The table grows by
 //           one bucket at a time.
 #pragma once
@@ -36,8 +37,9 @@ enum class WatchKind : std::uint8_t { kData, kChild, kPersistent, kPersistentRec
 
 /// Running counts of the entries in a table of paths, for a few chosen subtrees. Limits of tenants need them.
 ///
-/// New ones  are counted in slices, while the table may change. Until that is done their counts are too low.
-/// Cost      each change looks at every chosen subtree. There are none unless an operator has set such a limit.
+/// New subtrees are counted in slices, while the table may change. Until that is done their counts are too low.
+///
+/// Bounds    Each change looks at every chosen subtree. There are none unless an operator has set such a limit.
 class SubtreeCounts {
 public:
     using Tops = std::set<std::string>;
@@ -127,7 +129,7 @@ public:
         std::size_t watches = 0;
     };
     [[nodiscard]] const DataCounts& data_counts() const { return data_counts_; }
-    /// From now on subtrees() counts pairs of path and connection in these.
+    /// From now on subtrees() counts pairs of path and connection in `tops`.
     void count_in(const SubtreeCounts::Tops& tops) { subtrees_.choose(tops); }
     /// Counts the existing watches of up to `paths_max` paths for a new subtree, if there is one.
     void count_some(std::size_t paths_max);

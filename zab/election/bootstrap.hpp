@@ -1,15 +1,16 @@
 // Decides when a voter without a history may take part in an election, above all to bootstrap a new ensemble.
 //
-// Rule      its disk may have lost transactions that it acknowledged, so other voters do not count it until it has
+// Rules     Such a voter may have lost transactions that it acknowledged, so other voters do not count it until it has
 //           synchronised (hazard Z-15). It takes part nevertheless in the election of a leader
 //           1. of a new ensemble: all voters report that they have no history, and no voter contradicts for a while;
 //           2. of a new ensemble, by assumption: a quorum reports that, and the other voters have been silent for
 //              kAbsence. A voter that ever reported a history is waited for, however long it is away;
 //           3. with a history: all voters are present, and none knows that it lost its own. A transaction that none of
 //              them has exists nowhere.
-// Evidence  the last message of each voter, which may be old: ZooKeeper's servers repeat their last message on a new
-//           link. So the leader checks again, by what its learners report about themselves.
 // Effects   none. Time is an argument.
+//
+// The evidence is the last message of each voter, which may be old: ZooKeeper's servers repeat their last message on a
+// new link. So the leader checks again, by what its learners report about themselves.
 #pragma once
 
 #include "base/ids.hpp"

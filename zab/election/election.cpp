@@ -358,8 +358,8 @@ void Election::tick(Instant now, std::vector<Output>& out) {
     send_at_ = now + send_pause_;
 }
 
-/// Otherwise we might keep voting for a candidate that died before the others heard it, and that they will never vote
-/// for.
+/// Drops the votes of silent zabd servers. Otherwise we might keep voting for a candidate that died before the others
+/// heard it, and that they will never vote for.
 void Election::forget_silent_voters(Instant now, std::vector<Output>& out) {
     bool forgotten = false;
     for (const auto voter : tally_.candidates()) {

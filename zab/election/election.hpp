@@ -8,17 +8,18 @@
 //              it while we have none (hazard Z-56). A zabd server that has been silent for a second counts as not
 //              heard.
 //           3. Between equal histories, free disk space and priority count before the server id (ranking.hpp).
-// Rounds    a vote counts only in its own round (tally.hpp). After a decision our vote stays until the next round.
-// Disk      a voter whose disk does not finish its writes cannot vote. It says so, and nobody waits for it.
-// Successor a leader that stepped down first votes for the follower that it chose as its successor: for 1 s, or
-//           until the link to that follower breaks. Then it votes as usual.
-// Lost disk a voter without a history sends zxid -1. Nobody counts its vote, and it counts no votes, because its disk
-//           may have lost transactions that it acknowledged (hazard Z-15). Exceptions: bootstrap.hpp.
-// Foreign   a voter with a history follows no leader that would overwrite it (peer_timelines.hpp).
-// Members   only the committed membership elects. During a reconfiguration its leader needs servers that cannot vote
-//           yet, so these follow any server that reports that it leads.
-// Lifetime  one object for the life of the process, because it answers LOOKING voters even while we have a role.
 // Effects   none. Time is an argument.
+//
+// - A vote counts only in its own round (tally.hpp). After a decision our vote stays until the next round.
+// - A voter whose disk does not finish its writes cannot vote. It says so, and nobody waits for it.
+// - A leader that stepped down first votes for the follower that it chose as its successor: for 1 s, or until the link
+//   to that follower breaks. Then it votes as usual.
+// - A voter without a history sends zxid -1. Nobody counts its vote, and it counts no votes, because its disk may have
+//   lost transactions that it acknowledged (hazard Z-15). Exceptions: bootstrap.hpp.
+// - A voter with a history follows no leader that would overwrite it (peer_timelines.hpp).
+// - Only the committed membership elects. During a reconfiguration its leader needs servers that cannot vote yet, so
+//   these follow any server that reports that it leads.
+// - One object lives as long as the process, because it answers LOOKING voters even while we have a role.
 #pragma once
 
 #include "base/ids.hpp"
@@ -84,7 +85,7 @@ public:
     [[nodiscard]] Epoch epoch_reported() const { return epoch_reported_; }
     /// The winner's epoch is established, and our history is of its ensemble. Our notifications say so from here on.
     void established(Epoch epoch, const HistoryIdentity& identity);
-    /// The known reasons, in complete sentences.
+    /// The known reasons why there is no leader, in complete sentences.
     [[nodiscard, gnu::cold]] std::string why_no_leader(Instant now) const;
     /// The notification that we currently send.
     [[nodiscard]] wire::Notification notification() const;

@@ -1,15 +1,16 @@
 // Compares our timelines with those in the other voters' last notifications (branches.hpp), to keep an election from
 // joining different clusters or forked histories.
 //
-// Foreign   Following a server with another cluster ID, or with a forked branch, would overwrite our history. So we
-//           neither vote for it nor follow it.
-// Archive   The same holds for any server that is behind the archive, including this one: a valid leader has every
-//           committed transaction.
-// Choice    If we are behind two forked branches, we could follow either. We skip a candidate that cannot get a quorum
-//           because of the fork, or both sides might lack our vote.
-// Sibling   A server that was restored from the same state by another command gets no vote once it has written.
-// Empty     A server without records has nothing to lose, so nobody is foreign to it.
-// Reports   Each such server is logged, at most once in ten minutes.
+// - A server with another cluster ID, or with a forked branch, is foreign. Following it would overwrite our history. So
+//   we neither vote for it nor follow it.
+// - The same holds for any server that is behind the archive, including this one: a valid leader has every committed
+//   transaction.
+// - If we are behind two forked branches, we could follow either. We skip a candidate that cannot get a quorum because
+//   of the fork, or both sides might lack our vote.
+// - A sibling is a server that was restored from the same state by another command. It gets no vote once it has
+//   written.
+// - A server without records has nothing to lose, so nobody is foreign to it.
+// - Each foreign server or sibling is logged, at most once in ten minutes.
 #pragma once
 
 #include "base/ids.hpp"

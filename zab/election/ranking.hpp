@@ -2,7 +2,7 @@
 //
 // Order     The higher epoch wins, then the higher zxid, then the preference, then the higher server id. So a
 //           preference decides only between equal histories, and never costs a transaction.
-// Ties      A voter with free disk space is preferred to one without, and then the higher priority wins. After 1 s
+// Rules     A voter with free disk space is preferred to one without, and then the higher priority wins. After 1 s
 //           without a decision preferences are ignored, because ZooKeeper does not know them.
 // Effects   none. Time is an argument.
 #pragma once

@@ -1,11 +1,11 @@
 // The votes that a server has heard, and the round that they belong to.
 //
-// Rounds    A vote counts only in the round in which it was cast. When we begin a round or join a newer one, all votes
-//           are discarded. Rounds only grow, except that we adopt the round of a quorum that has a leader already.
-// Settled   Voters that follow or lead are tracked separately, whatever their round: a running ensemble elected its
-//           leader in rounds that we may have missed.
-// Looking   For each voter with a history we keep the last round in which it was LOOKING. It is a candidate only in
-//           that round.
+// - A vote counts only in the round in which it was cast. When we begin a round or join a newer one, all votes are
+//   discarded. Rounds only grow, except that we adopt the round of a quorum that has a leader already.
+// - Voters that follow or lead are settled. They are tracked separately, whatever their round: a running ensemble
+//   elected its leader in rounds that we may have missed.
+// - For each voter with a history we keep the last round in which it was LOOKING. It is a candidate only in that round.
+//
 // Effects   none. The caller checks for a quorum.
 #pragma once
 
@@ -50,10 +50,10 @@ public:
     void forget(ServerId voter);
 
     [[nodiscard]] std::int64_t round() const { return round_; }
-    /// Of this round, ours included if it counts.
+    /// The votes of this round, ours included if it counts.
     [[nodiscard]] const Votes& votes() const { return votes_; }
     [[nodiscard]] std::set<ServerId> voters_for(const Vote& vote) const;
-    /// The voters that have the same leader as this one, which follows or leads.
+    /// The voters that have the same leader as `peer`, which follows or leads.
     [[nodiscard]] std::set<ServerId> agreeing(Among among, const PeerVote& peer) const;
     [[nodiscard]] bool says_it_leads(Among among, ServerId voter) const;
     [[nodiscard]] std::optional<std::int64_t> looked_in(ServerId voter) const;

@@ -1,14 +1,14 @@
 // Drives this server's elections: when it takes part, with which history and with which membership. An observer uses
 // this class too, although its vote is not counted.
 //
-// Phases    The server cycles through pausing, looking for a leader and having a role. ElectionBackoff sets the length
-//           of the pause. A standalone server never looks.
-// Disk      A vote promises a history that survives a power cut, so we look only when no write to the disk is pending.
-//           If that takes long we abstain, and the others do not wait for us (hazard Z-48).
-// History   We vote with the end of our log and our current epoch. If the disk may have lost transactions that we
-//           acknowledged, we report no history.
-// Members   The election uses the committed membership, which every notification carries. A server that learns of a
-//           newer one leaves its round, saves it, and starts a new round.
+// - The server cycles through pausing, looking for a leader and having a role. ElectionBackoff sets the length of the
+//   pause. A standalone server never looks.
+// - A vote promises a history that survives a power cut, so we look only when no write to the disk is pending. If that
+//   takes long we abstain, and the others do not wait for us (hazard Z-48).
+// - We vote with the end of our log and our current epoch. If the disk may have lost transactions that we acknowledged,
+//   we report no history.
+// - The election uses the committed membership, which every notification carries. A server that learns of a newer one
+//   leaves its round, saves it, and starts a new round.
 #pragma once
 
 #include "base/ids.hpp"
@@ -30,9 +30,9 @@ namespace zabd::zab {
 
 /// Exponential backoff between a server's attempts to lead or follow.
 ///
-/// Rule      After a failed attempt, the next one starts no sooner than one pause after the failed one started. The
+/// Rules     After a failed attempt, the next one starts no sooner than one pause after the failed one started. The
 ///           pause doubles with each consecutive failure, up to a limit that still notices a healed network quickly.
-/// Failure   An attempt has failed if it never served, or if it served only briefly and in the same epoch as the
+///           An attempt has failed if it never served, or if it served only briefly and in the same epoch as the
 ///           previous one: then something keeps breaking the link. After any other attempt the election starts at once.
 class ElectionBackoff {
 public:

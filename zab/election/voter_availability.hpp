@@ -1,9 +1,9 @@
 // Tracks which voters take no part in an election, and why.
 //
-// Waiting   An election does not wait for a voter that is unreachable, or that abstains because its disk is stalled.
-// Mismatch  A voter that votes for a server which is not a voter here has different server lines. This is only reported
-//           to the operator.
-// Return    Any message from a voter clears all three states. The caller then records what that message says.
+// - An election does not wait for a voter that is unreachable, or that abstains because its disk is stalled.
+// - A voter that votes for a server which is not a voter here has different server lines. This is only reported to the
+//   operator.
+// - Any message from a voter clears all three states. The caller then records what that message says.
 #pragma once
 
 #include "base/ids.hpp"
@@ -38,7 +38,7 @@ public:
         return unreachable_.contains(voter) || abstaining_.contains(voter);
     }
     [[nodiscard]] std::vector<ServerId> other_voters() const;
-    /// The reasons that lie with other voters, in complete sentences. `config_text`: our server lines.
+    /// How other voters keep us from electing a leader, in complete sentences. `config_text`: our server lines.
     [[nodiscard, gnu::cold]] std::string why_no_leader(Instant now, std::string_view config_text) const;
     /// The warning that we bootstrap a new ensemble without the absent voters.
     [[nodiscard, gnu::cold]] Note bootstrap_warning(Instant now) const;

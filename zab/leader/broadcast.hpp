@@ -1,11 +1,11 @@
 // The proposals of an established epoch, their ACKs, and their commits.
 //
-// Zxids     Proposals have our epoch, and counters that rise by 1 from 1. Only a standalone server rolls over into the
-//           next epoch.
-// Counting  Each up-to-date voter is durable up to one zxid, and so is our own log. What a quorum has is committed, so
-//           transactions commit in order (hazard Z-28). A voter stops counting when its link closes.
-// Members   A reconfig commits with a quorum of the old members and one of the new. Nothing else is proposed until
-//           then, so each later transaction belongs to the new members alone (hazard Z-30).
+// - Proposals have our epoch, and counters that rise by 1 from 1. Only a standalone server rolls over into the next
+//   epoch.
+// - Each up-to-date voter is durable up to one zxid, and so is our own log. What a quorum has is committed, so
+//   transactions commit in order (hazard Z-28). A voter stops counting when its link closes.
+// - A reconfig commits with a quorum of the old members and one of the new. Nothing else is proposed until then, so
+//   each later transaction belongs to the new members alone (hazard Z-30).
 #pragma once
 
 #include "base/ids.hpp"
@@ -24,9 +24,9 @@ namespace zabd::zab {
 
 /// Warns when commit latency is much higher than usual, and names the servers that the leader waited for.
 ///
-/// Sampling  one transaction at a time, so this costs next to nothing under load.
-/// Usual     a slow-moving average. The warning is logged when the fast-moving average is kTimes as high and above
-///           kLeastMs, at most once per kPause.
+/// Bounds    One transaction is sampled at a time, so this costs next to nothing under load.
+/// Rules     The usual latency is a slow-moving average. The warning is logged when the fast-moving average is kTimes
+///           as high and above kLeastMs, at most once per kPause.
 /// Effects   none. Time is an argument.
 class SlowCommits {
 public:
@@ -49,7 +49,7 @@ private:
     struct Sample {
         Zxid zxid;
         Instant proposed_at{};
-        std::map<ServerId, Millis> took;  // by those that have it on disk
+        std::map<ServerId, Millis> took;  // by the voters that have it on disk
     };
     std::optional<Sample> sample_;
     std::optional<double> usual_ms_;

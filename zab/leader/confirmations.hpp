@@ -1,9 +1,9 @@
 // Answers Confirm: proves that a quorum still followed this leader at some time after the request, like Raft's
 // ReadIndex.
 //
-// Rule      A quorum must answer a ping that was sent after the request. Links are first in, first out, and a voter
+// Rules     A quorum must answer a ping that was sent after the request. Links are first in, first out, and a voter
 //           answers only the leader that it follows. So these voters still followed us after the request (hazard Z-34).
-// Rounds    One round of pings is under way at most. It answers all requests that came before it began, and no later
+// Order     One round of pings is under way at most. It answers all requests that came before it began, and no later
 //           one.
 #pragma once
 

@@ -64,8 +64,8 @@ std::optional<Rejection> Discovery::admit(Instant now, LearnerHandler& learner, 
         if (learner.votes()) infos_.add(learner.server(), !learner.no_history());
         return choose_epoch(out);
     }
-    // If it accepted a later epoch, from a leader that did not succeed, it will never follow us in ours. The next epoch
-    // that we choose will be above both.
+    // If the learner accepted a later epoch, from a leader that did not succeed, it will never follow us in ours. The
+    // next epoch that we choose will be above both.
     replica_.note_epoch(member ? accepted : 0);
     if (member && accepted > epoch_.number())
         return against_leader(learner.name() + " has accepted epoch " + std::to_string(accepted) + ", and ours is " +

@@ -1,13 +1,13 @@
 // The leader's side of discovery: chooses the new epoch and admits learners to it.
 //
-// Epoch     We collect the accepted epochs of a quorum, take the next epoch and save it. Then a quorum must promise to
-//           follow in it, and its synchronisation begins. Later learners are synchronised as soon as they have
-//           promised.
-// Promises  A promise counts only if it is the voter's first one for this epoch, and only for the leader that got it.
-// Lost disk A learner without a history may have lost an earlier promise, and transactions that it acknowledged. It
-//           counts only if all voters are present and none knows that it lost its log.
-// History   The epoch begins with our history. So no voter counts whose history is newer, and no learner is admitted
-//           whose history is of another ensemble.
+// - We collect the accepted epochs of a quorum, take the next epoch and save it. Then a quorum must promise to follow
+//   in it, and its synchronisation begins. Later learners are synchronised as soon as they have promised.
+// - A promise counts only if it is the voter's first one for this epoch, and only for the leader that got it.
+// - A learner without a history may have lost an earlier promise, and transactions that it acknowledged. It counts only
+//   if all voters are present and none knows that it lost its log.
+// - The epoch begins with our history. So no voter counts whose history is newer, and no learner is admitted whose
+//   history is of another ensemble.
+//
 // Errors    A learner's input is not trusted. If it is unacceptable, the caller gets a Rejection, and drops the learner
 //           or stops leading.
 #pragma once

@@ -1,8 +1,8 @@
 // Learners that connect while we do not lead. The other voters may have elected us before we know it, so their links
 // wait until our election is decided.
 //
-// Packets   A learner sends FOLLOWERINFO and then waits for LEADERINFO. We keep that one packet; a second closes the
-//           link.
+// A learner sends FOLLOWERINFO and then waits for LEADERINFO. We keep that one packet; a second closes the link.
+//
 // Bounds    A link waits for init_limit ticks at most. The caller limits how many there are.
 #pragma once
 

@@ -1,15 +1,15 @@
 // The leader role, from the election until this server can no longer lead. It dispatches each input to its parts, drops
 // learners that violate the protocol, and decides when the role ends.
 //
-// Parts     Each uses only those before it. LeaderEpoch has the phase. Learners has a LearnerHandler for each link.
-//           Discovery gets the epoch and admits learners. Broadcast proposes and commits. Confirmations answers
-//           Confirm. LeadershipTransfer ends the epoch gracefully.
-// Sync      Each learner gets the records that it lacks, then NEWLEADER. When a quorum has ACKed that, our history is
-//           committed and we begin to serve.
-// End       failure() is set if a voter's link closes and we hear no quorum without it; a silent learner's link is
-//           closed after sync_limit ticks. It is also set if we lag by that much, if we are slow while a quorum without
-//           us is not (hazards Z-34, Z-48), and when a leadership transfer is complete. The first reason is kept, and
-//           no packet is handled afterwards.
+// - Each part uses only the parts named before it. LeaderEpoch has the phase. Learners has a LearnerHandler for each
+//   link. Discovery gets the epoch and admits learners. Broadcast proposes and commits. Confirmations answers Confirm.
+//   LeadershipTransfer ends the epoch gracefully.
+// - Each learner gets the records that it lacks, then NEWLEADER. When a quorum has ACKed that, our history is committed
+//   and we begin to serve.
+// - failure() is set if a voter's link closes and we hear no quorum without it; a silent learner's link is closed after
+//   sync_limit ticks. It is also set if we lag by that much, if we are slow while a quorum without us is not (hazards
+//   Z-34, Z-48), and when a leadership transfer is complete. The first reason is kept, and no packet is handled
+//   afterwards.
 #pragma once
 
 #include "base/ids.hpp"
@@ -32,7 +32,7 @@ namespace zabd::zab {
 
 class Leader {
 public:
-    /// `alone`: there are no other members. We lead from the start, in the epoch of our history.
+    /// `standalone`: there are no other members. We lead from the start, in the epoch of our history.
     Leader(Replica& replica, bool standalone, Instant now);
     Leader(const Leader&) = delete;  // the parts refer to each other
 

@@ -1,13 +1,14 @@
 // The epoch of a leader, and the phases in which it is established. The leader's other parts read the current phase
 // here.
 //
-// Phases    They follow each other in order, and none is left out. A standalone server serves from the start, in the
-//           epoch of its history.
+// - The phases follow each other in order, and none is left out. A standalone server serves from the start, in the
+//   epoch of its history.
+// - The epoch is established when a quorum has ACKed NEWLEADER. We belong to that quorum: our initial history and the
+//   current epoch are durable. The initial history is committed from then on (hazard Z-26).
+// - A quorum is a set of voters, never a number (hazard Z-27).
+//
 // Order     The epoch is above every epoch that we have accepted, and above our whole history. It is on our disk as the
 //           accepted epoch before a learner hears of it.
-// Serving   The epoch is established when a quorum has ACKed NEWLEADER. We belong to that quorum: our initial history
-//           and the current epoch are durable. The initial history is committed from then on (hazard Z-26).
-// Counting  A quorum is a set of voters, never a number (hazard Z-27).
 // Effects   none: the caller saves the hard state. Time is an argument.
 #pragma once
 
@@ -33,7 +34,7 @@ public:
         kServing,
     };
 
-    /// `alone`: there are no other members. `replica` outlives this.
+    /// `standalone`: there are no other members. `replica` outlives this.
     LeaderEpoch(const Replica& replica, bool standalone, Instant now);
 
     /// A quorum has said which epochs it accepted, and `number` is above them.
@@ -57,7 +58,7 @@ public:
     [[nodiscard]] bool established() const { return phase_ == Phase::kServing; }
     /// The whole history that we began with has been delivered.
     [[nodiscard]] bool may_serve() const { return established() && replica_.delivered() >= history_initial_; }
-    /// 0 until it is chosen.
+    /// The epoch, or 0 until it is chosen.
     [[nodiscard]] Epoch number() const { return number_; }
     /// The recorded epochs, which end with this one or are empty.
     [[nodiscard]] const wire::RecordedEpochs& recorded() const { return recorded_; }
@@ -75,7 +76,7 @@ public:
     [[nodiscard]] bool removed() const;
     /// The leader that this reconfig transaction designated. nullopt: it is not a committed reconfig of this epoch.
     [[nodiscard]] std::optional<ServerId> leader_after(Zxid zxid) const;
-    /// After a change that has removed us: the server that we named to our learners as their leader.
+    /// After a reconfig that has removed us: the server that we named to our learners as their leader.
     [[nodiscard]] std::optional<ServerId> designated() const;
     [[nodiscard]] Instant progress_at() const { return progress_at_; }
 

@@ -1,12 +1,12 @@
 // Ends a leader's epoch gracefully: when it steps down, when the zxid counter is exhausted, or when a reconfiguration
 // has removed it.
 //
-// End       In each case the leader first delivers everything that it has proposed.
-// Successor A leader transfers leadership only to a follower that has its entire history. If there is none within a
-//           tick, it continues to lead.
-// Full disk A leader with a full disk starts a transfer as soon as a follower with free disk space is up to date.
-// Priority  A leader also starts one if a follower with a higher priority is up to date, and has not lagged recently.
-// Cooldown  These automatic attempts are at least ten seconds apart.
+// - In each case the leader first delivers everything that it has proposed.
+// - A leader transfers leadership only to a follower that has its entire history. If there is none within a tick, it
+//   continues to lead.
+// - A leader with a full disk starts a transfer as soon as a follower with free disk space is up to date.
+// - A leader also starts a transfer if a follower with a higher priority is up to date, and has not lagged recently.
+// - These automatic attempts are at least ten seconds apart.
 #pragma once
 
 #include "base/ids.hpp"

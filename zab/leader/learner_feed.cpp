@@ -71,8 +71,8 @@ bool LearnerFeed::send_read(const LogRead& read, Outputs& out) {
 
 Zxid LearnerFeed::target() const { return observes_ ? epoch_.committed_for_learners() : replica_.history().last(); }
 
-/// A learner must know that a change is committed before it acknowledges a later transaction. Between NEWLEADER and
-/// UPTODATE it gets no COMMITs, so it gets no change there either.
+/// A learner must know that a reconfig is committed before it acknowledges a later transaction. Between NEWLEADER and
+/// UPTODATE it gets no COMMITs, so it gets no reconfig there either.
 bool LearnerFeed::waits_for_reconfig() const {
     if (stage_ == Stage::kLive || !epoch_.established()) return false;
     if (stage_ == Stage::kCatchingUp) return replica_.members().proposed().has_value();

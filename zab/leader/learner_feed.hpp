@@ -1,14 +1,15 @@
 // The replication progress of one learner: the records sent to it, the COMMITs that it still lacks, and what it has
 // acknowledged.
 //
-// Cursor    We keep only the last zxid that it was sent. Later records come from the window in memory, or from the log.
-//           They go out in order and without a gap. A congested learner gets none until it has caught up reading
-//           (hazard Z-49).
-// Stages    It gets the records that it lacks, then NEWLEADER, and after UPTODATE each new record. Between the two
-//           packets it gets no COMMIT, because ZooKeeper's learners fail on one there (hazards Z-03, Z-25).
-// Observers An observer gets only committed records, as INFORMs once it is up to date. It sends no ACKs for them.
-// Acks      Logs are written in order, so one zxid says how far the learner is durable (hazard Z-28).
-// Invariants acked <= cursor, and both only grow. No COMMIT names a record that learners may not take as committed.
+// - We keep only the cursor: the last zxid that the learner was sent. Later records come from the window in memory, or
+//   from the log. They go out in order and without a gap. A congested learner gets none until it has caught up reading
+//   (hazard Z-49).
+// - The learner gets the records that it lacks, then NEWLEADER, and after UPTODATE each new record. Between the two
+//   packets it gets no COMMIT, because ZooKeeper's learners fail on one there (hazards Z-03, Z-25).
+// - An observer gets only committed records, as INFORMs once it is up to date. It sends no ACKs for them.
+// - Logs are written in order, so one zxid says how far the learner is durable (hazard Z-28).
+//
+// Invariant acked <= cursor, and both only grow. No COMMIT names a record that learners may not take as committed.
 #pragma once
 
 #include "base/bytes.hpp"
@@ -35,15 +36,16 @@ public:
     void introduce(const wire::LearnerInfo& info, bool observes);
     /// The learner has become a voter. An observer that supports reconfiguration gets proposals from here on.
     void promote() { observes_ = observes_ && !reconfigures_; }
-    /// After DIFF, TRUNC or the snapshot it has all records up to this one.
+    /// After DIFF, TRUNC or the snapshot, the learner has all records up to `cursor`.
     void place(Zxid cursor);
     /// Records may follow on the link from here on.
     void start();
-    /// It was sent UPTODATE.
+    /// The learner was sent UPTODATE.
     void go_live();
     void set_congested(bool congested) { congested_ = congested; }
 
-    /// Sends the records after the cursor, or asks the log for them. True: it has caught up, and was sent NEWLEADER.
+    /// Sends the records after the cursor, or asks the log for them. True: the learner has caught up, and was sent
+    /// NEWLEADER.
     [[nodiscard]] bool send_records(Outputs& out);
     /// Sends the records that the log was asked for. False: the log no longer has them.
     [[nodiscard]] bool send_read(const LogRead& read, Outputs& out);
@@ -53,18 +55,18 @@ public:
     /// covers.
     void send_members(Outputs& out) const;
 
-    /// False: it was not sent this record, and the ACK does not count.
+    /// False: the learner was not sent this record, and the ACK does not count.
     [[nodiscard]] bool acknowledge(Zxid zxid);
     void acknowledge_newleader();
 
-    /// The last record that it was sent, or had before.
+    /// The last record that the learner was sent, or had before.
     [[nodiscard]] Zxid cursor() const { return cursor_; }
     [[nodiscard]] Zxid acked() const { return acked_; }
-    /// Whether it is an observer on this link, regardless of the membership.
+    /// Whether the learner is an observer on this link, regardless of the membership.
     [[nodiscard]] bool observes() const { return observes_; }
-    /// The tag of a ReadLog for it; 0: none is pending.
+    /// The tag of the ReadLog for this learner; 0: none is pending.
     [[nodiscard]] std::uint64_t reading() const { return reading_; }
-    /// It knows that all up to here is committed. COMMITs follow for the rest.
+    /// The learner knows that all up to here is committed. COMMITs follow for the rest.
     [[nodiscard]] Zxid committed_known() const;
 
 private:
@@ -88,7 +90,7 @@ private:
     LinkId link_;
     Stage stage_ = Stage::kIdle;
     bool zabd_ = false;
-    bool reconfigures_ = false;  // it is zabd, and supports reconfiguration
+    bool reconfigures_ = false;  // the learner is zabd, and supports reconfiguration
     bool observes_ = false;
     bool congested_ = false;
     Zxid cursor_;

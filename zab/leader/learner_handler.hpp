@@ -1,12 +1,13 @@
 // One learner as its leader sees it, from the opening of its link until that closes.
 //
-// Phases    They follow each other in order; only the two of a snapshot may be left out. The caller checks that a
-//           packet fits the phase, and drops the learner if it does not. Here the phase is asserted.
+// - The phases follow each other in order; only the two of a snapshot may be left out. The caller checks that a packet
+//   fits the phase, and drops the learner if it does not. Here the phase is asserted.
+// - The learner votes if it is a voter in the old or the new membership, and gets proposals on this link. A follower
+//   that loses its vote still gets proposals, but its ACKs do not count.
+// - LearnerFeed has the learner's records and ACKs, and LearnerLiveness its heartbeats.
+//
 // Order     A learner hears of the epoch after our own promise is on disk. It is synchronised after a quorum has
 //           promised, and gets UPTODATE after the epoch is established.
-// Votes     The learner votes if it is a voter in the old or the new membership, and gets proposals on this link. A
-//           follower that loses its vote still gets proposals, but its ACKs do not count.
-// Parts     LearnerFeed has its records and ACKs, and LearnerLiveness its heartbeats.
 #pragma once
 
 #include "base/bytes.hpp"
@@ -48,7 +49,7 @@ public:
     /// `info` names a server other than ourselves.
     void introduce(const wire::LearnerInfo& info, bool observes);
     void send_leader_info(Instant now, Instant confirmed_at, Outputs& out);
-    /// Its ACKEPOCH says that its log ends at `last`. See promised_before().
+    /// The learner's ACKEPOCH says that its log ends at `last`. See promised_before().
     void acknowledge_epoch(Zxid last, bool promised_before);
     /// Sends DIFF or TRUNC, or asks for a snapshot. `unreadable_after`: up to there, the log has failed to give
     /// records.
@@ -60,14 +61,15 @@ public:
     void finish_sync(Instant now, Instant confirmed_at, Outputs& out);
 
     // In any phase from kCatchingUp on.
-    /// Sends the records after its cursor, and NEWLEADER when it has caught up. Earlier it does nothing.
+    /// Sends the records after the cursor, and NEWLEADER when the learner has caught up. Does nothing before
+    /// kCatchingUp.
     void send_records(Instant now, Outputs& out);
     void send_commits(Outputs& out) { feed_.send_commits(out); }
-    /// The answer to its ReadLog. False: the log no longer has the records that it needs.
+    /// Handles the answer to ReadLog. False: the log no longer has the records that the learner needs.
     [[nodiscard]] bool on(Instant now, const LogRead& read, Outputs& out);
-    /// False: it was not sent this record.
+    /// False: the learner was not sent this record.
     [[nodiscard]] bool acknowledge(Zxid zxid) { return feed_.acknowledge(zxid); }
-    /// After acknowledge().
+    /// Call it after acknowledge().
     void measure_ack(Instant now);
     void ping(Outputs& out);
 
@@ -77,7 +79,7 @@ public:
     void send_alive(Instant now, const QuorumContact& quorum, Outputs& out);
     /// Processes the ALIVEs that liveness() has received, and passes their reports on to the core.
     void process_heartbeats(Instant now, Outputs& out);
-    /// At every tick.
+    /// Call it at every tick.
     void measure_lag();
     /// A second LEADERINFO carries the rotated key.
     void send_key(Outputs& out) const;
@@ -87,7 +89,7 @@ public:
     [[nodiscard]] bool up_to_date() const { return phase_ == Phase::kUpToDate; }
     /// Valid from kUpToDate on. Measured from the learner's ACKs and from its own reports.
     [[nodiscard]] const Lag& lag() const { return lag_; }
-    /// From kInfo on.
+    /// Valid from kInfo on.
     [[nodiscard]] ServerId server() const { return static_cast<ServerId>(info_.server); }
     [[nodiscard]] const wire::LearnerInfo& info() const { return info_; }
     /// "server=2", for messages.
@@ -95,17 +97,17 @@ public:
     /// See LinkOpened.
     [[nodiscard]] bool exposed() const { return exposed_; }
     [[nodiscard]] bool votes() const { return votes_; }
-    /// It may have lost an earlier promise, and transactions that it acknowledged.
+    /// The learner may have lost an earlier promise, and transactions that it acknowledged.
     [[nodiscard]] bool no_history() const;
-    /// It had promised our epoch already, perhaps to another leader. That does not count.
+    /// The learner had promised our epoch already, perhaps to another leader. Such a promise does not count.
     [[nodiscard]] bool promised_before() const { return promised_before_; }
-    /// It is an up-to-date voter that may lead.
+    /// The learner is an up-to-date voter that may lead.
     [[nodiscard]] bool could_lead() const;
     [[nodiscard]] LearnerStatus status() const;
     /// Why the leader must drop this learner, or "". This and the next function return the rest of a sentence that
     /// begins with the learner's name.
     [[nodiscard]] std::string why_lost(Instant now) const;
-    /// Why it would not acknowledge a proposal soon; empty: it would.
+    /// Why the learner would not acknowledge a proposal soon; empty: it would.
     [[nodiscard, gnu::cold]] std::string why_not_ready(Instant now) const;
     [[nodiscard]] const LearnerFeed& feed() const { return feed_; }
     [[nodiscard]] const LearnerLiveness& liveness() const { return liveness_; }

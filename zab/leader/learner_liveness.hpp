@@ -1,9 +1,9 @@
 // The leader's view of one learner's liveness: when it was last heard, and which pings and heartbeats it has answered.
 //
-// Silence   Any learner times out after a number of ticks. One that supports ALIVE sends ten heartbeats a second, so it
+// Time      Any learner times out after a number of ticks. One that supports ALIVE sends ten heartbeats a second, so it
 //           counts as silent after Options::silence. That time is measured in Replica::uptime(), so that our own pauses
 //           do not count against the learner.
-// Pings     A link is first in, first out, so the n-th answer belongs to the n-th ping. Surplus answers do not count.
+// Order     A link is first in, first out, so the n-th answer belongs to the n-th ping. Surplus answers do not count.
 // Effects   none. Time is an argument.
 #pragma once
 
@@ -22,7 +22,7 @@ namespace zabd::zab {
 /// The leader's contact with its quorum, as sent to each learner.
 struct QuorumContact {
     Instant confirmed_at{};    // when a quorum last followed us. No echo confirms a later time
-    bool partitioned = false;  // we do not hear one now
+    bool partitioned = false;  // we do not hear a quorum now
 };
 
 class LearnerLiveness {
@@ -37,9 +37,9 @@ public:
     void introduce(const wire::LearnerInfo& info);
     /// A packet has come, or a part of one.
     void note_activity(Instant now);
-    /// It has sent nothing, but its synchronisation has got further.
+    /// The learner has sent nothing, but its synchronisation has got further.
     void note_progress(Instant now) { heard_ = now; }
-    /// The data of its ALIVE, from the quorum link or from the election link. Call next_alive() afterwards.
+    /// The data of the learner's ALIVE, from the quorum link or from the election link. Call next_alive() afterwards.
     void on_alive(std::string_view data);
     void on_heartbeat(std::string_view data);
     /// Consumes the next ALIVE, which may advance confirmed_at().
@@ -51,12 +51,12 @@ public:
     void send_alive(Instant now, const QuorumContact& quorum, std::optional<ServerId> copy_to, Outputs& out);
     [[nodiscard]] Millis silent_for(Instant now) const { return now - heard_; }
     [[nodiscard]] bool heard_within(Instant now, Millis within) const;
-    /// The latest time at which it still followed us. nullopt: that is not known yet.
+    /// The latest time at which the learner still followed us. nullopt: that is not known yet.
     [[nodiscard]] std::optional<Instant> confirmed_at(Instant now) const;
     /// The number of the last ping.
     [[nodiscard]] std::uint64_t pings_sent() const { return pings_sent_; }
     [[nodiscard]] bool has_answered(std::uint64_t ping) const;
-    /// By its last ALIVE.
+    /// According to the learner's last ALIVE.
     [[nodiscard]] bool disk_full() const { return disk_full_; }
 
 private:

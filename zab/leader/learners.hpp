@@ -1,11 +1,12 @@
-// All learners of a leader, and the questions about them as a group: which are connected, whether a quorum is alive,
+// All learners of a leader, and what holds for them as a group: which are connected, whether a quorum is alive,
 // and which could lead next.
 //
-// Order     They are kept in the order of their links, so that outputs are deterministic.
-// Servers   A server has one link at most. The caller closes the older link before it introduces a newer one.
-// Quorum    A voter counts towards the live quorum once it has ACKed NEWLEADER. We always count ourselves.
-// Mixed     The ensemble is mixed from the moment that a ZooKeeper server is seen, until all members are connected and
-//           are zabd. An absent member may still be a ZooKeeper server.
+// - A server has one link at most. The caller closes the older link before it introduces a newer one.
+// - A voter counts towards the live quorum once it has ACKed NEWLEADER. We always count ourselves.
+// - The ensemble is mixed from the moment that a ZooKeeper server is seen, until all members are connected and are
+//   zabd. An absent member may still be a ZooKeeper server.
+//
+// Order     Learners are kept in the order of their links, so that outputs are deterministic.
 #pragma once
 
 #include "base/ids.hpp"

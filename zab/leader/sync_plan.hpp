@@ -1,6 +1,6 @@
 // How a leader brings a learner to its own history: DIFF, TRUNC or SNAP.
 //
-// Rule      the learner keeps the prefix that it shares with our committed history. If its last zxid is in that
+// Rules     The learner keeps the prefix that it shares with our committed history. If its last zxid is in that
 //           history, it gets a DIFF. Else it gets a TRUNC to our greatest zxid below. If that is older than what our
 //           log has, it gets a snapshot. So everything that the learner has when it gets UPTODATE is committed. "In the
 //           history" means that the transaction is there: a zxid between our first and our last one need not be.

@@ -1,10 +1,10 @@
 // A learner's link to its leader: sends packets and heartbeats, tracks when the leader was last heard, and records why
 // the link failed.
 //
-// Lifetime  A learner has one link. When that fails, the role ends, and a new election decides whom to follow.
-// Silence   A zabd leader sends ALIVE ten times a second, and we answer. Silence is measured twice: by the clock, and
-//           in Replica::uptime(), which leaves out our own pauses.
-// Loading   While we load, we send PINGs to a zabd leader to report progress, and only if there is some.
+// - A learner has one link. When that fails, the role ends, and a new election decides whom to follow.
+// - A zabd leader sends ALIVE ten times a second, and we answer. Silence is measured twice: by the clock, and in
+//   Replica::uptime(), which leaves out our own pauses.
+// - While we load the leader's history, we send PINGs to a zabd leader to report progress, and only if there is some.
 #pragma once
 
 #include "base/bytes.hpp"
@@ -57,7 +57,7 @@ public:
     /// The leader sends ALIVE.
     [[nodiscard]] bool sends_heartbeats() const { return sends_heartbeats_; }
     [[nodiscard]] bool accepts_touches() const { return heartbeats_ && heartbeats_->peer_is_current(); }
-    /// Its newest ALIVE, which may have overtaken proposals.
+    /// The leader's newest ALIVE, which may have overtaken proposals.
     [[nodiscard]] const wire::Alive& last_alive() const { return last_alive_; }
     [[nodiscard]] Millis silent_for(Instant now) const { return now - heard_; }
     /// The last packet, in Replica::uptime().

@@ -1,14 +1,15 @@
 // The follower or observer role, from dialling the leader until losing it. It dispatches each packet to its parts, and
 // decides when the role ends.
 //
-// Parts     Each uses only those before it. LeaderLink is the link. Promise does discovery. ReplicationReceiver
-//           receives the leader's history.
-// Timeouts  Until we ACK NEWLEADER, the leader may be silent for init_limit ticks since the last progress; afterwards
+// - Each part uses only the parts named before it. LeaderLink is the link. Promise does discovery. ReplicationReceiver
+//   receives the leader's history.
+// - misses_leader() says when a zabd leader has stopped sending ALIVE, or misses its quorum. FailureDetector decides
+//   whether we leave it before sync_limit.
+// - We leave if we lag by sync_limit ticks, or by init_limit before we serve. We begin to serve only with less than
+//   half of sync_limit.
+//
+// Time      Until we ACK NEWLEADER, the leader may be silent for init_limit ticks since the last progress; afterwards
 //           for sync_limit ticks.
-// Silence   misses_leader() says when a zabd leader has stopped sending ALIVE, or misses its quorum. FailureDetector
-//           decides whether we leave it before sync_limit.
-// Lag       We leave if we lag by sync_limit ticks, or by init_limit before we serve. We begin to serve only with less
-//           than half of sync_limit.
 #pragma once
 
 #include "base/ids.hpp"

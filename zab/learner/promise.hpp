@@ -1,14 +1,15 @@
 // The learner's side of discovery: it identifies itself, learns the leader's epoch, and promises to follow in it.
 //
+// - If we promised this epoch before, perhaps to another leader, our ACKEPOCH says so and does not count.
+// - The leader's epoch, key and lineage describe its history. They become ours when that history is durable here, and
+//   no earlier: if this leader fails before, the ensemble must not use its key. There are two exceptions, both saved
+//   with the promise: the key of a new ensemble, and the leader's history id if we have written nothing since a
+//   restore.
+// - We promise nothing to a leader whose timelines do not continue our branch. Elections avoid such leaders, but rely
+//   on messages that may be stale. Safety rests on this check.
+//
 // Order     The accepted epoch is on disk before ACKEPOCH (hazard Z-17). We promise no epoch below one that we have
 //           accepted or have records of.
-// Once      If we promised this epoch before, perhaps to another leader, our ACKEPOCH says so and does not count.
-// History   The leader's epoch, key and lineage describe its history. They become ours when that history is durable
-//           here, and no earlier: if this leader fails before, the ensemble must not use its key. There are two
-//           exceptions, both saved with the promise: the key of a new ensemble, and the leader's history id if we have
-//           written nothing since a restore.
-// Forks     We promise nothing to a leader whose timelines do not continue our branch. Elections avoid such leaders,
-//           but rely on messages that may be stale. Safety rests on this check.
 // Errors    A LEADERINFO that we cannot accept fails the link.
 #pragma once
 
@@ -57,7 +58,7 @@ public:
     void adopt_epoch(HardState state, Outputs& out);
 
     [[nodiscard]] Phase phase() const { return phase_; }
-    /// The leader's, from LEADERINFO on.
+    /// The leader's epoch, from LEADERINFO on.
     [[nodiscard]] Epoch epoch() const { return epoch_; }
     [[nodiscard]] bool zabd_leader() const { return zabd_; }
     [[nodiscard]] bool has_leaders_key() const { return secret_.has_value(); }

@@ -1,14 +1,15 @@
 // The learner's side of synchronisation and broadcast: receives the leader's history, first by DIFF, TRUNC or SNAP and
 // then record by record.
 //
-// Begin     It accepts nothing before our ACKEPOCH, and nothing from a later epoch than the one that we promised.
+// - We accept nothing before our ACKEPOCH, and nothing from a later epoch than the one that we promised.
+// - Nothing received before UPTODATE counts as committed, whatever COMMITs say, because a ZooKeeper leader sends its
+//   uncommitted tail with COMMITs. The log and the commit index are the same in every phase; only COMMIT and ALIVE move
+//   the index (hazard Z-03).
+// - A server that is not a member follows without a vote. Under a zabd leader an observer becomes a follower on the
+//   same link, by getting proposals. Under a ZooKeeper leader it connects again.
+//
 // Order     The history, then the current epoch, are durable before the ACK of NEWLEADER. A record is durable before
 //           its ACK (hazards Z-01, Z-02).
-// Commits   Nothing received before UPTODATE counts as committed, whatever COMMITs say, because a ZooKeeper leader
-//           sends its uncommitted tail with COMMITs. The log and the commit index are the same in every phase; only
-//           COMMIT and ALIVE move the index (hazard Z-03).
-// Role      A server that is not a member follows without a vote. Under a zabd leader an observer becomes a follower on
-//           the same link, by getting proposals. Under a ZooKeeper leader it connects again.
 // Errors    A packet that does not fit our phase or our history fails the link.
 #pragma once
 
@@ -62,7 +63,7 @@ public:
     [[gnu::cold]] void handle_members(const wire::QuorumPacket& packet, Outputs& out);
     void handle_newleader(const wire::QuorumPacket& packet, Outputs& out);
     void handle_up_to_date(Outputs& out);
-    /// In kReceiving.
+    /// Requires the phase kReceiving.
     void on(const SnapshotProgress& progress, Outputs& out);
     /// The log or the hard state made progress.
     void on_storage_progress(Instant now, Outputs& out);
@@ -73,7 +74,7 @@ public:
     [[nodiscard]] bool may_serve() const { return up_to_date() && replica_.delivered() >= serve_from_; }
     /// On this link: we get INFORMs, and send no ACKs.
     [[nodiscard]] bool observes() const { return observes_; }
-    /// From SNAP on. After kReceiving it has replaced our history.
+    /// Set from SNAP on. After kReceiving the snapshot has replaced our history.
     [[nodiscard]] const std::optional<Snapshot>& snapshot() const { return snapshot_; }
     /// The server that the leader has named to lead the new members in its place.
     [[nodiscard]] std::optional<ServerId> designated() const { return designated_; }

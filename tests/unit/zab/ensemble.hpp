@@ -1,9 +1,9 @@
 // An ensemble of participants in one place: links and disks are queues that the test empties in the order that it
 // likes.
 //
-// Disk      a server's log, checkpoint and hard state; what was asked and not done yet is lost in a crash, from some
-//           point on.
-// State     what was delivered, as a list. A snapshot is that list.
+// - A server's disk is its log, checkpoint and hard state; what was asked and not done yet is lost in a crash, from
+//   some point on.
+// - A server's state is what was delivered, as a list. A snapshot is that list.
 #pragma once
 
 #include "zab/quorum_peer.hpp"
