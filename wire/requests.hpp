@@ -1,7 +1,6 @@
 // Requests and replies of the client protocol: one struct per record, with its fields in wire order.
 //
-// Borrowing a decoded record has views into its frame.
-// Nulls     a field that may be null is an optional.
+// Use       A decoded record has views into its frame. A field that may be null is an optional.
 // Source    ZooKeeper's client protocol, 3.0 to 3.9, with ZooKeeper's names of operations.
 #pragma once
 

@@ -219,7 +219,10 @@ private:
     /// False: this growth would exceed the memory budget.
     [[nodiscard]] bool grow(std::string_view path, std::uint64_t bytes);
     [[nodiscard]] bool may_change(std::string_view path);
-    void hit(Limit limit, std::string_view path) { prepared_.limit = limit, prepared_.path = path; }
+    void hit(Limit limit, std::string_view path) {
+        prepared_.limit = limit;
+        prepared_.path = path;
+    }
     [[nodiscard]] bool ttl_over(const PendingNode& node) const;
     [[nodiscard]] std::int64_t time_ms() const { return static_cast<std::int64_t>(context_.time); }
 
@@ -418,8 +421,10 @@ bool OperationPreparer::may_add_details(std::string_view path, const PendingNode
 
 /// The limits node is exempt, because the operator may need to limit the very tenant that has filled the memory.
 bool OperationPreparer::grow(std::string_view path, std::uint64_t bytes) {
-    if (prepared_.growth_bytes + bytes > context_.growth_bytes_max && path != kLimitsPath)
-        return hit(Limit::kMemory, path), false;
+    if (prepared_.growth_bytes + bytes > context_.growth_bytes_max && path != kLimitsPath) {
+        hit(Limit::kMemory, path);
+        return false;
+    }
     prepared_.growth_bytes += bytes;
     return true;
 }
@@ -496,7 +501,10 @@ Prepared Preparer::prepare(OpCode op, std::string_view body, const WriteContext&
         error = ErrorCode::kMarshallingError;
         prepared = {.limit = Limit::kTransactionBytes};
     }
-    if (error == ErrorCode::kOk) return overlay_.commit(), std::move(prepared);
+    if (error == ErrorCode::kOk) {
+        overlay_.commit();
+        return std::move(prepared);
+    }
     overlay_.rollback();
     ZABD_ASSERT(overlay_.size() == pending_paths);  // a failed request leaves no trace
     txn.resize(begin);
