@@ -7,10 +7,10 @@
 //           for each socket (stream_socket.hpp) would cost a system call after every read.
 #pragma once
 
+#include "base/system/descriptor.hpp"
 #include "net/byte_stream.hpp"
 #include "net/client_server.hpp"
 #include "net/connection_limiter.hpp"
-#include "net/descriptor.hpp"
 #include "net/frame_budget.hpp"
 #include "net/io_scheduler.hpp"
 #include "net/listener.hpp"

@@ -24,7 +24,7 @@
 
 #include "base/ids.hpp"
 #include "base/result.hpp"
-#include "net/descriptor.hpp"
+#include "base/system/descriptor.hpp"
 #include "net/listener.hpp"
 
 #include <chrono>

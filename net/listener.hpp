@@ -9,7 +9,7 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "net/descriptor.hpp"
+#include "base/system/descriptor.hpp"
 #include "net/listening_sockets.hpp"
 
 #include <cstdint>

@@ -7,7 +7,7 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "net/descriptor.hpp"
+#include "base/system/descriptor.hpp"
 
 #include <cstdint>
 #include <string>

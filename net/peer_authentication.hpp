@@ -6,7 +6,7 @@
 // Threads   Runs on the thread of the io_context. Destroying the object closes the connection without calling `done`.
 #pragma once
 
-#include "net/descriptor.hpp"
+#include "base/system/descriptor.hpp"
 #include "net/peer_links.hpp"
 #include "net/peer_socket.hpp"
 #include "net/sasl_worker.hpp"

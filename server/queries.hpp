@@ -6,8 +6,8 @@
 // End       the server drops queries that it has not run when it stops, with all that they hold.
 #pragma once
 
+#include "base/system/descriptor.hpp"
 #include "core/core.hpp"
-#include "net/descriptor.hpp"
 #include "server/clients/local_client.hpp"
 #include "server/monitor/four_letter_words.hpp"
 #include "wire/member_message.hpp"
@@ -42,7 +42,7 @@ public:
     virtual void send(wire::MemberMessage message) = 0;
     /// Serves the socket like one that the client port has accepted, whatever the limits on connections. Closes it if
     /// the server is in a shutdown or a hot restart.
-    virtual void connect(const LocalClient& client, net::Descriptor socket) = 0;
+    virtual void connect(const LocalClient& client, Descriptor socket) = 0;
     /// See core::Lookup. The handler is called on the core thread, and must not use the server. A stop drops it.
     virtual void look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler) = 0;
 

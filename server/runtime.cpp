@@ -111,7 +111,7 @@ private:
         void send(wire::MemberMessage message) override {
             impl_.peers_->messages().send(std::move(message), core().inspect().status().leader);
         }
-        void connect(const LocalClient& client, net::Descriptor socket) override {
+        void connect(const LocalClient& client, Descriptor socket) override {
             impl_.clients_.connect(client, std::move(socket));
         }
         void look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler) override {

@@ -1,4 +1,4 @@
-#include "net/descriptor.hpp"
+#include "base/system/descriptor.hpp"
 #include "net/http/connection.hpp"
 #include "net/listener.hpp"
 
@@ -36,7 +36,7 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
         ++handshakes;
         const tls::HandshakeOptions options{.timeout = shared->options.request_timeout,
                                             .plain_too = shared->options.plain_too};
-        const auto socket = std::make_shared<net::Descriptor>(accepted.descriptor);
+        const auto socket = std::make_shared<Descriptor>(accepted.descriptor);
         tls->accept(socket->get(), options,
                     [weak = weak_from_this(), &io = io, accepted, socket](const tls::Handshake& handshake) {
                         asio::post(io, [weak, accepted, socket, handshake] {
@@ -45,7 +45,7 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
                     });
     }
 
-    void on_handshake(net::Accepted accepted, net::Descriptor& socket, const tls::Handshake& handshake) {
+    void on_handshake(net::Accepted accepted, Descriptor& socket, const tls::Handshake& handshake) {
         --handshakes;
         if (listeners.empty() || (!handshake.stream && !handshake.plain)) return;
         accepted.descriptor = socket.release();

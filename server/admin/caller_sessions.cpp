@@ -1,9 +1,9 @@
 #include "server/admin/caller_sessions.hpp"
 
+#include "base/system/descriptor.hpp"
 #include "client/as_value.hpp"
 #include "client/client.hpp"
 #include "core/inspect/inspect.hpp"
-#include "net/descriptor.hpp"
 #include "server/admin/ask.hpp"
 #include "server/admin/body.hpp"
 #include "server/admin/node_values.hpp"
@@ -33,7 +33,7 @@ constexpr const char* kSecretHeader = "x-zabd-session";
 int socket_to_core(server::Queries& queries, const Caller& caller) {
     std::array<int, 2> ends{};
     if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0) return -1;
-    queries.ask([caller, socket = net::Descriptor(ends[0])](server::QueryContext& context) mutable {
+    queries.ask([caller, socket = Descriptor(ends[0])](server::QueryContext& context) mutable {
         context.connect(caller, std::move(socket));
     });
     return ends[1];

@@ -20,7 +20,7 @@ void ClientShell::close() {
     server_.reset();
 }
 
-void ClientShell::connect(const LocalClient& client, net::Descriptor socket) {
+void ClientShell::connect(const LocalClient& client, Descriptor socket) {
     if (!server_->accepts()) return;
     net::ConnectionImage fresh;
     fresh.socket = std::move(socket);

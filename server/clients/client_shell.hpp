@@ -40,7 +40,7 @@ public:
     [[nodiscard]] net::ClientServer& server() { return *server_; }
 
     /// See QueryContext.
-    void connect(const LocalClient& client, net::Descriptor socket);
+    void connect(const LocalClient& client, Descriptor socket);
     void look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler);
 
     void execute(core::SendToClient& output) { server_->send(output.connection, core_.bytes_of(output)); }

@@ -2,8 +2,8 @@
 
 #include "base/arguments.hpp"
 #include "base/assert.hpp"
+#include "base/system/descriptor.hpp"
 #include "base/text.hpp"
-#include "net/descriptor.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -50,9 +50,9 @@ done
 printf '%s\0' >&3)";
 
 /// A file and not a pipe, so that no process that a script leaves behind can keep us waiting.
-net::Descriptor file_in_memory() { return net::Descriptor(::memfd_create("zabd-scripts", MFD_CLOEXEC)); }
+Descriptor file_in_memory() { return Descriptor(::memfd_create("zabd-scripts", MFD_CLOEXEC)); }
 
-std::vector<std::string> items_in(const net::Descriptor& file, char end) {
+std::vector<std::string> items_in(const Descriptor& file, char end) {
     std::string text;
     std::array<char, 4096> part{};
     while (text.size() < kAnswerBytesMax) {
@@ -67,9 +67,9 @@ std::vector<std::string> items_in(const net::Descriptor& file, char end) {
 }
 
 struct ShellOutputs {
-    net::Descriptor messages = file_in_memory();
-    net::Descriptor answer = file_in_memory();
-    net::Descriptor trace = file_in_memory();  // the last, so that no dup2() overwrites one that is still needed
+    Descriptor messages = file_in_memory();
+    Descriptor answer = file_in_memory();
+    Descriptor trace = file_in_memory();  // the last, so that no dup2() overwrites one that is still needed
 };
 
 Result<pid_t> start_bash(std::vector<std::string> arguments, const ShellOutputs& outputs) {

@@ -50,7 +50,7 @@ std::size_t handed_descriptors(std::string_view bytes) {
     return in.failed() || format != kFormat || clients < 0 ? 0 : 1 + static_cast<std::size_t>(clients);
 }
 
-Result<Handover> decode_handover(std::string_view bytes, std::vector<net::Descriptor> descriptors) {
+Result<Handover> decode_handover(std::string_view bytes, std::vector<Descriptor> descriptors) {
     wire::Decoder in(bytes);
     if (const auto format = in.get_int(); in.failed() || format != kFormat) {
         const auto release = in.get_counted();

@@ -11,9 +11,9 @@
 
 #include "base/ids.hpp"
 #include "base/result.hpp"
+#include "base/system/descriptor.hpp"
 #include "core/clients/client_image.hpp"
 #include "net/client_server.hpp"
-#include "net/descriptor.hpp"
 #include "wire/quorum.hpp"
 
 #include <string>
@@ -38,7 +38,7 @@ struct Handover {
 [[nodiscard]] std::string encoded_handover(const Handover& handover);
 /// How many descriptors belong to these bytes. 0: they are no handover that this version knows.
 [[nodiscard]] std::size_t handed_descriptors(std::string_view bytes);
-Result<Handover> decode_handover(std::string_view bytes, std::vector<net::Descriptor> descriptors);
+Result<Handover> decode_handover(std::string_view bytes, std::vector<Descriptor> descriptors);
 [[nodiscard]] std::vector<int> descriptors_of(const Handover& handover);
 
 }  // namespace zabd::server::hot_restart

@@ -50,7 +50,7 @@ Result<void> InheritedPort::open_missing() {
     return {};
 }
 
-bool InheritedPort::admits(const net::Descriptor& connection) const {
+bool InheritedPort::admits(const Descriptor& connection) const {
     // A client inside the predecessor has come through no port, and is about to close its session.
     if (net::local_end_of(connection).port == 0) return true;
     if (addresses_.empty()) return false;

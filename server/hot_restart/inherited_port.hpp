@@ -24,7 +24,7 @@ public:
     [[nodiscard]] std::uint16_t number() const { return number_; }
     /// Whether a connection of the predecessor may stay: the new configuration still listens on its local address, on
     /// whichever port.
-    [[nodiscard]] bool admits(const net::Descriptor& connection) const;
+    [[nodiscard]] bool admits(const Descriptor& connection) const;
     /// The sockets to listen with. Call it once. After an error the predecessor's sockets still listen.
     Result<net::ListeningSockets> claim();
 

@@ -36,7 +36,7 @@ Result<void> check_peer(LocalLink::Peer peer, pid_t holder) {
 struct Message {
     char kind = 0;
     std::string text;
-    std::vector<net::Descriptor> descriptors;
+    std::vector<Descriptor> descriptors;
 };
 
 std::expected<Message, LocalLink::Failure> receive_message(LocalLink& link) {

@@ -1,8 +1,8 @@
 #include "server/maintenance/archive_thread.hpp"
 
 #include "base/result.hpp"
+#include "base/system/descriptor.hpp"
 #include "base/text.hpp"
-#include "net/descriptor.hpp"
 #include "server/monitor/server_log.hpp"
 #include "storage/backup/recovery_target.hpp"
 #include "storage/disk/file.hpp"
@@ -99,7 +99,7 @@ Result<void> run_archive_command(std::string_view command, const std::filesystem
                                  const std::atomic<bool>& stopping) {
     int ends[2];
     if (::pipe2(ends, O_CLOEXEC) != 0) return std::unexpected(storage::system_error(errno, file, "open a pipe"));
-    const net::Descriptor pipe(ends[0]);
+    const Descriptor pipe(ends[0]);
     const std::string name = file.filename();
     const auto process = spawn_shell(with_file_name(command, name), file.parent_path(), ends[1]);
     ::close(ends[1]);

@@ -51,9 +51,7 @@ LocalAddress local_address(std::string_view text) {
     return address;
 }
 
-net::Descriptor local_socket() {
-    return net::Descriptor(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-}
+Descriptor local_socket() { return Descriptor(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)); }
 
 auto cannot_listen() {
     return failure(ErrorKind::kIo, std::string("cannot listen on a Unix socket: ") + std::strerror(errno));
@@ -167,8 +165,8 @@ LocalLink::Outcome LocalLink::send_descriptors(std::span<const int> descriptors)
     return {};
 }
 
-std::expected<std::vector<net::Descriptor>, LocalLink::Failure> LocalLink::receive_descriptors(std::size_t count) {
-    std::vector<net::Descriptor> descriptors;
+std::expected<std::vector<Descriptor>, LocalLink::Failure> LocalLink::receive_descriptors(std::size_t count) {
+    std::vector<Descriptor> descriptors;
     while (descriptors.size() < count) {
         DescriptorMessage buffer(kDescriptorsAtOnce);
         const auto received =
@@ -185,7 +183,7 @@ std::expected<std::vector<net::Descriptor>, LocalLink::Failure> LocalLink::recei
 }
 
 struct LocalListener::Impl : std::enable_shared_from_this<Impl> {
-    Impl(boost::asio::io_context& io, net::Descriptor listening, OnLink handler)
+    Impl(boost::asio::io_context& io, Descriptor listening, OnLink handler)
         : socket(io, listening.release()), pause(io), on_link(std::move(handler)) {}
 
     [[nodiscard]] auto then_accept() {
@@ -197,7 +195,7 @@ struct LocalListener::Impl : std::enable_shared_from_this<Impl> {
     void wait() { socket.async_wait(boost::asio::posix::descriptor_base::wait_read, then_accept()); }
 
     void accept() {
-        net::Descriptor link(::accept4(socket.native_handle(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
+        Descriptor link(::accept4(socket.native_handle(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
         if (!link.valid() && errno != EAGAIN) {
             pause.expires_after(kAcceptRetryDelay);
             return pause.async_wait(then_accept());

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "net/descriptor.hpp"
+#include "base/system/descriptor.hpp"
 
 #include <sys/types.h>
 
@@ -39,7 +39,7 @@ public:
 
     /// nullopt: nobody listens.
     static std::optional<LocalLink> connect(std::string_view purpose, const std::filesystem::path& data_dir);
-    explicit LocalLink(net::Descriptor socket) : socket_(std::move(socket)) {}
+    explicit LocalLink(Descriptor socket) : socket_(std::move(socket)) {}
 
     /// The peer's credentials at the time it connected, or began to listen.
     [[nodiscard]] Peer peer() const;
@@ -53,13 +53,13 @@ public:
     Outcome send_text(std::string_view text);
     std::expected<std::string, Failure> receive_text();
     Outcome send_descriptors(std::span<const int> descriptors);
-    std::expected<std::vector<net::Descriptor>, Failure> receive_descriptors(std::size_t count);
+    std::expected<std::vector<Descriptor>, Failure> receive_descriptors(std::size_t count);
 
 private:
     /// Repeats a non-blocking system call until the socket is ready for it. Returns its positive result.
     std::expected<std::size_t, Failure> when_ready(short event, const std::function<ssize_t()>& call);
 
-    net::Descriptor socket_;
+    Descriptor socket_;
     std::chrono::steady_clock::time_point deadline_;
     std::function<bool()> stops_;
 };

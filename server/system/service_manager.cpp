@@ -1,7 +1,7 @@
 #include "server/system/service_manager.hpp"
 
+#include "base/system/descriptor.hpp"
 #include "base/text.hpp"
-#include "net/descriptor.hpp"
 
 #include <fmt/format.h>
 #include <sys/socket.h>
@@ -72,7 +72,7 @@ void ServiceManager::send(std::string_view message) const {
     address.sun_family = AF_UNIX;
     std::memcpy(address.sun_path, socket_.data(), socket_.size());
     const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + socket_.size());
-    const net::Descriptor link(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+    const Descriptor link(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
     ::setsockopt(link.get(), SOL_SOCKET, SO_SNDTIMEO, &kSendMax, sizeof kSendMax);
     (void)TEMP_FAILURE_RETRY(::sendto(link.get(), message.data(), message.size(), MSG_NOSIGNAL,
                                       reinterpret_cast<const sockaddr*>(&address), size));

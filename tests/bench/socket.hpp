@@ -1,7 +1,7 @@
 // What the generator and the echo server need of TCP, TLS and epoll, and nothing more.
 #pragma once
 
-#include "net/descriptor.hpp"
+#include "base/system/descriptor.hpp"
 
 #include <netinet/in.h>
 
@@ -20,8 +20,6 @@ struct ssl_ctx_st;
 struct ssl_st;
 
 namespace zabd::bench {
-
-using net::Descriptor;
 
 /// Allows as many descriptors as the system lets us; throws Failure if they are fewer than `needed`.
 void raise_descriptor_limit(std::size_t needed);

@@ -10,7 +10,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     using namespace zabd;
     using namespace zabd::server::hot_restart;
     const auto decode = [](std::string_view bytes) {
-        return decode_handover(bytes, std::vector<net::Descriptor>(std::min(handed_descriptors(bytes), bytes.size())));
+        return decode_handover(bytes, std::vector<Descriptor>(std::min(handed_descriptors(bytes), bytes.size())));
     };
     const auto handover = decode({reinterpret_cast<const char*>(data), size});
     if (!handover) return 0;

@@ -24,6 +24,7 @@ struct Folder {
 
 const std::map<std::string, Folder> kFolders{
     {"base", {.pure = true, .may_include = {}}},
+    {"base/system", {.pure = false, .may_include = {"base"}}},
     {"wire", {.pure = true, .may_include = {"base"}}},
     {"znode", {.pure = true, .may_include = {"base", "wire"}}},
     {"session", {.pure = true, .may_include = {"base", "wire"}}},
@@ -141,6 +142,14 @@ std::string place(const std::string& path, std::size_t line_number) {
     return path + ":" + std::to_string(line_number) + ": ";
 }
 
+/// base/system is for every folder with effects. It is not installed, so installed headers cannot include it.
+bool may_include(const std::string& path, const std::string& to) {
+    const auto from = folder_of(path);
+    if (to != "base/system") return to == from || kFolders.at(from).may_include.contains(to);
+    const bool installed = path.ends_with(".hpp") && (path.starts_with("client/") || path.starts_with("recipes/"));
+    return !kFolders.at(from).pure && !installed;
+}
+
 void check_includes(const std::string& path, const std::string& text, const Sources& sources, Findings& findings) {
     const auto from = folder_of(path);
     const auto& folder = kFolders.at(from);
@@ -149,8 +158,7 @@ void check_includes(const std::string& path, const std::string& text, const Sour
             findings.push_back(place(path, line_number) + header + " " + why);
         };
         if (kind == '"') {
-            const auto to = folder_of(header);
-            if (to != from && !folder.may_include.contains(to)) {
+            if (!may_include(path, folder_of(header))) {
                 refuse("is not for " + from);
             } else if (!sources.contains(header)) {
                 refuse("is no file of ours");
@@ -181,7 +189,8 @@ void check_words(const std::string& path, const std::string& text, Findings& fin
 
 /// A file's namespace is a part of its path: `zabd::ops::past` in ops/past, `zabd::tls` in net/tls.
 void check_namespace(const std::string& path, const std::string& text, Findings& findings) {
-    static const std::map<std::string, std::string> kOthers{{"base", ""}, {"net/http", "::admin::http"}};
+    static const std::map<std::string, std::string> kOthers{
+        {"base", ""}, {"base/system", ""}, {"net/http", "::admin::http"}};
     constexpr std::string_view kEnd = "\n}  // namespace zabd";
     const auto end = text.rfind(kEnd);
     if (end == std::string::npos) return;
@@ -265,6 +274,10 @@ TEST_CASE("a breach of the layers is told with file and line", "[layering]") {
         {"wire/a.hpp", "\n#include \"znode/known.hpp\"\n", "wire/a.hpp:2: znode/known.hpp is not for wire"},
         {"net/a.cpp", "#include \"server/known.hpp\"\n", "net/a.cpp:1: server/known.hpp is not for net"},
         {"server/a.cpp", "#include \"znode/known.hpp\"\n", "server/a.cpp:1: znode/known.hpp is not for server"},
+        {"client/a.cpp", "#include \"base/system/known.hpp\"", ""},
+        {"client/a.hpp", "#include \"base/system/known.hpp\"",
+         "client/a.hpp:1: base/system/known.hpp is not for client"},
+        {"base/a.cpp", "#include \"base/system/known.hpp\"", "base/a.cpp:1: base/system/known.hpp is not for base"},
         {"zab/a.cpp", "#include \"known.hpp\"\n", "zab/a.cpp:1: known.hpp is not for zab"},
         {"zab/a.cpp", "#include \"zab/gone.hpp\"\n", "zab/a.cpp:1: zab/gone.hpp is no file of ours"},
         {"zab/a.cpp", "#include <mutex>\n", "zab/a.cpp:1: mutex is not for a pure folder"},

@@ -1,6 +1,6 @@
 #include "net/byte_stream.hpp"
 
-#include "net/descriptor.hpp"
+#include "base/system/descriptor.hpp"
 #include "tests/catch.hpp"
 
 #include <boost/asio/error.hpp>
@@ -11,7 +11,7 @@
 TEST_CASE("a stream tells no bytes yet from the end, and leaves a detached socket alone", "[net][stream]") {
     std::array<int, 2> ends{};
     REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data()) == 0);
-    const zabd::net::Descriptor first(ends[0]), second(ends[1]);
+    const zabd::Descriptor first(ends[0]), second(ends[1]);
     zabd::net::ByteStream ours(first.get()), theirs(second.get());
     std::array<char, 8> buffer{};
     boost::system::error_code error;

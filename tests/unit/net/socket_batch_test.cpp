@@ -1,6 +1,6 @@
 #include "net/socket_batch.hpp"
 
-#include "net/descriptor.hpp"
+#include "base/system/descriptor.hpp"
 #include "tests/catch.hpp"
 
 #include <linux/filter.h>

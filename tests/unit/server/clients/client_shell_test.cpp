@@ -19,7 +19,7 @@ struct MuteRuntime final : CoreFeed, QueryContext {
     [[nodiscard]] wire::HealthRecord health(Millis) const override { return {}; }
     void reset_statistics(bool) override {}
     void send(wire::MemberMessage) override {}
-    void connect(const LocalClient&, net::Descriptor) override {}
+    void connect(const LocalClient&, Descriptor) override {}
     void look_up(const LocalClient&, core::TreeQuery, bool, LookupHandler) override {}
 
     CoreDriver driver;

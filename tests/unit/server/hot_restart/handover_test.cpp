@@ -11,10 +11,10 @@
 namespace zabd::server::hot_restart {
 namespace {
 
-net::Descriptor any_file() { return net::Descriptor(::open("/dev/null", O_RDONLY | O_CLOEXEC)); }
+Descriptor any_file() { return Descriptor(::open("/dev/null", O_RDONLY | O_CLOEXEC)); }
 
-std::vector<net::Descriptor> files(std::size_t count) {
-    std::vector<net::Descriptor> descriptors;
+std::vector<Descriptor> files(std::size_t count) {
+    std::vector<Descriptor> descriptors;
     for (std::size_t n = 0; n < count; ++n) descriptors.push_back(any_file());
     return descriptors;
 }

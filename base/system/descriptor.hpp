@@ -6,7 +6,7 @@
 
 #include <utility>
 
-namespace zabd::net {
+namespace zabd {
 
 class Descriptor {
 public:
@@ -35,4 +35,4 @@ private:
     int descriptor_ = -1;
 };
 
-}  // namespace zabd::net
+}  // namespace zabd
