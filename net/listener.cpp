@@ -31,7 +31,7 @@ constexpr std::chrono::seconds kLookupRetryDelay{1};       // between two look-u
 constexpr std::chrono::seconds kLookupTimeout{4};          // a lookup that takes longer sets listen_error()
 constexpr int kAcceptsPerTurnMax = 64;                     // so that other sockets are served in between
 
-int open_spare() { return ::open("/dev/null", O_RDONLY | O_CLOEXEC); }
+Descriptor open_spare() { return Descriptor(::open("/dev/null", O_RDONLY | O_CLOEXEC)); }
 
 Accepted describe(int descriptor, const tcp::endpoint& peer) {
     auto address = peer.address();
@@ -83,9 +83,6 @@ struct Listener::Impl : std::enable_shared_from_this<Impl> {
 
     Impl(asio::io_context& io_context, OnAccept handler)
         : io(io_context), lookup(io), retry(io), on_accept(std::move(handler)) {}
-    ~Impl() {
-        if (spare >= 0) ::close(spare);
-    }
 
     void accept_from(ListeningSockets listening) {
         port = local_end_of(listening.front()).port;
@@ -133,10 +130,9 @@ struct Listener::Impl : std::enable_shared_from_this<Impl> {
     }
 
     void close_one_and_pause(Socket& socket) {
-        if (spare >= 0) {
-            ::close(spare);
-            const int descriptor = ::accept4(socket.acceptor.native_handle(), nullptr, nullptr, SOCK_CLOEXEC);
-            if (descriptor >= 0) ::close(descriptor);
+        if (spare.valid()) {
+            spare.close();
+            const Descriptor refused(::accept4(socket.acceptor.native_handle(), nullptr, nullptr, SOCK_CLOEXEC));
         }
         spare = open_spare();
         socket.pause_timer.expires_after(kExhaustedPause);
@@ -154,7 +150,7 @@ struct Listener::Impl : std::enable_shared_from_this<Impl> {
     std::uint16_t port = 0;
     int backlog = -1;
     std::string listen_error;
-    int spare = open_spare();
+    Descriptor spare = open_spare();
 };
 
 Listener::Listener(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}

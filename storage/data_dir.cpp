@@ -250,7 +250,7 @@ Result<void> DataDir::lock_roots() {
 Result<void> DataDir::lock(const fs::path& path) {
     const int descriptor = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0640);
     if (descriptor < 0) return std::unexpected(system_error(errno, path, "open"));
-    lock_descriptors_.push_back(descriptor);
+    lock_descriptors_.emplace_back(descriptor);
     if (auto locked = try_lock(descriptor, path); !locked) return locked;
     const auto pid = std::to_string(::getpid()) + "\n";
     (void)!::ftruncate(descriptor, 0);  // its readers do without the note, so errors are ignored
@@ -285,20 +285,18 @@ Result<void> DataDir::make_hard_state() const {
 
 Result<void> check_unlocked(const fs::path& root) {
     const auto path = root / "zabd" / "lock";
-    const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-    if (descriptor < 0) return errno == ENOENT ? Result<void>() : std::unexpected(system_error(errno, path, "open"));
-    auto locked = try_lock(descriptor, path);
-    ::close(descriptor);
-    return locked;
+    const Descriptor descriptor(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    if (!descriptor.valid())
+        return errno == ENOENT ? Result<void>() : std::unexpected(system_error(errno, path, "open"));
+    return try_lock(descriptor.get(), path);
 }
 
 std::optional<pid_t> lock_holder(const fs::path& root) {
     const auto path = root / "zabd" / "lock";
-    const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-    if (descriptor < 0) return std::nullopt;
-    const auto locked = try_lock(descriptor, path);
-    const auto process = noted_process(descriptor);
-    ::close(descriptor);
+    const Descriptor descriptor(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    if (!descriptor.valid()) return std::nullopt;
+    const auto locked = try_lock(descriptor.get(), path);
+    const auto process = noted_process(descriptor.get());
     return !locked && locked.error().code == ErrorKind::kInUse ? std::optional(process) : std::nullopt;
 }
 
@@ -359,10 +357,6 @@ Result<void> DataDir::write_formats() const {
     if (roots().size() == 1) return write(root_, kHoldsAll);
     if (auto begun = write(log_root_, kHoldsLog); !begun) return begun;
     return write(root_, kHoldsState);
-}
-
-DataDir::~DataDir() {
-    for (const int descriptor : lock_descriptors_) ::close(descriptor);
 }
 
 std::vector<fs::path> DataDir::roots() const {
@@ -445,20 +439,15 @@ Result<fs::path> DataDir::quarantine(Generation generation) const {
 DataDirReservation::DataDirReservation(const std::filesystem::path& root) : descriptor_(open_for_locks(root)) {
     struct flock lock = {};
     lock.l_type = F_RDLCK;
-    if (descriptor_ >= 0) (void)::fcntl(descriptor_, F_OFD_SETLK, &lock);
-}
-
-DataDirReservation::~DataDirReservation() {
-    if (descriptor_ >= 0) ::close(descriptor_);
+    if (descriptor_.valid()) (void)::fcntl(descriptor_.get(), F_OFD_SETLK, &lock);
 }
 
 Result<void> check_unreserved(const std::filesystem::path& root) {
-    const int descriptor = open_for_locks(root);
-    if (descriptor < 0) return {};
+    const Descriptor descriptor(open_for_locks(root));
+    if (!descriptor.valid()) return {};
     struct flock lock = {};
     lock.l_type = F_WRLCK;
-    const bool reserved = ::fcntl(descriptor, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
-    ::close(descriptor);
+    const bool reserved = ::fcntl(descriptor.get(), F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
     if (!reserved) return {};
     return failure(ErrorKind::kInUse, root.string() + ": in use by a server that is rewriting its data from memory");
 }

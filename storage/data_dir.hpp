@@ -19,6 +19,7 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "base/system/descriptor.hpp"
 
 #include <sys/types.h>
 
@@ -44,7 +45,6 @@ public:
     static Result<std::unique_ptr<DataDir>> reclaim(const std::filesystem::path& root,
                                                     const std::filesystem::path& log_root, std::uint64_t identity);
     Result<void> write_formats() const;
-    ~DataDir();
     DataDir(const DataDir&) = delete;
     DataDir& operator=(const DataDir&) = delete;
 
@@ -81,7 +81,7 @@ private:
     std::filesystem::path root_;
     std::filesystem::path log_root_;
     std::uint64_t identity_ = 0;
-    std::vector<int> lock_descriptors_;
+    std::vector<Descriptor> lock_descriptors_;
 };
 
 // The checks below create and change nothing.
@@ -105,12 +105,9 @@ Result<std::optional<std::uint64_t>> identity_in_format(const std::filesystem::p
 class DataDirReservation {
 public:
     explicit DataDirReservation(const std::filesystem::path& root);
-    ~DataDirReservation();
-    DataDirReservation(const DataDirReservation&) = delete;
-    DataDirReservation& operator=(const DataDirReservation&) = delete;
 
 private:
-    int descriptor_;
+    Descriptor descriptor_;
 };
 
 /// ErrorKind::kInUse while a DataDirReservation exists, even in this process.

@@ -1,5 +1,6 @@
 #include "storage/data_owner.hpp"
 
+#include "base/system/descriptor.hpp"
 #include "storage/data_dir.hpp"
 #include "storage/disk/file.hpp"
 
@@ -49,23 +50,23 @@ Result<void> DataOwner::apply() const {
 
 int DataOwner::apply_at(int directory, const char* name) const {
     // Closing a descriptor without O_PATH would release LMDB's locks.
-    const int file = ::openat(directory, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
-    if (file < 0) return errno == ENOENT ? 0 : errno;
+    const Descriptor file(::openat(directory, name, O_PATH | O_NOFOLLOW | O_CLOEXEC));
+    if (!file.valid()) return errno == ENOENT ? 0 : errno;
     struct stat status{};
-    int error = ::fstat(file, &status) == 0 ? 0 : errno;
-    if (S_ISDIR(status.st_mode)) error = apply_below(file);
+    int error = ::fstat(file.get(), &status) == 0 ? 0 : errno;
+    if (S_ISDIR(status.st_mode)) error = apply_below(file.get());
     const bool ours =
         status.st_uid == 0 && (S_ISDIR(status.st_mode) || (S_ISREG(status.st_mode) && status.st_nlink == 1));
-    if (ours && ::fchownat(file, "", user_, group_, AT_EMPTY_PATH) != 0) error = errno;
-    ::close(file);
+    if (ours && ::fchownat(file.get(), "", user_, group_, AT_EMPTY_PATH) != 0) error = errno;
     return error;
 }
 
 int DataOwner::apply_below(int directory) const {
-    const int readable = ::openat(directory, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (readable < 0) return errno;
-    auto* entries = ::fdopendir(readable);
-    if (entries == nullptr) return ::close(readable), ENOMEM;
+    Descriptor readable(::openat(directory, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (!readable.valid()) return errno;
+    auto* entries = ::fdopendir(readable.get());
+    if (entries == nullptr) return ENOMEM;
+    (void)readable.release();  // closedir() closes it
     int error = 0;
     for (const auto* entry = ::readdir(entries); entry != nullptr && error == 0; entry = ::readdir(entries))
         if (const std::string_view name = entry->d_name; name != "." && name != "..")

@@ -1,5 +1,6 @@
 #include "client/testing/server.hpp"
 
+#include "base/system/descriptor.hpp"
 #include "client/blocking.hpp"
 
 #include <fcntl.h>
@@ -41,16 +42,11 @@ struct Pipe {
     Pipe() {
         std::array<int, 2> ends{};
         if (::pipe2(ends.data(), O_CLOEXEC) != 0) throw std::system_error(errno, std::generic_category(), "pipe");
-        std::tie(out, in) = std::pair(ends[0], ends[1]);
+        out = Descriptor(ends[0]);
+        in = Descriptor(ends[1]);
     }
-    Pipe(const Pipe&) = delete;
-    Pipe& operator=(const Pipe&) = delete;
-    ~Pipe() {
-        if (out >= 0) ::close(out);
-        if (in >= 0) ::close(in);
-    }
-    int out = -1;  // the end to read from
-    int in = -1;   // the end to write to
+    Descriptor out;  // the end to read from
+    Descriptor in;   // the end to write to
 };
 
 fs::path make_directory() {
@@ -92,8 +88,8 @@ void Server::start() {
     const auto log = directory_ / "log";
     posix_spawn_file_actions_t actions;
     ::posix_spawn_file_actions_init(&actions);
-    ::posix_spawn_file_actions_adddup2(&actions, life.out, STDIN_FILENO);
-    ::posix_spawn_file_actions_adddup2(&actions, output.in, STDOUT_FILENO);
+    ::posix_spawn_file_actions_adddup2(&actions, life.out.get(), STDIN_FILENO);
+    ::posix_spawn_file_actions_adddup2(&actions, output.in.get(), STDOUT_FILENO);
     ::posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, log.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
     const auto config = directory_ / "zoo.cfg";
     std::array<std::string, 8> words{"sh", "-c", kKeeper, "sh", program(), config.string(), "--port", port_};
@@ -102,9 +98,9 @@ void Server::start() {
     const int error = ::posix_spawn(&keeper_, "/bin/sh", &actions, nullptr, arguments.data(), environ);
     ::posix_spawn_file_actions_destroy(&actions);
     if (error != 0) throw std::system_error(error, std::generic_category(), "/bin/sh");
-    life_ = client::open_private([&] { return std::exchange(life.in, -1); });
-    ::close(std::exchange(output.in, -1));  // so that read() reports the end when the server ends
-    read_address(output.out);
+    life_ = client::open_private([&] { return life.in.release(); });
+    output.in.close();  // so that read() reports the end when the server ends
+    read_address(output.out.get());
 }
 
 /// Reads two lines: the server's process id, and "zabd 1.2.3 listens on 127.0.0.1:40123, ...".

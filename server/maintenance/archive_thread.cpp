@@ -99,12 +99,13 @@ Result<void> run_archive_command(std::string_view command, const std::filesystem
                                  const std::atomic<bool>& stopping) {
     int ends[2];
     if (::pipe2(ends, O_CLOEXEC) != 0) return std::unexpected(storage::system_error(errno, file, "open a pipe"));
-    const Descriptor pipe(ends[0]);
+    const Descriptor read_end(ends[0]);
+    Descriptor write_end(ends[1]);
     const std::string name = file.filename();
-    const auto process = spawn_shell(with_file_name(command, name), file.parent_path(), ends[1]);
-    ::close(ends[1]);
+    const auto process = spawn_shell(with_file_name(command, name), file.parent_path(), write_end.get());
+    write_end.close();
     if (!process) return std::unexpected(process.error());
-    const auto output = await_output(*process, ends[0], stopping);
+    const auto output = await_output(*process, read_end.get(), stopping);
     ::waitpid(*process, nullptr, 0);
 
     const auto mark = output.rfind(kExitMark);

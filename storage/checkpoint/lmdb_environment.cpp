@@ -1,6 +1,7 @@
 #include "storage/checkpoint/lmdb_environment.hpp"
 
 #include "base/assert.hpp"
+#include "base/system/descriptor.hpp"
 #include "storage/checkpoint/lmdb_guard.hpp"
 #include "storage/checkpoint/lmdb_head.hpp"
 #include "storage/disk/file.hpp"
@@ -113,13 +114,11 @@ int allocate_up_to(int descriptor, off_t bytes) {
 
 /// False also if that cannot be found out.
 bool nobody_locks(const fs::path& path) {
-    const int descriptor = ::open(path.c_str(), O_RDWR | O_CLOEXEC);
-    if (descriptor < 0) return false;
+    const Descriptor descriptor(::open(path.c_str(), O_RDWR | O_CLOEXEC));
+    if (!descriptor.valid()) return false;
     struct flock lock{};
     lock.l_type = F_WRLCK;
-    const bool unlocked = ::fcntl(descriptor, F_GETLK, &lock) == 0 && lock.l_type == F_UNLCK;
-    ::close(descriptor);
-    return unlocked;
+    return ::fcntl(descriptor.get(), F_GETLK, &lock) == 0 && lock.l_type == F_UNLCK;
 }
 
 /// LMDB writes lock.mdb through a map, so a block that is missing on a full disk would end the process with SIGBUS.
@@ -128,10 +127,9 @@ bool nobody_locks(const fs::path& path) {
 Result<void> prepare_lock_file(const fs::path& path) {
     if (std::error_code ignored; !nobody_locks(path)) fs::remove(path, ignored);
     if (const auto status = status_of(path); status.st_size >= kLockFileBytes && status.st_blocks != 0) return {};
-    const int descriptor = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, kMode);
-    if (descriptor < 0) return std::unexpected(system_error(errno, path, "open"));
-    const int error = ::posix_fallocate(descriptor, 0, kLockFileBytes);
-    ::close(descriptor);
+    const Descriptor descriptor(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, kMode));
+    if (!descriptor.valid()) return std::unexpected(system_error(errno, path, "open"));
+    const int error = ::posix_fallocate(descriptor.get(), 0, kLockFileBytes);
     if (error != 0) return std::unexpected(system_error(error, path, "allocate"));
     return {};
 }

@@ -1,5 +1,6 @@
 #include "storage/checkpoint/spare_directory.hpp"
 
+#include "base/system/descriptor.hpp"
 #include "storage/disk/file.hpp"
 
 #include <fcntl.h>
@@ -34,11 +35,9 @@ SpareRemoval shorten_unless_open(int descriptor) {
 SpareRemoval shorten(const fs::path& file) {
     std::error_code error;
     if (fs::hard_link_count(file, error) != 1) return SpareRemoval::kDone;  // another name may be somebody's backup
-    const int descriptor = ::open(file.c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW);
-    if (descriptor < 0) return SpareRemoval::kDone;
-    const auto removal = shorten_unless_open(descriptor);
-    ::close(descriptor);
-    return removal;
+    const Descriptor descriptor(::open(file.c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW));
+    if (!descriptor.valid()) return SpareRemoval::kDone;
+    return shorten_unless_open(descriptor.get());
 }
 
 }  // namespace

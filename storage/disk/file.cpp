@@ -2,6 +2,7 @@
 
 #include "base/assert.hpp"
 #include "base/huge_page.hpp"
+#include "base/system/descriptor.hpp"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -28,15 +29,12 @@ std::unexpected<Error> failed(const fs::path& path, std::string_view call) {
 class PosixFile final : public File {
 public:
     PosixFile(int descriptor, fs::path path) : descriptor_(descriptor), path_(std::move(path)) {}
-    ~PosixFile() override { ::close(descriptor_); }  // synced before if it matters, so ignore errors
-    PosixFile(const PosixFile&) = delete;
-    PosixFile& operator=(const PosixFile&) = delete;
 
     Result<std::size_t> read_at(std::uint64_t offset, std::span<char> into) override {
         std::size_t done = 0;
         while (done < into.size()) {
             const auto size =
-                ::pread(descriptor_, into.data() + done, into.size() - done, static_cast<off_t>(offset + done));
+                ::pread(descriptor_.get(), into.data() + done, into.size() - done, static_cast<off_t>(offset + done));
             if (size < 0 && errno == EINTR) continue;
             if (size < 0) return failed(path_, "read");
             if (size == 0) break;
@@ -58,7 +56,7 @@ public:
 
     Result<void> allocate(std::uint64_t bytes) override {
         for (;;) {
-            const int error = ::posix_fallocate(descriptor_, 0, static_cast<off_t>(bytes));
+            const int error = ::posix_fallocate(descriptor_.get(), 0, static_cast<off_t>(bytes));
             if (error == 0) return {};
             if (error != EINTR) return std::unexpected(system_error(error, path_, "allocate"));
         }
@@ -66,46 +64,46 @@ public:
 
     Result<void> write_back(std::uint64_t offset, std::uint64_t bytes) override {
         if (aligned_) return {};  // nothing is cached
-        if (!write_back_range(descriptor_, offset, bytes)) return failed(path_, "write");
+        if (!write_back_range(descriptor_.get(), offset, bytes)) return failed(path_, "write");
         return {};
     }
 
     Result<void> sync_data() override {
-        if (::fdatasync(descriptor_) != 0) return failed(path_, "fdatasync");
+        if (::fdatasync(descriptor_.get()) != 0) return failed(path_, "fdatasync");
         return {};
     }
 
     Result<void> sync_all() override {
-        if (::fsync(descriptor_) != 0) return failed(path_, "fsync");
+        if (::fsync(descriptor_.get()) != 0) return failed(path_, "fsync");
         return {};
     }
 
     Result<std::uint64_t> size() override {
         struct stat status{};
-        if (::fstat(descriptor_, &status) != 0) return failed(path_, "fstat");
+        if (::fstat(descriptor_.get(), &status) != 0) return failed(path_, "fstat");
         return static_cast<std::uint64_t>(status.st_size);
     }
 
-    void drop_cache() override { (void)::posix_fadvise(descriptor_, 0, 0, POSIX_FADV_DONTNEED); }
+    void drop_cache() override { (void)::posix_fadvise(descriptor_.get(), 0, 0, POSIX_FADV_DONTNEED); }
 
     void bypass_cache() override {
         drop_cache();
-        if (::fcntl(descriptor_, F_SETFL, O_DIRECT) == 0) aligned_.emplace(HugePage::Use::kWhole);
+        if (::fcntl(descriptor_.get(), F_SETFL, O_DIRECT) == 0) aligned_.emplace(HugePage::Use::kWhole);
     }
 
 private:
     ssize_t write_some(std::uint64_t offset, std::string_view content) {
         if (aligned_) {
             const auto copied = content.copy(aligned_->data(), HugePage::kBytes);
-            const auto size = ::pwrite(descriptor_, aligned_->data(), copied, static_cast<off_t>(offset));
+            const auto size = ::pwrite(descriptor_.get(), aligned_->data(), copied, static_cast<off_t>(offset));
             if (size >= 0 || errno != EINVAL) return size;
             aligned_.reset();  // this disk has larger blocks
-            if (::fcntl(descriptor_, F_SETFL, 0) != 0) return -1;
+            if (::fcntl(descriptor_.get(), F_SETFL, 0) != 0) return -1;
         }
-        return ::pwrite(descriptor_, content.data(), content.size(), static_cast<off_t>(offset));
+        return ::pwrite(descriptor_.get(), content.data(), content.size(), static_cast<off_t>(offset));
     }
 
-    int descriptor_;
+    Descriptor descriptor_;
     fs::path path_;
     std::optional<HugePage> aligned_;  // while the cache is bypassed
 };

@@ -1,5 +1,7 @@
 #include "storage/disk/file_watch.hpp"
 
+#include "base/system/descriptor.hpp"
+
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -31,12 +33,11 @@ bool means_removed(int error_number) { return error_number == ENOENT || error_nu
 
 std::optional<std::string> bytes_at(const fs::path& path, std::uint64_t offset, std::size_t size) {
     if (size == 0) return "";
-    const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    if (descriptor < 0) return std::nullopt;
-    (void)::posix_fadvise(descriptor, 0, 0, POSIX_FADV_RANDOM);  // reading ahead would get in the log's way
+    const Descriptor descriptor(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+    if (!descriptor.valid()) return std::nullopt;
+    (void)::posix_fadvise(descriptor.get(), 0, 0, POSIX_FADV_RANDOM);  // reading ahead would get in the log's way
     std::string bytes(size, '\0');
-    const auto read = ::pread(descriptor, bytes.data(), size, static_cast<off_t>(offset));
-    ::close(descriptor);
+    const auto read = ::pread(descriptor.get(), bytes.data(), size, static_cast<off_t>(offset));
     if (read < 0) return std::nullopt;
     bytes.resize(static_cast<std::size_t>(read));
     return bytes;

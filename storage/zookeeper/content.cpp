@@ -160,12 +160,10 @@ Result<std::unique_ptr<InputFile>> InputFile::open(const fs::path& path) {
     return file;
 }
 
-InputFile::~InputFile() { ::close(descriptor_); }
-
 Result<std::size_t> InputFile::read(std::span<char> into) {
     std::size_t done = 0;
     while (done < into.size()) {
-        const auto size = ::read(descriptor_, into.data() + done, into.size() - done);
+        const auto size = ::read(descriptor_.get(), into.data() + done, into.size() - done);
         if (size < 0 && errno == EINTR) continue;
         if (size < 0) return std::unexpected(system_error(errno, path_, "read"));
         if (size == 0) break;
@@ -177,7 +175,7 @@ Result<std::size_t> InputFile::read(std::span<char> into) {
 
 Result<std::string> InputFile::read_end(std::size_t bytes) {
     std::string end(std::min<std::uint64_t>(bytes, size_), '\0');
-    const auto read = ::pread(descriptor_, end.data(), end.size(), static_cast<off_t>(size_ - end.size()));
+    const auto read = ::pread(descriptor_.get(), end.data(), end.size(), static_cast<off_t>(size_ - end.size()));
     if (read < 0) return std::unexpected(system_error(errno, path_, "read"));
     end.resize(static_cast<std::size_t>(read));
     return end;

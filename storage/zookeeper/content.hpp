@@ -9,6 +9,7 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "base/system/descriptor.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -24,9 +25,6 @@ namespace zabd::storage {
 class InputFile {
 public:
     static Result<std::unique_ptr<InputFile>> open(const std::filesystem::path& path);
-    ~InputFile();
-    InputFile(const InputFile&) = delete;
-    InputFile& operator=(const InputFile&) = delete;
 
     /// Fills `into`. Returns fewer bytes only at the end of the file.
     Result<std::size_t> read(std::span<char> into);
@@ -39,7 +37,7 @@ public:
 private:
     InputFile(int descriptor, std::filesystem::path path) : descriptor_(descriptor), path_(std::move(path)) {}
 
-    int descriptor_;
+    Descriptor descriptor_;
     std::filesystem::path path_;
     std::uint64_t size_ = 0;
     std::uint64_t position_ = 0;

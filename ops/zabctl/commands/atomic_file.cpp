@@ -37,15 +37,15 @@ AtomicFile::AtomicFile(std::string name) : name_(std::move(name)), target_(name_
 AtomicFile::AtomicFile() : name_("standard output") { open_temporary(fs::temp_directory_path()); }
 
 AtomicFile::~AtomicFile() {
-    if (file_ >= 0) ::close(file_);
+    file_.close();
     std::error_code gone;
     if (!temporary_.empty()) fs::remove(temporary_, gone);
 }
 
 void AtomicFile::open_temporary(const fs::path& directory) {
     auto name = (directory / ".zabctl-XXXXXX").string();
-    file_ = ::mkstemp(name.data());
-    if (file_ < 0) fail(fmt::format("cannot create a file in {}: {}", directory.string(), std::strerror(errno)));
+    file_ = Descriptor(::mkstemp(name.data()));
+    if (!file_.valid()) fail(fmt::format("cannot create a file in {}: {}", directory.string(), std::strerror(errno)));
     temporary_ = name;
     stream_.open(temporary_, std::ios::binary);
     check();
@@ -55,23 +55,20 @@ void AtomicFile::open_temporary(const fs::path& directory) {
 void AtomicFile::copy_mode_of_target() const {
     struct ::stat old{};
     if (::stat(target_.c_str(), &old) == 0) {
-        const bool same_owner = ::fchown(file_, old.st_uid, old.st_gid) == 0;
-        ::fchmod(file_, same_owner ? old.st_mode & 07777 : old.st_mode & 0777);
+        const bool same_owner = ::fchown(file_.get(), old.st_uid, old.st_gid) == 0;
+        ::fchmod(file_.get(), same_owner ? old.st_mode & 07777 : old.st_mode & 0777);
     } else {
         const auto mask = ::umask(0);
         ::umask(mask);
-        ::fchmod(file_, 0666 & ~mask);
+        ::fchmod(file_.get(), 0666 & ~mask);
     }
 }
 
 bool AtomicFile::is_terminal() const {
     std::error_code unknown;
     if (!fs::is_character_file(target_, unknown)) return false;
-    const int device = ::open(target_.c_str(), O_WRONLY | O_NOCTTY | O_CLOEXEC);
-    if (device < 0) return false;
-    const bool terminal = ::isatty(device) == 1;
-    ::close(device);
-    return terminal;
+    const Descriptor device(::open(target_.c_str(), O_WRONLY | O_NOCTTY | O_CLOEXEC));
+    return device.valid() && ::isatty(device.get()) == 1;
 }
 
 void AtomicFile::check() const {
@@ -88,7 +85,7 @@ void AtomicFile::commit() {
         if (!std::cout) fail(std::strerror(errno));
         return;
     }
-    if (::fsync(file_) != 0 || ::rename(temporary_.c_str(), target_.c_str()) != 0) fail(std::strerror(errno));
+    if (::fsync(file_.get()) != 0 || ::rename(temporary_.c_str(), target_.c_str()) != 0) fail(std::strerror(errno));
     temporary_.clear();
 }
 

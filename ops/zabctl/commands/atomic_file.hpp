@@ -6,6 +6,8 @@
 // Errors    Failure (kFailed) that names the file.
 #pragma once
 
+#include "base/system/descriptor.hpp"
+
 #include <filesystem>
 #include <fstream>
 #include <string>
@@ -36,7 +38,7 @@ private:
     std::string name_;                 // as given, for error messages
     std::filesystem::path target_;     // empty: standard output
     std::filesystem::path temporary_;  // empty: the target is written directly
-    int file_ = -1;                    // descriptor of temporary_
+    Descriptor file_;                  // of temporary_
     std::ofstream stream_;
 };
 

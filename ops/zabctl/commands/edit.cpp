@@ -1,6 +1,7 @@
 // `edit`: edits a node's data in the user's editor. The write fails if the data has changed meanwhile. The temporary
 // file is kept if it has changes that were not written.
 #include "base/arguments.hpp"
+#include "base/system/descriptor.hpp"
 #include "base/utf8.hpp"
 #include "ops/zabctl/command.hpp"
 #include "ops/zabctl/command_failure.hpp"
@@ -77,9 +78,8 @@ void ChildProcess::send(int signal) { ::syscall(SYS_pidfd_send_signal, handle_.n
 /// A new file that only the user may read. Returns its name.
 std::string write_draft(const std::string& data) {
     auto name = (std::filesystem::temp_directory_path() / "zabctl-edit-XXXXXX").string();
-    const int file = ::mkstemp(name.data());
-    if (file < 0) throw Failure(kFailed, fmt::format("cannot create {}: {}", name, std::strerror(errno)));
-    ::close(file);
+    if (const Descriptor file(::mkstemp(name.data())); !file.valid())
+        throw Failure(kFailed, fmt::format("cannot create {}: {}", name, std::strerror(errno)));
     if (std::ofstream out(name, std::ios::binary); !(out << data << std::flush)) {
         const auto why = fmt::format("cannot write {}: {}", name, std::strerror(errno));
         ::unlink(name.c_str());

@@ -1,5 +1,6 @@
 #include "ops/zabctl/job/job.hpp"
 
+#include "base/system/descriptor.hpp"
 #include "ops/zabctl/command_failure.hpp"
 #include "ops/zabctl/job/job_signals.hpp"
 
@@ -30,17 +31,17 @@ Job::Job(const asio::any_io_executor& executor, const JobOptions& options)
     : program_(options.words.front()), socket_(executor) {
     std::array<int, 2> ends{};
     if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) < 0) throw cannot_run(program_, errno);
+    const Descriptor supervisor_end(ends[1]);
     socket_.assign(ends[0]);
     sigset_t all;
     sigset_t before;
     ::sigfillset(&all);
     ::pthread_sigmask(SIG_SETMASK, &all, &before);
     supervisor_ = ::fork();
-    if (supervisor_ == 0) supervise(ends[1], options);
+    if (supervisor_ == 0) supervise(supervisor_end.get(), options);
     const int error = errno;
     if (supervisor_ > 0) JobSignals::forward_to(supervisor_, ends[0]);
     ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
-    ::close(ends[1]);
     if (supervisor_ < 0) throw cannot_run(program_, error);
 }
 

@@ -1,6 +1,7 @@
 #include "ops/zabctl/job/supervisor.hpp"
 
 #include "base/arguments.hpp"
+#include "base/system/descriptor.hpp"
 #include "ops/zabctl/exit_code.hpp"
 #include "ops/zabctl/job/descendants.hpp"
 #include "ops/zabctl/job/job_signals.hpp"
@@ -31,11 +32,7 @@ int or_throw(int result) {
     return result;
 }
 
-bool has_terminal() {
-    const int terminal = ::open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    if (terminal >= 0) ::close(terminal);
-    return terminal >= 0;
-}
+bool has_terminal() { return Descriptor(::open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC)).valid(); }
 
 /// The group's leader is a zombie. If the command led it, setsid(2) would fail there, and setsid(1) would not wait.
 pid_t new_process_group() {

@@ -1,5 +1,6 @@
 #include "ops/zabctl/shell/line_editor.hpp"
 
+#include "base/system/descriptor.hpp"
 #include "ops/zabctl/terminal_text.hpp"
 
 #include <fcntl.h>
@@ -103,8 +104,7 @@ void LineEditor::load_history() {
     if (directory.empty() || (fs::create_directories(directory, error), error)) return;
     history_file_ = directory / "history";
     // Create the file here, because libedit would make it readable by all users.
-    const int file = ::open(history_file_.c_str(), O_CREAT | O_RDONLY | O_CLOEXEC, S_IRUSR | S_IWUSR);
-    if (file >= 0) ::close(file);
+    Descriptor(::open(history_file_.c_str(), O_CREAT | O_RDONLY | O_CLOEXEC, S_IRUSR | S_IWUSR)).close();
     ::history(history_.get(), &event, H_LOAD, history_file_.c_str());
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/number.hpp"
 #include "base/pressure.hpp"
+#include "base/system/descriptor.hpp"
 #include "server/admin/json_text.hpp"
 #include "server/monitor/server_log.hpp"
 #include "server/system/process.hpp"
@@ -68,15 +69,9 @@ class File {
 public:
     explicit File(const std::filesystem::path& path) : descriptor_(::open(path.c_str(), O_RDONLY | O_CLOEXEC)) {
         struct stat status{};
-        if (descriptor_ < 0 || ::fstat(descriptor_, &status) != 0) return;
+        if (!descriptor_.valid() || ::fstat(descriptor_.get(), &status) != 0) return;
         inode_ = status.st_ino;
         size_ = static_cast<std::uint64_t>(status.st_size);
-    }
-    File(File&& other) noexcept
-        : descriptor_(std::exchange(other.descriptor_, -1)), inode_(other.inode_), size_(other.size_) {}
-    File& operator=(File&&) = delete;
-    ~File() {
-        if (descriptor_ >= 0) ::close(descriptor_);
     }
 
     [[nodiscard]] std::uint64_t inode() const { return inode_; }  // 0: the file could not be opened
@@ -86,7 +81,7 @@ public:
         std::size_t done = 0;
         while (done < bytes.size()) {
             const auto got =
-                ::pread(descriptor_, bytes.data() + done, bytes.size() - done, static_cast<off_t>(begin + done));
+                ::pread(descriptor_.get(), bytes.data() + done, bytes.size() - done, static_cast<off_t>(begin + done));
             if (got <= 0) break;
             done += static_cast<std::size_t>(got);
         }
@@ -95,7 +90,7 @@ public:
     }
 
 private:
-    int descriptor_ = -1;
+    Descriptor descriptor_;
     std::uint64_t inode_ = 0;
     std::uint64_t size_ = 0;
 };

@@ -16,6 +16,7 @@
 #include <thread>
 
 using namespace zabd::net;
+using zabd::Descriptor;
 using Backend = SocketBatch::Backend;
 
 namespace {
