@@ -1,1 +1,1 @@
-zabd_folder(zabd_base)
+zabd_folder(zabd_base LINK Threads::Threads)

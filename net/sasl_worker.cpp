@@ -2,7 +2,6 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
-#include <boost/asio/thread_pool.hpp>
 
 #include <utility>
 
@@ -10,12 +9,8 @@ namespace zabd::net {
 
 namespace asio = boost::asio;
 
-SaslWorker::SaslWorker(asio::io_context& io) : io_(io) {}
-SaslWorker::~SaslWorker() = default;
-
 void SaslWorker::step(std::weak_ptr<sasl::Exchange> exchange, std::string token, OnStep done) {
-    if (!thread_) thread_ = std::make_unique<asio::thread_pool>(1);
-    asio::post(*thread_, [&io = io_, exchange = std::move(exchange), token = std::move(token), done = std::move(done)] {
+    worker_.post([&io = io_, exchange = std::move(exchange), token = std::move(token), done = std::move(done)] {
         auto held = exchange.lock();
         if (!held) return;
         auto next = held->step(token);

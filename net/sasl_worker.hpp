@@ -4,6 +4,7 @@
 // Threads   Used on the thread of the io_context. The destructor waits for the step that runs.
 #pragma once
 
+#include "base/system/worker.hpp"
 #include "net/sasl/exchange.hpp"
 
 #include <functional>
@@ -12,7 +13,6 @@
 
 namespace boost::asio {
 class io_context;
-class thread_pool;
 }  // namespace boost::asio
 
 namespace zabd::net {
@@ -21,15 +21,14 @@ class SaslWorker {
 public:
     using OnStep = std::function<void(const Result<sasl::Step>& step)>;
 
-    explicit SaslWorker(boost::asio::io_context& io);
-    ~SaslWorker();
+    explicit SaslWorker(boost::asio::io_context& io) : io_(io) {}
 
     /// `done` is called by the io_context, unless the caller has released the exchange by then.
     void step(std::weak_ptr<sasl::Exchange> exchange, std::string token, OnStep done);
 
 private:
     boost::asio::io_context& io_;
-    std::unique_ptr<boost::asio::thread_pool> thread_;  // created for the first step
+    Worker worker_{Worker::AtEnd::kDrop};
 };
 
 }  // namespace zabd::net

@@ -8,16 +8,14 @@
 // Errors    Any other failed write or fsync stops the process: it is unknown what reached the disk.
 #pragma once
 
+#include "base/system/worker.hpp"
 #include "storage/hard_state.hpp"
 
 #include <chrono>
-#include <condition_variable>
 #include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <thread>
-#include <vector>
 
 namespace zabd::storage {
 
@@ -28,9 +26,6 @@ public:
     using Change = std::function<void(StoredHardState&)>;
 
     explicit HardStateWriter(std::unique_ptr<HardStateFile> file) : file_(std::move(file)) {}
-    ~HardStateWriter();
-    HardStateWriter(const HardStateWriter&) = delete;
-    HardStateWriter& operator=(const HardStateWriter&) = delete;
 
     /// Calls `saved` when the change is durable.
     void update(Change change, std::function<void()> saved);
@@ -38,22 +33,15 @@ public:
     [[nodiscard]] std::optional<Error> disk_full_error() const;
 
 private:
-    struct Update {
-        Change change;
-        std::function<void()> saved;
-    };
-    void run();
     /// Retries while the disk is full. False: the writer stopped before there was space.
     bool save(const StoredHardState& state);
 
     std::unique_ptr<HardStateFile> file_;  // used by the thread only
+    bool change_lost_ = false;             // likewise. No later change may be saved then
 
-    mutable std::mutex mutex_;  // guards all members below
-    std::condition_variable wake_;
-    std::vector<Update> queue_;
+    mutable std::mutex mutex_;  // guards disk_full_error_
     std::optional<Error> disk_full_error_;
-    bool stopping_ = false;
-    std::thread thread_;
+    Worker worker_{Worker::AtEnd::kDrain};
 };
 
 }  // namespace zabd::storage

@@ -1,6 +1,7 @@
 #include "storage/snapshot_installer.hpp"
 
 #include "base/assert.hpp"
+#include "base/system/worker.hpp"
 #include "storage/checkpoint/lmdb_store.hpp"
 #include "storage/checkpoint/pending_images.hpp"
 #include "storage/disk/file_watch.hpp"
@@ -9,13 +10,10 @@
 
 #include <atomic>
 #include <chrono>
-#include <condition_variable>
-#include <deque>
 #include <filesystem>
 #include <future>
 #include <mutex>
 #include <optional>
-#include <thread>
 #include <utility>
 
 namespace zabd::storage {
@@ -26,30 +24,12 @@ constexpr std::chrono::seconds kRetrySpace{1};
 
 }  // namespace
 
-class SnapshotInstaller::Worker {
+class SnapshotInstaller::Impl {
 public:
-    Worker(const DataDir& directory, HardStateWriter& hard_state, const SnapshotInstallerOptions& options)
+    Impl(const DataDir& directory, HardStateWriter& hard_state, const SnapshotInstallerOptions& options)
         : directory_(directory), hard_state_(hard_state), options_(options) {}
-    ~Worker() {
-        {
-            const std::lock_guard lock(mutex_);
-            stopping_ = true;
-        }
-        wake_.notify_one();
-        if (thread_.joinable()) thread_.join();
-    }
-    Worker(const Worker&) = delete;
-    Worker& operator=(const Worker&) = delete;
 
-    using Task = std::move_only_function<void()>;
-    void submit(Task task) {
-        {
-            const std::lock_guard lock(mutex_);
-            queue_.push_back(std::move(task));
-        }
-        wake_.notify_one();
-        if (!thread_.joinable()) thread_ = std::thread([this] { run(); });
-    }
+    void submit(Worker::Job job) { worker_.post(std::move(job)); }
     void put(StateImages images, bool begins) {
         const auto bytes = memory_bytes(images);
         queued_bytes_ += bytes;
@@ -62,13 +42,9 @@ public:
     [[nodiscard]] std::uint64_t queued_bytes() const { return queued_bytes_; }
     /// As drop(), from the core's thread: also ends a wait for disk space.
     void request_drop() {
-        {
-            const std::lock_guard lock(mutex_);
-            ++drops_;
-        }
+        ++drops_;
         submit([this] {
             drop();
-            const std::lock_guard lock(mutex_);
             --drops_;
         });
     }
@@ -141,17 +117,9 @@ public:
 private:
     [[nodiscard]] DataDir::Generation next() const { return generation_ + 1; }
 
-    void run() {
-        std::unique_lock lock(mutex_);
-        for (;;) {
-            wake_.wait(lock, [this] { return stopping_ || !queue_.empty(); });
-            if (stopping_) return;
-            auto task = std::move(queue_.front());
-            queue_.pop_front();
-            lock.unlock();
-            task();
-            lock.lock();
-        }
+    void set_disk_full_error(std::optional<Error> error) {
+        const std::lock_guard lock(mutex_);
+        disk_full_error_ = std::move(error);
     }
 
     void commit() {
@@ -163,18 +131,15 @@ private:
     /// Repeats `work` while the disk is full. nullopt: drop() was called, or the installer stops.
     template <class Work>
     auto retry_while_disk_full(const Work& work) -> std::optional<std::invoke_result_t<Work>> {
-        for (;;) {
+        do {
             auto done = work();
             if (!done && done.error().code != ErrorKind::kNoSpace && options_.watch.check())
                 stop_after_disk_error("install", done.error());
-            std::unique_lock lock(mutex_);
-            disk_full_error_.reset();
+            set_disk_full_error(done ? std::nullopt : std::optional(done.error()));
             if (done) return done;
-            disk_full_error_ = done.error();
-            if (!wake_.wait_for(lock, kRetrySpace, [this] { return stopping_ || drops_ != 0; })) continue;
-            disk_full_error_.reset();
-            return std::nullopt;
-        }
+        } while (worker_.sleep(kRetrySpace, [this] { return drops_ != 0; }));
+        set_disk_full_error(std::nullopt);
+        return std::nullopt;
     }
 
     /// Makes the new generation the valid one. False: the installer stopped before there was space for that.
@@ -184,8 +149,7 @@ private:
         hard_state_.update([generation = next()](StoredHardState& state) { state.generation = generation; },
                            [saved] { saved->set_value(); });
         while (done.wait_for(kRetrySpace) != std::future_status::ready) {
-            const std::lock_guard lock(mutex_);
-            if (stopping_) return false;
+            if (worker_.stopping()) return false;
         }
         generation_ = next();
         return true;
@@ -212,6 +176,7 @@ private:
 
     const SnapshotInstallerOptions options_;
     std::atomic<std::uint64_t> queued_bytes_ = 0;
+    std::atomic<std::uint64_t> drops_ = 0;  // requested, not yet done
 
     // Used by the installer's thread only.
     DataDir::Generation generation_ = options_.generation;  // of the log and checkpoint in use
@@ -219,35 +184,31 @@ private:
     std::optional<PendingImages> pending_;
     Zxid zxid_;
 
-    mutable std::mutex mutex_;  // guards all members below
-    std::condition_variable wake_;
-    std::deque<Task> queue_;
-    std::uint64_t drops_ = 0;  // requested, not yet done
+    mutable std::mutex mutex_;  // guards disk_full_error_
     std::optional<Error> disk_full_error_;
-    bool stopping_ = false;
-    std::thread thread_;
+    Worker worker_{Worker::AtEnd::kDrop};
 };
 
 SnapshotInstaller::SnapshotInstaller(const DataDir& directory, HardStateWriter& hard_state,
                                      const SnapshotInstallerOptions& options)
-    : worker_(std::make_unique<Worker>(directory, hard_state, options)) {}
+    : impl_(std::make_unique<Impl>(directory, hard_state, options)) {}
 SnapshotInstaller::~SnapshotInstaller() = default;
 
-void SnapshotInstaller::put(StateImages images, bool begins) { worker_->put(std::move(images), begins); }
+void SnapshotInstaller::put(StateImages images, bool begins) { impl_->put(std::move(images), begins); }
 
-std::uint64_t SnapshotInstaller::queued_bytes() const { return worker_->queued_bytes(); }
+std::uint64_t SnapshotInstaller::queued_bytes() const { return impl_->queued_bytes(); }
 
 void SnapshotInstaller::finish(Zxid zxid, std::function<void(Installed)> done) {
-    worker_->submit([worker = worker_.get(), zxid, done = std::move(done)] { worker->finish(zxid, done); });
+    impl_->submit([impl = impl_.get(), zxid, done = std::move(done)] { impl->finish(zxid, done); });
 }
 
-void SnapshotInstaller::drop() { worker_->request_drop(); }
+void SnapshotInstaller::drop() { impl_->request_drop(); }
 
-std::optional<Error> SnapshotInstaller::disk_full_error() const { return worker_->disk_full_error(); }
+std::optional<Error> SnapshotInstaller::disk_full_error() const { return impl_->disk_full_error(); }
 
 void SnapshotInstaller::retire(std::unique_ptr<Log> log, std::unique_ptr<Checkpoint> checkpoint) {
-    worker_->submit([worker = worker_.get(), log = std::move(log), checkpoint = std::move(checkpoint)]() mutable {
-        worker->retire(std::move(log), std::move(checkpoint));
+    impl_->submit([impl = impl_.get(), log = std::move(log), checkpoint = std::move(checkpoint)]() mutable {
+        impl->retire(std::move(log), std::move(checkpoint));
     });
 }
 

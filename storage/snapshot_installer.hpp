@@ -69,8 +69,8 @@ public:
     [[nodiscard]] std::optional<Error> disk_full_error() const;
 
 private:
-    class Worker;
-    std::unique_ptr<Worker> worker_;
+    class Impl;
+    std::unique_ptr<Impl> impl_;
 };
 
 }  // namespace zabd::storage

@@ -37,17 +37,17 @@ constexpr std::chrono::days kExpiresSoon{14};
 constexpr std::chrono::days kWarnEvery{1};
 
 /// A thread with an event loop.
-class Worker {
+class LoopThread {
 public:
-    explicit Worker(int niceness)
+    explicit LoopThread(int niceness)
         : thread_([this, niceness] {
               if (niceness != 0)
                   ::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), niceness);  // of this thread alone
               io_.run();
           }) {}
-    Worker(const Worker&) = delete;
-    Worker& operator=(const Worker&) = delete;
-    ~Worker() { stop(); }
+    LoopThread(const LoopThread&) = delete;
+    LoopThread& operator=(const LoopThread&) = delete;
+    ~LoopThread() { stop(); }
     void stop() {
         io_.stop();
         if (thread_.joinable()) thread_.join();
@@ -246,8 +246,8 @@ private:
     std::string fingerprint_refused_;
     std::chrono::sys_seconds warned_{};
 
-    std::list<Worker> workers_;
-    std::list<Worker>::iterator next_;
+    std::list<LoopThread> workers_;
+    std::list<LoopThread>::iterator next_;
     std::optional<asio::steady_timer> reload_timer_;
 };
 

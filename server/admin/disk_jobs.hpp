@@ -5,8 +5,7 @@
 // Shutdown  The destructor runs all queued jobs. Whatever they use must outlive this object.
 #pragma once
 
-#include <boost/asio/post.hpp>
-#include <boost/asio/thread_pool.hpp>
+#include "base/system/worker.hpp"
 
 #include <atomic>
 #include <cstddef>
@@ -18,16 +17,13 @@ class DiskJobs {
 public:
     static constexpr std::size_t kWaitingMax = 1000;
 
-    DiskJobs() = default;
-    ~DiskJobs() { thread_.join(); }
-    DiskJobs(const DiskJobs&) = delete;
-    DiskJobs& operator=(const DiskJobs&) = delete;
+    DiskJobs() { worker_.start(); }
 
     /// `job` must not throw.
     void post(auto job) {
         if (waiting_ >= kWaitingMax) return;
         ++waiting_;
-        boost::asio::post(thread_, [this, job = std::move(job)]() mutable {
+        worker_.post([this, job = std::move(job)]() mutable {
             job();
             --waiting_;
         });
@@ -35,7 +31,7 @@ public:
 
 private:
     std::atomic<std::size_t> waiting_ = 0;
-    boost::asio::thread_pool thread_{1};
+    Worker worker_{Worker::AtEnd::kDrain};
 };
 
 }  // namespace zabd::admin

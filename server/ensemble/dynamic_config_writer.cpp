@@ -3,21 +3,10 @@
 #include "server/config/dynamic_files.hpp"
 #include "server/monitor/server_log.hpp"
 
-#include <boost/asio/post.hpp>
-
 #include <chrono>
 #include <utility>
 
 namespace zabd::server {
-
-DynamicConfigWriter::
-    ~DynamicConfigWriter() {  // NOLINT(bugprone-exception-escape): throws only when memory is exhausted
-    boost::asio::post(thread_, [this] {
-        pending_.reset();
-        retry_.cancel();
-    });
-    thread_.join();
-}
 
 void DynamicConfigWriter::write(const Config& config, EnsembleLines lines) {
     if (config.file.empty() || lines.version == Zxid{}) return;
@@ -26,26 +15,24 @@ void DynamicConfigWriter::write(const Config& config, EnsembleLines lines) {
         own->second.observer = true;
         lines.version = {};
     }
-    boost::asio::post(thread_, [this, version = Version{config, std::move(lines)}] {
-        pending_ = version;
-        write_pending();
+    ++versions_queued_;
+    worker_.post([this, config, version = std::move(lines)] {
+        --versions_queued_;
+        write_with_retries(config, version);
     });
 }
 
-void DynamicConfigWriter::write_pending() {
-    if (!pending_) return;
-    const auto written = write_now(pending_->config, pending_->lines);
-    if (written) {
-        pending_.reset();
-        if (std::exchange(logged_full_, false)) log_info("the disk of the members' files has space again");
-        return;
-    }
-    if (!std::exchange(logged_full_, true))
-        log_warning("cannot write the dynamic configuration file: {}; trying again each second", written.error().where);
-    retry_.expires_after(std::chrono::seconds{1});
-    retry_.async_wait([this](const boost::system::error_code& error) {
-        if (!error) write_pending();
-    });
+void DynamicConfigWriter::write_with_retries(const Config& config, const EnsembleLines& lines) {
+    do {
+        const auto written = write_now(config, lines);
+        if (written) {
+            if (std::exchange(logged_full_, false)) log_info("the disk of the members' files has space again");
+            return;
+        }
+        if (!std::exchange(logged_full_, true))
+            log_warning("cannot write the dynamic configuration file: {}; trying again each second",
+                        written.error().where);
+    } while (worker_.sleep(std::chrono::seconds{1}, [this] { return versions_queued_ != 0; }));
 }
 
 Result<void> DynamicConfigWriter::write_now(const Config& config, const EnsembleLines& lines) {

@@ -6,36 +6,29 @@
 // Errors    are warnings in the log. The server does not depend on these files.
 #pragma once
 
+#include "base/system/worker.hpp"
 #include "server/config/config.hpp"
 
-#include <boost/asio/steady_timer.hpp>
-#include <boost/asio/thread_pool.hpp>
-
-#include <optional>
+#include <atomic>
+#include <cstddef>
 
 namespace zabd::server {
 
 class DynamicConfigWriter {
 public:
-    ~DynamicConfigWriter();
-
     /// A server needs its own `server.N` line to start. If it is not a member, it gets the files of a joining observer.
     void write(const Config& config, EnsembleLines lines);
 
 private:
-    struct Version {
-        Config config;
-        EnsembleLines lines;
-    };
-    void write_pending();
+    /// Retries while the disk is full, until a newer version is queued.
+    void write_with_retries(const Config& config, const EnsembleLines& lines);
     /// Fails only if the disk is full.
     Result<void> write_now(const Config& config, const EnsembleLines& lines);
 
-    boost::asio::thread_pool thread_{1};  // uses the members below
-    boost::asio::steady_timer retry_{thread_};
-    std::optional<Version> pending_;
+    std::atomic<std::size_t> versions_queued_ = 0;
     bool logged_read_only_ = false;
     bool logged_full_ = false;
+    Worker worker_{Worker::AtEnd::kDrain};
 };
 
 }  // namespace zabd::server

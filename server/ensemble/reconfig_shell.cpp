@@ -48,8 +48,7 @@ bool ReconfigShell::follow(const zab::ConfigurationTracker& members, PeerShell& 
     config_.set_members(committed);
     peers.set_members(*config_.ensemble, members.proposed());
     if (std::exchange(version_, committed.version()) == committed.version()) return false;
-    if (!writer_) writer_.emplace();
-    writer_->write(config_, committed.lines);
+    writer_.write(config_, committed.lines);
     const bool member = committed.lines.servers.contains(config_.ensemble->self);
     log_info("members {}{}", fmt::join(wire::list_items(committed.text), " "),
              member ? "" : ". This server is not one of them, and follows without a vote");

@@ -32,7 +32,7 @@ private:
     boost::asio::io_context& io_;
     Config& config_;
     CoreFeed& feed_;
-    std::optional<DynamicConfigWriter> writer_;  // has a thread, which servers with fixed members do not need
+    DynamicConfigWriter writer_;
     std::optional<Zxid> version_;
     std::set<ServerId> voters_of_file_;  // until they were compared; empty: it is a dynamic file, with a version
     std::atomic<bool> checking_ = false;

@@ -80,11 +80,10 @@ void ServiceManager::send(std::string_view message) const {
 
 ServiceManager::TimeoutExtension::TimeoutExtension(const ServiceManager& manager) {
     if (manager.socket_.empty()) return;
-    thread_ = std::jthread([this, &manager](const std::stop_token& end) {
-        std::unique_lock lock(mutex_);
+    worker_.post([this, &manager] {
         do {
             manager.send(fmt::format("EXTEND_TIMEOUT_USEC={}\nWATCHDOG=1", microseconds(kExtensionLength).count()));
-        } while (!ending_.wait_for(lock, end, kExtensionInterval, [&] { return end.stop_requested(); }));
+        } while (worker_.sleep(kExtensionInterval));
     });
 }
 

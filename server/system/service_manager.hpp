@@ -5,16 +5,14 @@
 // Blocking  a message that the manager does not take within a moment is lost, rather than that the server waits for it.
 #pragma once
 
+#include "base/system/worker.hpp"
 #include "server/config/jvm_flags.hpp"
 
 #include <sys/types.h>
 
 #include <chrono>
-#include <condition_variable>
-#include <mutex>
 #include <string>
 #include <string_view>
-#include <thread>
 
 namespace zabd::server {
 
@@ -50,9 +48,7 @@ public:
         explicit TimeoutExtension(const ServiceManager& manager);
 
     private:
-        std::mutex mutex_;
-        std::condition_variable_any ending_;
-        std::jthread thread_;
+        Worker worker_{Worker::AtEnd::kDrain};
     };
 
 private:

@@ -9,7 +9,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
-#include <condition_variable>
 #include <map>
 #include <optional>
 #include <thread>
@@ -121,11 +120,9 @@ private:
 };
 
 void FileWatch::start() {
-    thread_ = std::jthread([this](const std::stop_token& stop) {
-        std::mutex mutex;
-        std::condition_variable_any wake;
-        std::unique_lock lock(mutex);
-        while (!stop.stop_requested() && check()) wake.wait_for(lock, stop, kInterval, [] { return false; });
+    worker_.post([this] {
+        while (check() && worker_.sleep(kInterval)) {
+        }
     });
 }
 

@@ -11,6 +11,7 @@
 // Threads   any. A file has one writer. No lock is held during a system call.
 #pragma once
 
+#include "base/system/worker.hpp"
 #include "storage/disk/file.hpp"
 
 #include <atomic>
@@ -18,7 +19,6 @@
 #include <filesystem>
 #include <map>
 #include <mutex>
-#include <thread>
 #include <vector>
 
 namespace zabd::storage {
@@ -67,7 +67,7 @@ private:
     std::map<std::filesystem::path, Entry> entries_;
     std::string finding_;
     std::atomic<bool> alarmed_ = false;
-    std::jthread thread_;
+    Worker worker_{Worker::AtEnd::kDrop};
 };
 
 // Waits for another program to finish its work on files.

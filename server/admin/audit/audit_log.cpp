@@ -219,10 +219,10 @@ private:
 
 // --- the thread ------------------------------------------------------------------------------------------------------
 
-class AuditLog::Worker {
+class AuditLog::Writer {
 public:
-    explicit Worker(const server::AuditConfig& config);
-    ~Worker();
+    explicit Writer(const server::AuditConfig& config);
+    ~Writer();
 
     void push(std::span<const core::Audited> records);
     void reopen();
@@ -259,13 +259,13 @@ private:
     std::thread thread_;
 };
 
-void AuditLog::Worker::open() {
+void AuditLog::Writer::open() {
     sink_ = std::make_unique<Sink>(config_.file.string(), config_.file_bytes_max, config_.files_max);
     sink_->set_formatter(std::make_unique<spdlog::pattern_formatter>("%v", spdlog::pattern_time_type::utc, ""));
     lines_ = ends_in_partial_line(config_.file) ? "\n" : "";
 }
 
-AuditLog::Worker::Worker(const server::AuditConfig& config) : config_(config) {
+AuditLog::Writer::Writer(const server::AuditConfig& config) : config_(config) {
     try {
         open();
     } catch (const spdlog::spdlog_ex& error) {
@@ -275,7 +275,7 @@ AuditLog::Worker::Worker(const server::AuditConfig& config) : config_(config) {
     thread_ = std::thread([this] { run(); });
 }
 
-AuditLog::Worker::~Worker() {
+AuditLog::Writer::~Writer() {
     {
         const std::lock_guard lock(mutex_);
         ending_ = true;
@@ -284,7 +284,7 @@ AuditLog::Worker::~Worker() {
     thread_.join();
 }
 
-void AuditLog::Worker::push(std::span<const core::Audited> records) {
+void AuditLog::Writer::push(std::span<const core::Audited> records) {
     {
         const std::lock_guard lock(mutex_);
         const bool notified = !waiting_.empty();
@@ -298,7 +298,7 @@ void AuditLog::Worker::push(std::span<const core::Audited> records) {
     wake_.notify_one();
 }
 
-void AuditLog::Worker::reopen() {
+void AuditLog::Writer::reopen() {
     {
         const std::lock_guard lock(mutex_);
         reopening_ = true;
@@ -306,7 +306,7 @@ void AuditLog::Worker::reopen() {
     wake_.notify_one();
 }
 
-void AuditLog::Worker::run() {
+void AuditLog::Writer::run() {
     ::pthread_setname_np(::pthread_self(), "zabd-audit");
     std::deque<AuditBatch> batches;
     for (bool ending = false; !ending;) {
@@ -324,7 +324,7 @@ void AuditLog::Worker::run() {
     }
 }
 
-void AuditLog::Worker::reopen_file() {
+void AuditLog::Writer::reopen_file() {
     try {
         open();
         server::log_info("audit log: opened {} anew", config_.file.string());
@@ -333,7 +333,7 @@ void AuditLog::Worker::reopen_file() {
     }
 }
 
-void AuditLog::Worker::write(std::deque<AuditBatch>& batches) {
+void AuditLog::Writer::write(std::deque<AuditBatch>& batches) {
     std::uint64_t count = 0;
     const auto release_first = [&] {
         count += batches.front().count();
@@ -361,18 +361,18 @@ void AuditLog::Worker::write(std::deque<AuditBatch>& batches) {
 }
 
 /// A file is rotated before the write that would exceed its size limit, so writes must be small relative to that.
-void AuditLog::Worker::add_line(std::string_view line) {
+void AuditLog::Writer::add_line(std::string_view line) {
     lines_ += line;
     if (lines_.size() >= std::min(kAuditWriteBytes, config_.file_bytes_max / 64)) write_lines();
 }
 
-void AuditLog::Worker::write_lines() {
+void AuditLog::Writer::write_lines() {
     if (!lines_.empty()) sink_->log({spdlog::log_clock::time_point(), {}, {}, spdlog::level::info, lines_});
     lines_.clear();
 }
 
 /// Some of the `lost` records may have reached the file.
-void AuditLog::Worker::on_write_failure(const std::string& why, std::uint64_t lost) {
+void AuditLog::Writer::on_write_failure(const std::string& why, std::uint64_t lost) {
     dropped += lost;
     sink_.reset();  // after a failed rotation it has no file, and never opens one again
     if (!std::exchange(failing_, true))
@@ -390,7 +390,7 @@ Result<std::unique_ptr<AuditLog>> AuditLog::open(const server::Config& config) {
     std::unique_ptr<AuditLog> log(new AuditLog(std::move(audit)));
     if (!log->config_.enabled) return log;
     try {
-        log->worker_ = std::make_unique<Worker>(log->config_);
+        log->writer_ = std::make_unique<Writer>(log->config_);
     } catch (const spdlog::spdlog_ex& error) {
         return failure(ErrorKind::kIo, log->config_.file.string() + ": cannot open the audit log: " + error.what());
     }
@@ -398,21 +398,21 @@ Result<std::unique_ptr<AuditLog>> AuditLog::open(const server::Config& config) {
 }
 
 void AuditLog::write(std::span<const core::Audited> records) {
-    if (worker_) worker_->push(records);
+    if (writer_) writer_->push(records);
 }
 
 int AuditLog::pressure_percent() const {
-    if (!worker_) return 0;
-    return std::max(zabd::pressure_percent(worker_->unwritten, kAuditLagRecords),
-                    zabd::pressure_percent(worker_->unwritten_bytes, kAuditLagBytes));
+    if (!writer_) return 0;
+    return std::max(zabd::pressure_percent(writer_->unwritten, kAuditLagRecords),
+                    zabd::pressure_percent(writer_->unwritten_bytes, kAuditLagBytes));
 }
 
 void AuditLog::reopen() {
-    if (worker_) worker_->reopen();
+    if (writer_) writer_->reopen();
 }
 
-std::uint64_t AuditLog::written_count() const { return worker_ ? worker_->written.load() : 0; }
-std::uint64_t AuditLog::dropped_count() const { return worker_ ? worker_->dropped.load() : 0; }
+std::uint64_t AuditLog::written_count() const { return writer_ ? writer_->written.load() : 0; }
+std::uint64_t AuditLog::dropped_count() const { return writer_ ? writer_->dropped.load() : 0; }
 
 AuditResults AuditLog::search(const AuditQuery& query) const { return Search(config_, query).run(); }
 

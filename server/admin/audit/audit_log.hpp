@@ -80,7 +80,7 @@ public:
     AuditLog(const AuditLog&) = delete;
     AuditLog& operator=(const AuditLog&) = delete;
 
-    [[nodiscard]] bool enabled() const { return worker_ != nullptr; }
+    [[nodiscard]] bool enabled() const { return writer_ != nullptr; }
     void write(std::span<const core::Audited> records);
     /// For external log rotation: reopens the file once the queued records are written. Does not block.
     void reopen();
@@ -95,11 +95,11 @@ public:
     [[nodiscard]] AuditResults search(const AuditQuery& query) const;
 
 private:
-    class Worker;
+    class Writer;
     explicit AuditLog(server::AuditConfig config);
 
     server::AuditConfig config_;
-    std::unique_ptr<Worker> worker_;
+    std::unique_ptr<Writer> writer_;
 };
 
 }  // namespace zabd::admin
