@@ -346,7 +346,10 @@ void Connection::release_socket() {
 
 void Connection::close_if_overdue() {
     const bool kept_waiting = state_ == State::kOpen && had_frame_ && !wants_input();
-    if (kept_waiting && awaits_reservation_ && !paused_) server_.events.on_unread(id_), server_.schedule_turn();
+    if (kept_waiting && awaits_reservation_ && !paused_) {
+        server_.events.on_unread(id_);
+        server_.schedule_turn();
+    }
     if (kept_waiting && deadline_ != kNever) deadline_ = server_.after(server_.options.frame_timeout);
     if (state_ == State::kOpen && !had_frame_ && server_.now > deadline_) ++server_.counts.expired;
     // The kernel reports a socket as writable only when much of its buffer is free. So a slow reader would look like

@@ -49,7 +49,10 @@ Connections::Connections(asio::io_context& io_context, const ServerOptions& serv
       limiter(limits_of(server_options)),
       epoll(io_context, ::epoll_create1(EPOLL_CLOEXEC)),
       scheduler(io_context, server_options, server_events, epoll.native_handle(),
-                [this](const SocketEvents& found) { on_events(found), end_turn(); }),
+                [this](const SocketEvents& found) {
+                    on_events(found);
+                    end_turn();
+                }),
       sweep_timer(io_context),
       sweep_period(sweep_interval(server_options)) {}
 

@@ -93,7 +93,10 @@ ObserverRelays::ObserverRelays(boost::asio::io_context& io, const PeerLinksOptio
 ObserverRelays::~ObserverRelays() = default;
 
 void ObserverRelays::accept(const Accepted& observer, const PeerAddress& leader) {
-    if (relays_.size() >= options_.peers.size() + options_.incoming_max) return void(::close(observer.descriptor));
+    if (relays_.size() >= options_.peers.size() + options_.incoming_max) {
+        ::close(observer.descriptor);
+        return;
+    }
     relays_.push_back(std::make_unique<Relay>(*this, observer, leader));
 }
 

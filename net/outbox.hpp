@@ -33,10 +33,19 @@ public:
 
     /// For an empty outbox only. adopt() takes over the memory of `buffer`; release() hands out this outbox's memory,
     /// so that idle connections own none.
-    void adopt(std::string buffer) { content_ = std::move(buffer), clear(); }
-    [[nodiscard]] std::string release() { return clear(), std::exchange(content_, {}); }
+    void adopt(std::string buffer) {
+        content_ = std::move(buffer);
+        clear();
+    }
+    [[nodiscard]] std::string release() {
+        clear();
+        return std::exchange(content_, {});
+    }
     [[nodiscard]] bool owns_buffer() const { return capacity() > std::string().capacity(); }
-    void clear() { content_.clear(), consumed_ = 0; }
+    void clear() {
+        content_.clear();
+        consumed_ = 0;
+    }
 
 private:
     static constexpr std::size_t kSentBytesKept = 8 << 10;

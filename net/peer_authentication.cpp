@@ -109,8 +109,14 @@ void PeerAuthentication::on_client_step(const Result<sasl::Step>& step) {
 }
 
 void PeerAuthentication::on_server_step(const Result<sasl::Step>& step) {
-    if (step && !step->done) return send({.token = step->token}), handle_input();
-    if (step && sasl::is_member(*step, options_.hosts())) return send({AuthStatus::kSuccess, step->token}), succeed();
+    if (step && !step->done) {
+        send({.token = step->token});
+        return handle_input();
+    }
+    if (step && sasl::is_member(*step, options_.hosts())) {
+        send({AuthStatus::kSuccess, step->token});
+        return succeed();
+    }
     send({.status = AuthStatus::kError});
     fail(step ? printable(step->user) + " is not the principal of a member's host" : printable(step.error().where));
 }

@@ -140,7 +140,10 @@ private:
     void on_connected();
     void connect_later();
     void report(bool up);
-    void drop_posted() { posted_.clear(), posted_bytes_ = 0; }
+    void drop_posted() {
+        posted_.clear();
+        posted_bytes_ = 0;
+    }
     void handle_input(std::string_view bytes);
 
     void on_bytes(std::string_view bytes) override { handle_input(bytes); }
@@ -243,8 +246,11 @@ void PeerElection::Impl::Peer::on_dialled(const DialOutcome& outcome) {
     if (!we_have_larger_id_) {
         auto asking = std::make_unique<CallbackRequest>(mesh_, accepted);
         if (accepted.tls) callback_request_ = std::move(asking);
-        return pause_timer_.start(mesh_.options.callback_timeout,
-                                  [this] { callback_request_.reset(), connect(), report(false); });
+        return pause_timer_.start(mesh_.options.callback_timeout, [this] {
+            callback_request_.reset();
+            connect();
+            report(false);
+        });
     }
     link_ = std::make_unique<PeerSocket>(mesh_.io, accepted, *this);
     verified_ = has_certificate(accepted);

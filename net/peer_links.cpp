@@ -68,7 +68,10 @@ struct PeerLinks::Impl : std::enable_shared_from_this<Impl> {
                              [weak = weak_from_this(), &io = io, accepted, to](const tls::Handshake& handshake) {
                                  boost::asio::post(io, [weak, accepted, to, handshake] {
                                      const auto self = weak.lock();
-                                     if (!self) return static_cast<void>(::close(accepted.descriptor));
+                                     if (!self) {
+                                         ::close(accepted.descriptor);
+                                         return;
+                                     }
                                      self->on_handshake(accepted, handshake, to);
                                  });
                              });

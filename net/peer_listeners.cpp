@@ -56,7 +56,10 @@ void PeerListeners::open_missing() {
         }
     }
     if (std::ranges::all_of(sockets_, [](const auto& entry) { return entry.second.listens(); })) return;
-    retry_.start(options_.redial_max, [this] { open_missing(), warn_of_missing(); });
+    retry_.start(options_.redial_max, [this] {
+        open_missing();
+        warn_of_missing();
+    });
 }
 
 void PeerListeners::warn_of_missing() {

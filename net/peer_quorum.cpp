@@ -139,7 +139,10 @@ std::function<void()> PeerQuorum::Impl::Link::pump() {
             case StreamPull::kChunk: socket_.send(chunk_); break;
             case StreamPull::kLater: stream_->later = true; break;
             case StreamPull::kEnd: return end_stream();
-            case StreamPull::kBroken: stream_.reset(), socket_.disconnect(); break;
+            case StreamPull::kBroken:
+                stream_.reset();
+                socket_.disconnect();
+                break;
         }
     }
     return {};
@@ -242,8 +245,10 @@ void PeerQuorum::dial(ServerId leader) {
     const auto found = std::ranges::find(peers, leader, &PeerAddress::server);
     if (found == peers.end()) {  // it has just left the configuration
         impl_->dialling.reset();
-        return impl_->retry_timer.start({},
-                                        [&impl = *impl_] { impl.schedule_turn(), impl.events.on_peer_unreachable(); });
+        return impl_->retry_timer.start({}, [&impl = *impl_] {
+            impl.schedule_turn();
+            impl.events.on_peer_unreachable();
+        });
     }
     impl_->retry_timer.stop();
     impl_->leader = *found;

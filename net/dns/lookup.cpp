@@ -105,7 +105,10 @@ private:
 
     NameTable() {
         ::pthread_atfork([] { get().mutex_.lock(); }, [] { get().mutex_.unlock(); },
-                         [] { get().running_.clear(), get().mutex_.unlock(); });
+                         [] {
+                             get().running_.clear();
+                             get().mutex_.unlock();
+                         });
     }
 
     void finish(const std::string& name, Answer answer) {

@@ -30,8 +30,10 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
     void handle_connection(const net::Accepted& accepted) {
         const auto descriptors = shared->connections.size() + 2 * handshakes + (tls ? 2 : 1);
         if (shared->connections.size() + handshakes >= shared->options.connections_max + kRefusedMax ||
-            descriptors > shared->options.descriptors_max)
-            return static_cast<void>(::close(accepted.descriptor));
+            descriptors > shared->options.descriptors_max) {
+            ::close(accepted.descriptor);
+            return;
+        }
         if (!tls) return serve(accepted);
         ++handshakes;
         const tls::HandshakeOptions options{.timeout = shared->options.request_timeout,

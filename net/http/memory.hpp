@@ -47,11 +47,21 @@ public:
     void reserve_now(std::size_t bytes);
     /// The same, after waiting for up to MemoryPool::wait_max. Meanwhile it keeps only what is in use.
     boost::asio::awaitable<void> reserve(std::size_t bytes);
-    void use(std::size_t bytes) { reserve_now(bytes), set_used(used_ + bytes); }
+    void use(std::size_t bytes) {
+        reserve_now(bytes);
+        set_used(used_ + bytes);
+    }
     /// From now on the request has exactly `bytes`. Throws NoMemory.
-    void keep(std::size_t bytes) { set_used(0), reserve_now(bytes), reset(bytes); }
+    void keep(std::size_t bytes) {
+        set_used(0);
+        reserve_now(bytes);
+        reset(bytes);
+    }
     /// The same, even if that exceeds the budget.
-    void reset(std::size_t bytes) { set_used(bytes), resize(bytes); }
+    void reset(std::size_t bytes) {
+        set_used(bytes);
+        resize(bytes);
+    }
 
     /// The most that one request can have.
     [[nodiscard]] std::size_t bytes_max() const { return pool_->bytes_max / 4 * 3; }

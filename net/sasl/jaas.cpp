@@ -23,7 +23,10 @@ public:
 
     /// "12: expected ;". Empty: all is well so far.
     [[nodiscard]] const std::string& failure() const { return failure_; }
-    [[nodiscard]] bool at_end() { return skip_blanks(), rest_.empty(); }
+    [[nodiscard]] bool at_end() {
+        skip_blanks();
+        return rest_.empty();
+    }
     [[nodiscard]] std::size_t line() {
         const auto read = text_.size() - rest_.size();
         line_ += static_cast<std::size_t>(std::ranges::count(text_.substr(counted_, read - counted_), '\n'));
@@ -33,7 +36,8 @@ public:
     /// Whether another list element follows. If not, consumes the terminator `sign`.
     bool before(char sign) {
         if (!at_end() && rest_.front() != sign) return true;
-        return expect(sign), false;
+        expect(sign);
+        return false;
     }
     void expect(char sign) {
         if (at_end() || rest_.front() != sign) return fail(std::string("expected ") + sign);
@@ -66,10 +70,14 @@ private:
     std::string quoted() {
         std::string text;
         for (std::size_t at = 1; at < rest_.size() && rest_[at] != '\n'; ++at) {
-            if (rest_[at] == rest_.front()) return rest_.remove_prefix(at + 1), text;
+            if (rest_[at] == rest_.front()) {
+                rest_.remove_prefix(at + 1);
+                return text;
+            }
             text += rest_[at] == '\\' && at + 1 < rest_.size() ? unescaped(++at) : rest_[at];
         }
-        return fail("a quote is not closed"), std::string();
+        fail("a quote is not closed");
+        return {};
     }
     /// Decodes the escape sequence that begins at `at`, after its backslash. Leaves `at` on its last character.
     char unescaped(std::size_t& at) const {

@@ -110,7 +110,10 @@ void keep_forward_secret_ciphers(SSL_CTX* context) {
 
 /// TLS 1.3 has a list of its own, with the same names in Java and OpenSSL.
 Result<void> limit_ciphers(SSL_CTX* context, const std::vector<std::string>& suites) {
-    if (suites.empty()) return keep_forward_secret_ciphers(context), Result<void>{};
+    if (suites.empty()) {
+        keep_forward_secret_ciphers(context);
+        return {};
+    }
     std::string for_13;
     std::string for_12;
     for (const auto& suite : suites) {

@@ -32,10 +32,16 @@ public:
 
     [[nodiscard]] bool failed() const { return failed_; }
     [[nodiscard]] std::size_t bytes_left() const { return rest_.size(); }
-    void fail() { failed_ = true, rest_ = {}; }
+    void fail() {
+        failed_ = true;
+        rest_ = {};
+    }
 
     std::string_view take(std::size_t bytes) {
-        if (bytes > rest_.size()) return fail(), std::string_view();
+        if (bytes > rest_.size()) {
+            fail();
+            return {};
+        }
         return std::exchange(rest_, rest_.substr(bytes)).substr(0, bytes);
     }
     std::uint64_t number(std::size_t bytes) {

@@ -28,9 +28,13 @@ inline void free_chain(STACK_OF(X509) * chain) { sk_X509_pop_free(chain, ::X509_
 using Chain = Owned<STACK_OF(X509), free_chain>;
 
 /// Returns a new reference to the same object.
-[[nodiscard]] inline Key shared(const Key& key) { return ::EVP_PKEY_up_ref(key.get()), Key(key.get()); }
+[[nodiscard]] inline Key shared(const Key& key) {
+    ::EVP_PKEY_up_ref(key.get());
+    return Key(key.get());
+}
 [[nodiscard]] inline Certificate shared(const Certificate& one) {
-    return ::X509_up_ref(one.get()), Certificate(one.get());
+    ::X509_up_ref(one.get());
+    return Certificate(one.get());
 }
 
 /// Decodes DER with a d2i_* function. Returns null if the bytes are malformed.

@@ -56,7 +56,10 @@ std::unexpected<Error> no_pkcs12() {
 Result<StoreContents> parse_pkcs12(std::string_view bytes, const std::string& password) {
     Decryption decryption{.password = password.c_str(), .password_bytes = static_cast<int>(password.size())};
     PKCS12* decoded = ::PKCS12_init_ex(NID_pkcs7_data, decryption.library.get(), nullptr);
-    if (::d2i_PKCS12_bio(memory_bio(bytes).get(), &decoded) == nullptr) return ::PKCS12_free(decoded), no_pkcs12();
+    if (::d2i_PKCS12_bio(memory_bio(bytes).get(), &decoded) == nullptr) {
+        ::PKCS12_free(decoded);
+        return no_pkcs12();
+    }
     const Owned<PKCS12, PKCS12_free> file(decoded);
 
     if (::PKCS12_mac_present(file.get()) == 1) {

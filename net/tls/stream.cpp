@@ -79,7 +79,10 @@ bool Stream::resumed() const { return ::SSL_session_reused(connection_.get()) ==
 Stream::Progress Stream::check_peer() {
     auto* certificate = ::SSL_get0_peer_certificate(connection_.get());
     if (certificate == nullptr && ::SSL_is_server(connection_.get()) == 1) return Progress::kDone;  // none is needed
-    if (certificate == nullptr) return failure_ = "the server presented no certificate", Progress::kFailed;
+    if (certificate == nullptr) {
+        failure_ = "the server presented no certificate";
+        return Progress::kFailed;
+    }
     peer_subject_ = spellings_of_subject(certificate);
     failure_ = host_mismatch(std::exchange(hosts_, {}));
     return failure_.empty() ? Progress::kDone : Progress::kFailed;

@@ -252,7 +252,8 @@ private:
                 if (missing.contains(znode::parent_path(path))) {
                     missing.insert(path);
                 } else {
-                    paths.push_back(path), asked.push_back(begin);
+                    paths.push_back(path);
+                    asked.push_back(begin);
                 }
             }
             const auto found = co_await tree_.look_up(std::move(paths));

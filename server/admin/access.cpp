@@ -302,7 +302,10 @@ Caller Access::user_of(const std::string& digest, AccessRole role) const {
     const auto name = digest.substr(0, digest.find(':'));
     auto caller = named(role, "digest:" + name);
     // If digest authentication is off for ZooKeeper clients, the name is only for the audit log: no ACL has this scheme.
-    if (!digest_identities_) return caller.identities.push_back({"user", name}), caller;
+    if (!digest_identities_) {
+        caller.identities.push_back({"user", name});
+        return caller;
+    }
     if (same_secret(super_digest_, identity)) caller.identities.push_back({"super", ""});
     caller.identities.push_back({"digest", identity});
     return caller;

@@ -55,7 +55,10 @@ class Router {
 public:
     void add(Route route) { routes_.push_back(std::move(route)); }
     /// For a route whose handler collects a bounded list over several queries.
-    void add_list(std::size_t work_bytes, Route route) { route.work_bytes = work_bytes, add(std::move(route)); }
+    void add_list(std::size_t work_bytes, Route route) {
+        route.work_bytes = work_bytes;
+        add(std::move(route));
+    }
     /// For health checks, which send no credentials and may use any Host header.
     void add_probe(std::string path, Handler handler) {
         add({"GET", std::move(path), AccessRole::kNobody, std::move(handler), 0, true});

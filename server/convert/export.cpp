@@ -77,7 +77,10 @@ private:
             if (!log) {
                 auto created = storage::ZookeeperLogWriter::create(
                     unfinished_ / storage::name_of_file(storage::kLogKind, record.zxid));
-                if (!created) return void(written = std::unexpected(created.error()));
+                if (!created) {
+                    written = std::unexpected(created.error());
+                    return;
+                }
                 log = std::move(*created);
             }
             written = log->add(wire::txn_for_zookeeper(record.txn).view());
@@ -93,13 +96,18 @@ private:
             fuzzy_until_ = found.hard_state.fuzzy_until;
             return {};
         };
-        auto opened = storage::open_storage(
-            {.data_root = options_.from, .log_root = options_.log_from},
-            {.state = {.on_session = [&](const auto&) { return ++report_.sessions, Result<void>(); },
-                       .on_acl = [](const auto&) { return Result<void>(); },
-                       .on_node = [&](const auto&, const auto&) { return ++report_.nodes, Result<void>(); }},
-             .on_state = on_state,
-             .on_record = on_record});
+        const auto count_in = [](auto& count) {
+            return [&count](const auto&...) {
+                ++count;
+                return Result<void>();
+            };
+        };
+        auto opened = storage::open_storage({.data_root = options_.from, .log_root = options_.log_from},
+                                            {.state = {.on_session = count_in(report_.sessions),
+                                                       .on_acl = [](const auto&) { return Result<void>(); },
+                                                       .on_node = count_in(report_.nodes)},
+                                             .on_state = on_state,
+                                             .on_record = on_record});
         if (!opened) return std::unexpected(opened.error());
         storage_ = std::move(*opened);
         if (!written) return written;

@@ -69,7 +69,10 @@ public:
     std::unique_ptr<PreloadedState> run() {
         const auto holder = storage::lock_holder(config_.data_dir);
         if (holder) link_ = LocalLink::connect(kPreloadSocket, config_.data_dir);
-        if (!holder || !link_ || !check_peer(link_->peer(), *holder)) return link_.reset(), nullptr;
+        if (!holder || !link_ || !check_peer(link_->peer(), *holder)) {
+            link_.reset();
+            return nullptr;
+        }
         link_->set_timeout(kSteps * step_timeout(config_), stops_);
         auto preloaded = load();
         if (preloaded) return std::make_unique<PreloadedState>(std::move(*preloaded));
@@ -138,12 +141,16 @@ Result<std::optional<IncomingHandover>> Predecessor::ask(const Config& config, c
 Result<std::optional<IncomingHandover>> Predecessor::ask_for_clients(const Config& config,
                                                                      const std::function<bool()>& stops) {
     const auto holder = storage::lock_holder(config.data_dir);
-    if (!holder) return log_info("no server runs with this data directory: starting one"), std::nullopt;
+    if (!holder) {
+        log_info("no server runs with this data directory: starting one");
+        return std::nullopt;
+    }
     if (const auto why = why_unsupported(*holder); !why.empty()) return aborted(why);  // 0.2.0 would agree
     auto link = LocalLink::connect(kSocket, config.data_dir);
-    if (!link)
-        return log_info("process={} does not answer in this network namespace: starting if it ends", *holder),
-               std::nullopt;
+    if (!link) {
+        log_info("process={} does not answer in this network namespace: starting if it ends", *holder);
+        return std::nullopt;
+    }
     const auto peer = link->peer();
     if (auto trusted = check_peer(peer, *holder); !trusted) return std::unexpected(trusted.error());
 

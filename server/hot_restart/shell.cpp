@@ -38,10 +38,18 @@ std::string HotRestartShell::why_busy(const Successor& successor) const {
 
 bool HotRestartShell::begin_preload(Successor successor, const std::string& objection) {
     advance_preload(objection);  // the process of an earlier preload may just have exited
-    if (const auto why = why_busy(successor); !why.empty()) return successor.refuse(why), false;
-    if (const auto why = why_not_now(objection); !why.empty()) return successor.deny_preload(why), false;
-    if (!memory_.fits_twice(config_.log_segment_bytes))
-        return successor.deny_preload("there is not enough free memory for a second process"), false;
+    if (const auto why = why_busy(successor); !why.empty()) {
+        successor.refuse(why);
+        return false;
+    }
+    if (const auto why = why_not_now(objection); !why.empty()) {
+        successor.deny_preload(why);
+        return false;
+    }
+    if (!memory_.fits_twice(config_.log_segment_bytes)) {
+        successor.deny_preload("there is not enough free memory for a second process");
+        return false;
+    }
     feed_.submit(core::FlushImages{});
     feed_.finish_batch();
     preload_.emplace(std::move(successor), config_, storage_, memory_);

@@ -77,7 +77,10 @@ std::string await_output(pid_t process, int pipe, const std::atomic<bool>& stopp
     const auto deadline = std::chrono::steady_clock::now() + kArchiveCommandMax;
     std::string output;
     while (!output.contains(kExitMark) || !output.ends_with('\n')) {
-        if (stopping || std::chrono::steady_clock::now() > deadline) return ::kill(-process, SIGKILL), output;
+        if (stopping || std::chrono::steady_clock::now() > deadline) {
+            ::kill(-process, SIGKILL);
+            return output;
+        }
         if (pollfd readable{pipe, POLLIN, 0}; ::poll(&readable, 1, kStopCheckMs) <= 0) continue;
         std::array<char, 4096> buffer{};
         const auto count = ::read(pipe, buffer.data(), buffer.size());

@@ -91,7 +91,10 @@ Result<void> restore_state(const Config& config, const HardState& own, core::Imp
                            const WhenClosed& when_closed) {
     const auto joined = has_joined_restored(config, own, state);
     if (!joined) return std::unexpected(joined.error());
-    if (*joined) return log_info("this member has the snapshot already, from its leader"), Result<void>();
+    if (*joined) {
+        log_info("this member has the snapshot already, from its leader");
+        return {};
+    }
 
     auto wishes = backup::default_history_options();
     wishes.epoch_replaced = own.current_epoch;

@@ -98,8 +98,10 @@ struct RecoverCommand {
         auto candidates = RecoveryCandidates::find(members, to);
         if (!candidates) return fail(candidates.error(), kExitNoData);
         std::cout << candidates->plan() << (confirmed ? "" : "Type yes to continue: ") << std::flush;
-        if (std::string answer; !confirmed && (!std::getline(std::cin, answer) || trimmed(answer, " \r") != "yes"))
-            return std::cout << "nothing was changed\n", kExitUnexpected;
+        if (std::string answer; !confirmed && (!std::getline(std::cin, answer) || trimmed(answer, " \r") != "yes")) {
+            std::cout << "nothing was changed\n";
+            return kExitUnexpected;
+        }
         const auto report = candidates->recover();
         if (!report) return fail(report.error(), kExitNoData);
         std::cout << *report;

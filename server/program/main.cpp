@@ -32,7 +32,10 @@ constexpr std::chrono::seconds kLogEndMax{3};
 constexpr std::chrono::seconds kCleanupAtExitMax{2};
 
 int print_report(const auto& report) {
-    if (report) return std::fputs(server::text_of(*report).c_str(), stdout), kExitNormal;
+    if (report) {
+        std::fputs(server::text_of(*report).c_str(), stdout);
+        return kExitNormal;
+    }
     return fail(report.error(), kExitNoData);
 }
 
@@ -80,8 +83,14 @@ int print_status(const server::Config& config) {
 int run(int argument_count, const char* const* arguments, BackgroundCleanup& cleanup) {
     std::vector<std::string> warnings;
     const auto command = parse_command_line(argument_count, arguments, std::getenv, &warnings);
-    if (!command) return warn(warnings), fail(command.error(), kExitBadConfig);
-    if (!command->answer.empty()) return std::fputs(command->answer.c_str(), stdout), kExitNormal;
+    if (!command) {
+        warn(warnings);
+        return fail(command.error(), kExitBadConfig);
+    }
+    if (!command->answer.empty()) {
+        std::fputs(command->answer.c_str(), stdout);
+        return kExitNormal;
+    }
     if (command->subcommand) return command->subcommand();
     if (const auto* import = std::get_if<server::ImportOptions>(&command->conversion))
         return print_report(server::import_zookeeper(*import));

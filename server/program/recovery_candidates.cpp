@@ -82,10 +82,16 @@ void RecoveryCandidates::note(const storage::DataPlace& place, const std::string
 Result<void> RecoveryCandidates::add(const storage::DataPlace& place) {
     std::error_code error;
     const auto is_same = [&](const fs::path& other) { return fs::equivalent(other, place.root, error); };
-    if (std::ranges::any_of(seen_, is_same)) return note(place, "given twice"), Result<void>();
+    if (std::ranges::any_of(seen_, is_same)) {
+        note(place, "given twice");
+        return {};
+    }
     seen_.push_back(place.root);
     const bool has_data = fs::exists(place.root / "zabd", error);
-    if (error) return note(place, "not reachable: " + error.message()), Result<void>();
+    if (error) {
+        note(place, "not reachable: " + error.message());
+        return {};
+    }
     const auto migration = server::check_migration({place.root, place.log_root, true});
     if (!migration) return std::unexpected(migration.error());
     if (*migration == server::Migration::kDue)
@@ -110,7 +116,10 @@ Result<void> RecoveryCandidates::add(const storage::DataPlace& place) {
         if (!aside) note(quarantine, "corrupt: " + aside.error().where);
     }
     if (!has_history) return std::unexpected(has_history.error());
-    if (!has_data) return note(place, "is only read: it has no zabd/ in it, so it is not a dataDir"), Result<void>();
+    if (!has_data) {
+        note(place, "is only read: it has no zabd/ in it, so it is not a dataDir");
+        return {};
+    }
 
     const auto replaceable = storage::read_metadata(place);
     if (replaceable) targets_.push_back(place);
@@ -125,7 +134,8 @@ Result<bool> RecoveryCandidates::consider(const storage::DataPlace& place, serve
     epoch_highest_ = std::max({epoch_highest_, hard.accepted_epoch, zxid.epoch()});
     if (!stored.has_history() || zxid == Zxid{}) {
         const bool corrupt = (hard.has_history || !stored.hard_state) && !stored.losses.empty();
-        return note(place, corrupt ? "corrupt: " + stored.losses.front() : "has no intact history"), false;
+        note(place, corrupt ? "corrupt: " + stored.losses.front() : "has no intact history");
+        return false;
     }
     candidates_.push_back({.hard_state = hard,
                            .last = zxid,

@@ -191,7 +191,11 @@ ServerProcess::End ServerProcess::run(server::Runtime& runtime, admin::Admin& ad
         {.service_manager = service_manager,
          .admin_port = admin.port(),
          .problems = problems_,
-         .on_ready = [&] { print_greeting(runtime.port(), admin), service_manager.ready(); },
+         .on_ready =
+             [&] {
+                 print_greeting(runtime.port(), admin);
+                 service_manager.ready();
+             },
          .check_reopening = [this] { return check_reopening(); },
          .check_restart = std::bind_front(check_restart, config_, options_.reread),
          .on_restart = [this] { return server::hot_restart::spawn_successor(options_.arguments); }});
@@ -229,11 +233,17 @@ void ServerProcess::print_greeting(std::uint16_t port, const admin::Admin& admin
 
 ServerProcess::End ServerProcess::hand_over(server::hot_restart::OutgoingHandover outgoing) {
     auto& [successor, handover, free_memory] = outgoing;
-    if (stops_()) return successor.refuse("it was told to stop"), kExitNormal;
+    if (stops_()) {
+        successor.refuse("it was told to stop");
+        return kExitNormal;
+    }
     const server::ServiceManager::TimeoutExtension extension(options_.service_manager);
     options_.service_manager.status("hot restart in progress");
     if (const auto replaced = successor.hand_over(handover, config_.hot_restart_timeout, stops_); !replaced) {
-        if (stops_()) return server::log_info("{}", replaced.error().where), kExitNormal;
+        if (stops_()) {
+            server::log_info("{}", replaced.error().where);
+            return kExitNormal;
+        }
         server::log_error("this process goes on: {}", replaced.error().where);
         if (free_memory) free_memory();
         server::hot_restart::await_data_unlocked(config_, stops_);

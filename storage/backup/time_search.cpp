@@ -97,7 +97,10 @@ private:
         if (chain_ != nullptr) read_archive();
         if (done()) return crossings_.candidates();
         if (present_ && at_ >= present_->log_begin) {
-            const auto visit = [this](const Transaction& transaction) { return add(transaction.header), true; };
+            const auto visit = [this](const Transaction& transaction) {
+                add(transaction.header);
+                return true;
+            };
             if (auto read = read_server_log(*server_, at_, present_->point.zxid, visit); !read)
                 return std::unexpected(read.error());
             crossings_.add_upper_bound(present_->point.time_ms);

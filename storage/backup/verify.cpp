@@ -126,7 +126,10 @@ private:
     const std::int32_t server_;
     Digests& digests_;
     VerifyReport& report_;
-    Replay replay_{{.transaction = [this](const Transaction&) { return compare_digest(), true; }}};
+    Replay replay_{{.transaction = [this](const Transaction&) {
+        compare_digest();
+        return true;
+    }}};
     std::optional<Zxid> at_;  // of replay_, and the end of the last span. nullopt: no base leads to the next log
     std::vector<Span> spans_;
 };

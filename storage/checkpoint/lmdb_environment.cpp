@@ -137,7 +137,10 @@ Result<void> prepare_lock_file(const fs::path& path) {
 }  // namespace
 
 void LmdbAborter::operator()(MDB_txn* transaction) const {
-    (void)guarded([transaction] { return mdb_txn_abort(transaction), MDB_SUCCESS; });
+    (void)guarded([transaction] {
+        mdb_txn_abort(transaction);
+        return MDB_SUCCESS;
+    });
 }
 void LmdbCloser::operator()(MDB_cursor* cursor) const { mdb_cursor_close(cursor); }
 
@@ -196,7 +199,11 @@ LmdbEnvironment::~LmdbEnvironment() {
 void LmdbEnvironment::close() {
     // A forked process must not touch the environment: the locks belong to its parent.
     // Guarded, because somebody may have cut lock.mdb, which is mapped too.
-    if (env_ != nullptr && owner_ == ::getpid()) (void)guarded([this] { return mdb_env_close(env_), MDB_SUCCESS; });
+    if (env_ != nullptr && owner_ == ::getpid())
+        (void)guarded([this] {
+            mdb_env_close(env_);
+            return MDB_SUCCESS;
+        });
     env_ = nullptr;
     map_ = {};
 }

@@ -64,7 +64,10 @@ private:
     }
 
     const std::string* keep(NodeId id, std::string path) {
-        if (bytes_ + path.size() > kPathBytesMax) kept_.clear(), bytes_ = 0;
+        if (bytes_ + path.size() > kPathBytesMax) {
+            kept_.clear();
+            bytes_ = 0;
+        }
         bytes_ += path.size() + sizeof(std::pair<NodeId, std::string>);
         return &(kept_[id] = std::move(path));
     }

@@ -31,7 +31,10 @@ public:
 
     /// What it keeps allocated. The data count, although the tree shares them until the node changes again.
     [[nodiscard]] std::uint64_t heap_bytes() const;
-    void prefetch() const { record_.prefetch_count(), data_.prefetch(); }
+    void prefetch() const {
+        record_.prefetch_count();
+        data_.prefetch();
+    }
 
 private:
     std::uint64_t id_ : 63;

@@ -18,7 +18,10 @@ Result<bool> LogTailer::read_segment(const std::function<void(LogRecord)>& visit
 
     const auto content = content_of(id.number, UINT64_MAX);
     const auto first = decode_batch_header(content, id, kBlockBytes);
-    if (!first && name != names->end() && !prefix_.end) return ++number_, true;  // it was removed meanwhile
+    if (!first && name != names->end() && !prefix_.end) {  // it was removed meanwhile
+        ++number_;
+        return true;
+    }
 
     auto& end = prefix_.end;
     auto position = first ? first->before : LogPosition{};
@@ -35,7 +38,8 @@ Result<bool> LogTailer::read_segment(const std::function<void(LogRecord)>& visit
     }
     if (!closed) return false;
     if (scan) prefix_.closed[number_] = {.bytes = content.size(), .scan = std::move(*scan)};
-    return ++number_, true;
+    ++number_;
+    return true;
 }
 
 std::string_view LogTailer::content_of(std::uint64_t number, std::uint64_t bytes_max) {

@@ -39,7 +39,10 @@ Json exported_line(const ops::subtree::FoundNode& node, const std::string& relat
     if (!node.data) line["null"] = true;
     if (node.acl != client::open_acl()) line["acl"] = json_of(node.acl);
     if (node.kind == znode::Kind::kContainer) line["kind"] = "container";
-    if (node.kind == znode::Kind::kTtl) line["kind"] = "ttl", line["ttl_ms"] = node.ttl_ms;
+    if (node.kind == znode::Kind::kTtl) {
+        line["kind"] = "ttl";
+        line["ttl_ms"] = node.ttl_ms;
+    }
     return line;
 }
 

@@ -101,7 +101,9 @@ void LineEditor::load_history() {
     ::history(history_.get(), &event, H_SETUNIQUE, 1);
     std::error_code error;
     const auto directory = state_directory();
-    if (directory.empty() || (fs::create_directories(directory, error), error)) return;
+    if (directory.empty()) return;
+    fs::create_directories(directory, error);
+    if (error) return;
     history_file_ = directory / "history";
     // Create the file here, because libedit would make it readable by all users.
     Descriptor(::open(history_file_.c_str(), O_CREAT | O_RDONLY | O_CLOEXEC, S_IRUSR | S_IWUSR)).close();

@@ -93,7 +93,10 @@ public:
         if (request_.by_address) known.row.sessions += row.sessions;
         if (known.row.client.identities != row.client.identities && request_.by_address)
             known.row.client.identities.clear();
-        if (weight > known.weight_there) known.server = server, known.weight_there = weight;
+        if (weight > known.weight_there) {
+            known.server = server;
+            known.weight_there = weight;
+        }
     }
     [[nodiscard]] std::int64_t size() const { return std::ssize(rows_); }
     [[nodiscard]] std::vector<Ranked> heaviest(std::int64_t max) const {

@@ -124,7 +124,10 @@ TEST_CASE("a slow peer that catches up in the middle of a turn gets each reply o
     loop.recorder.answer_frame = [&](auto, auto) { loop.server.send(id, "a"); };
     bool ended = false;
     loop.recorder.at_turn_end = [&] {
-        if (!std::exchange(ended, true)) loop.server.send(id, "end"), loop.server.close_after_send(id);
+        if (!std::exchange(ended, true)) {
+            loop.server.send(id, "end");
+            loop.server.close_after_send(id);
+        }
     };
     CHECK(loop.read_to_end(slow) == std::string(unread, 'x') + std::string(others.size(), 'a') + "end");
 }

@@ -30,7 +30,10 @@ struct FollowerWithObserverPort {
 
 TEST_CASE_METHOD(FollowerWithObserverPort, "an observer's link is passed on while the leader is", "[net][peers]") {
     auto observer = mesh.connect(port);
-    for (const char byte : info) PeerMesh::write(observer, {&byte, 1}), mesh.run_for(1ms);
+    for (const char byte : info) {
+        PeerMesh::write(observer, {&byte, 1});
+        mesh.run_for(1ms);
+    }
     auto relayed = mesh.accept(leader);
     CHECK(mesh.read(relayed, info.size()) == info);
     PeerMesh::write(relayed, "LEADERINFO");

@@ -46,7 +46,11 @@ TEST_CASE("a survey is green only if all take writes and agree", "[ops][health]"
         {[](Records& all) { all.push_back(sound_record(1)); }, true, "all 3 servers serve"},
         {[](Records& all) { all.resize(1); }, true, "all 3 servers serve"},
         {[](Records& all) { all = {sound_record(2)}; }, true, "the state of server 3 is unknown"},
-        {[](Records& all) { all.resize(1), all[0].learners.pop_back(); }, false, "server 3 does not serve"},
+        {[](Records& all) {
+             all.resize(1);
+             all[0].learners.pop_back();
+         },
+         false, "server 3 does not serve"},
         {[](Records& all) { all[2].history = HistoryId::kNone; }, true, "all 3 servers serve"},
         {[](Records& all) { all[2].history = HistoryId{6}; }, false, "a and c serve different histories"},
         {[](Records& all) { all[2].leader = ServerId{3}; }, false, "a and c both lead"},

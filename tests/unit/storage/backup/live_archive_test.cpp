@@ -33,7 +33,10 @@ struct SharedDisk final : storage::FileSystem {
     std::function<void()> before_open = [] {};
     std::int64_t time_ms = 1'800'000'000'000;
 
-    Result<std::unique_ptr<storage::File>> open(const Path& path) override { return before_open(), memory.open(path); }
+    Result<std::unique_ptr<storage::File>> open(const Path& path) override {
+        before_open();
+        return memory.open(path);
+    }
     Result<std::unique_ptr<storage::File>> create(const Path& path, bool) override { return memory.create(path, true); }
     Result<void> rename(const Path& from, const Path& to) override { return memory.rename(from, to); }
     Result<void> remove(const Path& path) override { return memory.remove(path); }

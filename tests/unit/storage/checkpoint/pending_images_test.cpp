@@ -90,8 +90,17 @@ TEST_CASE("a packed image keeps every field, whatever its value", "[storage][pen
         auto image = pending_node(1 + random() / 4, std::string(n, 'n'), "data");
         auto& [id, parent, name, czxid, mzxid, pzxid, ctime, mtime, version, creations, aversion, owner, acl] =
             image.record;
-        draw(parent), draw(czxid.value), draw(mzxid.value), draw(pzxid.value), draw(ctime), draw(mtime);
-        draw(version), draw(creations), draw(aversion), draw(owner), draw(acl);
+        draw(parent);
+        draw(czxid.value);
+        draw(mzxid.value);
+        draw(pzxid.value);
+        draw(ctime);
+        draw(mtime);
+        draw(version);
+        draw(creations);
+        draw(aversion);
+        draw(owner);
+        draw(acl);
         const PackedNode packed{NodeImage(image)};
         REQUIRE(packed.record() == image.record);
         REQUIRE(packed.name_bytes() == n);

@@ -21,9 +21,13 @@ struct RationedDisk {
         for (const auto end = now + time; now < end; ++seen.syncs) {
             const auto began = now;
             if (now < period_end && used == quota) now = period_end;
-            if (now >= period_end) period_end += 100ms, used = 0;
+            if (now >= period_end) {
+                period_end += 100ms;
+                used = 0;
+            }
             seen.stalled += now - began;
-            now += usual, ++used;
+            now += usual;
+            ++used;
             const auto pause =
                 pacer.pause_after({.ended = now, .took = now - began, .records = records, .large = large});
             seen.pause_max = std::max(seen.pause_max, pause);

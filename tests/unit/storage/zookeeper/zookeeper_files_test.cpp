@@ -314,7 +314,10 @@ TEST_CASE("a log that is cut off anywhere ends with its last whole record", "[st
     std::size_t records = 0;
     for (std::size_t size = 0; size <= end; ++size) {
         CAPTURE(size);
-        if (size == offset + 12 + payloads.at(records).size() + 1) offset = size, ++records;
+        if (size == offset + 12 + payloads.at(records).size() + 1) {
+            offset = size;
+            ++records;
+        }
         std::size_t seen = 0;
         const auto tail =
             read_zookeeper_log(scratch.put("log.1", whole.substr(0, size)), [&](std::string_view payload) {
