@@ -8,10 +8,11 @@
 // Threads   Thread-safe. Requests are sent in the order of the calls. The client
 //           has a thread of its own that keeps the session alive and must not be blocked. A call from a coroutine or
 //           handler on that thread (see run()) throws std::logic_error.
-// Lifetime  close() and the destructor end the session, which takes at most a second. Calls that still wait fail with
+// Use       close() and the destructor end the session, which takes at most a second. Calls that still wait fail with
 //           kClosed. A watch may outlive the client, but then gets no more events.
-// Fork      In a forked child, calls fail with kClosed, and close() and destructors do nothing.
-// Recipes   recipes/blocking.hpp.
+//
+// - In a forked child, calls fail with kClosed, and close() and destructors do nothing.
+// - The recipes for this client are in recipes/blocking.hpp.
 #pragma once
 
 #include "client/client.hpp"

@@ -7,29 +7,29 @@
 //         co_await client.close();
 //     }
 //
-// Tokens    Every operation takes a completion token as its last argument; the options before it may be left out. A
-//           callback, asio::use_future, asio::as_tuple(asio::use_awaitable) and so on receive an error code. Without a
-//           token the operation is awaited, and throws a Failure (a system_error) that names operation, path and cause.
+// - Every operation takes a completion token as its last argument; the options before it may be left out. A callback,
+//   asio::use_future, asio::as_tuple(asio::use_awaitable) and so on receive an error code. Without a token the
+//   operation is awaited, and throws a Failure (a system_error) that names operation, path and cause.
+// - Every operation completes exactly once, even if the client is closed or destroyed. Handlers are called neither from
+//   within the call nor from within the client's own work, so a handler may throw, or destroy the client.
+// - After a connection loss before the reply, the client retries a read on the next connection (unless
+//   Options::retry_reads is false). It never retries a write: the write completes with kConnectionLoss. Requests that
+//   were not sent yet wait for the next connection, up to their deadline. error.hpp says how to tell whether a write
+//   may have been applied.
+// - A call's cancellation slot ends the wait at once, with operation_aborted. If the request was already sent, it may
+//   still be applied.
+// - The constructor starts to connect. When the connection is lost, the client connects to the next server of the list,
+//   with a jittered back-off after each full round, and keeps its session, watches and identities. When a server
+//   reports that the session has expired, every Watch gets State::kLost, and writes that were not sent yet complete
+//   with kNotSent. With Options::renew_session the client then starts a new session, in which it sends the waiting
+//   reads.
+//
 // Order     Requests are sent in the order of the calls, and answered in that order. A watch event is delivered before
 //           the reply to any later read that would show the change.
-// Once      Every operation completes exactly once, even if the client is closed or destroyed. Handlers are called
-//           neither from within the call nor from within the client's own work, so a handler may throw, or destroy the
-//           client.
-// Retries   After a connection loss before the reply, the client retries a read on the next connection (unless
-//           Options::retry_reads is false). It never retries a write: the write completes with kConnectionLoss.
-//           Requests that were not sent yet wait for the next connection, up to their deadline. error.hpp says how to
-//           tell whether a write may have been applied.
-// Cancelling A call's cancellation slot ends the wait at once, with operation_aborted. If the request was already sent,
-//           it may still be applied.
-// Sessions  The constructor starts to connect. When the connection is lost, the client connects to the next server of
-//           the list, with a jittered back-off after each full round, and keeps its session, watches and identities.
-//           When a server reports that the session has expired, every Watch gets State::kLost, and writes that were not
-//           sent yet complete with kNotSent. With Options::renew_session the client then starts a new session, in which
-//           it sends the waiting reads.
 // Threads   Thread-safe: the client works on a strand of the executor. Recipes (recipes/) are not: use them on the
 //           client's own executor, get_executor(). If one thread runs the io_context, that is this thread. For threads
 //           without Asio see blocking.hpp.
-// Lifetime  Destroying the client ends the session at the server, which deletes its ephemeral nodes. The destructor
+// Use       Destroying the client ends the session at the server, which deletes its ephemeral nodes. The destructor
 //           does not wait, so the executor must run for a moment longer. If session() was called, the session is left
 //           to its timeout instead, so that another client can resume it. Copies of the Handle may outlive the client:
 //           their operations fail with kClosed.

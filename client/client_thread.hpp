@@ -1,8 +1,9 @@
 // The thread that runs a BlockingClient's asynchronous client, and the blocking recipes on top of it.
 //
-// Lifetime  shared by all objects that live on the thread. end() closes the client and ends the thread; the remaining
-//           objects may be destroyed at any later time.
-// Fork      In a forked child, calls throw kClosed, and nothing that lives on the thread is destroyed.
+// Use       The object is shared by all objects that live on the thread. end() closes the client and ends the thread;
+//           the remaining objects may be destroyed at any later time.
+//
+// In a forked child, calls throw kClosed, and nothing that lives on the thread is destroyed.
 #pragma once
 
 #include "client/client.hpp"

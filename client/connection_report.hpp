@@ -1,8 +1,9 @@
 // Connection diagnostics: the current server, the cause of the last failure for error messages, counters, and lines for
 // Options::log.
 //
-// Cause     The cause is kept until a server has granted a session. It begins with the server's name if the client has
-//           several.
+// The cause of a failure is kept until a server has granted a session. It begins with the server's name if the client
+// has several.
+//
 // Threads   server(), error() and add_counts() are thread-safe. The rest runs on the client's strand.
 #pragma once
 

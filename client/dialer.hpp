@@ -1,7 +1,7 @@
 // Opens the client's connections, one at a time: the first SASL step, the DNS lookup, TCP, and the TLS handshake.
 //
-// Deadline  Options::connect_timeout applies to the lookup, and again to TCP and TLS together. The SASL step has none.
-// End       hang_up() ends a pause or an attempt early. Once the protocol has terminated, no attempt succeeds and no
+// Time      Options::connect_timeout applies to the lookup, and again to TCP and TLS together. The SASL step has none.
+// Use       hang_up() ends a pause or an attempt early. Once the protocol has terminated, no attempt succeeds and no
 //           failure is reported.
 // Threads   the client's strand only. One coroutine at a time may use dial() and pause(), which share a timer.
 #pragma once

@@ -1,10 +1,12 @@
 // The shell of a client: connects Protocol, which does no I/O, to a socket, timers and the list of servers.
 //
-// Loop      waits until the socket is readable, reads into a buffer and passes the bytes to Protocol. All requests that
-//           are ready are sent once per turn of the loop, in one write.
-// Parts     Inbox holds the calls, and Waiters those that wait for a session. HostRotation chooses the server, with
-//           MembersWatch. Dialer connects to it, and ConnectionReport records the result.
-// Lifetime  shared by the Client and by tasks that are queued on the executor. Watches have weak references.
+// - The engine waits until the socket is readable, reads into a buffer and passes the bytes to Protocol. All requests
+//   that are ready are sent once per turn of the loop, in one write.
+// - Inbox holds the calls, and Waiters those that wait for a session. HostRotation chooses the server, with
+//   MembersWatch. Dialer connects to it, and ConnectionReport records the result.
+//
+// Use       The engine is shared by the Client and by tasks that are queued on the executor. Watches have weak
+//           references.
 // Threads   Thread-safe. Calls go into an inbox, and all work is done on a strand of the executor.
 #pragma once
 

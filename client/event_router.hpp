@@ -1,8 +1,9 @@
 // Passes events to the sinks that listen: changes of the state to all of them, events of a node to those that watch it.
 //
 // Effects   calls EventSink::on_event(). A sink may add and drop sinks from there. A dropped sink gets nothing more.
-// Sinks     are not owned. Only a sink that listens has watches here, so a sink may be destroyed after drop().
-// Server    The router sends nothing. It returns the watches that the server should remove.
+//
+// - Sinks are not owned. Only a sink that listens has watches here, so a sink may be destroyed after drop().
+// - The router sends nothing. It returns the watches that the server should remove.
 #pragma once
 
 #include "base/ids.hpp"

@@ -3,7 +3,7 @@
 // Effects   none. The time is an argument.
 // Rules     The client pings after a third of the session's timeout without sending, with one ping at a time. It
 //           disconnects after two thirds without receiving, so that one third remains to find another server.
-// Deadline  A reply proves only that the server received the request, at some time after it was made. So the deadline
+// Time      A reply proves only that the server received the request, at some time after it was made. So the deadline
 //           counts from when the request was made, not from the reply.
 // Threads   timeout() and session_deadline() are thread-safe.
 #pragma once

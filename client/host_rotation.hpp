@@ -1,9 +1,10 @@
 // Which server the client tries next, and how long it pauses first.
 //
 // Effects   none. The time is an argument, and random choices follow from the seed.
-// Rounds    The client tries the servers round-robin. After each full round without success, it backs off.
-// Members   The members in /zookeeper/config replace the servers of the connection string. Those are added again after
-//           a failed round, because all known members may have been replaced while the client was disconnected.
+//
+// - The client tries the servers round-robin. After each full round without success, it backs off.
+// - The members in /zookeeper/config replace the servers of the connection string. Those are added again after a failed
+//   round, because all known members may have been replaced while the client was disconnected.
 #pragma once
 
 #include "base/time.hpp"

@@ -1,9 +1,10 @@
 // The queue that carries calls from any thread to the client's strand.
 //
 // Order     Tasks are taken in the order in which they were added.
-// Wake-ups  Of all tasks between two calls of take(), only the first asks for a wake-up. So a burst of calls costs one
-//           post to the executor, and its requests leave in one write.
 // Threads   Thread-safe.
+//
+// Of all tasks between two calls of take(), only the first asks for a wake-up. So a burst of calls costs one post to
+// the executor, and its requests leave in one write.
 #pragma once
 
 #include <functional>

@@ -1,10 +1,11 @@
 // The session state that the client sends in each connect request: id, password and last zxid.
 //
 // Effects   none.
-// Zxid      The last zxid only grows, and outlives the session. So the client never accepts a server that is behind
-//           what it has seen.
-// Local     A session that a read-only server has made is known to no other server, so it is not resumed.
 // Threads   get() and last_zxid() are thread-safe.
+//
+// - The last zxid only grows, and outlives the session. So the client never accepts a server that is behind what it has
+//   seen.
+// - A session that a read-only server has made is known to no other server, so it is not resumed.
 #pragma once
 
 #include "base/ids.hpp"

@@ -2,7 +2,7 @@
 //
 // Effects   Protocol calls the watch in the middle of its work, so the callbacks only record what happened. follow()
 //           acts on it.
-// Lifetime  It belongs to a shared_ptr. From its first read on it is a sink of one Protocol, and must live as long as
+// Use       It belongs to a shared_ptr. From its first read on it is a sink of one Protocol, and must live as long as
 //           that Protocol gets inputs.
 #pragma once
 

@@ -5,7 +5,8 @@
 //     auto results = co_await client.multi(multi);
 //
 // Bounds    all operations together are one request, of at most Options::request_bytes_max.
-// Paths     are below the client's chroot, as in all operations.
+//
+// Paths are below the client's chroot, as in all operations.
 #pragma once
 
 #include "client/types.hpp"

@@ -1,12 +1,13 @@
 // How the library shares a process with its program. All its threads, sockets and static objects come from here.
 //
-// Signals      Our threads block them, so they reach the program's threads. No handler is installed.
-// Descriptors  No other process gets our sockets, neither by exec() nor by fork().
-// Fork         The child has copies of our objects, but not their threads, and their mutexes may be locked for ever. It
-//              must neither use nor destroy them: see ProcessOwner and immortal().
-// Exit         Our static objects are never destroyed, because the program's destructors and our threads may need them.
-// Callbacks    An exception that no caller can catch is passed to report_callback_error().
-// Threads      Thread-safe.
+// - Our threads block signals, so they reach the program's threads. No handler is installed.
+// - No other process gets our sockets, neither by exec() nor by fork().
+// - The child has copies of our objects, but not their threads, and their mutexes may be locked for ever. It must
+//   neither use nor destroy them: see ProcessOwner and immortal().
+// - Our static objects are never destroyed, because the program's destructors and our threads may need them.
+// - An exception that no caller can catch is passed to report_callback_error().
+//
+// Threads   Thread-safe.
 #pragma once
 
 #include <atomic>

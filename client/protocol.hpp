@@ -2,13 +2,14 @@
 // outputs are bytes to send and replies.
 //
 // Effects   calls Call::finish() and EventSink::on_event() while it handles an input. Both may call Protocol again.
-// Shell     Engine decides when to connect. It calls connected() and disconnected(), passes what it reads to receive(),
-//           writes what to_send() returns, and reports the written bytes with sent(). After each input, if fault() is
-//           set, it closes the connection and calls disconnected(). It calls tick() by next_wakeup() at the latest.
-// Parts     RequestQueue, AddedIdentities, KnownSession, Heartbeat, SaslLogin, EventRouter and EventReplay each keep a
-//           part of the state. Protocol keeps the connection's phase and the client's State, and completes the calls.
 // Order     replies match requests first in, first out. The replies to identities (add_auth) are matched separately.
 // Source    ZooKeeper's client protocol. Pings, identities and setWatches have the xids that ZooKeeper's clients use.
+//
+// - Engine decides when to connect. It calls connected() and disconnected(), passes what it reads to receive(), writes
+//   what to_send() returns, and reports the written bytes with sent(). After each input, if fault() is set, it closes
+//   the connection and calls disconnected(). It calls tick() by next_wakeup() at the latest.
+// - RequestQueue, AddedIdentities, KnownSession, Heartbeat, SaslLogin, EventRouter and EventReplay each keep a part of
+//   the state. Protocol keeps the connection's phase and the client's State, and completes the calls.
 #pragma once
 
 #include "base/time.hpp"

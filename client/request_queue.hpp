@@ -1,12 +1,13 @@
 // The requests that have no reply yet, in the order in which the server gets and answers them.
 //
 // Effects   none. A call that must be completed is returned to the caller.
-// Bytes     A request's bytes stay in one buffer until its reply. So requests that were not sent yet, or may be
-//           retried, are sent on the next connection without being encoded again.
-// Sent      Once its first byte is sent, a request stays until its reply or the end of the connection, even if it is
-//           cancelled: the server must get all of it.
-// Guards    A request with `after_sync` follows a sync, its guard. Both are retried or dropped together. If the guard
-//           fails, a read fails with the guard's error. A write has its own result.
+//
+// - A request's bytes stay in one buffer until its reply. So requests that were not sent yet, or may be retried, are
+//   sent on the next connection without being encoded again.
+// - Once its first byte is sent, a request stays until its reply or the end of the connection, even if it is cancelled:
+//   the server must get all of it.
+// - A request with `after_sync` follows a sync, its guard. Both are retried or dropped together. If the guard fails, a
+//   read fails with the guard's error. A write has its own result.
 #pragma once
 
 #include "base/ids.hpp"

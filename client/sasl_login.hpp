@@ -1,8 +1,8 @@
 // The client's side of SASL authentication on one connection. It runs between the connect reply and all other requests.
 //
 // Effects   steps the exchange. Its first step, which may wait for a KDC, was done before (security.hpp).
-// End       Authentication has succeeded when our side needs no further token, and the server has accepted our last
-//           one.
+//
+// Authentication has succeeded when our side needs no further token, and the server has accepted our last one.
 #pragma once
 
 #include "base/result.hpp"

@@ -7,11 +7,12 @@
 //           shows the change. Changes of the connection's state are events in the same queue.
 // Bounds    The queue holds `capacity` events. When another one arrives, it and all queued events are dropped, and one
 //           kLagged event takes their place: read the watched nodes again. (A new kState event is kept.)
-// Gaps      zabd replays the events that persistent watches missed while the connection was down
-//           (docs/compatibility.md). ZooKeeper does not: there, read the watched nodes again after a kState event with
-//           kConnected. One-shot watches are set again on the new connection, and fire for changes that they missed.
-// Lifetime  Closing or destroying a Watch also removes its watches from the server. It may outlive its client.
+// Use       Closing or destroying a Watch also removes its watches from the server. It may outlive its client.
 // Threads   Thread-safe, like its Client. Only one next() may wait at a time.
+//
+// zabd replays the events that persistent watches missed while the connection was down (docs/compatibility.md).
+// ZooKeeper does not: there, read the watched nodes again after a kState event with kConnected. One-shot watches are
+// set again on the new connection, and fire for changes that they missed.
 #pragma once
 
 #include "client/types.hpp"

@@ -1,7 +1,8 @@
 // Reads and writes a connected, non-blocking TCP socket, with or without TLS. No call blocks.
 //
-// Owner     The stream does not own the socket. The owner waits for readiness, with Asio (stream_socket.hpp) or with
-//           epoll (client_connection.hpp), and calls detach() before it closes or transfers the descriptor.
+// The stream does not own the socket. The owner waits for readiness, with Asio (stream_socket.hpp) or with epoll
+// (client_connection.hpp), and calls detach() before it closes or transfers the descriptor.
+//
 // Errors    would_block, eof, or a connection error. A successful call clears `error`.
 #pragma once
 

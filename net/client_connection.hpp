@@ -1,10 +1,11 @@
 // The internals of ClientServer (client_server.hpp): a client's connection, and the state that all connections share.
 //
-// Request   epoll reports the socket (on_ready), and the connection joins the read queue of the IoScheduler. After the
-//           read (end_transfer), handle_frames() passes each complete frame to ConnectionEvents::on_frame.
-// Reply     append() buffers the bytes and joins the write queue, which is flushed at the end of the turn.
-// Polling   All client sockets are in one edge-triggered epoll set, and Asio waits only for that set. Letting Asio wait
-//           for each socket (stream_socket.hpp) would cost a system call after every read.
+// - When a request arrives, epoll reports the socket (on_ready), and the connection joins the read queue of the
+//   IoScheduler. After the read (end_transfer), handle_frames() passes each complete frame to
+//   ConnectionEvents::on_frame.
+// - For a reply, append() buffers the bytes and joins the write queue, which is flushed at the end of the turn.
+// - All client sockets are in one edge-triggered epoll set, and Asio waits only for that set. Letting Asio wait for
+//   each socket (stream_socket.hpp) would cost a system call after every read.
 #pragma once
 
 #include "base/system/descriptor.hpp"

@@ -1,23 +1,24 @@
 // Client connections: splits received bytes into frames and sends replies. Requests are not interpreted here.
 //
-// Loop      The server waits until a socket is readable, reads into a shared buffer and delivers every complete frame,
-//           so an idle connection owns no buffer. Sent frames are collected and written once per turn of the event
-//           loop. A turn delivers the input of 128 sockets at most.
+// - The server waits until a socket is readable, reads into a shared buffer and delivers every complete frame, so an
+//   idle connection owns no buffer. Sent frames are collected and written once per turn of the event loop. A turn
+//   delivers the input of 128 sockets at most.
+// - Connection ids increase in the order of connecting, and contain a slot index for O(1) lookup.
+// - When a connection is closed, first all queued bytes are sent, then FIN. What the peer still sends is read and
+//   discarded for linger_timeout: closing with unread input would cause a reset, and the peer could lose the last
+//   reply. A FIN of the peer starts the same sequence.
+// - Partly received large frames share the memory budget read_bytes_total_max (frame_budget.hpp). While another
+//   connection waits for a reservation, they must be complete within a fifth of write_grace.
+// - A slow consumer is closed if more than write_bytes_high are queued and it accepts no byte for write_grace, or for a
+//   fifth of that while the buffers are full. Above write_bytes_total_max, the connections with the longest queues are
+//   closed, but never the last one, so a single reply of any size gets through.
+//
 // Threads   I/O threads may read, write, encrypt and decrypt (io_scheduler.hpp). Everything else runs on the thread of
 //           the io_context.
-// Ids       Connection ids increase in the order of connecting, and contain a slot index for O(1) lookup.
-// Closing   First all queued bytes are sent, then FIN. What the peer still sends is read and discarded for
-//           linger_timeout: closing with unread input would cause a reset, and the peer could lose the last reply. A
-//           FIN of the peer starts the same sequence.
 // Bounds    A frame has at most frame_bytes_max bytes. The owner applies backpressure to its own output: await_sent()
 //           reports how fast a peer reads, and on_buffers_full() reports when half of write_bytes_total_max is queued
 //           in total.
-// Uploads   Partly received large frames share the memory budget read_bytes_total_max (frame_budget.hpp). While another
-//           connection waits for a reservation, they must be complete within a fifth of write_grace.
-// Stalls    A slow consumer is closed if more than write_bytes_high are queued and it accepts no byte for write_grace,
-//           or for a fifth of that while the buffers are full. Above write_bytes_total_max, the connections with the
-//           longest queues are closed, but never the last one, so a single reply of any size gets through.
-// Deadlines A connection is closed if its first frame is not complete after first_frame_timeout, or if any later frame
+// Time      A connection is closed if its first frame is not complete after first_frame_timeout, or if any later frame
 //           takes longer than frame_timeout from its first byte. Deadlines are checked a few times per second, so a
 //           close may come that much later.
 #pragma once

@@ -1,8 +1,9 @@
 // The memory budget for partly received large frames, so that many concurrent uploads cannot exhaust memory.
 //
-// Rule      A connection reserves the full size of such a frame before it reads more, and releases it when the frame is
+// Rules     A connection reserves the full size of such a frame before it reads more, and releases it when the frame is
 //           complete. Connections that must wait are not read, and get their reservations in FIFO order.
-// Progress  A frame that exceeds the whole budget is admitted when there is no other reservation.
+//
+// A frame that exceeds the whole budget is admitted when there is no other reservation.
 #pragma once
 
 #include "base/assert.hpp"

@@ -1,12 +1,13 @@
 // Decides when, and on which thread, the sockets of clients are read and written.
 //
-// Queues    Readable and writable connections wait in two FIFO queues.
-// Batches   Their transfers run in batches, on an I/O thread or inline on the calling thread, with the same code. A
-//           connection is in one batch at a time, which keeps its bytes in order. All its other state, and every
-//           decision about it, stays on the thread of the io_context.
-// Inline    Waking a thread costs as much as several transfers, so fewer than `batch_min` run inline.
-// Pace      While batches are in flight, further transfers wait until one returns or they fill a batch of their own.
-//           So batches grow with the load, and no timer is needed.
+// - Readable and writable connections wait in two FIFO queues.
+// - Their transfers run in batches, on an I/O thread or inline on the calling thread, with the same code. A connection
+//   is in one batch at a time, which keeps its bytes in order. All its other state, and every decision about it, stays
+//   on the thread of the io_context.
+// - Waking a thread costs as much as several transfers, so fewer than `batch_min` run inline.
+// - While batches are in flight, further transfers wait until one returns or they fill a batch of their own. So batches
+//   grow with the load, and no timer is needed.
+//
 // Bounds    Two batches for each thread, with 1 MiB of input each.
 #pragma once
 

@@ -1,11 +1,12 @@
 // A listening TCP port, with a socket for each address. Accepted connections are passed on as file descriptors.
 //
 // Threads   Everything runs on the thread of the io_context.
-// Names     In containers, a host name may resolve to this machine only after the process has started.
-//           open_when_resolved() waits for that.
 // Bounds    When the process has no file descriptor left, the listener closes a spare one, accepts the waiting
 //           connection with it, closes that connection and pauses for 100 ms. So the peer sees a close instead of a
 //           hang, and the loop does not spin.
+//
+// In containers, a host name may resolve to this machine only after the process has started. open_when_resolved() waits
+// for that.
 #pragma once
 
 #include "base/result.hpp"

@@ -1,9 +1,9 @@
 // Opens the listening sockets of one port: one for each address of a host, in the resolver's order.
 //
-// Hosts     An empty host, 0.0.0.0 and :: all mean every interface, IPv4 and IPv6, as in Java. Of a name's addresses,
-//           those that this machine does not have are left out. If the port is in use on any other, nothing is opened.
-// Ports     0 selects one that is free on all addresses.
-// Backlog   below 0 means the system's maximum.
+// - An empty host, 0.0.0.0 and :: all mean every interface, IPv4 and IPv6, as in Java. Of a name's addresses, those
+//   that this machine does not have are left out. If the port is in use on any other, nothing is opened.
+// - Port 0 selects one that is free on all addresses.
+// - A backlog below 0 means the system's maximum.
 #pragma once
 
 #include "base/result.hpp"

@@ -1,10 +1,11 @@
 // One attempt to connect to a server: resolves its host names, then tries its addresses, each with a short head start
 // before the next one is tried as well.
 //
-// Names     are resolved for every attempt, and again every second while no address answers, because a server may have
-//           moved. If that fails in any way, the last good answer is used (net/dns/lookup.hpp), so an ensemble does not
-//           depend on a working DNS server. DNS may name the old address for half a minute after a server has moved, so
-//           the address from which the server has dialled us is tried too, as the last one.
+// Host names are resolved for every attempt, and again every second while no address answers, because a server may have
+// moved. If that fails in any way, the last good answer is used (net/dns/lookup.hpp), so an ensemble does not depend on
+// a working DNS server. DNS may name the old address for half a minute after a server has moved, so the address from
+// which the server has dialled us is tried too, as the last one.
+//
 // Threads   Everything runs on the io_context's thread.
 // Bounds    The whole attempt ends within the timeout.
 #pragma once

@@ -1,24 +1,24 @@
 // Connections between the servers of an ensemble, on the election port and on the quorum port.
 //
-// Election  Each pair of servers has one connection, dialled by the server with the larger id. The other server
-//           requests it by dialling, sending its hello and closing. At most one message is queued per peer, and a newer
-//           one replaces it. A message that was written to an old connection is not resent, because it may be stale:
-//           send the current vote in on_election_link(peer, true). Only configured servers are accepted and dialled.
-//           Posted frames are sent after these messages, in order, and are lost with their connection.
-// Guests    A guest is a server outside the configuration. With admits_guests, or if this server has no peers, up to
-//           incoming_max guests may connect.
-// Strangers A stranger has a trusted certificate that matches no member's host, and is normally refused. But a server
-//           without peers must learn of an ensemble that lists it as a member, so it reads a stranger's election
-//           frames. It sends none back.
-// Quorum    A learner dials the quorum port of its leader. Bytes are passed on uninterpreted.
-// Observers ZooKeeper observers connect to observer_port of any voter. A learner relays them to its leader
-//           (observer_relays.hpp). On any other server that port acts as a second quorum port.
-// Addresses A server may have several addresses. It listens on all that it can bind, and peers use the first that
-//           answers.
-// Turns     Sent bytes are collected and written once per turn of the event loop.
+// - Each pair of servers has one election connection, dialled by the server with the larger id. The other server
+//   requests it by dialling, sending its hello and closing. At most one message is queued per peer, and a newer one
+//   replaces it. A message that was written to an old connection is not resent, because it may be stale: send the
+//   current vote in on_election_link(peer, true). Only configured servers are accepted and dialled. Posted frames are
+//   sent after these messages, in order, and are lost with their connection.
+// - A guest is a server outside the configuration. With admits_guests, or if this server has no peers, up to
+//   incoming_max guests may connect.
+// - A stranger has a trusted certificate that matches no member's host, and is normally refused. But a server without
+//   peers must learn of an ensemble that lists it as a member, so it reads a stranger's election frames. It sends none
+//   back.
+// - A learner dials the quorum port of its leader. Bytes are passed on uninterpreted.
+// - ZooKeeper observers connect to observer_port of any voter. A learner relays them to its leader
+//   (observer_relays.hpp). On any other server that port acts as a second quorum port.
+// - A server may have several addresses. It listens on all that it can bind, and peers use the first that answers.
+// - Sent bytes are collected and written once per turn of the event loop.
+// - No event handler is called for a link after close(link).
+//
 // Threads   Everything runs on the thread of the io_context, except name lookups, which are repeated for each
 //           connection.
-// Events    None is called for a link after close(link).
 // Bounds    An election frame has at most frame_bytes_max bytes. If more than congested_bytes are queued for a quorum
 //           link, on_peer_congested(link, true) is called, and on_peer_congested(link, false) when at most
 //           relieved_bytes are left. Above outbox_bytes_max the link is closed. On the election port at most

@@ -1,8 +1,9 @@
 // The sockets on which this server listens for the others: each of its ports on each of its addresses.
 //
-// Required  If there can be other servers, the election port and the quorum port must each be open on at least one
-//           address. Any other socket that cannot be opened, as when one network is down, only causes a warning.
-// Retries   A failed bind is retried every PeerLinksOptions::redial_max.
+// - If there can be other servers, the election port and the quorum port must each be open on at least one address. Any
+//   other socket that cannot be opened, as when one network is down, only causes a warning.
+// - A failed bind is retried every PeerLinksOptions::redial_max.
+//
 // Threads   Everything runs on the thread of the io_context.
 #pragma once
 

@@ -1,7 +1,8 @@
 // A TCP connection to another server, for election or quorum traffic: received bytes are passed on uninterpreted.
 //
 // Threads   Everything runs on the thread of the io_context.
-// Events    None is called after the object is destroyed.
+//
+// No event handler is called after the object is destroyed.
 #pragma once
 
 #include "net/listener.hpp"

@@ -1,10 +1,11 @@
 // Reads from many non-blocking sockets, or writes to them, in one system call.
 //
-// Purpose   Entering the kernel is a fifth of the cost of a small read or write.
-// Backend   io_uring, on Linux 5.18 and later. Where it is forbidden, as in many containers, each transfer is a
-//           separate system call, with the same results.
-// Blocking  No call blocks. The kernel keeps no request or buffer after a call, so a socket may be closed or passed to
-//           another process at any time. That rules out multishot receives.
+// Why       Entering the kernel is a fifth of the cost of a small read or write.
+//
+// - The backend is io_uring, on Linux 5.18 and later. Where it is forbidden, as in many containers, each transfer is a
+//   separate system call, with the same results.
+// - No call blocks. The kernel keeps no request or buffer after a call, so a socket may be closed or passed to another
+//   process at any time. That rules out multishot receives.
 #pragma once
 
 #include <cstddef>

@@ -1,9 +1,10 @@
 // How zabctl finds the operator token that a server without a configuration file has created.
 //
-// Protocol  While the server has its HTTP port, it listens on an abstract Unix socket that is named after that port. It
+// Format    While the server has its HTTP port, it listens on an abstract Unix socket that is named after that port. It
 //           sends "CLIENT_PORT DATA_DIRECTORY" to whoever connects, and closes. The token itself is only in the file.
-// Trust     Any process can bind such a name, so zabctl trusts only a process of its own user. It does not ask over
-//           TCP, where a tunnel or another user's server could name the directory and then receive the token.
+//
+// Any process can bind such a name, so zabctl trusts only a process of its own user. It does not ask over TCP, where a
+// tunnel or another user's server could name the directory and then receive the token.
 #pragma once
 
 #include "base/host_port.hpp"

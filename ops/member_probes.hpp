@@ -1,9 +1,10 @@
 // Probes the members of an ensemble at their client ports, and caches the results for callers that poll.
 //
-// Identity  zabd reports its id in srvr. ZooKeeper reports it in conf, if that four-letter word is whitelisted; conf is
-//           sent when the server starts responding. A response without an id is attributed to the member that is
-//           configured at this address.
-// Queries   probe_results() probes all members at the same time, but not more often than every kAgeMax.
+// - zabd reports its id in srvr. ZooKeeper reports it in conf, if that four-letter word is whitelisted; conf is sent
+//   when the server starts responding. A response without an id is attributed to the member that is configured at this
+//   address.
+// - probe_results() probes all members at the same time, but not more often than every kAgeMax.
+//
 // Bounds    A server that does not answer srvr within kAnswerTimeout counts as unreachable. Only the given hosts are
 //           contacted.
 // Threads   Used on the thread of its io_context only.

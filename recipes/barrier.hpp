@@ -7,13 +7,13 @@
 //
 //     co_await Barrier(client, "/upgrade").wait();            // all other processes, before each job
 //
-// Layout    One persistent node at `path`, without data, as for Curator's DistributedBarrier and kazoo's Barrier.
-// Promises  wait() returns when there is no node, or when the node that it first saw has been removed, even if the
+// Format    One persistent node at `path`, without data, as for Curator's DistributedBarrier and kazoo's Barrier.
+// Rules     wait() returns when there is no node, or when the node that it first saw has been removed, even if the
 //           barrier is set again at once. It does not miss a set() that returned before wait() was called.
-// Failure   wait() continues after a lost connection, and then reads the node again. set() and remove() throw if their
+// Errors    wait() continues after a lost connection, and then reads the node again. set() and remove() throw if their
 //           reply is lost (see client::may_have_been_applied()). You may then call them again, if no other client
 //           sets or removes the barrier.
-// Lifetime  A Barrier may outlive the client; its functions then fail with kClosed.
+// Use       A Barrier may outlive the client; its functions then fail with kClosed.
 #pragma once
 
 #include "client/client.hpp"

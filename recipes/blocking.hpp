@@ -5,9 +5,10 @@
 //         while (grant->held() && more_to_do()) do_some();
 //     }                                                       // released here
 //
-// Meaning   Each class works like the recipe of the same name: lock.hpp, leader_latch.hpp, queue.hpp, tree_cache.hpp.
+// Each class works like the recipe of the same name: lock.hpp, leader_latch.hpp, queue.hpp, tree_cache.hpp.
+//
 // Threads   Thread-safe: any number of threads may use one object at the same time.
-// Lifetime  All objects may outlive the client. They then fail with kClosed, and grants are lost.
+// Use       All objects may outlive the client. They then fail with kClosed, and grants are lost.
 #pragma once
 
 #include "client/blocking.hpp"

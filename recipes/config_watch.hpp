@@ -6,15 +6,15 @@
 //         apply(node ? node->data : kDefaults);
 //     }
 //
-// Layout    Any node at `path`; it need not exist.
-// Promises  The first next() returns the node's current data. Each further call waits until the node has changed since
+// Format    Any node at `path`; it need not exist.
+// Rules     The first next() returns the node's current data. Each further call waits until the node has changed since
 //           the previous result; a node that was deleted and created again counts as changed. next() returns the latest
 //           state: it may skip states in between, but never misses the last change. The data were read after the
 //           previous call returned, and if next() does not wait, after the call began. After a reconnection or an
 //           expired session it reads the node again before it continues to wait.
-// Failure   next() continues after a lost connection. It throws if a read is refused or times out, and may be called
+// Errors    next() continues after a lost connection. It throws if a read is refused or times out, and may be called
 //           again then.
-// Lifetime  A ConfigWatch may outlive the client; next() then fails with kClosed. Only one next() at a time.
+// Use       A ConfigWatch may outlive the client; next() then fails with kClosed. Only one next() at a time.
 #pragma once
 
 #include "client/client.hpp"

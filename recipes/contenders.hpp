@@ -2,14 +2,14 @@
 // names.
 //
 // Effects   none.
-// Forms     N is the number that the server appends to a sequential node: ten digits, or a sign and digits if negative.
+// Format    N is the number that the server appends to a sequential node: ten digits, or a sign and digits if negative.
 //             _c_<uuid>-lock-N, latch-N, __READ__N, __WRIT__N   Curator, with or without the protecting prefix
 //             _c_<32 hex>-lock-N                                go-zk
 //             <32 hex>__lock__N, <32 hex>__rlock__N             kazoo
 //             x-<session>-N, n_N                                the lock and election of ZooKeeper's own recipes
 //           Nodes with any other name are ignored.
-// Twins     No name is ordered in the same way by Curator and kazoo, so a contender that both must respect has two
-//           nodes, which one transaction creates: its own in Curator's form, and
+//           No name is ordered in the same way by Curator and kazoo, so a contender that both must respect has two
+//           nodes, which one transaction creates: its own in Curator's form, and its twin,
 //             twin_c_<uuid>-__lock__-0000000000, or with __rlock__
 //           Curator sorts a twin after all contenders, and this library, also that of 0.2.0, never waits for a twin.
 //           kazoo and go-zk sort this name first, which is right unless one of theirs is ahead. See fitting_twin() for

@@ -4,15 +4,15 @@
 //     const auto change = co_await visits.add(1);
 //     std::cout << "the visitor number " << change.after;
 //
-// Layout    A persistent node at `path` with the number as its data (NumberForm), as for Curator's
+// Format    A persistent node at `path` with the number as its data (NumberForm), as for Curator's
 //           DistributedAtomicLong (the default), SharedCount and DistributedAtomicInteger, or kazoo's Counter.
-// Promises  If add() returns, the addition was applied exactly once. The result has the values before and after it. A
+// Rules     If add() returns, the addition was applied exactly once. The result has the values before and after it. A
 //           Counter is a SharedValue and has its other promises too (shared_value.hpp).
-// Failure   If the reply to an addition is lost and the client cannot find out whether it was applied, add() throws and
+// Errors    If the reply to an addition is lost and the client cannot find out whether it was applied, add() throws and
 //           does not retry it. With `traced` the client can find out. If the node's data have another form, functions
 //           throw kMarshallingError; if a number does not fit, std::errc::result_out_of_range. Neither changes the
 //           node.
-// Lifetime  A Counter may outlive the client; its functions then fail with kClosed.
+// Use       A Counter may outlive the client; its functions then fail with kClosed.
 #pragma once
 
 #include "client/client.hpp"

@@ -5,22 +5,23 @@
 //     ...
 //     co_await round.leave();                                 // returns when all members have left
 //
-// Layout    Below the persistent `path`: an ephemeral `_c_<uuid>-member` for each member, and a persistent `ready`
+// Format    Below the persistent `path`: an ephemeral `_c_<uuid>-member` for each member, and a persistent `ready`
 //           while the barrier is open. Curator's DistributedDoubleBarrier and kazoo's DoubleBarrier count every child
 //           except `ready`, whatever its name, so all three libraries may use one path together.
-// Opening   `ready` is created in a transaction that also checks that the required number of members still exist.
-// Entering  enter() succeeds only after it has read that both `ready` and this member's own node exist. An event or a
-//           reconnection alone is not enough. While the barrier is open, more members than required may enter.
-// Leaving   leave() returns when all members that were there at its start have left. So a new round may start at once
-//           on the same path: its members have new names. The last member deletes `ready` and its own node in one
-//           transaction. (Curator's members keep their names, so give each of their rounds a path of its own.)
-// Waking    An entering member watches only `ready`. A leaving member watches the lowest member. That one stays until
-//           it is the last, and watches the highest. So n members cause n wake-ups in total.
-// Failure   If a member's session expires, the others continue without it, and its own enter() throws kSessionExpired.
+// Errors    If a member's session expires, the others continue without it, and its own enter() throws kSessionExpired.
 //           An enter() that fails, times out or is cancelled leaves no node. If all members of a round die inside, the
 //           next member to enter deletes their `ready`.
-// Lifetime  A DoubleBarrier may outlive the client; its functions then fail with kClosed. The destructor leaves the
+// Use       A DoubleBarrier may outlive the client; its functions then fail with kClosed. The destructor leaves the
 //           barrier without waiting.
+//
+// - `ready` is created in a transaction that also checks that the required number of members still exist.
+// - enter() succeeds only after it has read that both `ready` and this member's own node exist. An event or a
+//   reconnection alone is not enough. While the barrier is open, more members than required may enter.
+// - leave() returns when all members that were there at its start have left. So a new round may start at once on the
+//   same path: its members have new names. The last member deletes `ready` and its own node in one transaction.
+//   (Curator's members keep their names, so give each of their rounds a path of its own.)
+// - An entering member watches only `ready`. A leaving member watches the lowest member. That one stays until it is the
+//   last, and watches the highest. So n members cause n wake-ups in total.
 #pragma once
 
 #include "client/client.hpp"

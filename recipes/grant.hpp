@@ -4,18 +4,19 @@
 //     co_await fenced_set(client, grant, "/account", "17");       // fence.hpp
 //     co_await grant.release();
 //
-// Token     The fencing token is the czxid of the contender's node. It never changes. A later grant of the same lock
-//           has a higher token, so a resource that remembers the highest token can refuse writes of former holders.
-// State     A process may be paused until its session has expired, and no lock service can prevent that. So a grant
+// The fencing token is the czxid of the contender's node. It never changes. A later grant of the same lock has a higher
+// token, so a resource that remembers the highest token can refuse writes of former holders.
+//
+// Rules     A process may be paused until its session has expired, and no lock service can prevent that. So a grant
 //           reports what the client knows:
 //             held       the session is alive, as far as the client knows
 //             uncertain  the client has noticed that the connection is down; the state is held again once a server has
 //                        confirmed that the node exists
 //             lost       final: the session has expired, the node was deleted, or by the client's own clock the session
 //                        timeout has passed since a server last heard from the client
-// Released  by release(), or in the background when the grant is destroyed or overwritten. Only its own node is
-//           deleted.
-// Lifetime  A grant is lost when its client is closed. It can be moved, but not copied.
+// Use       A grant is released by release(), or in the background when the grant is destroyed or overwritten. Only its
+//           own node is deleted.
+//           A grant is lost when its client is closed. It can be moved, but not copied.
 // Threads   Not thread-safe: use it on its client's executor, or use a BlockingGrant (blocking.hpp).
 #pragma once
 

@@ -1,15 +1,15 @@
 // The implementation of a Grant: follows the connection's state and the contender's node.
 //
-// Events    One Watch gets the connection's states, and the events of the contender's node: deleted, or data changed,
-//           which may be a request to revoke. Reading the node sets the watch, and sets it again after each event.
-//           It also follows the node's twin, without which kazoo clients would enter. The first read comes
-//           kFirstReadDelay after the listing that showed the node, so a brief grant needs none.
-// Uncertain While the state is uncertain, the monitor checks every kCheckInterval whether the client's session deadline
-//           has passed, which makes the grant lost, and whether there is a connection, on which it reads the node to
-//           confirm it.
-// Session   The session that owns the node counts, not the client's current one, which may already be a new one.
-// Lifetime  shared by the Grant, by waiting calls, and by the monitor's own coroutine and callbacks, which end soon
-//           after end().
+// - One Watch gets the connection's states, and the events of the contender's node: deleted, or data changed, which may
+//   be a request to revoke. Reading the node sets the watch, and sets it again after each event. It also follows the
+//   node's twin, without which kazoo clients would enter. The first read comes kFirstReadDelay after the listing that
+//   showed the node, so a brief grant needs none.
+// - While the state is uncertain, the monitor checks every kCheckInterval whether the client's session deadline has
+//   passed, which makes the grant lost, and whether there is a connection, on which it reads the node to confirm it.
+// - The session that owns the node counts, not the client's current one, which may already be a new one.
+//
+// Use       The monitor is shared by the Grant, by waiting calls, and by the monitor's own coroutine and callbacks,
+//           which end soon after end().
 #pragma once
 
 #include "client/client.hpp"

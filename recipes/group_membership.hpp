@@ -7,19 +7,18 @@
 //         for (const auto& [id, address] : co_await workers.next()) ...
 //     }
 //
-// Layout    An ephemeral node below `path` for each member. Its name is the member's id, its data are the member's (for
+// Format    An ephemeral node below `path` for each member. Its name is the member's id, its data are the member's (for
 //           example an address). As for Curator's GroupMember.
-// Members   A member's node is a PersistentEphemeral (persistent_ephemeral.hpp): it is created again after an expired
-//           session, and replaces a node that a former session of the same id has left. Only one living process may use
-//           an id.
-// Watching  Group::next() returns the current members, and then the new list after members have joined, left, or come
-//           back in another session. If a present member changes its data, the next list has them, but only
-//           Follow::kData makes next() return for that. next() never misses the latest state, but may skip states in
-//           between.
 // Bounds    Members are read in batches of 64, so one list may mix data of different moments.
-// Failure   Functions continue after a lost connection or an expired session.
-// Lifetime  Both objects may outlive the client; their functions then fail with kClosed. Only one call of a Group at a
+// Errors    Functions continue after a lost connection or an expired session.
+// Use       Both objects may outlive the client; their functions then fail with kClosed. Only one call of a Group at a
 //           time.
+//
+// - A member's node is a PersistentEphemeral (persistent_ephemeral.hpp): it is created again after an expired session,
+//   and replaces a node that a former session of the same id has left. Only one living process may use an id.
+// - Group::next() returns the current members, and then the new list after members have joined, left, or come back in
+//   another session. If a present member changes its data, the next list has them, but only Follow::kData makes next()
+//   return for that. next() never misses the latest state, but may skip states in between.
 #pragma once
 
 #include "client/client.hpp"

@@ -5,12 +5,13 @@
 //     while (leadership.held()) { ... }               // or race the work against leadership.changed(GrantState::kHeld)
 //     co_await leadership.release();
 //
-// Layout    <path>/_c_<uuid>-latch-N with the identifier as data: Curator's LeaderLatch. Its twin is for
+// Format    <path>/_c_<uuid>-latch-N with the identifier as data: Curator's LeaderLatch. Its twin is for
 //           kazoo's Election. contenders.hpp has the other flavors, and lock_queue.hpp the guarantees.
-// Leader    The leader is the client whose Grant is held. Ask Grant::state(): there is no other flag that could be out
-//           of date. Two clients have a grant in state `held` at the same time only if the clock or the process of one
-//           of them stands still; the fencing token protects against that.
-// Lost      Leadership that was lost does not come back by itself: call lead() again.
+//
+// - The leader is the client whose Grant is held. Ask Grant::state(): there is no other flag that could be out of date.
+//   Two clients have a grant in state `held` at the same time only if the clock or the process of one of them stands
+//   still; the fencing token protects against that.
+// - Leadership that was lost does not come back by itself: call lead() again.
 #pragma once
 
 #include "recipes/lock.hpp"

@@ -7,18 +7,19 @@
 //     LeaderSelector selector(client, "/jobs/leader", {.on_started = lead, .on_stopped = stopped});
 //     co_await selector.run();                        // until cancelled
 //
-// Layout    That of lock.hpp, which Curator's LeaderSelector and kazoo's Election respect.
-// Turns     on_started is called when the turn begins, and may run as long as it likes. When the grant is no longer
-//           held (by default as soon as it is uncertain), the callback is cancelled, as Asio cancels coroutines, and
-//           run() waits for its end. Then on_stopped is called, then the node is deleted, and then the client queues
-//           for a new turn. So callbacks never overlap.
-// Caution   A callback that ignores the cancellation continues without a grant; only the fencing token can stop its
-//           writes. A process that was stopped for long may also do one more step before the callback is cancelled. So
-//           check held() before each action that two clients must not do at the same time.
-// Failure   An exception of the callback ends run(), after on_stopped was called. Retryable errors
+// Format    That of lock.hpp, which Curator's LeaderSelector and kazoo's Election respect.
+// Errors    An exception of the callback ends run(), after on_stopped was called. Retryable errors
 //           (an expired session, a lost connection, no quorum, an overloaded server) do not: run() retries with
 //           backoff, in a new session if needed. A callback that throws kFenced has only lost its turn.
-// Ending    Cancel run(). It cancels the callback, waits for its end, and calls on_stopped.
+// Use       To stop, cancel run(). It cancels the callback, waits for its end, and calls on_stopped.
+//
+// - on_started is called when the turn begins, and may run as long as it likes. When the grant is no longer held (by
+//   default as soon as it is uncertain), the callback is cancelled, as Asio cancels coroutines, and run() waits for its
+//   end. Then on_stopped is called, then the node is deleted, and then the client queues for a new turn. So callbacks
+//   never overlap.
+// - A callback that ignores the cancellation continues without a grant; only the fencing token can stop its writes. A
+//   process that was stopped for long may also do one more step before the callback is cancelled. So check held()
+//   before each action that two clients must not do at the same time.
 #pragma once
 
 #include "recipes/lock.hpp"

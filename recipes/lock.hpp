@@ -5,13 +5,14 @@
 //     ...
 //     co_await grant.release();
 //
-// Layout    <path>/_c_<uuid>-lock-N as for Curator's InterProcessMutex and go-zk's Lock, and a twin that kazoo's Lock
+// Format    <path>/_c_<uuid>-lock-N as for Curator's InterProcessMutex and go-zk's Lock, and a twin that kazoo's Lock
 //           respects. contenders.hpp has the other flavors, and lock_queue.hpp the guarantees.
-// Waiting   acquire() ends with the grant, with an error, or when its coroutine is cancelled (Asio's cancellation
-//           slots). After a cancellation the contender leaves the queue in the background.
-// Revoking  Another client calls request_revocation(client, path + '/' + participant.name). The holder gets the request
-//           from Grant::revocation().
-// Failure   After an error the lock is not held. Nodes that are left are deleted at the latest when the session ends.
+// Errors    After an error the lock is not held. Nodes that are left are deleted at the latest when the session ends.
+//
+// - acquire() ends with the grant, with an error, or when its coroutine is cancelled (Asio's cancellation slots). After
+//   a cancellation the contender leaves the queue in the background.
+// - To revoke the lock, another client calls request_revocation(client, path + '/' + participant.name). The holder gets
+//   the request from Grant::revocation().
 #pragma once
 
 #include "recipes/lock_queue.hpp"

@@ -1,18 +1,19 @@
 // The queue of contenders that locks, leader latches and leader selectors have in common.
 //
-// Layout    <path>/<contender>: ephemeral sequential nodes with names of the chosen flavor (contenders.hpp) and the
+// Format    <path>/<contender>: ephemeral sequential nodes with names of the chosen flavor (contenders.hpp) and the
 //           identifier as data. `path` is created as a container, which the server removes some time after its
 //           last contender; with kazoo's flavor it is a plain node.
-// Fair      Contenders win in the order in which the server created their nodes.
-// No herd   Each contender watches only the node that it waits for. It uses getData for this, which sets no watch if
-//           the node no longer exists.
-// No orphan If the reply to a create is lost, the client finds the node by its random id. If the call fails or is
-//           cancelled, the contender's node is deleted (own_node.hpp).
-// Unsafe    If contenders of Curator and of kazoo use the same path, no lock on that path is safe, because they ignore
-//           each other's nodes. The call then fails with kMixedContenders; it checks this whenever it reads the
-//           queue. Contenders of Flavor::kBoth may share a path with either.
 // Errors    Functions throw system_error with a LockErrc or an error of the client. If the session expires while
 //           waiting, the error is kContenderGone: try again in the client's next session.
+//
+// - Contenders win in the order in which the server created their nodes.
+// - Each contender watches only the node that it waits for. It uses getData for this, which sets no watch if the node
+//   no longer exists.
+// - If the reply to a create is lost, the client finds the node by its random id. If the call fails or is cancelled,
+//   the contender's node is deleted (own_node.hpp).
+// - If contenders of Curator and of kazoo use the same path, no lock on that path is safe, because they ignore each
+//   other's nodes. The call then fails with kMixedContenders; it checks this whenever it reads the queue. Contenders of
+//   Flavor::kBoth may share a path with either.
 #pragma once
 
 #include "client/client.hpp"

@@ -3,10 +3,10 @@
 //     MultiLock lock(client, {"/accounts/a", "/accounts/b"});
 //     auto grant = co_await lock.acquire();
 //
-// Layout    On each path that of lock.hpp, so other clients may also use the locks one by one.
+// Format    On each path that of lock.hpp, so other clients may also use the locks one by one.
 // Order     The locks are acquired one after another, in the order of their paths. So two clients that need some of the
 //           same paths never deadlock, in whatever order they list them.
-// Failure   If one lock cannot be acquired, those that are already held are released.
+// Errors    If one lock cannot be acquired, those that are already held are released.
 #pragma once
 
 #include "recipes/lock.hpp"

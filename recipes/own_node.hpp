@@ -1,9 +1,10 @@
 // A node that this client created, and that is deleted when this object is destroyed. So if anything fails between the
 // creation of a contender and the end of its use, no other contender waits for a forgotten node.
 //
-// Deleting  is retried after each retryable error, until the node is gone or its session has expired. It never
-//           deletes another client's node: the name contains a random id, or a number that the server gives only once.
-// Lifetime  The deletion runs in the background, and may outlive this object and the client.
+// The deletion is retried after each retryable error, until the node is gone or its session has expired. It never
+// deletes another client's node: the name contains a random id, or a number that the server gives only once.
+//
+// Use       The deletion runs in the background, and may outlive this object and the client.
 // Threads   Not thread-safe: use it on the client's executor.
 #pragma once
 

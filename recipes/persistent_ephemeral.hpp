@@ -5,21 +5,22 @@
 //     co_await flag.set_data("draining");
 //     co_await flag.close();
 //
-// Layout    An ephemeral node at `path`. Missing parents are created as persistent nodes. As for Curator's
+// Format    An ephemeral node at `path`. Missing parents are created as persistent nodes. As for Curator's
 //           PersistentNode (PersistentEphemeralNode), without a number in its name.
-// Promises  As long as this object lives and the client has a session, the node is created as soon as a watch event
+// Rules     As long as this object lives and the client has a session, the node is created as soon as a watch event
 //           shows that it is missing. There is no polling.
-// Others    If another session owns the node at `path`, this object assumes that it is left over from its own former
-//           session and would vanish with it. So it replaces the node in one transaction; with Leftover::kWait it waits
-//           for the node's end instead. Two living objects must not use the same path: the one whose node is replaced
-//           while its session lives stops with kNodeExists. So does an object that finds a node which is not ephemeral.
-// Failure   If a reply is lost, the client reads the node to find out what happened. After retryable errors it
+// Errors    If a reply is lost, the client reads the node to find out what happened. After retryable errors it
 //           retries, with exponential backoff. Any other error (kNoAuth, kNodeExists, ...) stops it, and established()
 //           and set_data() throw that error.
-// Lifetime  It works in the background on the client's executor. If it outlives the client, it stops with kClosed.
+// Use       It works in the background on the client's executor. If it outlives the client, it stops with kClosed.
 //           close() deletes the node and waits until it is gone. The destructor sends the same request without waiting;
 //           if that request is lost with the connection, the node stays until the session ends. Unless present(), it
 //           first finds out in the background whether this session owns the node.
+//
+// If another session owns the node at `path`, this object assumes that it is left over from its own former session and
+// would vanish with it. So it replaces the node in one transaction; with Leftover::kWait it waits for the node's end
+// instead. Two living objects must not use the same path: the one whose node is replaced while its session lives stops
+// with kNodeExists. So does an object that finds a node which is not ephemeral.
 #pragma once
 
 #include "client/client.hpp"

@@ -9,12 +9,12 @@
 //     cook(claim.messages());
 //     co_await claim.done();                                  // without this, another consumer gets the entry
 //
-// Layout    Each entry is a persistent sequential node below `path`. While an entry is claimed, there is an ephemeral
+// Format    Each entry is a persistent sequential node below `path`. While an entry is claimed, there is an ephemeral
 //           node of the same name below `lock_path` (queue_lock.hpp). Names and data are those of Curator's
 //           DistributedQueue, DistributedPriorityQueue and DistributedDelayQueue with its lockPath (queue_entries.hpp).
 //           An entry holds one or more messages, and one consumer gets all of them. kazoo's queues with `entry-` nodes
 //           are not supported.
-// Delivery  All consumers of one queue must use take(), or all must use claim():
+// Rules     All consumers of one queue must use take(), or all must use claim():
 //             take()   At most once. The consumer reads the entry and deletes it with a version check; the client whose
 //                      delete succeeds has the entry. The entry is lost if that process dies, or if the reply to the
 //                      delete is lost with the connection (then take() throws).
@@ -23,15 +23,16 @@
 // Order     A consumer gets the entries that it sees in the order of the queue's form. With several consumers, or after
 //           a claim was given back, the order is only approximate. A delay queue compares due times with this machine's
 //           clock.
-// Waiting   There is no polling. A consumer lists the entries, processes them, and lists them again when the watch of
-//           that listing fires. (Priority and delay queues are listed again after every change.) Each put wakes all
-//           idle consumers of a queue. If consumers use claim(), each start and end of a claim wakes them too.
-//           Curator's layout has no queue of waiting consumers that would avoid this.
-// Failure   Consumers continue after a lost connection. put() throws if its reply is lost
+// Errors    Consumers continue after a lost connection. put() throws if its reply is lost
 //           (see client::may_have_been_applied()), and never retries the request itself, because the entry's name
 //           cannot carry an id by which the client could find the entry.
-// Counter   After 2^31 entries, put() fails with kBadArguments until the queue is empty (sequence_reset.hpp).
-// Lifetime  Producers, consumers and claims may outlive the client; their functions then fail with kClosed.
+// Use       Producers, consumers and claims may outlive the client; their functions then fail with kClosed.
+//
+// - There is no polling. A consumer lists the entries, processes them, and lists them again when the watch of that
+//   listing fires. (Priority and delay queues are listed again after every change.) Each put wakes all idle consumers
+//   of a queue. If consumers use claim(), each start and end of a claim wakes them too. Curator's layout has no queue
+//   of waiting consumers that would avoid this.
+// - After 2^31 entries, put() fails with kBadArguments until the queue is empty (sequence_reset.hpp).
 #pragma once
 
 #include "client/client.hpp"

@@ -1,14 +1,14 @@
 // The entries of a queue: the names of their nodes, their order, and the messages in their data.
 //
 // Effects   none.
-// Names     N is the number that the server appends to a sequential node.
+// Format    N is the number that the server appends to a sequential node.
 //             queue-N                  plain: in the order of N
 //             queue-1<8 hex>N          priority 0 and above, as two's complement in upper case
 //             queue-0<8 hex>N          priority below 0
 //             queue-|<hex>|N           delay: the due time in ms since 1970, at least 8 digits
 //           Nodes with any other name are ignored.
-// Data      The version 0x00010001; for each message 0x01, its length in 4 bytes, and its bytes; at the end 0x02. All
-//           numbers are big-endian.
+//           An entry's data are the version 0x00010001; for each message 0x01, its length in 4 bytes, and its bytes; at
+//           the end 0x02. All numbers are big-endian.
 // Source    Curator's DistributedQueue, DistributedPriorityQueue and DistributedDelayQueue, and its multi items.
 #pragma once
 

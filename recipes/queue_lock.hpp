@@ -1,11 +1,11 @@
 // The lock on an entry of a queue. While it exists, no other consumer works on the entry.
 //
-// Layout    Two ephemeral nodes below the queue's lock path: the lock, which has the entry's name, and the holder's
+// Format    Two ephemeral nodes below the queue's lock path: the lock, which has the entry's name, and the holder's
 //           mark `_c_<id>`. They are created and deleted together.
-// Why two   After the holder's session has expired, another consumer may lock the same entry, under the same name. A
-//           late or repeated removal by the former holder would then delete the new lock. But its transaction also
-//           deletes the former holder's mark, which vanished with the session, and so it fails.
-// Lifetime  The destructor deletes both nodes in the background, and retries until they are gone. That work may outlive
+// Why       One node is not enough. After the holder's session has expired, another consumer may lock the same entry,
+//           under the same name. A late or repeated removal by the former holder would then delete the new lock. But
+//           its transaction also deletes the former holder's mark, which vanished with the session, and so it fails.
+// Use       The destructor deletes both nodes in the background, and retries until they are gone. That work may outlive
 //           this object and the client.
 #pragma once
 

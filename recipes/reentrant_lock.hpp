@@ -5,12 +5,13 @@
 //     auto outer = co_await lock.acquire(me);
 //     auto inner = co_await lock.acquire(me);        // returns at once
 //
-// Layout    That of lock.hpp. All holds of an owner share one node, one Grant and one token.
-// Owner     One flow of control. While an owner waits for a lock, it must not call acquire() on the same lock again
-//           (kOwnerBusy). An Owner is known only to the ReentrantLock object on which it is used: two objects for one
-//           path are two contenders.
-// Released  when the last hold is released. If the grant is lost, it is lost for all its holds, and the next acquire()
-//           queues for a new one.
+// Format    That of lock.hpp. All holds of an owner share one node, one Grant and one token.
+//
+// - An owner is one flow of control. While an owner waits for a lock, it must not call acquire() on the same lock again
+//   (kOwnerBusy). An Owner is known only to the ReentrantLock object on which it is used: two objects for one path are
+//   two contenders.
+// - The lock is released when the last hold is released. If the grant is lost, it is lost for all its holds, and the
+//   next acquire() queues for a new one.
 #pragma once
 
 #include "recipes/lock.hpp"

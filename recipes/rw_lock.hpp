@@ -3,15 +3,15 @@
 //     ReadWriteLock lock(client, "/table/lock");
 //     auto grant = co_await lock.read().acquire();
 //
-// Layout    <path>/_c_<uuid>-__READ__N and ...-__WRIT__N: Curator's InterProcessReadWriteLock. Their twins, and the
+// Format    <path>/_c_<uuid>-__READ__N and ...-__WRIT__N: Curator's InterProcessReadWriteLock. Their twins, and the
 //           nodes of Flavor::kKazoo, are for kazoo's ReadLock and WriteLock. (The ReadLock of kazoo 2.8 also
 //           waits for writers after it in the queue, which wait for it: a deadlock. Its WriteLock works.)
 // Order     A writer waits for all contenders before it, a reader for the nearest writer before it. So readers that
 //           arrive after a waiting writer wait too, and no contender starves.
-// Both      read() and write() are Locks (lock.hpp) in one queue, and contenders() of either shows all of it. Neither
-//           is re-entrant: a client that holds the read lock and acquires the write lock waits for itself forever.
-//           (Curator allows its writer to take the read lock too. This library understands such nodes, but does not
-//           create them.)
+//
+// read() and write() are Locks (lock.hpp) in one queue, and contenders() of either shows all of it. Neither is
+// re-entrant: a client that holds the read lock and acquires the write lock waits for itself forever. (Curator allows
+// its writer to take the read lock too. This library understands such nodes, but does not create them.)
 #pragma once
 
 #include "recipes/lock.hpp"

@@ -3,18 +3,19 @@
 //     Semaphore uploads(client, "/uploads", 4);
 //     auto lease = co_await uploads.acquire();
 //
-// Layout    <path>/locks is a lock that a client holds while it acquires a lease. The leases are
+// Format    <path>/locks is a lock that a client holds while it acquires a lease. The leases are
 //           <path>/leases/_c_<uuid>-lease-N. As for Curator's InterProcessSemaphoreV2. With Flavor::kKazoo the lock is
 //           <path>-__lock__, the leases are <path>/<32 hex>, and the data of <path> are N: kazoo's Semaphore. No
 //           layout suits both, so Flavor::kBoth means Curator's.
-// Leases    A lease is a Grant. A later lease has a higher token.
 // Order     A lease is valid once fewer than N earlier leases exist. So the lock only keeps waiting clients in line,
 //           and a client whose time is up takes a free lease without it. kazoo's leases have no numbers and need the
 //           lock: while one is free, a client waits up to a second for the lock, whatever its limit.
-// No herd   Only the contender that holds the lock watches the leases.
-// Limit     All clients of one path must use the same N. kazoo's layout detects a difference (kLimitDiffers), Curator's
-//           does not.
-// Failure   As for lock.hpp: an acquire() that fails or is cancelled leaves neither lock nor lease behind.
+// Errors    As for lock.hpp: an acquire() that fails or is cancelled leaves neither lock nor lease behind.
+//
+// - A lease is a Grant. A later lease has a higher token.
+// - Only the contender that holds the lock watches the leases.
+// - All clients of one path must use the same N. kazoo's layout detects a difference (kLimitDiffers), Curator's does
+//   not.
 #pragma once
 
 #include "recipes/lock_queue.hpp"

@@ -1,6 +1,6 @@
 // Recovery for one sequential create that zabd refuses with kBadArguments, because the parent's counter is exhausted.
 //
-// Rule      Once the parent is empty, it is created anew by recreate_node(). Fencing tokens are zxids, and keep
+// Rules     Once the parent is empty, it is created anew by recreate_node(). Fencing tokens are zxids, and keep
 //           rising.
 // Errors    kBadArguments if a child is not ephemeral, and so may stay for good.
 #pragma once

@@ -4,9 +4,10 @@
 //      "registrationTimeUTC":1700000000000,"serviceType":"DYNAMIC","uriSpec":null}
 //
 // Effects   none.
-// Payload   any JSON. Curator's Java code expects an object to name its class in "@class"; strings and numbers need no
-//           class.
-// Unknown   members (such as "enabled" of Curator 4 and later) are ignored. Missing members get the defaults below.
+// Format    The payload is any JSON. Curator's Java code expects an object to name its class in "@class"; strings and
+//           numbers need no class.
+//           Unknown members (such as "enabled" of Curator 4 and later) are ignored. Missing members get the defaults
+//           below.
 #pragma once
 
 #include <cstdint>

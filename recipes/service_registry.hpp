@@ -6,12 +6,12 @@
 //     auto watch = registry.watch("web");
 //     for (;;) balance_over(co_await watch.next());
 //
-// Layout    <base>/<service>/<id>, ephemeral, with the instance as JSON (service_instance.hpp). Instances of Curator's
+// Format    <base>/<service>/<id>, ephemeral, with the instance as JSON (service_instance.hpp). Instances of Curator's
 //           service discovery may use the same base.
-// Promises  An announced instance is a member of its service's group (group_membership.hpp): it is present as long as
+// Rules     An announced instance is a member of its service's group (group_membership.hpp): it is present as long as
 //           the client has a session. Nodes that are not service instances are ignored.
-// Failure   As for group_membership.hpp.
-// Lifetime  All objects may outlive the client; their functions then fail with kClosed.
+// Errors    As for group_membership.hpp.
+// Use       All objects may outlive the client; their functions then fail with kClosed.
 #pragma once
 
 #include "client/client.hpp"

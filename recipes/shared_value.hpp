@@ -3,18 +3,19 @@
 //     SharedValue settings(client, "/settings");
 //     co_await settings.update([](const std::string& data) { return data + "verbose=yes\n"; });
 //
-// Layout    A persistent node at `path`; its data are the value's bytes. As for Curator's SharedValue.
-// Promises  Changes are optimistic: each one names the version on which it is based, and is applied only to that
+// Format    A persistent node at `path`; its data are the value's bytes. As for Curator's SharedValue.
+// Rules     Changes are optimistic: each one names the version on which it is based, and is applied only to that
 //           version. So no change is lost, and of several simultaneous changes one succeeds each time. A read sees
 //           every change that had returned before it.
-// Failure   If the reply to a change is lost, the client reads the node again. If data or version show that the change
+// Errors    If the reply to a change is lost, the client reads the node again. If data or version show that the change
 //           was not applied, the client tries again or reports a conflict. Otherwise it cannot tell its own change from
 //           an equal change by another client, and throws the error (client::may_have_been_applied()).
-// Traced    With `traced`, each change also creates an ephemeral `_c_<id>` below the node, in the same transaction, and
-//           deletes it in the background. This marks the client's own changes, so a change fails with an unknown
-//           outcome only if the session ends before the client has found out.
-// Watching  Use config_watch.hpp on the same path.
-// Lifetime  A SharedValue may outlive the client; its functions then fail with kClosed.
+// Use       A SharedValue may outlive the client; its functions then fail with kClosed.
+//
+// - With `traced`, each change also creates an ephemeral `_c_<id>` below the node, in the same transaction, and deletes
+//   it in the background. This marks the client's own changes, so a change fails with an unknown outcome only if the
+//   session ends before the client has found out.
+// - To watch the value, use config_watch.hpp on the same path.
 #pragma once
 
 #include "client/client.hpp"
@@ -37,7 +38,7 @@ struct VersionedValue {
 
 struct SharedValueOptions {
     std::string seed{};     // the value of a node that has to be created
-    bool traced = false;    // see Traced above; each change then costs two more writes
+    bool traced = false;    // see the opening comment; each change then costs two more writes
     client::AclList acl{};  // of the nodes that it creates; empty: open to everybody
 };
 

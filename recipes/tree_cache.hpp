@@ -6,22 +6,23 @@
 //     if (const auto* node = cache.find("/app/limits")) use(node->data);
 //     for (;;) { const auto event = co_await cache.next(); ... }
 //
-// Layout    Any tree below `path`, which need not exist. Like Curator's CuratorCache it uses one persistent recursive
+// Format    Any tree below `path`, which need not exist. Like Curator's CuratorCache it uses one persistent recursive
 //           watch, so it needs ZooKeeper 3.6 or later.
-// Promises  The copy lags behind the server by a moment, and always catches up. An event of the watch only tells which
+// Rules     The copy lags behind the server by a moment, and always catches up. An event of the watch only tells which
 //           node to read again, and a reply is used only if no event of its node arrived after the request. A node that
 //           was deleted and created again is recognised by its czxid. States in between may be skipped.
-// Gaps      While the connection is down, the watch misses events. fresh() is then false, and there is a kStale event.
-//           After the reconnection the whole tree is read again, and the changes go into the stream. Then fresh() is
-//           true again, and there is a kFresh event. Until then lookups use the old copy.
-// Pacing    Nodes are read in groups of 32, one group at a time.
 // Bounds    A tree above nodes_max or bytes_max stops the cache with std::errc::no_buffer_space. If the program does
 //           not take events, events_max of them are kept. After that all are dropped, and one kLagged event takes their
 //           place: look at the copy again.
-// Failure   After retryable errors the cache retries with exponential backoff. Any other error stops it, and ready()
+// Errors    After retryable errors the cache retries with exponential backoff. Any other error stops it, and ready()
 //           and next() throw that error. Nodes that this client has no permission to read are missing in the copy.
-// Lifetime  It works in the background on the client's executor, from its construction until close() or its
+// Use       It works in the background on the client's executor, from its construction until close() or its
 //           destruction. If it outlives the client, it stops with kClosed.
+//
+// - While the connection is down, the watch misses events. fresh() is then false, and there is a kStale event. After
+//   the reconnection the whole tree is read again, and the changes go into the stream. Then fresh() is true again, and
+//   there is a kFresh event. Until then lookups use the old copy.
+// - Nodes are read in groups of 32, one group at a time.
 #pragma once
 
 #include "client/client.hpp"

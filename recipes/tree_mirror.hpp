@@ -4,7 +4,7 @@
 // Order     Updates must come in the order in which the nodes were read, by one session. A node that was deleted and
 //           created again is recognised by its czxid (its version may be the same); all nodes below the old one are
 //           then removed.
-// Costs     memory for paths and data; children() takes logarithmic time for each child.
+// Bounds    The copy needs memory for paths and data; children() takes logarithmic time for each child.
 #pragma once
 
 #include "client/types.hpp"

@@ -1,6 +1,6 @@
 // Helpers for the coroutines of several recipes: deadlines, waiting for a watch, and errors as values.
 //
-// Limits    A recipe's time limit is for waiting for other clients, which is wait_until_stale(). Its requests complete
+// Time      A recipe's time limit is for waiting for other clients, which is wait_until_stale(). Its requests complete
 //           even after the deadline, so a limit of zero gets whatever is free. unless_unreachable() ends those
 //           requests if no server answers them.
 // Errors    Errors that a function does not return are thrown as system_error.

@@ -2,9 +2,8 @@
 //
 //     if (auto value = co_await within(5s, fetch())) use(*value);
 //
-// Ending    When the limit has passed, the coroutine is cancelled, and within() waits until it has ended, so that its
-//           objects clean up as after any other error. If it completes at that same moment, its result is returned, not
-//           lost.
+// When the limit has passed, the coroutine is cancelled, and within() waits until it has ended, so that its objects
+// clean up as after any other error. If it completes at that same moment, its result is returned, not lost.
 #pragma once
 
 #include "client/types.hpp"

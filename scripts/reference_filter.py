@@ -1,6 +1,6 @@
 """An input filter for Doxygen: turns the opening comment of a header or an example into the file's page.
 
-An opening comment consists of text, examples indented by four blanks, and labelled points of this form:
+An opening comment consists of text, lists, examples indented by four blanks, and labelled points of this form:
 
     Label     text, whose other lines are indented
               to the same column
@@ -20,7 +20,7 @@ MARKDOWN_LINK = re.compile(r"\[([^]]+)\]\((?:[\w./-]+\.md|#)[^)]*\)")
 def label_of(line: str) -> str | None:
     """The label if the line begins a labelled point; otherwise None."""
     found = LABEL.match(line[:LABEL_WIDTH])
-    begins = len(line) > LABEL_WIDTH and line[LABEL_WIDTH] != " " and line[LABEL_WIDTH - 1] in " g"
+    begins = len(line) > LABEL_WIDTH and line[LABEL_WIDTH] != " " and line[LABEL_WIDTH - 1] == " "
     return found.group(1) if found and begins else None
 
 

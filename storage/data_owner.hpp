@@ -1,11 +1,11 @@
 // Changes the owner of the files that root has created in a data directory to the service's user.
 //
-// User      the first owner other than root of: zabd/ in the dataDir, the dataDir, and the same for the dataLogDir. A
-//           missing directory has the owner of its nearest parent. If all are root's, new data go to the package's user
-//           `zabd`, if there is one.
-// Files     zabd/, unfinished/, and the directories that were missing. That user may have put links there: none is
-//           followed, and a file with several names stays root's.
-// Others    Nothing happens unless root runs this process, and may change owners.
+// - The service's user is the first owner other than root of: zabd/ in the dataDir, the dataDir, and the same for the
+//   dataLogDir. A missing directory has the owner of its nearest parent. If all are root's, new data go to the
+//   package's user `zabd`, if there is one.
+// - The change covers zabd/, unfinished/, and the directories that were missing. That user may have put links there:
+//   none is followed, and a file with several names stays root's.
+// - Nothing happens unless root runs this process, and may change owners.
 #pragma once
 
 #include "base/result.hpp"

@@ -1,16 +1,17 @@
 // What a server must remember besides log and checkpoint: the epochs that it accepted and took part in, whether it has
 // a history, the key of session passwords, and which log and checkpoint are valid.
 //
-// Contract  save() makes the whole state durable in one step: after a crash there is the old state or the new one.
+// Rules     save() makes the whole state durable in one step: after a crash there is the old state or the new one.
 // Format    Two slots in a file, each in a block of its own. A slot has a checksum and the number of its write
 //           (docs/storage.md). save() writes and syncs one, and then copies it to the other. So if a slot is invalid,
 //           whether by a power loss or by corruption, the other one has the last state that was reported as saved.
-// Members   The membership has no fixed size, so it has a file of its own, which save() replaces before the rest.
 // Invariant Epochs and generation never decrease, and current epoch <= accepted epoch.
 // Threads   one at a time. hard_state_writer.hpp has the thread.
 // Errors    ErrorKind::kCorrupt if no slot can be trusted, or if a file that must exist is missing. After a failed
 //           save() no function may be called any more, except if there was no space: it is unknown what reached the
 //           disk.
+//
+// The membership has no fixed size, so it has a file of its own, which save() replaces before the rest.
 #pragma once
 
 #include "base/hard_state.hpp"

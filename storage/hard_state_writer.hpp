@@ -1,11 +1,11 @@
 // Saves changes of the hard state on a thread of its own, one after another, in the order in which they were requested.
 //
-// Contract  update() changes the state that the previous update left, whoever requested that one. So epochs and
+// Rules     update() changes the state that the previous update left, whoever requested that one. So epochs and
 //           generation, which have different owners, do not overwrite each other.
 // Threads   update() from any. `saved` is called on the writer's thread, which the first update starts.
-// Full disk A change waits until there is space. If the writer is destroyed meanwhile, the change is lost and `saved`
-//           is not called.
-// Errors    Any other failed write or fsync stops the process: it is unknown what reached the disk.
+// Errors    If the disk is full, a change waits until there is space. If the writer is destroyed meanwhile, the change
+//           is lost and `saved` is not called.
+//           Any other failed write or fsync stops the process: it is unknown what reached the disk.
 #pragma once
 
 #include "base/system/worker.hpp"

@@ -1,11 +1,12 @@
 // Creates a data directory from a state that comes from elsewhere. It appears complete or not at all.
 //
-// Place     ROOT is missing, or empty except for myid. Everything is built in ROOT/unfinished; the last step renames
-//           ROOT/unfinished/zabd to ROOT/zabd. After a crash before that no server starts there, and the next attempt
-//           removes the rest.
-// Replacing In an existing data directory the state becomes the next generation, and one write of the hard state
-//           switches to it. The old log and checkpoint then go to quarantine, after a crash at the next start.
-// Owner     If root does this, the files go to the user of the service (data_owner.hpp).
+// - ROOT is missing, or empty except for myid. Everything is built in ROOT/unfinished; the last step renames
+//   ROOT/unfinished/zabd to ROOT/zabd. After a crash before that no server starts there, and the next attempt removes
+//   the rest.
+// - In an existing data directory the state becomes the next generation, and one write of the hard state switches to
+//   it. The old log and checkpoint then go to quarantine, after a crash at the next start.
+// - If root does this, the files go to the user of the service (data_owner.hpp).
+//
 // Threads   the caller's.
 // Errors    ErrorKind::kBadConfig if ROOT holds anything else; those of DataDir, LmdbStore and Log. ROOT/unfinished is
 //           emptied. It stays if it was there before or writing had begun, so that no server starts with nothing.

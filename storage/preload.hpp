@@ -1,11 +1,11 @@
 // The first part of recovery in a hot restart, done while the old process still has the data directory open.
 //
-// Contract  It changes nothing and takes no lock, so what it reads may be outdated at once. open_storage() continues
+// Rules     It changes nothing and takes no lock, so what it reads may be outdated at once. open_storage() continues
 //           from a Preload only if that is a prefix of what it would read itself: the checkpoint is the same, and the
 //           log still has the same records.
 // Use       The other process must hold its checkpoint (Checkpoint::hold), or that check fails. Whether the records are
 //           committed is for the caller to find out.
-// Errors    do not imply corruption, because the files may have changed during a read.
+// Errors    Failures do not imply corruption, because the files may have changed during a read.
 #pragma once
 
 #include "base/result.hpp"

@@ -1,6 +1,6 @@
 // Reads a data directory at a start: the state of the checkpoint, then the records of the log after it.
 //
-// Contract  Opens the directory (and locks it), then the checkpoint, then the log. Everything is checked before the log
+// Rules     Opens the directory (and locks it), then the checkpoint, then the log. Everything is checked before the log
 //           is repaired. After an error the caller discards everything that the visitor got.
 // Invariant On success, the log's begin <= the checkpoint's zxid <= the log's end. Only later records are replayed.
 // Threads   the caller's. No thread runs yet: start() the log, the checkpoint and the watch that are returned.

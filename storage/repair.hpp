@@ -1,7 +1,7 @@
 // The on-disk part of every repair (zab/repair.hpp): gives the closed data directory a new generation, and moves the
 // old ones to quarantine.
 //
-// Contract  Nothing in the directory is read, and all of it may be missing. One rename of the hard state switches to
+// Rules     Nothing in the directory is read, and all of it may be missing. One rename of the hard state switches to
 //           the new generation, when that is durable.
 // Errors    ErrorKind::kInUse if a server runs there; those of the disk. The call may be repeated.
 #pragma once

@@ -1,6 +1,7 @@
 // Finds the log and the checkpoint of a stopped server, whatever else is corrupt or missing. Changes nothing.
 //
-// Place     a dataDir, or a directory that has log and checkpoint right in it, such as a quarantine.
+// The place is a dataDir, or a directory that has log and checkpoint right in it, such as a quarantine.
+//
 // Errors    ErrorKind::kInUse if a server runs there; ErrorKind::kUnsupported for a later format.
 #pragma once
 

@@ -2,18 +2,19 @@
 //
 // Use       put() the images of a whole state, the first ones with `begins`, then finish(). When `done` was called,
 //           start the new log and checkpoint, pass them what was kept for them, and retire() the old ones.
-// Keep      Whatever is to be appended to the log or put into the checkpoint after finish() belongs to the new ones, so
-//           the caller keeps it until `done`. Ignore callbacks of the old ones from finish() on.
-// Switch    Both are durable beside the old ones before one write of the hard state names their generation. After a
-//           crash before that write the old pair is valid, after it the new one. A start removes the directories of the
-//           other pair.
 // Order     Save hard state that refers to the new history only after `done`: otherwise it might be durable without
 //           that history.
 // Threads   calls from one thread (the core's). The work and `done` run on a thread of their own, which the first call
 //           starts.
-// Full disk Every step is retried each second, until it succeeds or drop() is called.
-// Errors    Any other failed write or fsync stops the process.
+// Errors    If the disk is full, every step is retried each second, until it succeeds or drop() is called.
+//           Any other failed write or fsync stops the process.
 // Bounds    Images are written in batches of NewDirectory::kBatchBytes. The caller keeps queued_bytes() small.
+//
+// - Whatever is to be appended to the log or put into the checkpoint after finish() belongs to the new ones, so the
+//   caller keeps it until `done`. Ignore callbacks of the old ones from finish() on.
+// - The new log and checkpoint are durable beside the old ones before one write of the hard state names their
+//   generation. After a crash before that write the old pair is valid, after it the new one. A start removes the
+//   directories of the other pair.
 #pragma once
 
 #include "base/ids.hpp"

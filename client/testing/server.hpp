@@ -6,11 +6,12 @@
 //     server.restart();
 //     assert(client.get("/greeting").data == "hello");
 //
-// Program   The environment variable ZABD names the server's program. The default is `zabd`, found by PATH.
+// The environment variable ZABD names the server's program. The default is `zabd`, found by PATH.
+//
 // Time      The server uses the machine's clock, which a test cannot move. Session timeouts may be as short as 100 ms
 //           (Options::session_timeout), and expire() ends a session at once.
-// Failure   If the server does not start, the constructor throws std::runtime_error with the server's log.
-// Lifetime  The server ends with this object, or with the test's process, even if that crashes. A forked child
+// Errors    If the server does not start, the constructor throws std::runtime_error with the server's log.
+// Use       The server ends with this object, or with the test's process, even if that crashes. A forked child
 //           neither keeps it alive nor ends it.
 #pragma once
 

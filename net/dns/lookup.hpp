@@ -3,11 +3,11 @@
 // Threads   The system's resolver blocks and cannot be cancelled, so each name is queried on a detached thread with
 //           signals blocked. Concurrent lookups of one name share a query. Callers poll, because that thread may
 //           outlive their event loop. Any thread may create lookups.
-// Fallback  Every lookup sends a new query. If the query fails, or has run for a quarter of the timeout or 250 ms, the
-//           lookup returns the last good answer that this process has cached. A late answer is cached for the next
-//           lookup.
 // Bounds    The cache holds the 1024 most recently used names. See also limit_queries().
-// Fork      The child keeps the answers. Lookups that it has inherited time out.
+//
+// - Every lookup sends a new query. If the query fails, or has run for a quarter of the timeout or 250 ms, the lookup
+//   returns the last good answer that this process has cached. A late answer is cached for the next lookup.
+// - A forked child keeps the answers. Lookups that it has inherited time out.
 #pragma once
 
 #include <boost/asio/ip/address.hpp>

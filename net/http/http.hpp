@@ -4,13 +4,14 @@
 //           needed.
 // Order     Each connection serves one request, answered with `Connection: close`. This prevents request smuggling,
 //           where a proxy and this server disagree about where a request ends.
-// Strict    Ambiguous requests are refused with 400: no Host header or two, both Content-Length and Transfer-Encoding,
-//           a % without two hexadecimal digits, a NUL in the path.
 // Bounds    Options limits the size of head and body and the number of connections (431, 413, 503). A request that
 //           is not complete in time, or a client that does not accept data in time, is disconnected.
-// Bodies    The handler is called after the head, and reads the body if it accepts the request.
 // Errors    An exception of the handler is answered with 500 and reported to Options::on_failure. If the client
 //           disconnects, the handler's coroutine ends at its next write.
+//
+// - Ambiguous requests are refused with 400: no Host header or two, both Content-Length and Transfer-Encoding, a %
+//   without two hexadecimal digits, a NUL in the path.
+// - The handler is called after the head, and reads the body if it accepts the request.
 #pragma once
 
 #include "base/result.hpp"

@@ -3,9 +3,10 @@
 // Use       First reserve() what the request will need, which may wait. use() accounts for an allocation and never
 //           waits: beyond the reservation it takes free budget, or throws. Everything is released once the response is
 //           sent.
-// Fairness  Large reservations leave a quarter of the budget to small ones. Tiny ones, such as those of health checks,
-//           are always granted.
 // Threads   the server's thread only.
+//
+// Large reservations leave a quarter of the budget to small ones. Tiny ones, such as those of health checks, are always
+// granted.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>

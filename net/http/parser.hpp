@@ -15,7 +15,8 @@ namespace zabd::admin::http {
 
 /// Decodes a request's body from the bytes that follow its head (RFC 9112, sections 6 and 7.1).
 ///
-/// Chunks    Their extensions and the trailer fields are dropped, so a trailer never counts as a header.
+/// Chunk extensions and the trailer fields are dropped, so a trailer never counts as a header.
+///
 /// Bounds    At most kFramingBytesMax may come between the data of two chunks, and after the last.
 class BodyDecoder {
 public:

@@ -1,10 +1,11 @@
 // One side of a SASL authentication exchange: tokens in, tokens out. The caller transports them.
 //
-// Mechanisms  DIGEST-MD5 by Cyrus SASL, and GSSAPI by MIT Kerberos. As in ZooKeeper, they authenticate and do not
-//             encrypt. The protocol does not name the mechanism: a client's first token is empty for DIGEST-MD5 alone.
-// Blocking    The first step may read files, and on a client it may contact the KDC. Later steps only compute.
-// Threads     An exchange is not thread-safe, but may move between threads.
-// Errors      An error says why authentication failed, contains no secret, and ends the exchange.
+// - The mechanisms are DIGEST-MD5 by Cyrus SASL, and GSSAPI by MIT Kerberos. As in ZooKeeper, they authenticate and do
+//   not encrypt. The protocol does not name the mechanism: a client's first token is empty for DIGEST-MD5 alone.
+// - The first step may read files, and on a client it may contact the KDC. Later steps only compute.
+//
+// Threads   An exchange is not thread-safe, but may move between threads.
+// Errors    An error says why authentication failed, contains no secret, and ends the exchange.
 #pragma once
 
 #include "base/result.hpp"

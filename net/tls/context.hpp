@@ -1,7 +1,9 @@
 // The TLS configuration of one side: certificates, trusted CAs, protocols and ciphers. It is immutable: a certificate
 // reload creates a new context, and open connections keep the old one.
 //
-// Defaults  TLS 1.2 and 1.3 with those of OpenSSL's ciphers that have forward secrecy, no renegotiation, no compression.
+// The defaults are TLS 1.2 and 1.3 with those of OpenSSL's ciphers that have forward secrecy, no renegotiation, no
+// compression.
+//
 // Errors    ErrorKind::kBadConfig names the file or the value.
 #pragma once
 

@@ -1,7 +1,8 @@
 // Fetches a CRL or an OCSP response. Plain HTTP is enough, because both are signed.
 //
-// Waiting   Blocks for about two seconds in all. Only the lookup of a proxy's name has no deadline.
-// Redirects 301 and 302 are followed, at most five times. OpenSSL's HTTP client reports no other redirects.
+// Time      A download blocks for about two seconds in all. Only the lookup of a proxy's name has no deadline.
+//
+// The redirects 301 and 302 are followed, at most five times. OpenSSL's HTTP client reports no other redirects.
 #pragma once
 
 #include "base/result.hpp"

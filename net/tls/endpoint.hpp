@@ -3,11 +3,11 @@
 //
 // Threads   Thread-safe. Handshakes run on the endpoint's own threads, because their public-key operations take longer
 //           than a thousand requests and must not block the core thread.
-// Reload    The files are polled every few seconds. If new files are unusable, or fail a check of self_test.hpp that
-//           the current ones pass, the endpoint warns and keeps the old certificates. Open connections are not
-//           affected.
-// Tickets   Each endpoint has its own ticket keys, so other endpoints reject its tickets. The keys survive a reload.
-// Sockets   The caller keeps ownership of its sockets. To abort a handshake, shut the socket down.
+//
+// - The files are polled every few seconds. If new files are unusable, or fail a check of self_test.hpp that the
+//   current ones pass, the endpoint warns and keeps the old certificates. Open connections are not affected.
+// - Each endpoint has its own ticket keys, so other endpoints reject its tickets. The keys survive a reload.
+// - The caller keeps ownership of its sockets. To abort a handshake, shut the socket down.
 #pragma once
 
 #include "base/result.hpp"

@@ -2,9 +2,9 @@
 //
 // Why       If thousands of handshakes begin at once, their first halves alone exceed the clients' timeout. All clients
 //           then retry, and none ever finishes.
-// Slots     At most kSlots handshakes are in progress. A stalled one loses its slot after kSlotTimeout, but may still
-//           finish.
 // Order     LIFO, because the oldest client is the most likely to disconnect before its handshake ends.
+//
+// At most kSlots handshakes are in progress. A stalled one loses its slot after kSlotTimeout, but may still finish.
 #pragma once
 
 #include <boost/asio/io_context.hpp>

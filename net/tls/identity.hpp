@@ -1,8 +1,7 @@
 // A private key with its certificate chain, and the choice of one to present if a key store has several.
 //
-// Choice    As in Java, prefer a certificate whose key usage fits this side, then one that is valid now. After that,
-//           prefer one that is not a CA. A store has several after a rotation, or separate ones for server and client
-//           use.
+// As in Java, prefer a certificate whose key usage fits this side, then one that is valid now. After that, prefer one
+// that is not a CA. A store has several after a rotation, or separate ones for server and client use.
 #pragma once
 
 #include "net/tls/openssl.hpp"

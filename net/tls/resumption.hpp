@@ -1,10 +1,11 @@
 // Session resumption with tickets (RFC 5077, RFC 8446), for servers and clients. Internal to net/tls.
 //
-// Checks    A ticket only replaces the proof that the peer has its private key. Each side verifies the certificates of
-//           the original handshake again. If that fails, it falls back to a full handshake, which reports the reason.
-// Lifetime  Only a connection with a full handshake yields tickets. Otherwise a stolen or forged ticket could be traded
-//           for new ones for ever.
-// Refresh   Connections outlast tickets by weeks. With TLS 1.3 the server sends new ones while the connection is open.
+// - A ticket only replaces the proof that the peer has its private key. Each side verifies the certificates of the
+//   original handshake again. If that fails, it falls back to a full handshake, which reports the reason.
+// - Only a connection with a full handshake yields tickets. Otherwise a stolen or forged ticket could be traded for new
+//   ones for ever.
+// - Connections outlast tickets by weeks. With TLS 1.3 the server sends new ones while the connection is open.
+//
 // Threads   Thread-safe.
 #pragma once
 

@@ -1,9 +1,10 @@
 // Certificate revocation checks with OCSP and CRLs.
 //
-// Sources   With `ocsp`, the certificate's OCSP responder is asked first. With `crl`, the fallback is the issuer's CRL
-//           in the trust store, and then the certificate's distribution points. Both use plain HTTP, because responses
-//           are signed. The check fails closed: a certificate of unknown status is rejected.
-// Blocking  A request blocks its thread for up to about two seconds. A verdict is cached for five minutes. Downloads
+// With `ocsp`, the certificate's OCSP responder is asked first. With `crl`, the fallback is the issuer's CRL in the
+// trust store, and then the certificate's distribution points. Both use plain HTTP, because responses are signed. The
+// check fails closed: a certificate of unknown status is rejected.
+//
+// Time      A request blocks its thread for up to about two seconds. A verdict is cached for five minutes. Downloads
 //           and their failures are cached for ten seconds, so that a reconnect storm causes only one request.
 // Threads   Thread-safe.
 #pragma once

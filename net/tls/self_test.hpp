@@ -1,14 +1,15 @@
 // Validates a server's TLS files by an in-memory handshake with itself, to predict what its peers would reject.
 //
-// Any port   The protocols and ciphers must fit the key. The certificate must allow serverAuth, and it and its CAs must
-//            be valid now. With mTLS, the trust store must have at least one valid certificate.
-// Members    Members are also TLS clients, and are assumed to have equal trust stores. So the certificate must also be
-//            trusted, allow clientAuth, and name the hosts of the server line, unless the options disable that check.
-// Unchecked  The clients' trust stores and the host names that they use. Also revocation, because the test uses no
-//            network.
-// Flaws      A flaw may be a false positive: a trust store may hold only the other members' certificates. So at startup
-//            flaws are only warnings, and a change is rejected only if it adds a new kind of flaw.
-// Threads    Thread-safe.
+// - On any port, the protocols and ciphers must fit the key. The certificate must allow serverAuth, and it and its CAs
+//   must be valid now. With mTLS, the trust store must have at least one valid certificate.
+// - Members are also TLS clients, and are assumed to have equal trust stores. So the certificate must also be trusted,
+//   allow clientAuth, and name the hosts of the server line, unless the options disable that check.
+// - The test does not check the clients' trust stores and the host names that they use. Nor does it check revocation,
+//   because it uses no network.
+// - A flaw may be a false positive: a trust store may hold only the other members' certificates. So at startup flaws
+//   are only warnings, and a change is rejected only if it adds a new kind of flaw.
+//
+// Threads   Thread-safe.
 #pragma once
 
 #include "base/result.hpp"

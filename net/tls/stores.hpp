@@ -1,10 +1,11 @@
 // Key and trust stores: the files from which a server or client takes its certificates.
 //
-// Formats   PEM, PKCS12 or JKS, detected by content; or a directory with tls.crt, tls.key and ca.crt, as Kubernetes
-//           mounts a secret of the type kubernetes.io/tls.
-// Trust     As in Java, all certificates of a PEM file are trusted, but only the trusted entries of other formats. So
-//           one such file can serve as both stores without trusting the issuer of its own certificate.
+// Format    A store is PEM, PKCS12 or JKS, detected by content; or a directory with tls.crt, tls.key and ca.crt, as
+//           Kubernetes mounts a secret of the type kubernetes.io/tls.
 // Errors    ErrorKind::kBadConfig names the file, the cause and what to do.
+//
+// As in Java, all certificates of a PEM file are trusted, but only the trusted entries of other formats. So one such
+// file can serve as both stores without trusting the issuer of its own certificate.
 #pragma once
 
 #include "base/result.hpp"

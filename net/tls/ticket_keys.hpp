@@ -1,10 +1,11 @@
 // The keys that encrypt the session tickets of one kind of port. Anyone with such a key can impersonate any client, so
 // they are kept in memory only.
 //
-// Rotation  New tickets are encrypted with a locally generated key, which is rotated after a quarter of the ticket
-//           lifetime.
-// Sharing   Keys of other servers only decrypt. A key travels with its expiry, so passing it on never prolongs it.
-// Format    of each key: 16 bytes of name, 32 for AES, 32 for HMAC, and the expiry in ms since 1970 as a big-endian long.
+// - New tickets are encrypted with a locally generated key, which is rotated after a quarter of the ticket lifetime.
+// - Keys of other servers only decrypt. A key travels with its expiry, so passing it on never prolongs it.
+//
+// Format    of each key: 16 bytes of name, 32 for AES, 32 for HMAC, and the expiry in ms since 1970 as a big-endian
+//           long.
 // Threads   Thread-safe.
 #pragma once
 

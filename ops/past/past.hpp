@@ -1,7 +1,8 @@
 // Rebuilds a subtree as of a recovery target, and lists its changes since then.
 //
-// Sources   An archive, a running server's log, or the archive followed by the log. The log alone suffices only while
-//           it still begins with the first transaction.
+// The data come from an archive, a running server's log, or the archive followed by the log. The log alone suffices
+// only while it still begins with the first transaction.
+//
 // Bounds    Only the subtree and its ancestors are built, so that a server can do this beside its own tree.
 // Errors    ErrorKind::kBadConfig for an invalid path, a target that is not covered, or too large a subtree; those of
 //           zxid_at(), Replay and Source.

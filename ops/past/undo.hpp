@@ -1,7 +1,8 @@
 // Reverts a subtree to an earlier state through a client's session, with that session's permissions.
 //
-// Atomicity All steps are one multi, conditional on the versions that prepare_undo() read. A multi cannot set an ACL,
-//           so the ACLs of existing nodes are set before it, and rolled back if it fails.
+// All steps are one multi, conditional on the versions that prepare_undo() read. A multi cannot set an ACL, so the ACLs
+// of existing nodes are set before it, and rolled back if it fails.
+//
 // Errors    UndoFailure. The references must outlive the coroutines.
 #pragma once
 

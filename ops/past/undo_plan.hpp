@@ -1,10 +1,11 @@
 // Plans the writes that revert a subtree to an earlier state.
 //
-// Left out  Ephemerals belong to their sessions: none is created, changed or deleted, and the parents of live ones
-//           stay. Nothing below /zookeeper is touched.
-// Counters  A node that is created again counts its children from 0, so it would issue sequence numbers a second
-//           time. Only creating a child advances the counter. So the plan creates and deletes one until the counter is
-//           the highest that the node is known to have had.
+// - Ephemerals belong to their sessions: none is created, changed or deleted, and the parents of live ones stay.
+//   Nothing below /zookeeper is touched.
+// - A node that is created again counts its children from 0, so it would issue sequence numbers a second time. Only
+//   creating a child advances the counter. So the plan creates and deletes one until the counter is the highest that
+//   the node is known to have had.
+//
 // Effects   none.
 #pragma once
 

@@ -1,12 +1,14 @@
 // Validates a membership change against the running servers, and applies it by dynamic reconfiguration. Used by zabctl
 // and the admin endpoint.
 //
-// Checks    The servers are probed at their client ports. The new server must respond, have the expected id, and not
-//           serve another ensemble. The serving voters must form a quorum before, between and after the steps. The
-//           session must be allowed to write /zookeeper/config.
-// Races     Each step is conditional on the configuration version that the previous step produced. So a step can be
-//           retried after a connection loss.
-// Errors    are thrown. Completed steps are not rolled back, which is safe: at worst an observer was added or removed.
+// - The servers are probed at their client ports. The new server must respond, have the expected id, and not serve
+//   another ensemble. The serving voters must form a quorum before, between and after the steps. The session must be
+//   allowed to write /zookeeper/config.
+// - Each step is conditional on the configuration version that the previous step produced. So a step can be retried
+//   after a connection loss.
+//
+// Errors    Failures are thrown. Completed steps are not rolled back, which is safe: at worst an observer was added or
+//           removed.
 #pragma once
 
 #include "client/client.hpp"

@@ -1,8 +1,9 @@
 // The reconfig requests by which a server is added, removed or replaced without endangering the quorum.
 //
-// Adding    the server becomes an observer first, and gets its vote when it has synchronised.
-// Replacing the old server leaves in the same request in which the new one gets its vote.
-// Retry     Completed steps are omitted, so an interrupted change can be requested again.
+// - A new server becomes an observer first, and gets its vote when it has synchronised.
+// - In a replacement, the old server leaves in the same request in which the new one gets its vote.
+// - Completed steps are omitted, so an interrupted change can be requested again.
+//
 // Effects   none.
 #pragma once
 

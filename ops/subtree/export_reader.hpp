@@ -1,11 +1,13 @@
-// Reads an exported subtree: JSON lines, one node per line, parents before their children. There are two formats:
+// Reads an exported subtree: JSON lines, one node per line, parents before their children. There are two formats.
 //
-// zabctl    {"path":"/child","data":"text","acl":["world:anyone:r"]}. Paths are relative. There is no end line, so a
-//           cut is noticed only inside a line.
-// HTTP      what GET /api/v1/tree/PATH?recursive=true&data=true&acl=true and the admin UI produce. Paths are absolute,
-//           and the last line is {"end":true,"nodes":N}. Of an export of "/", /zookeeper is left out, as zabctl does.
-// Refused   a malformed line, no node at all, a missing end line, a wrong count, and a node whose data or ACL the
-//           export lacks or has only in part. Errors are kMalformed, and begin with "line N: " if one line is at fault.
+// Format    zabctl writes {"path":"/child","data":"text","acl":["world:anyone:r"]}. Paths are relative. There is no end
+//           line, so a cut is noticed only inside a line.
+//           The other one is what GET /api/v1/tree/PATH?recursive=true&data=true&acl=true and the admin UI produce.
+//           Paths are absolute, and the last line is {"end":true,"nodes":N}. Of an export of "/", /zookeeper is left
+//           out, as zabctl does.
+// Errors    The reader refuses a malformed line, no node at all, a missing end line, a wrong count, and a node whose
+//           data or ACL the export lacks or has only in part. Errors are kMalformed, and begin with "line N: " if one
+//           line is at fault.
 // Effects   none.
 #pragma once
 

@@ -1,7 +1,8 @@
 // Copy, move, import and recursive delete. They write only what ZooKeeper understands too.
 //
-// Atomicity What fits into one request is one transaction. More is written in parts.
-// History   Each transaction that deletes a part of a subtree first checks its root. That groups them (ops/past).
+// - What fits into one request is one transaction. More is written in parts.
+// - Each transaction that deletes a part of a subtree first checks its root. That groups them (ops/past).
+//
 // Errors    Failure is thrown, and says how much was written. What a Tree throws passes through.
 //           The references must outlive the coroutines.
 #pragma once

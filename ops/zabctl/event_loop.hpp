@@ -1,7 +1,7 @@
 // The process's event loop. It has no thread of its own: code that waits for something runs the loop until then.
 //
-// Signals   the first SIGINT or SIGTERM cancels the running operation; a second one ends the process. If no operation
-//           is running, interrupted() returns the signal.
+// The first SIGINT or SIGTERM cancels the running operation; a second one ends the process. If no operation is running,
+// interrupted() returns the signal.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>

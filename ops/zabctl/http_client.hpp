@@ -1,8 +1,10 @@
 // The client for the HTTP endpoint of a zabd server (docs/admin.md). It finds the endpoint from --http, or with the
 // four-letter word `admn` on the client port.
 //
-// Auth      The first of: a local server's operator token, the token in kTokenVariable, the user in kUserVariable.
-// TLS       https:// uses the CAs and the client certificate of the settings.
+// - The client authenticates with the first of these: a local server's operator token, the token in kTokenVariable, the
+//   user in kUserVariable.
+// - https:// uses the CAs and the client certificate of the settings.
+//
 // Errors    Failure: kCannotConnect, kNotAllowed, kFailed, or kUsage if the server refuses a parameter.
 #pragma once
 

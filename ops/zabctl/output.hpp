@@ -1,7 +1,7 @@
 // Prints results to standard output and messages to standard error.
 //
-// JSON      each call of show() prints one value on one line. A command calls it once, except for streams.
-// Terminal  whatever goes to a terminal is escaped here (terminal_text.hpp). A file or a pipe gets the bytes as they are.
+// - With JSON output, each call of show() prints one value on one line. A command calls it once, except for streams.
+// - Whatever goes to a terminal is escaped here (terminal_text.hpp). A file or a pipe gets the bytes as they are.
 #pragma once
 
 #include "ops/zabctl/command_failure.hpp"

@@ -1,6 +1,6 @@
 // The tree for ops/subtree, read over the client protocol.
 //
-// Kinds     ZooKeeper and 0.3.0 do not show containers and TTLs, so there these nodes read as persistent.
+// ZooKeeper and 0.3.0 do not show containers and TTLs, so there these nodes read as persistent.
 #pragma once
 
 #include "ops/subtree/subtree.hpp"

@@ -1,7 +1,7 @@
 // Formats the replies of servers as JSON and as text. The text has the format of zkCli.sh.
 //
-// JSON      zxids and session ids are strings ("0x10f"), because many JSON parsers lose digits of 64-bit numbers. Times
-//           are milliseconds since 1970. Data that is not UTF-8 is in "data_base64" instead of "data".
+// Format    In JSON, zxids and session ids are strings ("0x10f"), because many JSON parsers lose digits of 64-bit
+//           numbers. Times are milliseconds since 1970. Data that is not UTF-8 is in "data_base64" instead of "data".
 #pragma once
 
 #include "client/types.hpp"

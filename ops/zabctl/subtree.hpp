@@ -1,9 +1,10 @@
 // Walks a subtree depth first, siblings sorted by name. Reads ahead: one request lists the children of several nodes.
 //
-// Memory    the names of the siblings of each ancestor, and of one batch per depth.
-// Races     not a snapshot: nodes deleted during the walk are skipped, and nodes created behind it are missed.
+// Bounds    The walk keeps the names of the siblings of each ancestor, and of one batch per depth.
 // Errors    Failure: kNoNode only for the root; kNotAllowed for a node whose ACL forbids listing its children, unless
 //           such nodes are to be skipped.
+//
+// The walk is not a snapshot: nodes deleted during the walk are skipped, and nodes created behind it are missed.
 #pragma once
 
 #include "client/client.hpp"

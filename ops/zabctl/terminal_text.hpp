@@ -1,8 +1,9 @@
 // Escapes untrusted text, so that it cannot inject terminal control sequences. Output applies this to everything that
 // it prints to a terminal.
 //
-// Escaped   control characters (C0, DEL) as \xNN; those of C1, direction marks and Unicode's line separators as \uNNNN.
-//           If the text is not UTF-8, every byte above 0x7f as \xNN. Escaping twice changes nothing more.
+// Format    Control characters (C0, DEL) are escaped as \xNN; those of C1, direction marks and Unicode's line
+//           separators as \uNNNN. If the text is not UTF-8, every byte above 0x7f is escaped as \xNN. Escaping twice
+//           changes nothing more.
 #pragma once
 
 #include <cstddef>

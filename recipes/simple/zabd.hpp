@@ -4,17 +4,17 @@
 //     zabd::simple::Lock lock(client, "/locks/report");
 //     if (auto grant = lock.acquire(std::chrono::seconds(5))) client.set(*grant, "/report", "done");
 //
-// Meaning   A thin layer over client/blocking.hpp and the recipes of the same names, whose headers have the details.
+// - This is a thin layer over client/blocking.hpp and the recipes of the same names, whose headers have the details.
+// - In a forked child, inherited objects act as if the client were closed. The parent's session is not affected.
+//
 // Errors    Everything throws Error. After a connection loss the client retries reads, but never writes.
 // Threads   Thread-safe: any number of threads may use one object at the same time. Each call blocks until it is done.
-// Lifetime  Copies of a Client share its session, which ends with close() or with the last copy. All other objects may
+// Use       Copies of a Client share its session, which ends with close() or with the last copy. All other objects may
 //           outlive it: they then fail with kClosed, and grants are lost. An object that was moved from may only be
 //           assigned or destroyed.
-// Limits    A recipe's time limit is for waiting for other clients. A free lock or lease is granted even with a limit
+//           Link zabd::simple in CMake, zabd-simple in pkg-config. The library exports nothing but this namespace.
+// Time      A recipe's time limit is for waiting for other clients. A free lock or lease is granted even with a limit
 //           of zero.
-// Fork      In a forked child, inherited objects act as if the client were closed. The parent's session is not
-//           affected.
-// Linking   zabd::simple in CMake, zabd-simple in pkg-config. The library exports nothing but this namespace.
 #pragma once
 
 #include <chrono>

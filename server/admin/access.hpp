@@ -2,17 +2,17 @@
 //
 // Effects   None, except a table of addresses with failed logins. The caller passes the time.
 // Threads   Used on the admin thread only.
-// Host      The Host header must name this server. In a DNS rebinding attack, the name of a foreign site suddenly
-//           resolves to this machine, but the browser still sends that site's name. IP addresses cannot be rebound, so
-//           every address is accepted while the server listens on all interfaces.
-// CSRF      There are no cookies and no CORS headers, so a cross-site page has no credentials to use and cannot read
-//           responses. Where no credentials are needed, three headers protect against blind writes: Origin,
-//           Sec-Fetch-Site, and X-Zabd-Request, which only same-origin scripts can set. A proxy may rewrite Host, so
-//           that the admin UI's Origin looks foreign. X-Zabd-Request then proves the origin, because no CORS preflight
-//           ever succeeds.
-// Secrets   are compared by their hashes in constant time, and always with all configured ones. Unknown user and wrong
-//           password give the same answer. After a failed login, further refusals to the same address are delayed;
-//           correct credentials are never delayed. Wrong passwords also count for a core::LoginLimit.
+//
+// - The Host header must name this server. In a DNS rebinding attack, the name of a foreign site suddenly resolves to
+//   this machine, but the browser still sends that site's name. IP addresses cannot be rebound, so every address is
+//   accepted while the server listens on all interfaces.
+// - There are no cookies and no CORS headers, so a cross-site page has no credentials to use and cannot read responses.
+//   Where no credentials are needed, three headers protect against blind writes: Origin, Sec-Fetch-Site, and
+//   X-Zabd-Request, which only same-origin scripts can set. A proxy may rewrite Host, so that the admin UI's Origin
+//   looks foreign. X-Zabd-Request then proves the origin, because no CORS preflight ever succeeds.
+// - Secrets are compared by their hashes in constant time, and always with all configured ones. Unknown user and wrong
+//   password give the same answer. After a failed login, further refusals to the same address are delayed; correct
+//   credentials are never delayed. Wrong passwords also count for a core::LoginLimit.
 #pragma once
 
 #include "base/time.hpp"

@@ -3,9 +3,10 @@
 //
 // Order     open() binds the ports, start() begins to serve, stop() ends. The runtime behind `queries` must outlive
 //           this object and get observer() before it runs.
-// Off       With admin.enableServer=false there is no endpoint, but the audit log and the port of the metrics provider
-//           still work.
 // Threads   Call open(), start() and stop() from the same thread. The core thread calls observer().
+//
+// With admin.enableServer=false there is no endpoint, but the audit log and the port of the metrics provider still
+// work.
 #pragma once
 
 #include "base/result.hpp"

@@ -1,7 +1,7 @@
 // Strict parsing of query parameters and JSON bodies: unknown or repeated members are errors.
 //
 // Effects   none. Threads: any.
-// Errors    are thrown as BadRequest, which dispatch() turns into a response.
+// Errors    Failures are thrown as BadRequest, which dispatch() turns into a response.
 #pragma once
 
 #include "base/ids.hpp"

@@ -1,10 +1,11 @@
 // The sessions in which HTTP callers write. Each connection is a socket pair with the core at its other end, which knows
 // the caller's address and identities. So ACLs, limits, flow control and the audit log treat it like any client.
 //
-// Shared    Requests without X-Zabd-Session share one session per set of identities. It is closed after kIdleMax
-//           without use, or evicted for another caller.
-// Owned     A session from POST /api/v1/sessions is connected (attached) only while a request with its secret runs. So
-//           only its owner keeps it alive, and any member can serve the next request.
+// - Requests without X-Zabd-Session share one session per set of identities. It is closed after kIdleMax without use,
+//   or evicted for another caller.
+// - A session from POST /api/v1/sessions is connected (attached) only while a request with its secret runs. So only its
+//   owner keeps it alive, and any member can serve the next request.
+//
 // Order     A session has one connection, so its requests at this member run one at a time, and must not wait long
 //           while attached. A request at another member moves the session there; a write in flight then fails with
 //           kConnectionLoss.
@@ -40,8 +41,9 @@ namespace zabd::admin {
 
 /// The secret of an HTTP session: all that a member needs to attach it, as text that is safe in a header.
 ///
-/// Form      the session's id, its timeout in ms and its password, as 16 + 8 + 32 hex digits. Owners treat it as opaque.
-///           The timeout is in it because a reconnect sets the timeout anew, and a member that lags may not know it.
+/// Format    The session's id, its timeout in ms and its password, as 16 + 8 + 32 hex digits. Owners treat it as
+///           opaque. The timeout is in it because a reconnect sets the timeout anew, and a member that lags may not
+///           know it.
 /// Effects   none. Only the server can tell whether the password is right.
 struct SessionSecret {
     client::Session session;

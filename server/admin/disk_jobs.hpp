@@ -2,7 +2,7 @@
 //
 // Threads   post() may be called from any thread.
 // Bounds    At most kWaitingMax jobs are queued. Further jobs are dropped, because the disk is then stalled.
-// Shutdown  The destructor runs all queued jobs. Whatever they use must outlive this object.
+// Use       The destructor runs all queued jobs. Whatever they use must outlive this object.
 #pragma once
 
 #include "base/system/worker.hpp"

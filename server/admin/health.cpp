@@ -1,9 +1,9 @@
 // GET /livez and GET /readyz, for supervisors and load balancers.
 //
-// Live      The core thread answers within kAnswerMax. A server without a quorum is live too, because a restart would
-//           not help.
-// Ready     The health record says that the server accepts writes and its disk is not full. An exhausted memory budget
-//           does not fail the check, because clients must be able to connect and delete nodes.
+// - The server is live if the core thread answers within kAnswerMax. A server without a quorum is live too, because a
+//   restart would not help.
+// - The server is ready if the health record says that it accepts writes and its disk is not full. An exhausted memory
+//   budget does not fail the check, because clients must be able to connect and delete nodes.
 #include "client/as_value.hpp"
 #include "server/admin/reply.hpp"
 #include "server/admin/services.hpp"

@@ -1,6 +1,6 @@
 // The operator token of a server without a configuration file. ops/local_token.hpp says how zabctl finds it.
 //
-// Errors    are only warnings: the server must start without a token too, as on a full disk.
+// Errors    Failures are only warnings: the server must start without a token too, as on a full disk.
 #pragma once
 
 #include "server/config/config.hpp"

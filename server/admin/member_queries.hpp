@@ -1,8 +1,9 @@
 // Scatter-gather RPC between members: sends a request to several members, including this one, and serves theirs.
 //
-// Topics    A request is a record (wire/jute.hpp) with the members `kTopic` and `Answer`. Released records never
-//           change. New fields need a new topic, which older members refuse.
-// Missing   The result lists each member that refused, was unreachable or timed out, with the reason.
+// - A request is a record (wire/jute.hpp) with the members `kTopic` and `Answer`. Released records never change. New
+//   fields need a new topic, which older members refuse.
+// - The result lists each member that refused, was unreachable or timed out, with the reason.
+//
 // Bounds    A member serves at most kInFlightMax remote requests at a time, and refuses more.
 // Threads   receive() may be called from any thread, everything else on the admin thread.
 #pragma once

@@ -2,10 +2,10 @@
 //
 // Why       Unlike watches, polling costs the same however busy the server is, works without a quorum, and adds no
 //           watches or sessions to the lists that operators see. Changes between two polls coalesce into one event.
-// Sweeps    The children are read in slices, so a sweep over many children takes several reads. If there are at most
-//           `names_max` children, the event for a deleted child has its name; otherwise there is only kChildren for the
-//           parent.
 // Effects   none. Threads: one at a time.
+//
+// The children are read in slices, so a sweep over many children takes several reads. If there are at most `names_max`
+// children, the event for a deleted child has its name; otherwise there is only kChildren for the parent.
 #pragma once
 
 #include "base/ids.hpp"

@@ -1,8 +1,8 @@
 // Redacts the paths that a caller sees outside the tree: in sessions, watches, metrics and logs.
 //
-// Readers   see the prefix of a path that their permissions let them discover by listing nodes. The rest is replaced by
-//           "/…" (core::kHiddenRest).
-// Operators see every path. They may take a backup, which has them all.
+// - Readers see the prefix of a path that their permissions let them discover by listing nodes. The rest is replaced by
+//   "/…" (core::kHiddenRest).
+// - Operators see every path. They may take a backup, which has them all.
 #pragma once
 
 #include "core/inspect/inspect.hpp"

@@ -1,7 +1,8 @@
 // Finds the handler for a request, and the role that the caller needs.
 //
-// Access    is checked before any handler runs: Host header, credentials, role and CSRF protection (access.hpp). A
-//           handler sees authorised calls only.
+// Access is checked before any handler runs: Host header, credentials, role and CSRF protection (access.hpp). A handler
+// sees authorised calls only.
+//
 // Threads   Used on the admin thread only.
 #pragma once
 

@@ -1,6 +1,6 @@
 // `zabd export`: converts a data directory of zabd for Apache ZooKeeper.
 //
-// Form      the checkpoint becomes a snapshot, and the log after it a log. A ZooKeeper leader may tell a member to
+// Format    The checkpoint becomes a snapshot, and the log after it a log. A ZooKeeper leader may tell a member to
 //           truncate its log, which needs these transactions in the log.
 // Effects   opens FROM as a starting server does, which removes a torn tail of its log. The server must be stopped.
 //           Creates TO, where version-2 appears in one step, complete and durable.

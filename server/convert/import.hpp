@@ -1,8 +1,9 @@
 // `zabd import`: converts a data directory of Apache ZooKeeper for zabd.
 //
-// State     the newest readable snapshot and the whole log after it, as ZooKeeper itself would load them. Digests in
-//           these files are compared with the resulting tree.
-// Identity  epochs and session ids are kept, so the new directory continues the same server or ensemble member.
+// - The state is the newest readable snapshot and the whole log after it, as ZooKeeper itself would load them. Digests
+//   in these files are compared with the resulting tree.
+// - Epochs and session ids are kept, so the new directory continues the same server or ensemble member.
+//
 // Effects   reads FROM, and creates TO (storage/new_directory.hpp) complete and durable, or not at all.
 // Errors    ErrorKind::kBadConfig for a wrong FROM or TO; ErrorKind::kCorrupt, with file and byte, for corruption and
 //           for missing transactions; errors of the disk.

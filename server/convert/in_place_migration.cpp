@@ -60,9 +60,8 @@ bool is_configured_for(const fs::path& process, const fs::path& data_dir) {
 }
 
 /// Finds a ZooKeeper server that runs on a data directory. ZooKeeper takes no lock, so this looks into /proc.
-///
-/// Limits    Processes in other containers are not seen, nor those of other users where /proc hides them.
-/// The id of a JVM that has a file of version-2 open for writing, or that runs ZooKeeper with this dataDir.
+/// Returns the id of a JVM that has a file of version-2 open for writing, or that runs ZooKeeper with this dataDir.
+/// Processes in other containers are not seen, nor those of other users where /proc hides them.
 std::optional<std::string> zookeeper_process(const fs::path& data_dir, const fs::path& log_dir) {
     for (const auto& id : entries_of("/proc")) {
         if (id.find_first_not_of("0123456789") != id.npos) continue;

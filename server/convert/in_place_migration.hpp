@@ -1,8 +1,9 @@
 // In-place migration: when zabd starts on ZooKeeper's own data directory, it imports the state into zabd/, beside
 // version-2, which is not changed.
 //
-// Record    The file storage::kMigrationMarkerFile is empty during the import, so that a crash leads to another import.
-//           Then it lists ZooKeeper's files, so that a later start notices if ZooKeeper has written since.
+// The file storage::kMigrationMarkerFile is empty during the import, so that a crash leads to another import. Then it
+// lists ZooKeeper's files, so that a later start notices if ZooKeeper has written since.
+//
 // Errors    ErrorKind::kInUse while ZooKeeper runs; ErrorKind::kUnsupported if both kinds of data are there, and zabd's
 //           do not continue ZooKeeper's, or if zabd's are gone and no other voter has them; those of import.hpp.
 #pragma once

@@ -1,9 +1,10 @@
 // Writes each version of the membership into ZooKeeper's configuration files (config/dynamic_files.hpp).
 //
 // Threads   the files are written on a thread of their own, in order: their disk may hang.
-// Read-only if zoo.cfg cannot be written, the dynamic file goes into the data directory.
-// Full disk the newest version is tried again every second, until the server stops.
-// Errors    are warnings in the log. The server does not depend on these files.
+// Errors    Failures are warnings in the log. The server does not depend on these files.
+//
+// - If zoo.cfg cannot be written, the dynamic file goes into the data directory.
+// - If the disk is full, the newest version is tried again every second, until the server stops.
 #pragma once
 
 #include "base/system/worker.hpp"

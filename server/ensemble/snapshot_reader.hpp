@@ -1,7 +1,7 @@
 // Reads a snapshot for a learner, somewhat ahead of the link that sends it.
 //
 // Threads   A thread of its own reads. All calls come on the core thread.
-// End       stop() does not wait. The destructor waits for the chunk that is being read, however long the disk takes.
+// Use       stop() does not wait. The destructor waits for the chunk that is being read, however long the disk takes.
 //           So call stop() first, and destroy the reader when finished() is true.
 // Bounds    At most kChunks chunks of about kChunkBytes are read ahead.
 #pragma once

@@ -3,9 +3,9 @@
 //
 // Format    the descriptors go beside the bytes, in this order: the first listening socket, then each client's. The
 //           bytes are records in ZooKeeper's encoding, after a version number. Every later version of zabd must read
-//           format 1 (tests/unit/server/hot_restart/handover_test.cpp). In later formats a text with the first release that reads
-//           it follows the version, for the messages of earlier ones.
-// Sockets   If there are more listening sockets, their number follows, where 0.3.0 does not look. They are sent
+//           format 1 (tests/unit/server/hot_restart/handover_test.cpp). In later formats a text with the first release
+//           that reads it follows the version, for the messages of earlier ones.
+//           If there are more listening sockets, their number follows, where 0.3.0 does not look. They are sent
 //           on request (protocol.hpp), so decode_handover() leaves their descriptors invalid.
 #pragma once
 

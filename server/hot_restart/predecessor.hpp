@@ -1,6 +1,6 @@
 // The running server of a hot restart (protocol.hpp), as the new process sees it.
 //
-// Trust     The clients' identities come from it. So it must run as this process's user, and hold the data directory.
+// The clients' identities come from it. So it must run as this process's user, and hold the data directory.
 #pragma once
 
 #include "base/result.hpp"

@@ -1,9 +1,10 @@
 // The running server's side of a preload (protocol.hpp). While the lease lasts, the server holds its checkpoint, and
 // counts the new process's memory as its own.
 //
-// End       The clients come first. The lease ends if memory runs short, if the checkpoint cannot wait any longer, and
-//           after zabd.takeOverTimeoutMs. The new process then drops what it has loaded.
-// Safety    does not depend on the lease: the new process validates its preload when it has the data directory.
+// - The clients come first. The lease ends if memory runs short, if the checkpoint cannot wait any longer, and after
+//   zabd.takeOverTimeoutMs. The new process then drops what it has loaded.
+// - Safety does not depend on the lease: the new process validates its preload when it has the data directory.
+//
 // Threads   the core thread only.
 #pragma once
 

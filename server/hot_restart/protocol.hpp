@@ -8,13 +8,14 @@
 //   new      opens the data and joins its ensemble, but leaves the clients' sockets alone (HotRestartReceiver)
 //   new      confirms when it serves, and only then uses the sockets. The old process exits
 //
-// Failure   Until the confirmation the old process keeps all sockets. If the new one ends, the old one reopens its data
+// Errors    Until the confirmation the old process keeps all sockets. If the new one ends, the old one reopens its data
 //           and resumes. If the old one ends, the new one serves, with the clients if it has got them all.
-// Deadlines Each process kills the other one when that takes too long, because it may hold the data directory. That
+// Time      Each process kills the other one when that takes too long, because it may hold the data directory. That
 //           loses nothing which was acknowledged.
-// Formats   The old process may have to open what the new one has written, until the confirmation.
-// Versions  All this is the same since 0.2.0, which confirms as soon as it has opened its data. Only the preload
-//           and kMoreSockets are new in 0.4.0.
+//
+// - The old process may have to open what the new one has written, until the confirmation.
+// - All this is the same since 0.2.0, which confirms as soon as it has opened its data. Only the preload and
+//   kMoreSockets are new in 0.4.0.
 #pragma once
 
 #include "server/config/config.hpp"

@@ -3,7 +3,7 @@
 // The core gets the clients at once, so that their watches see every transaction. But their sockets are neither read
 // nor written until this server serves. If it never does, the predecessor can resume as if nothing had happened.
 //
-// Deadline  a member has initLimit ticks to join.
+// Time      A member has initLimit ticks to join.
 // Threads   the core thread only.
 #pragma once
 

@@ -1,6 +1,6 @@
 // The running server's steps in a hot restart (protocol.hpp), up to the moment at which it closes its data.
 //
-// Steps     1. It writes its checkpoint while it still serves. That shortens the pause, and shows that the disk works.
+// Order     1. It writes its checkpoint while it still serves. That shortens the pause, and shows that the disk works.
 //              After a preload it waits instead until it has applied all that the successor may have read in the log.
 //           2. It reads no more requests, and answers those in flight. Clients for which requests or events
 //              still wait after a moment have to reconnect.

@@ -1,7 +1,9 @@
 // The running server's side of hot restarts (protocol.hpp). It serves one new process at a time: first an optional
 // preload (PreloadLease), then the handover (HotRestartSender). If a handover is refused, another one may follow.
 //
-// Objection Several calls take the runtime's own reason why the server cannot be replaced now. Empty: there is none.
+// Several calls take an objection: the runtime's own reason why the server cannot be replaced now. Empty: there is
+// none.
+//
 // Threads   the core thread only.
 #pragma once
 

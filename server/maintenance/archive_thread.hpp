@@ -1,8 +1,8 @@
 // The thread that keeps the archive (storage/backup/archiver.hpp) up to date.
 //
-// Errors    are logged and counted, and never stop the server. WAL archiving and base backups are retried
+// Errors    Failures are logged and counted, and never stop the server. WAL archiving and base backups are retried
 //           independently.
-// End       stop() and the destructor stop `access`. What is not archived by then stays in the log for the next start.
+// Use       stop() and the destructor stop `access`. What is not archived by then stays in the log for the next start.
 //           Only the destructor waits for a directory that hangs.
 #pragma once
 

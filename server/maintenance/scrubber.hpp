@@ -1,7 +1,8 @@
 // The thread that slowly reads the checkpoint and the log from the disk, to find corruption before a start needs them.
 //
-// Findings  Corruption counts only if two passes in a row find it. It is logged; a member's core may act on it.
-// End       The destructor stops `access`.
+// Corruption counts only if two passes in a row find it. It is logged; a member's core may act on it.
+//
+// Use       The destructor stops `access`.
 #pragma once
 
 #include "core/imported_state.hpp"

@@ -115,8 +115,8 @@ Result<StoredState> read_stored_state(const storage::DataPlace& place) {
     if (!log) return std::unexpected(log.error());
 
     if (!read || !checkpoint->intact()) {
-        const auto from_zero = log->reach({});
-        const bool log_has_all = from_zero != Zxid{} && (!read || from_zero >= log->reach(checkpoint->zxid()));
+        const auto from_zero = log->intact_until({});
+        const bool log_has_all = from_zero != Zxid{} && (!read || from_zero >= log->intact_until(checkpoint->zxid()));
         if (log_has_all) checkpoint = std::make_unique<SalvagedCheckpoint>();
         if (!log_has_all && !read) return std::unexpected(read.error());
     }

@@ -1,7 +1,8 @@
 // `zabd recover`: begins a new history (storage/backup/new_history.hpp) with the best of the data that are left.
 //
-// Best      zab/repair.hpp chooses. A directory without a history is represented by its newest quarantine.
-// Targets   are the given directories that can be written, and whose `format` and `hard-state` are intact.
+// - zab/repair.hpp chooses the best state. A directory without a history is represented by its newest quarantine.
+// - The targets are the given directories that can be written, and whose `format` and `hard-state` are intact.
+//
 // Effects   find() reads. recover() replaces the data of each target in one step, and keeps the former ones in its
 //           quarantine. After a crash in between, run it again: the new history is then the best.
 // Errors    ErrorKind::kInUse if a server runs; ErrorKind::kBadConfig if no directory has a history, or if their

@@ -1,8 +1,9 @@
 // Unix sockets on which processes of one machine reach the server that runs in a data directory.
 //
-// Names     are abstract, so there is no file: a purpose, and the directory's device and inode. Any process of the
-//           network namespace may connect to such a name, or take it first. So both sides must check peer().
-// Blocking  Every wait of a LocalLink ends at its deadline, or soon after its caller wants to stop.
+// Socket names are abstract, so there is no file: a purpose, and the directory's device and inode. Any process of the
+// network namespace may connect to such a name, or take it first. So both sides must check peer().
+//
+// Time      Every wait of a LocalLink ends at its deadline, or soon after its caller wants to stop.
 #pragma once
 
 #include "base/result.hpp"

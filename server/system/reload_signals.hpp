@@ -1,6 +1,6 @@
 // Handles the signals that do not stop the server: SIGHUP, SIGUSR2 for a hot restart, and SIGCHLD from the new process.
 //
-// Deadline  The new process is killed if this server still runs after `timeout`. A preload gets the same time again.
+// Time      The new process is killed if this server still runs after `timeout`. A preload gets the same time again.
 // Threads   the core thread only. Signals that come before start() wait for it.
 #pragma once
 

@@ -1,7 +1,7 @@
 // `zabd --status`: asks the server of a data directory for its role, independently of its ports and their
 // authentication.
 //
-// Protocol  The server sends one text to whoever connects (local_socket.hpp): the role as srvr names it, or nothing. A
+// Format    The server sends one text to whoever connects (local_socket.hpp): the role as srvr names it, or nothing. A
 //           second text has the ids of the port problems with which it has started, a line each. 0.3.0 sends none.
 #pragma once
 

@@ -2,7 +2,7 @@
 // one datagram to the socket that NOTIFY_SOCKET names. Without that variable nothing is sent.
 //
 // Threads   any.
-// Blocking  a message that the manager does not take within a moment is lost, rather than that the server waits for it.
+// Time      A message that the manager does not take within a moment is lost, rather than that the server waits for it.
 #pragma once
 
 #include "base/system/worker.hpp"

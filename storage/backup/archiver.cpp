@@ -14,7 +14,7 @@
 namespace zabd::backup {
 namespace {
 
-/// Includes the history id, because a restore drill may write into the same directory with the same server id.
+/// Includes the history id, because a test restore may write into the same directory with the same server id.
 std::string unfinished_prefix(const Header& header) {
     return fmt::format("unfinished-{}-{}-{}", header.kind == Kind::kBase ? "base" : "log", header.server,
                        history_text(header.lineage.id));

@@ -2,13 +2,14 @@
 // delivers them to the archive command, and applies retention. It has no thread of its own, so the simulator can run
 // it.
 //
-// Position  The end of the last delivered log is kept in the data directory. After a crash the next log begins there,
-//           so two logs may overlap, but none is missing.
-// Bases     A base is written in pieces, so that logs can be archived in between. The monotonic clock schedules it.
-// Delivery  One file at a time. Its name is noted first, so that it is offered again after a crash or a stop.
-// Gaps      If the server's log no longer has what follows the position, or the position is on another branch, the
-//           archive continues with a base.
-// Errors    are returned, and the next call retries. On a full disk, retention runs at once to free space.
+// - The position, which is the end of the last delivered log, is kept in the data directory. After a crash the next log
+//   begins there, so two logs may overlap, but none is missing.
+// - A base is written in pieces, so that logs can be archived in between. The monotonic clock schedules it.
+// - One file is delivered at a time. Its name is noted first, so that it is offered again after a crash or a stop.
+// - If the server's log no longer has what follows the position, or the position is on another branch, the archive
+//   continues with a base.
+//
+// Errors    Failures are returned, and the next call retries. On a full disk, retention runs at once to free space.
 #pragma once
 
 #include "storage/backup/file_stream.hpp"

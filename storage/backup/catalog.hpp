@@ -3,12 +3,12 @@
 // Effects   lists the directory. Reads the headers of the bases, of the first and last file that a member wrote in an
 //           epoch, and of neighbours whose times run against their zxids; all of that epoch only if these name
 //           different histories. Changes nothing.
-// Forks     Each branch of a forked history counts as a history, and includes the files from before the fork. Branches
-//           are exact only if all headers were read, which LiveArchive ensures.
-// Unnamed   Files without an id belong to the history whose logs continue them, or that follows them and was not
-//           restored. Otherwise they count as a history for each thousand epochs, because a restore by 0.2.0 skips as
-//           many.
 // Errors    ErrorKind::kBadConfig if there is no such archive; those of FileReader.
+//
+// - Each branch of a forked history counts as a history, and includes the files from before the fork. Branches are
+//   exact only if all headers were read, which LiveArchive ensures.
+// - Files without an id belong to the history whose logs continue them, or that follows them and was not restored.
+//   Otherwise they count as a history for each thousand epochs, because a restore by 0.2.0 skips as many.
 #pragma once
 
 #include "storage/backup/file_reader.hpp"
@@ -97,9 +97,10 @@ private:
 
 /// Reads an archive that servers may write to meanwhile, and that may have forked.
 ///
-/// Changes   If the work fails and the listing was out of date, it is repeated with a new catalog.
-/// Forks     A catalog guesses the branch of a file whose header it has not read. If any header shows a fork, including
-///           one that `work` has read, `work` runs with a catalog that has read all headers.
+/// - If the work fails and the listing was out of date, it is repeated with a new catalog.
+/// - A catalog guesses the branch of a file whose header it has not read. If any header shows a fork, including one
+///   that `work` has read, `work` runs with a catalog that has read all headers.
+///
 /// Errors    those of Catalog::open().
 struct LiveArchive {
     storage::FileSystem& files;

@@ -1,7 +1,8 @@
 // Reads a base backup or an archived WAL file, and runs every check that does not need the tree.
 //
-// Checks    checksums, the order of frames, that the state decodes, and that the transactions lead from the header's
-//           first zxid to its last one without a gap.
+// It checks checksums, the order of frames, that the state decodes, and that the transactions lead from the header's
+// first zxid to its last one without a gap.
+//
 // Errors    ErrorKind::kCorrupt with file and byte; ErrorKind::kUnsupported for a later format; those of the visitor.
 // Bounds    One frame is in memory.
 #pragma once

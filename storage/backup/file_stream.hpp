@@ -1,7 +1,9 @@
 // Streams a base backup or an archived WAL file from a running server, in pieces.
 //
-// Base      The checkpoint as it is, and the log from there to the present. So the server writes nothing for a backup.
-// Throttle  The source throttles a base. A log is never throttled, because it must keep up with the clients' writes.
+// - A base has the checkpoint as it is, and the log from there to the present. So the server writes nothing for a
+//   backup.
+// - The source throttles a base. A log is never throttled, because it must keep up with the clients' writes.
+//
 // Errors    those of the source, which must outlive the stream.
 #pragma once
 

@@ -33,7 +33,7 @@ public:
 
 private:
     BranchFiles files_;
-    Branch reference_;  // of the files so far, the one whose timelines reach back furthest
+    Branch reference_;  // of the files so far, the one whose timelines go back furthest
 };
 
 }  // namespace

@@ -1,8 +1,9 @@
 // Sorts the files of one history into branches, by zab::includes(). A file from before a fork is in both branches.
 //
-// Reach     A header has only the latest timelines. So a file is compared with a nearby later file of the branch, not
-//           with the branch's end.
-// Unknown   If the timelines are inconclusive, a file belongs to every branch that reaches its zxid.
+// - A header has only the latest timelines. So a file is compared with a nearby later file of the branch, not with the
+//   branch's end.
+// - If the timelines are inconclusive, a file belongs to every branch that extends to its zxid.
+//
 // Effects   none.
 #pragma once
 

@@ -1,9 +1,10 @@
 // The file format and file names of backups and archives. docs/storage.md has the layout tables.
 //
-// Kinds     A base (base backup) has a checkpoint and the transactions after it, which together give the state at `to`.
-//           A log (archived WAL) has the transactions from one point to the next.
-// Chain     A file is named after its last point, and a log's header has the point before. The header also names the
-//           history, unless 0.2.0 wrote the file or the history had no id yet.
+// - A base (base backup) has a checkpoint and the transactions after it, which together give the state at `to`. A log
+//   (archived WAL) has the transactions from one point to the next.
+// - A file is named after its last point, and a log's header has the point before. The header also names the history,
+//   unless 0.2.0 wrote the file or the history had no id yet.
+//
 // Effects   none.
 #pragma once
 

@@ -11,7 +11,7 @@
 namespace zabd::backup {
 namespace {
 
-/// The parent has nothing that the child lacks, and has been silent for longer than a drill takes.
+/// The parent has nothing that the child lacks, and has been silent for longer than a test restore takes.
 bool replaces(const HistoryFiles& child, const HistoryFiles& parent) {
     constexpr std::int64_t kDayMs = 86'400'000;
     const auto began_ms = child.names.front().time_ms;
@@ -146,12 +146,12 @@ Result<void> HistoryChain::follow(const Reader& reader) const {
     return {};
 }
 
-Error HistoryChain::why_not_reached(Zxid reached, Zxid target) const {
-    const auto next = std::ranges::upper_bound(names_, reached, {}, &Name::zxid);
+Error HistoryChain::gap_error(Zxid from, Zxid target) const {
+    const auto next = std::ranges::upper_bound(names_, from, {}, &Name::zxid);
     if (next == names_.end() || next->kind == Kind::kBase || history_of(target) == nullptr)
         return not_covered({.zxid = target});
     return {ErrorKind::kCorrupt, fmt::format("{}: the file before it is missing. The last recoverable state is zxid={}",
-                                             catalog_->files().at(*next).string(), hex(reached))};
+                                             catalog_->files().at(*next).string(), hex(from))};
 }
 
 Error HistoryChain::not_covered(const RecoveryTarget& target) const {

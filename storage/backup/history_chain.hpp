@@ -1,7 +1,8 @@
 // A history in an archive, together with its ancestors up to the points at which it branched from them. Within a chain
 // each zxid identifies one state, so all lookups use zxids and never a clock.
 //
-// Members   Several members may archive into one directory. If one's log is missing or corrupt, another's is used.
+// Several members may archive into one directory. If one's log is missing or corrupt, another's is used.
+//
 // Errors    ErrorKind::kBadConfig if the operator must choose, or no file has the state; ErrorKind::kCorrupt if a file
 //           is missing; those of FileReader. The catalog must outlive the chain.
 #pragma once
@@ -20,7 +21,7 @@ namespace zabd::backup {
 class HistoryChain {
 public:
     HistoryChain(const Catalog& catalog, const HistoryFiles& history);
-    /// Returns the chain of `wanted`, or else the only candidate. Because a restore may have been a drill, its parent
+    /// Returns the chain of `wanted`, or else the only candidate. Because a restore may have been a test, its parent
     /// history stays a candidate for a day, and for ever if it has later writes. A branch of a fork must be named.
     static Result<HistoryChain> choose(const Catalog& catalog, std::optional<HistoryId> wanted,
                                        const RecoveryTarget& target);
@@ -44,8 +45,8 @@ public:
     /// Gives the reader logs until it is done, or there is a gap, a branch or the end.
     Result<void> follow(const Reader& reader) const;
 
-    /// Why no logs lead from `reached` to `target`.
-    [[nodiscard]] Error why_not_reached(Zxid reached, Zxid target) const;
+    /// Why no logs lead from `from` to `target`.
+    [[nodiscard]] Error gap_error(Zxid from, Zxid target) const;
     /// Names the states nearest to the target.
     [[nodiscard]] Error not_covered(const RecoveryTarget& target) const;
 

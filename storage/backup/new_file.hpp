@@ -1,6 +1,7 @@
 // Puts a base or a log into a directory. It gets its name only after it was synced, read back and checked.
 //
-// Mode      0600: the file has all data and ACLs.
+// The file's mode is 0600, because it has all data and ACLs.
+//
 // Errors    those of the disk and of FileReader. An unfinished file is removed.
 #pragma once
 

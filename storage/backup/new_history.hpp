@@ -1,11 +1,11 @@
 // Makes a state the beginning of a new history, as a restore and a recovery do.
 //
-// Epoch     Zxids are fencing tokens, and the abandoned history may have advanced further than any file shows. So the
-//           new history uses only zxids above every known epoch, and above a floor that rises by one each second.
-// Sessions  All sessions expire and their ephemerals are deleted, so that every client notices the restore.
-// Identity  The history gets an id, so that servers with another one cannot join (hazard Z-52). The state's own zxid
-//           and the ensemble's number depend only on the state, so members that are restored one by one are siblings
-//           (zab/ensemble_id.hpp) even if they are not given the id.
+// - Zxids are fencing tokens, and the abandoned history may have advanced further than any file shows. So the new
+//   history uses only zxids above every known epoch, and above a floor that rises by one each second.
+// - All sessions expire and their ephemerals are deleted, so that every client notices the restore.
+// - The history gets an id, so that servers with another one cannot join (hazard Z-52). The state's own zxid and the
+//   ensemble's number depend only on the state, so members that are restored one by one are siblings
+//   (zab/ensemble_id.hpp) even if they are not given the id.
 #pragma once
 
 #include "base/result.hpp"

@@ -1,9 +1,9 @@
 // Parses and formats recovery targets: timestamps, ages and zxids as operators write them.
 //
-// Forms     "15:00" is the last time at which the server's clock showed this. "2026-11-23T15:00" has the date. Both may
+// Format    "15:00" is the last time at which the server's clock showed this. "2026-11-23T15:00" has the date. Both may
 //           have seconds, and are in the server's time zone, as in its log; with a Z at the end they are UTC. A number
 //           of 13 digits is in ms since 1970.
-// Invalid   Nonexistent times such as 31 February are rejected. So are shorter numbers, which probably lack a unit.
+// Errors    Nonexistent times such as 31 February are rejected. So are shorter numbers, which probably lack a unit.
 #pragma once
 
 #include "base/ids.hpp"

@@ -46,7 +46,7 @@ Result<void> Replay::read_to(const HistoryChain& chain, Zxid target) {
         if (!followed && followed.error().code == ErrorKind::kCorrupt && zxid_seen_ < target)
             followed.error().where += ". The last recoverable state is zxid=" + hex(zxid_seen_);
         if (!followed || zxid_seen_ == target || ended_) return followed;
-        if (skipped_bases_.empty()) return std::unexpected(chain.why_not_reached(zxid_seen_, target));
+        if (skipped_bases_.empty()) return std::unexpected(chain.gap_error(zxid_seen_, target));
         return failure(ErrorKind::kCorrupt,
                        skipped_bases_.front().where + ". Without it, the last state is zxid=" + hex(zxid_seen_));
     }

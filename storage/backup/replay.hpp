@@ -1,7 +1,8 @@
 // Rebuilds a state in memory from a base backup and the archived WAL after it.
 //
-// Check     At the end of each file the tree must have the digest that the server had there, unless a filter has left
-//           something out.
+// At the end of each file the tree must have the digest that the server had there, unless a filter has left something
+// out.
+//
 // Errors    ErrorKind::kCorrupt; those of Line. Transactions are applied with tolerance (znode::ApplyMode::kFuzzy), so
 //           that a wrong file gives a wrong digest and does not stop the process.
 #pragma once

@@ -1,12 +1,13 @@
 // The retention policy: decides which of its own files a member deletes from the archive.
 //
-// Scope     Only files with this server's id and of its current history. Files of the parent history are kept, because
-//           the parent may be production and this server a drill. So are the files of other branches, and those from
-//           before a fork.
-// Age       The wall clock may have jumped, so it does not decide. The age of bases that this process wrote is
-//           measured. Each earlier base is older than the next by the difference of their timestamps, but by at most
-//           the base interval. So downtime may not count.
-// Safety    The oldest base that stays is read first. If it is corrupt, an older one stays as well.
+// - A member deletes only files with this server's id and of its current history. Files of the parent history are kept,
+//   because the parent may be production and this server a test restore. So are the files of other branches, and those
+//   from before a fork.
+// - The wall clock may have jumped, so it does not decide. The age of bases that this process wrote is measured. Each
+//   earlier base is older than the next by the difference of their timestamps, but by at most the base interval. So
+//   downtime may not count.
+// - The oldest base that stays is read first. If it is corrupt, an older one stays as well.
+//
 // Errors    those of the disk. What a crash leaves is removed the next time.
 #pragma once
 

@@ -1,12 +1,13 @@
 // Finds where a history passes a target time, even if the clocks that stamped its transactions have jumped.
 //
-// Crossing  A point at which the timestamps go from at most the target time to a later time. A steady clock gives one
-//           crossing. Each backward step across the target time adds another.
-// Jump      A clock that was temporarily wrong has also jumped forward, by at least as much as it stepped back. So a
-//           crossing whose two timestamps are that far apart may just be this jump. If exactly one crossing cannot be a
-//           jump, it is the recovery target. Otherwise the time is ambiguous, and the operator must choose.
-// Nearby    If the clock stepped back just before or after a crossing, that crossing may be the forward jump. The
-//           transactions between the two then have wrong timestamps, so the target may be at either end of them.
+// - A crossing is a point at which the timestamps go from at most the target time to a later time. A steady clock gives
+//   one crossing. Each backward step across the target time adds another.
+// - A clock that was temporarily wrong has also jumped forward, by at least as much as it stepped back. So a crossing
+//   whose two timestamps are that far apart may just be this jump. If exactly one crossing cannot be a jump, it is the
+//   recovery target. Otherwise the time is ambiguous, and the operator must choose.
+// - If the clock stepped back just before or after a crossing, that crossing may be the forward jump. The transactions
+//   between the two then have wrong timestamps, so the target may be at either end of them.
+//
 // Effects   none.
 #pragma once
 

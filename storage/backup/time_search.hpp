@@ -1,7 +1,8 @@
 // Finds the zxid that a history had at some time.
 //
-// Clocks    The transactions' timestamps decide (time_crossings.hpp). The timestamps in file names select the logs to
-//           read. They come from the members' clocks, so they also reveal a leader whose clock was wrong for long.
+// The transactions' timestamps decide (time_crossings.hpp). The timestamps in file names select the logs to read. They
+// come from the members' clocks, so they also reveal a leader whose clock was wrong for long.
+//
 // Errors    ErrorKind::kBadConfig if the time is not covered, or is ambiguous: the message then lists the candidate
 //           zxids. Also those of Source.
 #pragma once
@@ -17,7 +18,7 @@ Result<Zxid> zxid_at(std::int64_t time_ms, const HistoryChain* chain, Source* se
 /// Visits the transactions of the server's log after `after`, up to `end`, until `visit` returns false.
 Result<void> read_server_log(Source& server, Zxid after, Zxid end,
                              const std::function<Result<bool>(const Transaction&)>& visit);
-/// The error for a server log that does not reach back far enough.
+/// The error for a server log that does not go back far enough.
 [[nodiscard]] std::unexpected<Error> log_begins_later(Zxid log_begin);
 
 }  // namespace zabd::backup

@@ -138,16 +138,16 @@ private:
 /// member. The same holds for a gap after files from before a fork, which are kept for the other branch.
 void report_gaps(const Catalog& catalog, std::vector<Span> spans, VerifyReport& report) {
     std::ranges::sort(spans, {}, &Span::first);
-    Name reached;
+    Name covered_until;
     std::set<std::int32_t> archiving;  // members
     for (const auto& span : spans) {
-        if (!archiving.empty() && span.of_archive && span.first.zxid > reached.zxid)
-            (archiving.contains(span.first.server) && catalog.branches_with(reached).size() == 1 ? report.problems
-                                                                                                 : report.notes)
+        if (!archiving.empty() && span.of_archive && span.first.zxid > covered_until.zxid)
+            (archiving.contains(span.first.server) && catalog.branches_with(covered_until).size() == 1 ? report.problems
+                                                                                                       : report.notes)
                 .push_back(fmt::format("a gap: no file has the states between {} and {}",
-                                       recovery_point_text(reached.zxid, reached.time_ms),
+                                       recovery_point_text(covered_until.zxid, covered_until.time_ms),
                                        recovery_point_text(span.first.zxid, span.first.time_ms)));
-        reached = std::max(reached, span.last);
+        covered_until = std::max(covered_until, span.last);
         if (span.of_archive) archiving.insert(span.first.server);
     }
 }

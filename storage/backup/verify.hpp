@@ -1,8 +1,9 @@
 // `zabd verify`: reads every file of a backup or an archive, rebuilds the states, and reports the restorable ranges.
 //
-// Problems  a file that is corrupt or missing; a gap in an archive that no member's files close; members whose trees
-//           differ at the same zxid; an archive that is not fresh; a fork, unless a branch was chosen. The rest is
-//           still read. A file that is removed meanwhile is not a problem: the report then begins after it.
+// These are reported as problems: a file that is corrupt or missing; a gap in an archive that no member's files close;
+// members whose trees differ at the same zxid; an archive that is not fresh; a fork, unless a branch was chosen. The
+// rest is still read. A file that is removed meanwhile is not a problem: the report then begins after it.
+//
 // Effects   changes nothing.
 // Errors    those of Catalog::open() and HistoryChain::choose().
 #pragma once

@@ -1,15 +1,17 @@
 // The checkpoint: a copy of the state in LMDB, somewhat older than the state in memory.
 //
-// Contract  put() accepts the after-images of committed transactions, in order. A thread of its own keeps the last
+// Rules     put() accepts the after-images of committed transactions, in order. A thread of its own keeps the last
 //           image of each node, and writes them in one atomic batch together with the zxid up to which they are
 //           complete. So the state on disk is always that of exactly one zxid.
 // Threads   put() and stop() from one thread (the core's). `on_progress` is called on the checkpoint's thread.
-// Throttle  A batch is written in slices with pauses, so that it does not delay the log's fsyncs. The pauses are
-//           skipped under backpressure and at shutdown.
-// Space     Between batches the thread rewrites a file that is much larger than its records (rewriter.hpp). Batches,
-//           snapshots and stop() wait for one slice of that at most.
 // Errors    open() returns them. A commit that fails for any reason but a full disk or corruption stops the process.
-// Keys      Node ids: a path may be longer than an LMDB key, and a forward scan meets parents before their children.
+// Format    The keys are node ids: a path may be longer than an LMDB key, and a forward scan meets parents before their
+//           children.
+//
+// - A batch is written in slices with pauses, so that it does not delay the log's fsyncs. The pauses are skipped under
+//   backpressure and at shutdown.
+// - Between batches the thread rewrites a file that is much larger than its records (rewriter.hpp). Batches, snapshots
+//   and stop() wait for one slice of that at most.
 #pragma once
 
 #include "base/bytes.hpp"
@@ -101,8 +103,8 @@ struct CheckpointStats {
 /// one zxid, while the checkpoint continues.
 ///
 /// Threads   any, one at a time. It may outlive the checkpoint.
-/// Cost      The file grows by what changes while this object lives. So it ends if next() is not called for kIdleMax.
-/// Memory    bounded, whatever the size of the tree.
+/// Bounds    The file grows by what changes while this object lives. So it ends if next() is not called for kIdleMax.
+///           Its memory is bounded, whatever the size of the tree.
 /// Errors    ErrorKind::kCorrupt, or ErrorKind::kIo after it ended for idleness: what was read is then incomplete.
 class SnapshotSource {
 public:

@@ -1,8 +1,8 @@
 // The keys and values of the checkpoint's records. docs/storage.md has the tables of offsets.
 //
 // Effects   none. Numbers are big-endian.
-// Value     The CRC-32C of database name, key and content, then the content. So a record in the wrong place fails its
-//           checksum, as a corrupt one does. LMDB has no checksums of its own.
+// Format    A value is the CRC-32C of database name, key and content, then the content. So a record in the wrong place
+//           fails its checksum, as a corrupt one does. LMDB has no checksums of its own.
 #pragma once
 
 #include "base/ids.hpp"

@@ -1,10 +1,12 @@
 // Copies the checkpoint's records into a new file with full pages, a slice at a time, while batches continue.
 //
-// How       Each slice reads the newest state of the source, and holds no transaction afterwards. It appends the next
-//           records in the order of their keys. Copied records that a batch has changed since are copied again at the
-//           end. (LMDB's own compacting copy keeps sparse pages as they are.)
-// Checks    Each record's checksum when it is read; at the end the counts and the content sum, as at a start.
-// Memory    8 bytes for each record that must be copied again.
+// - Each slice reads the newest state of the source, and holds no transaction afterwards. It appends the next records
+//   in the order of their keys. Copied records that a batch has changed since are copied again at the end. (LMDB's own
+//   compacting copy keeps sparse pages as they are.)
+// - Each record's checksum is checked when it is read. The counts and the content sum are checked at the end, as at a
+//   start.
+//
+// Bounds    The copy keeps 8 bytes for each record that must be copied again.
 // Threads   one at a time: the thread that writes the source, between its batches.
 // Errors    those of LmdbEnvironment. The source is only read. After an error the copy must be destroyed.
 #pragma once

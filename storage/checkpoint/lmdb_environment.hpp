@@ -1,16 +1,15 @@
 // The LMDB environment of the checkpoint: one file and its memory map.
 //
-// Space      The map never extends beyond the blocks that the disk has allocated for the file, and their allocation is
-//            durable. So a commit allocates nothing, and a full disk is noticed while extending the file, before
-//            anything is written.
-// Durability A new file appears under its name complete or not at all. A commit is durable when sync() has returned,
-//            and published when publish() has: after a crash before that, a start finds the previous state
-//            (lmdb_head.hpp).
-// Owner      One object per directory, in one process. A second one is refused (ErrorKind::kInUse); use after a fork
-//            stops the process.
-// Threads    one at a time.
-// Errors     ErrorKind::kCorrupt with the file, also where LMDB crashes (lmdb_guard.hpp); ErrorKind::kNoSpace;
-//            ErrorKind::kIo.
+// - The map never extends beyond the blocks that the disk has allocated for the file, and their allocation is durable.
+//   So a commit allocates nothing, and a full disk is noticed while extending the file, before anything is written.
+// - A new file appears under its name complete or not at all. A commit is durable when sync() has returned, and
+//   published when publish() has: after a crash before that, a start finds the previous state (lmdb_head.hpp).
+//
+// Rules     There is one object per directory, in one process. A second one is refused (ErrorKind::kInUse); use after a
+//           fork stops the process.
+// Threads   one at a time.
+// Errors    ErrorKind::kCorrupt with the file, also where LMDB crashes (lmdb_guard.hpp); ErrorKind::kNoSpace;
+//           ErrorKind::kIo.
 #pragma once
 
 #include "base/result.hpp"

@@ -1,10 +1,10 @@
 // Turns corruption that would crash LMDB into an error. LMDB trusts its pages: a corrupt one may make it fail an
 // assertion or read any address, and a block that the disk cannot read raises SIGBUS in the map.
 //
-// How       Both jump back to guarded(). So the call must hold no lock and no object with a destructor, and the cursor
-//           or write transaction that it used may only be closed afterwards.
-// Signals   The handlers belong to the whole process. Outside guarded() they pass a signal on to the former ones.
-// Limit     A write on a corrupt page that does not crash may still do harm.
+// - Failed assertions and signals both jump back to guarded(). So the call must hold no lock and no object with a
+//   destructor, and the cursor or write transaction that it used may only be closed afterwards.
+// - The signal handlers belong to the whole process. Outside guarded() they pass a signal on to the former ones.
+// - A write on a corrupt page that does not crash may still do harm.
 #pragma once
 
 #include <lmdb.h>

@@ -5,11 +5,12 @@
 //           So LMDB is told not to sync (MDB_NOSYNC), and LmdbEnvironment::sync() lets the disk write a little at a
 //           time. But then the first pages may reach the disk before the pages that they point to. So a start ignores
 //           them and uses this copy, which is replaced in one step after everything it points to is durable.
-// Safety    Except for the first two pages, LMDB never writes to a page of the newest state or of the one before it: it
-//           uses pages that were free in both. So when the first two pages are restored, the state before the
-//           unfinished batch is complete, whatever part of the batch has reached the disk.
-//           tests/unit/storage/checkpoint/lmdb_crash_test.cpp tests this.
 // Errors    ErrorKind::kCorrupt if the copy is missing or its checksum is wrong.
+//
+// Except for the first two pages, LMDB never writes to a page of the newest state or of the one before it: it uses
+// pages that were free in both. So when the first two pages are restored, the state before the unfinished batch is
+// complete, whatever part of the batch has reached the disk. tests/unit/storage/checkpoint/lmdb_crash_test.cpp tests
+// this.
 #pragma once
 
 #include "base/result.hpp"

@@ -1,6 +1,6 @@
 // Reads one database of the checkpoint in the order of its keys, and checks each record before it is used.
 //
-// Lifetime  A record stays in the map only while its transaction is open and the scan stands on it. So read() returns
+// Use       A record stays in the map only while its transaction is open and the scan stands on it. So read() returns
 //           its content by value; a result that points into the map does not compile.
 // Errors    ErrorKind::kCorrupt with the byte of the file at which the record begins.
 #pragma once

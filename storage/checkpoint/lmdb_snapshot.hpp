@@ -14,9 +14,10 @@ namespace zabd::storage {
 
 /// A read-only view of the state of one batch, while later batches are written.
 ///
-/// How       When an LMDB environment grows, LMDB moves its map, and readers with it. And a process may open an
-///           environment only once. So a view reads from a second opening of the file, without locks, whose map does
-///           not move. A read transaction of the first opening keeps LMDB from reusing the pages.
+/// When an LMDB environment grows, LMDB moves its map, and readers with it. And a process may open an environment only
+/// once. So a view reads from a second opening of the file, without locks, whose map does not move. A read transaction
+/// of the first opening keeps LMDB from reusing the pages.
+///
 /// Threads   open() and end_if_idle() from the checkpoint's thread; the rest from any, one at a time.
 /// Errors    ErrorKind::kIo also if LMDB's table of readers is full.
 class LmdbView {

@@ -46,7 +46,7 @@ std::uint64_t unsigned_id(SessionId session) { return static_cast<std::uint64_t>
 /// Writes a slice of a batch into an LMDB transaction. The last slice has the meta record, with the zxid up to which
 /// the after-images are complete.
 ///
-/// Memory    LMDB keeps each changed page in memory until the commit. So a slice ends at about 1.5 MiB of them.
+/// Bounds    LMDB keeps each changed page in memory until the commit. So a slice ends at about 1.5 MiB of them.
 /// Errors    LMDB's code. After an error the transaction must be aborted.
 ///           The first error code is kept, and all later calls do nothing.
 class BatchSlice {

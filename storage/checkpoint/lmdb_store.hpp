@@ -1,13 +1,14 @@
 // The checkpoint in LMDB, without its thread: load it, and write one batch at a time.
 //
-// Contract  After a crash either all of a batch is there or nothing.
-// Slices    A batch is many LMDB transactions, which bounds LMDB's memory. Only the last one is published. Until then a
-//           read transaction keeps LMDB from reusing the pages of the published state.
-// Views     A snapshot source reads the state of one batch from a map of its own while later batches are written. The
-//           pages of that state are not reused until the source is destroyed or idle for too long.
+// Rules     After a crash either all of a batch is there or nothing.
 // Threads   one at a time; an open source may be used on any other.
 // Errors    those of LmdbEnvironment. After ErrorKind::kNoSpace from commit() the batch must be committed again. After
 //           ErrorKind::kCorrupt no batch may follow, and after any other error of commit() the process must stop.
+//
+// - A batch is many LMDB transactions, which bounds LMDB's memory. Only the last one is published. Until then a read
+//   transaction keeps LMDB from reusing the pages of the published state.
+// - A snapshot source reads the state of one batch from a map of its own while later batches are written. The pages of
+//   that state are not reused until the source is destroyed or idle for too long.
 #pragma once
 
 #include "base/result.hpp"

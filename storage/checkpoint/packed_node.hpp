@@ -1,6 +1,6 @@
 // The image of a node, in about half the memory of a NodeImage. Millions of them may wait for the checkpoint.
 //
-// Form      The record's numbers have variable length. It is never stored, so it may change.
+// Format    The record's numbers have variable length. It is never stored, so it may change.
 // Effects   none.
 #pragma once
 

@@ -21,11 +21,12 @@ namespace zabd::storage {
 
 /// After-images of nodes that wait for the checkpoint.
 ///
-/// Speed     With a million nodes, a table that is searched for each image costs several cache misses. So images are
-///           stored in the order in which they arrive, and merged by sorting from time to time. A small table of the
-///           latest images merges at once what changes all the time: the parent of nodes being created, a lock, a
-///           counter. The core sends one image of such a node for each of its short intervals
-///           (znode/changed_nodes.hpp), so without the table all their data would stay in memory until the next sort.
+/// With a million nodes, a table that is searched for each image costs several cache misses. So images are stored in
+/// the order in which they arrive, and merged by sorting from time to time. A small table of the latest images merges
+/// at once what changes all the time: the parent of nodes being created, a lock, a counter. The core sends one image of
+/// such a node for each of its short intervals (znode/changed_nodes.hpp), so without the table all their data would
+/// stay in memory until the next sort.
+///
 /// Effects   none.
 class PendingNodes {
 public:

@@ -1,13 +1,13 @@
 // Decides when the checkpoint's file is worth a rewrite.
 //
-// Effects     none. Callers pass the time.
-// Oversized   The file is 1.75 times as long as its records and the working space of recent batches, plus some slack.
-//             Growth alone never gets there, because the file grows by half.
-// Delay       A rewrite is due when the file has been continuously oversized for a while: initially for seconds.
-// Backoff     If the file soon grows back, the rewrite was wasted. The delay then becomes minutes, and quadruples with
-//             each further wasted rewrite. So it soon exceeds the period of a workload that needs the space
-//             periodically. The backoff ends once the records have halved or the file has doubled, which indicates a
-//             new workload.
+// Effects   none. Callers pass the time.
+//
+// - The file is oversized if it is 1.75 times as long as its records and the working space of recent batches, plus some
+//   slack. Growth alone never gets there, because the file grows by half.
+// - A rewrite is due when the file has been continuously oversized for a while: initially for seconds.
+// - If the file soon grows back, the rewrite was wasted. The delay then becomes minutes, and quadruples with each
+//   further wasted rewrite. So it soon exceeds the period of a workload that needs the space periodically. The backoff
+//   ends once the records have halved or the file has doubled, which indicates a new workload.
 #pragma once
 
 #include "base/time.hpp"

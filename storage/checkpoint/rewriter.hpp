@@ -1,15 +1,16 @@
 // Compaction: reclaims disk space by replacing a checkpoint that is much larger than its records with a dense copy.
 //
-// Contract  Batches go to the store through commit(). Between them the caller calls step(), which does a few
+// Rules     Batches go to the store through commit(). Between them the caller calls step(), which does a few
 //           milliseconds of work: it copies a slice (lmdb_copy.hpp), exchanges the directories, or frees a slice of the
 //           former file (spare_directory.hpp). rewrite_policy.hpp says when a rewrite begins.
-// End       It may be destroyed between any two steps, at no cost. The next Rewriter removes what is left.
-// Space     A rewrite begins only if the copy leaves space for the log and for the checkpoint's next extension. It is
-//           abandoned when that space is gone, or a batch finds none.
+// Use       A Rewriter may be destroyed between any two steps, at no cost. The next Rewriter removes what is left.
 // Threads   one at a time.
 // Errors    A failed rewrite changes nothing in the checkpoint. Its copy is removed, stats() has the reason, and it
 //           is retried later, unless it met corruption. step() returns only a failed fsync of the directory, after
 //           which the process must stop.
+//
+// A rewrite begins only if the copy leaves space for the log and for the checkpoint's next extension. It is abandoned
+// when that space is gone, or a batch finds none.
 #pragma once
 
 #include "base/result.hpp"

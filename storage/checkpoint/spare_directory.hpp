@@ -2,7 +2,7 @@
 // then the two exchange their names.
 //
 // Why       data.mdb and head are valid only together. Two renames would leave a moment in which they do not match.
-// Contract  No start reads the spare directory. It has an unfinished copy or the former checkpoint, and may be removed
+// Rules     No start reads the spare directory. It has an unfinished copy or the former checkpoint, and may be removed
 //           once its parent has been synced: before that, a power loss could undo an exchange.
 // Errors    ErrorKind::kNoSpace, ErrorKind::kIo.
 #pragma once

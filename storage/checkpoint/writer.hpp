@@ -1,18 +1,19 @@
 // The logic of the checkpoint's thread: merges after-images, decides when a batch is due, and writes it. It has no
 // thread of its own, so the simulator can run it with an in-memory store.
 //
-// Contract  A batch holds everything up to one zxid. Images that find no space on the disk are kept.
+// Rules     A batch holds everything up to one zxid. Images that find no space on the disk are kept.
 // Invariant durable zxid <= zxid of the batch being written <= zxid of the pending images.
 // Threads   one at a time. Callers pass the time. During commit() the store may call add().
-// Errors    are returned. After an error the process must stop, because it is unknown what reached the disk. A full
-//           disk is not an error: progress() reports it, nothing was changed, and due() names the next attempt.
-// Corrupt   A corrupt file is not an error either, because the server's memory may hold the only intact copy. From then
+// Errors    Failures are returned. After an error the process must stop, because it is unknown what reached the disk. A
+//           full disk is not an error: progress() reports it, nothing was changed, and due() names the next attempt.
+//           A corrupt file is not an error either, because the server's memory may hold the only intact copy. From then
 //           on nothing is written and images are dropped, so the log keeps everything after the last batch.
 // Bounds    The batch being written and the next one share CheckpointTriggers::bytes_max. The next batch gets its share
 //           gradually, as the write advances (levels()). So backpressure slows writers evenly, instead of stalling them
 //           until the end of the batch.
-// Growth    Scattered changes rewrite nearly every page, however many they are. So batches grow with the checkpoint, as
-//           far as memory can be borrowed.
+//
+// Scattered changes rewrite nearly every page, however many they are. So batches grow with the checkpoint, as far as
+// memory can be borrowed.
 #pragma once
 
 #include "base/ids.hpp"

@@ -1,8 +1,8 @@
 // CRC-32C (Castagnoli): the checksum of everything that storage writes.
 //
-// Form      Reflected polynomial 0x82f63b78, initial value and final xor all ones: crc32c("123456789") = 0xe3069283.
-// Speed     Uses the CPU's instructions on amd64 and arm64 if it has them (tested once, at run time), else
-//           eight tables.
+// Format    Reflected polynomial 0x82f63b78, initial value and final xor all ones: crc32c("123456789") = 0xe3069283.
+//
+// The code uses the CPU's instructions on amd64 and arm64 if it has them (tested once, at run time), else eight tables.
 #pragma once
 
 #include <cstdint>

@@ -1,11 +1,13 @@
 // Access to files: the only place through which the log and the hard state reach the disk.
 //
-// Contract  Bytes written with write_at() survive a power loss after sync_data() or sync_all() has returned, and the
+// Rules     Bytes written with write_at() survive a power loss after sync_data() or sync_all() has returned, and the
 //           name of a file after sync_directory() has. Nothing else is durable.
 // Threads   A FileSystem may be used from any thread, a File from one at a time.
-// Errors    are returned: ErrorKind::kNoSpace for a full disk or quota, else ErrorKind::kIo. The text names the file,
-//           the call and errno. Interrupted and partial system calls are continued here; callers never see them.
-// Testing   Tests replace real_file_system() with a disk that fails.
+// Errors    Failures are returned: ErrorKind::kNoSpace for a full disk or quota, else ErrorKind::kIo. The text names
+//           the file, the call and errno. Interrupted and partial system calls are continued here; callers never see
+//           them.
+//
+// Tests replace real_file_system() with a disk that fails.
 #pragma once
 
 #include "base/result.hpp"

@@ -1,13 +1,14 @@
 // Detects that another process has removed or replaced a file in use. Write errors would not reveal that, because
 // writes to an unlinked file succeed.
 //
-// Test      The name must lead to the same inode, the file must not be shorter, and bytes that we have synced lately
-//           must still be there. So a copy over the file is noticed, but not a new owner, mode, time or hard link.
-// Own work  Files that are opened for writing through this FileSystem are watched, and its calls raise no alarm. A
-//           write gains no system call. Other writers use track() and release().
-// Alarm     After an alarm the directory may belong to another server, so no file in it is created, renamed or removed.
-//           Such calls, and calls that failed because of the change, return ErrorKind::kNoSpace, so that their callers
-//           wait as on a full disk. Any other error would end the process, whose memory may hold the only copy.
+// - A file's name must lead to the same inode, the file must not be shorter, and bytes that we have synced lately must
+//   still be there. So a copy over the file is noticed, but not a new owner, mode, time or hard link.
+// - Files that are opened for writing through this FileSystem are watched, and its calls raise no alarm. A write gains
+//   no system call. Other writers use track() and release().
+// - After an alarm the directory may belong to another server, so no file in it is created, renamed or removed. Such
+//   calls, and calls that failed because of the change, return ErrorKind::kNoSpace, so that their callers wait as on a
+//   full disk. Any other error would end the process, whose memory may hold the only copy.
+//
 // Threads   any. A file has one writer. No lock is held during a system call.
 #pragma once
 

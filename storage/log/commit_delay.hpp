@@ -1,8 +1,8 @@
 // Decides whether a single record for an idle log waits for a second one, so that both share an fsync.
 //
-// Purpose   Group commit joins only records that arrive during an fsync. But one commit often causes two writes a round
+// Why       Group commit joins only records that arrive during an fsync. But one commit often causes two writes a round
 //           trip apart: a lock's former holder queues again, and the next holder releases it. Those never meet.
-// Rule      The record waits for the time of four fsyncs, 1 ms at most. After each unsuccessful wait, the number of
+// Rules     The record waits for the time of four fsyncs, 1 ms at most. After each unsuccessful wait, the number of
 //           records that do not wait doubles. So a lone writer waits for one write in a thousand.
 // Source    PostgreSQL's commit_delay, with feedback in place of commit_siblings.
 // Effects   none. The caller keeps the time.

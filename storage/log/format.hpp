@@ -1,11 +1,12 @@
 // The byte format of the log: segments, batches and records. docs/storage.md has the tables of offsets.
 //
 // Effects   none. Numbers are big-endian.
-// Names     A segment is the file SEGMENT.log, where SEGMENT is its number in 16 hex digits. Numbers start at 1, rise
-//           by one and are never reused. A recycled file gets a new number: batches left over from its earlier use
-//           carry the old number and are ignored.
-// Identity  64 random bits of the data directory. No client can know them, so none can forge a batch inside the data of
-//           a transaction.
+//
+// - A segment is the file SEGMENT.log, where SEGMENT is its number in 16 hex digits. Numbers start at 1, rise by one
+//   and are never reused. A recycled file gets a new number: batches left over from its earlier use carry the old
+//   number and are ignored.
+// - The identity is 64 random bits of the data directory. No client can know them, so none can forge a batch inside the
+//   data of a transaction.
 #pragma once
 
 #include "base/ids.hpp"

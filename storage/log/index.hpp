@@ -1,9 +1,10 @@
 // Tells where records are in the log's files, so that a reader need not scan a segment from its beginning.
 //
-// Content   The segments that hold valid records, in order: the end of each, and the place of a batch about every
-//           kMarkBytes.
+// - The index has the segments that hold valid records, in order: the end of each, and the place of a batch about every
+//   kMarkBytes.
+// - While a Reading exists, its first segment and all later ones are not released.
+//
 // Threads   All functions may be called from any thread. The writer updates the index, readers query it.
-// Pinning   While a Reading exists, its first segment and all later ones are not released.
 #pragma once
 
 #include "base/ids.hpp"

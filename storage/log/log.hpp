@@ -1,19 +1,21 @@
 // The transaction log (write-ahead log, WAL): segments of framed records, written by one thread with group commit.
 //
-// Contract  append() collects records, flush() hands them to the writer thread. The thread writes everything that is
+// Rules     append() collects records, flush() hands them to the writer thread. The thread writes everything that is
 //           queued, syncs once and reports how far the log is durable. Records become durable in order.
-// Fast path Waking the thread and being woken by it costs about as much as an fsync on a fast disk. So flush() writes
-//           one or two records itself if the caller has no other work and the last fsync was fast.
-// Reads     Written records can be read back on a separate thread, for lagging learners. A read sees nothing that was
-//           truncated, and the segments that it reads are not released meanwhile.
 // Threads   append(), truncate(), flush(), read(), discard_through() and stop() from one thread (the core's).
 //           `on_progress` is called on the writer thread, the callback of read() on the reading thread. Appended bytes
 //           are shared, not copied, until they are written.
 // Errors    open() and create() return them. A write or fsync that fails later is never retried: the process stops,
 //           because it is unknown what reached the disk (docs/storage.md).
-// Full disk Not an error while serving: queued records wait, and LogProgress says how many bytes still fit.
+//           A full disk is not an error while serving: queued records wait, and LogProgress says how many bytes still
+//           fit.
 // Invariant zxid_begin <= zxid_durable. Appended zxids have no gaps, and only a truncation lowers the end of the log.
 // Bounds    The queue is bounded by the core's limit of outstanding requests.
+//
+// - Waking the thread and being woken by it costs about as much as an fsync on a fast disk. So flush() writes one or
+//   two records itself if the caller has no other work and the last fsync was fast.
+// - Written records can be read back on a separate thread, for lagging learners. A read sees nothing that was
+//   truncated, and the segments that it reads are not released meanwhile.
 #pragma once
 
 #include "base/bytes.hpp"

@@ -1,13 +1,14 @@
 // Opens the log at a start: reads all segments, passes their records on, and repairs the tail.
 //
-// Contract   Everything is read and checked before anything on disk is changed. Corruption gives an error and changes
-//            nothing.
-// Torn tail  The bytes of a batch that a crash interrupted are overwritten with zeros. Where overwriting finds no
-//            space, the log continues in another segment.
-// Truncation A segment that begins with a batch without records truncates earlier segments: their records after the
-//            position that this batch names are not passed on.
-// Preload    Of a closed segment that a LogTailer has checked, only the first batch header is read again.
-// Threads    the caller's; nothing else uses the log yet.
+// Rules     Everything is read and checked before anything on disk is changed. Corruption gives an error and changes
+//           nothing.
+// Threads   the caller's; nothing else uses the log yet.
+//
+// - A torn tail, the bytes of a batch that a crash interrupted, is overwritten with zeros. Where overwriting finds no
+//   space, the log continues in another segment.
+// - A segment that begins with a batch without records truncates earlier segments: their records after the position
+//   that this batch names are not passed on.
+// - Of a closed segment that a LogTailer has checked, only the first batch header is read again.
 #include "base/ids.hpp"
 #include "base/result.hpp"
 #include "base/text.hpp"
@@ -110,7 +111,7 @@ private:
     void begin_records(std::uint64_t number);
     void handle_record(const RecordView& record);
     /// Notes the position of the record just read, and keeps it if a later segment continues there.
-    void reach(const LogPosition& position);
+    void advance_to(const LogPosition& position);
     /// The log has this position, and no later segment truncates it.
     void match_preload(const LogPosition& position);
     /// Fills in the part of `scan` that the visitor may read at its first call.
@@ -365,7 +366,7 @@ void LogSegments::Opening::begin_log(const LogPosition& position) {
     found_after_ = position.zxid == after_;
     zxid_last_ = position.zxid;
     log_->index_ = std::make_unique<LogIndex>(position.zxid);
-    reach(position);
+    advance_to(position);
 }
 
 void LogSegments::Opening::begin_records(std::uint64_t number) {
@@ -376,7 +377,7 @@ void LogSegments::Opening::begin_records(std::uint64_t number) {
     if (end_ || begin_) reached_ = end_ ? *end_ : *begin_;
 }
 
-void LogSegments::Opening::reach(const LogPosition& position) {
+void LogSegments::Opening::advance_to(const LogPosition& position) {
     reached_ = position;
     const auto continues_here = [&](const Truncation& truncation) { return truncation.up_to == position; };
     if (std::ranges::any_of(truncations_, continues_here)) continued_[position.zxid] = position;
@@ -385,7 +386,7 @@ void LogSegments::Opening::reach(const LogPosition& position) {
 /// The visitor gets no record before the log has reached the checkpoint's zxid, because it applies each record to the
 /// state that the previous one left.
 void LogSegments::Opening::handle_record(const RecordView& record) {
-    if (!truncations_.empty() || before_preload_end_) reach(advanced(reached_, record));
+    if (!truncations_.empty() || before_preload_end_) advance_to(advanced(reached_, record));
     if (record.zxid > zxid_limit_) return;
     if (record.zxid.epoch() != zxid_last_.epoch() && zxid_last_ > begin_->zxid) epoch_ends_.push_back(zxid_last_);
     zxid_last_ = record.zxid;

@@ -74,7 +74,7 @@ void SalvagedLog::apply_truncations() {
     std::erase_if(batches_, [](const Batch& batch) { return batch.last <= batch.header.before.zxid; });
 }
 
-Zxid SalvagedLog::reach(Zxid after) const {
+Zxid SalvagedLog::intact_until(Zxid after) const {
     for (const auto& batch : batches_) {
         if (batch.header.before.zxid > after) break;
         after = std::max(after, batch.last);
@@ -83,7 +83,7 @@ Zxid SalvagedLog::reach(Zxid after) const {
 }
 
 Result<void> SalvagedLog::replay(Zxid after, const std::function<Result<void>(const RecordView&)>& visit) const {
-    const auto end = reach(after);
+    const auto end = intact_until(after);
     Result<std::string> content;
     std::uint64_t segment = 0;
     std::vector<RecordView> records;

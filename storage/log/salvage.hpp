@@ -2,8 +2,9 @@
 // record, so it can be found even if earlier bytes are lost.
 //
 // Effects   writes nothing. A block that the disk cannot read counts as corrupt.
-// Torn tail A last batch that fails its checks is left out, as at a start.
 // Bounds    One segment is in memory, and a few numbers for each batch.
+//
+// A last batch that fails its checks (a torn tail) is left out, as at a start.
 #pragma once
 
 #include "base/log_record.hpp"
@@ -30,8 +31,8 @@ public:
     /// No file is missing or cut off where later records would be.
     [[nodiscard]] bool has_intact_end() const { return has_intact_end_; }
     /// The last zxid that intact records reach from `after` without a gap.
-    [[nodiscard]] Zxid reach(Zxid after) const;
-    /// Visits the records from `after` up to reach(after).
+    [[nodiscard]] Zxid intact_until(Zxid after) const;
+    /// Visits the records from `after` up to intact_until(after).
     Result<void> replay(Zxid after, const std::function<Result<void>(const RecordView&)>& visit) const;
 
 private:

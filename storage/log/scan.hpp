@@ -1,10 +1,11 @@
 // Reads the records of one segment from its bytes, and tells a torn tail from corruption.
 //
 // Effects   none.
-// Torn tail A batch that fails its checks is a torn tail if no batch follows it: a crash came between its write and the
-//           end of its fsync, so none of its records were acknowledged.
-// Corrupt   If another batch of this segment follows, the failing one is corrupt: the writer starts a batch only after
-//           the fsync of the previous one, and records in it which zxid is durable.
+//
+// - A batch that fails its checks is a torn tail if no batch follows it: a crash came between its write and the end of
+//   its fsync, so none of its records were acknowledged.
+// - If another batch of this segment follows, the failing one is corrupt: the writer starts a batch only after the
+//   fsync of the previous one, and records in it which zxid is durable.
 #pragma once
 
 #include "base/result.hpp"

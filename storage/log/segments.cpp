@@ -145,7 +145,8 @@ private:
 
 /// Reads records from the log's files, starting at a batch that the index has found.
 ///
-/// Checks    every checksum, and that each batch continues the previous one.
+/// It checks every checksum, and that each batch continues the previous one.
+///
 /// Errors    ErrorKind::kCorrupt with file and offset; ErrorKind::kIo.
 /// Threads   any: it opens the files itself, and reads no bytes that the writer still changes.
 Result<void> walk_log(const LogOptions& log, std::span<const LogIndex::Extent> extents, const PositionVisitor& visit) {

@@ -1,22 +1,23 @@
 // The files of the log, without threads: append and sync, truncate, build and release segments, read.
 //
-// Contract  One writer: a batch is written with one call and synced before the next one starts. A new segment file is
-//           built at full size under a temporary name, synced and renamed, and its directory is synced, before it is
-//           used.
-// Truncate  Truncated records stay in their file. The log continues in the next segment, which begins with a batch
-//           without records. That batch names the position that it continues, and a scan skips everything that earlier
-//           segments hold after that position. It is one write of one sector, so after a crash the log ends either at
-//           the old end or at the new one. Truncated records cannot come back, because all later records follow that
-//           batch. Segments without valid records are released with the others, oldest first.
-// No space  Where overwriting takes new blocks (ZFS, btrfs, thin volumes), a write or fsync may find no space even in
-//           an allocated file. Nobody knows then what reached the disk of that batch, so that file is neither written
-//           nor synced again. The log continues in another file, as after a truncation to the last durable record:
-//           interrupted(), resume(). From then on the failed batch is ignored. After a crash before that, a start may
-//           find it complete, like any batch that was being written.
+// Rules     There is one writer: a batch is written with one call and synced before the next one starts. A new segment
+//           file is built at full size under a temporary name, synced and renamed, and its directory is synced, before
+//           it is used.
 // Threads   one, except for build_segment() and drop_segments(), which touch only their arguments and may run on
 //           another thread, and for read(), one call at a time.
-// Errors    are returned. After a failed write no function may be called any more, except if there was no space: nobody
-//           can know what reached the disk.
+// Errors    Failures are returned. After a failed write no function may be called any more, except if there was no
+//           space: nobody can know what reached the disk.
+//
+// - Truncated records stay in their file. The log continues in the next segment, which begins with a batch without
+//   records. That batch names the position that it continues, and a scan skips everything that earlier segments hold
+//   after that position. It is one write of one sector, so after a crash the log ends either at the old end or at the
+//   new one. Truncated records cannot come back, because all later records follow that batch. Segments without valid
+//   records are released with the others, oldest first.
+// - Where overwriting takes new blocks (ZFS, btrfs, thin volumes), a write or fsync may find no space even in an
+//   allocated file. Nobody knows then what reached the disk of that batch, so that file is neither written nor synced
+//   again. The log continues in another file, as after a truncation to the last durable record: interrupted(),
+//   resume(). From then on the failed batch is ignored. After a crash before that, a start may find it complete, like
+//   any batch that was being written.
 #pragma once
 
 #include "base/result.hpp"

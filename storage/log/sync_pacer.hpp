@@ -1,13 +1,14 @@
 // Limits the rate of the log's fsyncs while they stall repeatedly.
 //
-// Purpose   Many small fsyncs exhaust a quota: a cloud disk's IOPS, or the CPU time of a container or virtual machine.
+// Why       Many small fsyncs exhaust a quota: a cloud disk's IOPS, or the CPU time of a container or virtual machine.
 //           The server then stalls until the quota's next period. Fewer, larger batches stay within the quota, so
 //           typical write latency rises a little and tail latency falls a lot.
-// Rule      If a stall soon follows another, the interval becomes a quarter longer than syncs were apart between the
+// Rules     If a stall soon follows another, the interval becomes a quarter longer than syncs were apart between the
 //           two, and 1 ms at most. It shrinks with time, and ends after ten seconds without such stalls.
-// Exempt    A single writer is not delayed, because nothing would join its batch. Nor are large batches, whose cost
-//           depends on their size.
 // Effects   none. The caller passes the time.
+//
+// A single writer is not delayed, because nothing would join its batch. Nor are large batches, whose cost depends on
+// their size.
 #pragma once
 
 #include <chrono>

@@ -1,15 +1,16 @@
 // The logic of the log's thread: groups records into batches (group commit) and keeps the next segment ready. It has no
 // thread of its own, so the simulator can run it over a faulty disk.
 //
-// Contract  Records become durable, and truncations are done, in the order in which they were added. Slow work on files
+// Rules     Records become durable, and truncations are done, in the order in which they were added. Slow work on files
 //           is a SegmentJob, which may run beside write_batch(), one at a time.
-// Full disk A segment that cannot be built is not an error. progress() then says how many bytes of batches still fit;
-//           later records wait, and the job is retried every kRetrySpace. A batch whose write or fsync finds no
-//           space waits too, and is then written to another file (LogSegments::interrupted). Where a removal
-//           needs space, it is repeated before any other work on files, so the numbers of the segments get no gap.
+// Errors    On a full disk, a segment that cannot be built is not an error. progress() then says how many bytes of
+//           batches still fit; later records wait, and the job is retried every kRetrySpace. A batch whose write or
+//           fsync finds no space waits too, and is then written to another file (LogSegments::interrupted). Where a
+//           removal needs space, it is repeated before any other work on files, so the numbers of the segments get no
+//           gap.
+//           Failures are returned. After an error no function may be called any more, because it is unknown what
+//           reached the disk.
 // Threads   one at a time, except for run_segment_job(). Callers pass the time.
-// Errors    are returned. After an error no function may be called any more, because it is unknown what reached the
-//           disk.
 #pragma once
 
 #include "base/ids.hpp"

@@ -1,11 +1,12 @@
 // Reads a file that ZooKeeper wrote, from beginning to end, and decompresses it.
 //
-// Compression By the last part of the file name. .gz is a gzip member. .snappy is the framing of the Java library (a
-//             header of 16 bytes, then blocks, each with its length), which differs from Snappy's own framing format.
-// Errors      ErrorKind::kCorrupt with the file and the offset in it; ErrorKind::kIo. The file is opened for reading
-//             only.
-// Bounds      A piece is at most kPieceBytes long, or one block of Snappy, which is at most kBlockBytesMax. The length
-//             is checked before the block is read.
+// Format    The last part of the file name gives the compression. .gz is a gzip member. .snappy is the framing of the
+//           Java library (a header of 16 bytes, then blocks, each with its length), which differs from Snappy's own
+//           framing format.
+// Errors    ErrorKind::kCorrupt with the file and the offset in it; ErrorKind::kIo. The file is opened for reading
+//           only.
+// Bounds    A piece is at most kPieceBytes long, or one block of Snappy, which is at most kBlockBytesMax. The length
+//           is checked before the block is read.
 #pragma once
 
 #include "base/result.hpp"

@@ -5,13 +5,13 @@
 //     Adler-32 of the payload (8 bytes), its length (4), the payload, 'B'
 //   zero bytes, because ZooKeeper allocates the file ahead
 //
-// Payload   The header of a transaction, its record, and perhaps a digest (wire/zookeeper_txn.hpp).
-// Tail      A record that was being written when the power went was acknowledged to nobody. Like ZooKeeper, the reader
-//           recognizes it because it is cut off or lacks its 'B'. A complete record with a wrong checksum is
-//           corruption.
+// Format    A payload is the header of a transaction, its record, and perhaps a digest (wire/zookeeper_txn.hpp).
 // Errors    ErrorKind::kCorrupt with the file and the byte; those of the visitor, with the offset of the record.
 // Bounds    One record is in memory, at most kLogRecordBytesMax. A record length beyond the end of the file is not
 //           trusted.
+//
+// A record that was being written when the power went was acknowledged to nobody. Like ZooKeeper, the reader recognizes
+// it because it is cut off or lacks its 'B'. A complete record with a wrong checksum is corruption.
 #pragma once
 
 #include "base/ids.hpp"

@@ -8,7 +8,7 @@
 //   zxid (8 bytes)                                         since ZooKeeper 3.9
 //   Adler-32, "/"
 //
-// Ending    Which parts follow the first checksum is known from the number of bytes after it. Numbers are big-endian.
+// Format    Which parts follow the first checksum is known from the number of bytes after it. Numbers are big-endian.
 // Errors    ErrorKind::kCorrupt with the file and the byte. In a compressed file the byte is counted in the
 //           decompressed content.
 // Bounds    Only the element being read is in memory (kSnapshotElementBytesMax).

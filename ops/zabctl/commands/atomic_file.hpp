@@ -1,8 +1,10 @@
 // Creates or replaces a file atomically: writes a temporary file in the same directory and renames it on commit(). If
 // anything fails or is interrupted before that, an existing file is not changed.
 //
-// Replaced  the new file gets the mode and the owner of the old one. A symbolic link stays, and its target is replaced.
-// Special   a target that is not a regular file, such as /dev/stdout or a pipe, is written directly.
+// - If a file is replaced, the new file gets the mode and the owner of the old one. A symbolic link stays, and its
+//   target is replaced.
+// - A target that is not a regular file, such as /dev/stdout or a pipe, is written directly.
+//
 // Errors    Failure (kFailed) that names the file.
 #pragma once
 

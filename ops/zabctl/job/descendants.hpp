@@ -1,9 +1,8 @@
 // Tracks, through /proc, all descendants that this process starts from now on.
 //
-// Orphans   This process adopts them (PR_SET_CHILD_SUBREAPER). So they stay its descendants, and no init has to reap
-//           them.
-// Daemons   A daemon is an orphan in another session (setsid) that this object has not signalled. The supervisor of a
-//           nested zabctl never counts as one.
+// - This process adopts orphans (PR_SET_CHILD_SUBREAPER). So they stay its descendants, and no init has to reap them.
+// - A daemon is an orphan in another session (setsid) that this object has not signalled. The supervisor of a nested
+//   zabctl never counts as one.
 #pragma once
 
 #include <sys/types.h>

@@ -1,6 +1,6 @@
 // zabctl's side of a job that runs under a supervisor (supervisor.hpp).
 //
-// Lifetime  No process of the job outlives this object, even if the supervisor was killed. So destroy it before the
+// Use       No process of the job outlives this object, even if the supervisor was killed. So destroy it before the
 //           lock is released.
 #pragma once
 

@@ -1,10 +1,10 @@
 // zabctl's signals during `lock` and `elect`. Asio's handler cannot serve here, because it does not tell Ctrl-C, which
 // the job gets too, from a SIGINT that was sent to zabctl alone.
 //
-// With a job   SIGINT, SIGTERM, SIGHUP and SIGQUIT are forwarded to the supervisor, unless they are ignored.
-// Without      they act as before.
-// SIGPIPE      is ignored: a warning that nobody reads must not end the job.
-// SIGCHLD      continues the supervisor, which cannot block SIGSTOP.
+// - While there is a job, SIGINT, SIGTERM, SIGHUP and SIGQUIT are forwarded to the supervisor, unless they are ignored.
+// - Without a job, these signals act as before.
+// - SIGPIPE is ignored: a warning that nobody reads must not end the job.
+// - SIGCHLD continues the supervisor, which cannot block SIGSTOP.
 #pragma once
 
 #include <sys/types.h>

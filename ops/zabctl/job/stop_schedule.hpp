@@ -1,9 +1,10 @@
 // Decides when a job gets SIGTERM and SIGKILL. A job is a command with the processes that it starts.
 //
 // Effects   none. The time is an argument.
-// Lease     Whatever else happens, the job gets both signals by the times of its latest lease.
-// Grace     While the lease is renewed, a command that is asked once to stop may take any time. In all other cases
-//           SIGKILL comes at most `grace` after SIGTERM.
+//
+// - Whatever else happens, the job gets both signals by the times of its latest lease.
+// - While the lease is renewed, a command that is asked once to stop may take any time. In all other cases SIGKILL
+//   comes at most `grace` after SIGTERM.
 #pragma once
 
 #include "base/time.hpp"

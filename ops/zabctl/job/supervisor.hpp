@@ -1,11 +1,11 @@
 // The process between zabctl and a job. It is a dead man's switch: it ends the job if zabctl stops renewing the lease,
 // or if zabctl's end of their socket closes.
 //
-// Isolation  It has a session of its own, blocks all signals and prints nothing. So what stops, kills or blocks zabctl
-//            or its process group does not reach it.
-// Group      The job gets a process group of its own, except on a terminal. A terminal has one foreground group, which
-//            the job must share with the rest of its pipeline and with the calling script.
-// End        It sends one JobReport and exits when no process of the job is left (descendants.hpp).
+// - The supervisor has a session of its own, blocks all signals and prints nothing. So what stops, kills or blocks
+//   zabctl or its process group does not reach it.
+// - The job gets a process group of its own, except on a terminal. A terminal has one foreground group, which the job
+//   must share with the rest of its pipeline and with the calling script.
+// - The supervisor sends one JobReport and exits when no process of the job is left (descendants.hpp).
 #pragma once
 
 #include "ops/zabctl/job/stop_schedule.hpp"

@@ -1,8 +1,8 @@
 // Line editing, history and tab completion on the terminal, with libedit, which reads the user's ~/.editrc.
 //
-// Slash     A slash added by tab completion is removed if the word ends there, because no path ends with a slash.
-// History   stored in $XDG_STATE_HOME/zabctl/history (default: ~/.local/state/zabctl/history), readable only by the
-//           user.
+// - A slash added by tab completion is removed if the word ends there, because no path ends with a slash.
+// - The history is stored in $XDG_STATE_HOME/zabctl/history (default: ~/.local/state/zabctl/history), readable only by
+//   the user.
 #pragma once
 
 #include "ops/zabctl/shell/line_source.hpp"

@@ -1,7 +1,7 @@
 // The interactive shell: reads lines, runs each line as a command, and prints watch events as they arrive.
 //
-// Waiting   there is no background thread. Reading a key, running a command and completing a word all run the event
-//           loop while they wait, so pings are sent and events arrive while the user types.
+// There is no background thread. Reading a key, running a command and completing a word all run the event loop while
+// they wait, so pings are sent and events arrive while the user types.
 #pragma once
 
 #include "client/types.hpp"

@@ -1,11 +1,11 @@
 // Splits a line of the shell into words at blanks.
 //
-// Unquoted  a word that does not begin with a quote is used as typed, as in zkCli.sh: {"a":1}, D:\new, it's, a;b.
-//           Exception: a backslash before a blank is removed and makes the blank part of the word.
-// Brackets  a word that begins with { or [ extends to the matching bracket and may contain blanks: {"a": [1, 2]}.
-// Quoted    a word that begins with ' or " is quoted as in sh: 'a b', "say \"yes\"", 'it'\''s'. Outside '...', a
-//           backslash escapes a blank, a quote, a backslash or a semicolon; before other characters it is literal.
-//           The same rules apply to a word with a quoted blank after one of = / : , as in name='a b' or /dir/'a b'.
+// - A word that does not begin with a quote is used as typed, as in zkCli.sh: {"a":1}, D:\new, it's, a;b. Exception: a
+//   backslash before a blank is removed and makes the blank part of the word.
+// - A word that begins with { or [ extends to the matching bracket and may contain blanks: {"a": [1, 2]}.
+// - A word that begins with ' or " is quoted as in sh: 'a b', "say \"yes\"", 'it'\''s'. Outside '...', a backslash
+//   escapes a blank, a quote, a backslash or a semicolon; before other characters it is literal. The same rules apply
+//   to a word with a quoted blank after one of = / : , as in name='a b' or /dir/'a b'.
 #pragma once
 
 #include <cstddef>

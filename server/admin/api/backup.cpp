@@ -1,7 +1,7 @@
 // GET /api/v1/backup: streams a base backup (storage/backup/format.hpp) of everything that the server has applied.
 // POST /api/v1/archive: brings the archive up to date.
 //
-// Rate      All backups share one thread, which also sleeps for their rate limit.
+// All backups share one thread, which also sleeps for their rate limit.
 #include "base/text.hpp"
 #include "server/admin/body.hpp"
 #include "server/admin/data_jobs.hpp"

@@ -1,6 +1,6 @@
 // GET /api/v1/locks: holders and waiters of all locks below a path, with their clients.
 //
-// Cost      A response is cached for kAgeMax, by caller and parameters.
+// Bounds    A response is cached for kAgeMax, by caller and parameters.
 #include "base/number.hpp"
 #include "server/admin/api/tree_reads.hpp"
 #include "server/admin/ask.hpp"
@@ -42,11 +42,12 @@ using Clock = std::chrono::steady_clock;
 // --- search ----------------------------------------------------------------------------------------------------------
 // Finds the locks, elections, semaphores, barriers and queues below a path, however large the tree is.
 //
-// How       Contenders are ephemeral, so the search looks at all ephemerals. Entries of queues are not: for them it looks
-//           at the oldest and the newest child of each node that has children.
+// Contenders are ephemeral, so the search looks at all ephemerals. Entries of queues are not: for them it looks at the
+// oldest and the newest child of each node that has children.
+//
 // Order     by path, and queues after everything else.
-// Bounds    It keeps kContendersMax ephemerals, and lists kEntriesMax entries of the first `queues_max` queues. The rest
-//           of the queues and of their entries is only counted.
+// Bounds    It keeps kContendersMax ephemerals, and lists kEntriesMax entries of the first `queues_max` queues. The
+//           rest of the queues and of their entries is only counted.
 // Threads   Used on the admin thread only. It asks the core in slices.
 
 struct FoundLocks {

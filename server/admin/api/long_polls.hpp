@@ -1,8 +1,9 @@
 // Long polls (blocking reads): the parameters after and wait_ms, and the header X-Zabd-Change.
 //
-// Mark      The header names the state of the node that was read: the zxid of its last change, or "absent". Passed as
-//           `after`, it makes the next read wait for a later state. That holds at any member, also at one that lags.
-// Cost      The node is read once per kPollInterval, for the reasons in node_poller.hpp. Changes between two polls
+// The header names the state of the node that was read: the zxid of its last change, or "absent". Passed as `after`, it
+// makes the next read wait for a later state. That holds at any member, also at one that lags.
+//
+// Bounds    The node is read once per kPollInterval, for the reasons in node_poller.hpp. Changes between two polls
 //           coalesce.
 #pragma once
 

@@ -1,6 +1,6 @@
 // GET /api/v1/past: a subtree at an earlier point in time, and its changes since. POST /api/v1/undo: reverts them.
 //
-// Access    Reading an earlier state bypasses ACLs, like a backup. An undo writes with the caller's permissions.
+// Reading an earlier state bypasses ACLs, like a backup. An undo writes with the caller's permissions.
 #include "base/text.hpp"
 #include "client/error.hpp"
 #include "ops/past/undo.hpp"

@@ -30,10 +30,11 @@ using nlohmann::json;
 // --- sorted children -------------------------------------------------------------------------------------------------
 // A node's children, sorted and filtered: GET /api/v1/tree/PATH?order=...
 //
-// Cost      The tree keeps children in order of creation, so every page looks at all of them, in slices. Filtering and
+// Bounds    The tree keeps children in order of creation, so every page looks at all of them, in slices. Filtering and
 //           sorting happen on the admin thread, which holds one slice and one page.
-// Cursor    is the sort key of the last child of a page. So it stays valid whatever happens to the tree.
-// ACLs      A child that the caller may not read is sorted as if its stat were all zeros.
+//
+// - The cursor is the sort key of the last child of a page. So it stays valid whatever happens to the tree.
+// - A child that the caller may not read is sorted as if its stat were all zeros.
 
 struct ChildOrder {
     std::int64_t (*sort_value)(const wire::Stat&) = nullptr;  // the name breaks ties

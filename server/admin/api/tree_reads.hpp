@@ -1,6 +1,7 @@
 // Shared by the handlers of /api/v1/tree.
 //
-// Reads     are lookups of the caller (core/clients/lookups.hpp), in slices.
+// Reads are lookups of the caller (core/clients/lookups.hpp), in slices.
+//
 // Threads   Used on the admin thread only.
 #pragma once
 

@@ -1,6 +1,7 @@
 // POST /api/v1/copy, move and import, and the recursive delete: the HTTP side of ops/subtree.
 //
-// Access    Nodes are read with the caller's identities, and written through the caller's session with their ACLs.
+// Nodes are read with the caller's identities, and written through the caller's session with their ACLs.
+//
 // Bounds    The subtree is held in memory, so its size and the number of transfers at a time are limited.
 #include "server/admin/api/tree_transfers.hpp"
 

@@ -59,8 +59,8 @@ bool lacks_space_for(const std::filesystem::path& file) {
 // --- search ----------------------------------------------------------------------------------------------------------
 // Searches the audit log backwards through its files, a limited number of bytes at a time.
 //
-// Cursor    "<inode>:<offset>": all lines that begin at this offset or later were searched. A rotated file keeps its
-//           inode. If the file no longer exists, older records do not exist either.
+// Format    A cursor is "<inode>:<offset>": all lines that begin at this offset or later were searched. A rotated file
+//           keeps its inode. If the file no longer exists, older records do not exist either.
 
 constexpr std::size_t kWindowBytes = 256 << 10;
 

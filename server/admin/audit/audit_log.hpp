@@ -1,8 +1,8 @@
 // The audit log: who changed what, one JSON object per line, in audit.log. Older records are in audit.1.log,
 // audit.2.log and so on.
 //
-// Record    {"time", "session", "user", "address", "operation", "path", "result", "error", "zxid"}. Operations and
-//           results have ZooKeeper's names: docs/monitoring.md.
+// Format    A record is {"time", "session", "user", "address", "operation", "path", "result", "error", "zxid"}.
+//           Operations and results have ZooKeeper's names: docs/monitoring.md.
 // Threads   write() may be called from any thread and does not block: another thread formats and writes the lines.
 //           search() reads files, so call it from a thread that may wait for a disk.
 // Bounds    The queue holds kWaitingBytesMax bytes, and applies backpressure long before it is full. Further records

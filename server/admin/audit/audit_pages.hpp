@@ -2,8 +2,8 @@
 //
 // Order     by the records' timestamps. Each member scans a limited amount per page. So a page ends as soon as some
 //           member could have an unscanned record that is newer than the next candidate.
-// Cursor    "1@P,3@P": the members that have more records, each with its position (AuditQuery::cursor). A member that
-//           did not answer stays in the cursor.
+// Format    A cursor is "1@P,3@P": the members that have more records, each with its position (AuditQuery::cursor). A
+//           member that did not answer stays in the cursor.
 // Effects   none.
 #pragma once
 

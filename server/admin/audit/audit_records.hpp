@@ -1,9 +1,10 @@
 // The compact encoding of queued audit records, and their formatting as lines.
 //
-// Size      One multi or one session's end can cause far more records than backpressure could stop in time. So a
-//           batch stores what consecutive records share once, and each takes 13 bytes and its path: less than in a multi.
+// - One multi or one session's end can cause far more records than backpressure could stop in time. So a batch stores
+//   what consecutive records share once, and each takes 13 bytes and its path: less than in a multi.
+// - Text from clients is always written as a JSON string in ASCII, so it cannot forge a line.
+//
 // Bounds    Long paths and users are truncated, which sets "cut":true.
-// Injection Text from clients is always written as a JSON string in ASCII, so it cannot forge a line.
 #pragma once
 
 #include "core/outputs.hpp"

@@ -1,7 +1,7 @@
 // The routes of ZooKeeper 3.9's commands snapshot and restore.
 //
-// Access    Only operators, and not everybody with all permissions on the root as in ZooKeeper: in most trees that is
-//           everybody (CVE-2025-58457).
+// Only operators, and not everybody with all permissions on the root as in ZooKeeper: in most trees that is everybody
+// (CVE-2025-58457).
 #include "base/text.hpp"
 #include "server/admin/commands/commands.hpp"
 #include "server/admin/data_jobs.hpp"

@@ -1,14 +1,15 @@
 // One HTTP request's claim on its session's node in the queue of a lock or an election.
 //
-// Layout    is that of recipes/lock_queue.hpp with twins. A session has one contender per queue. It is found among the
-//           session's ephemerals, so a retry needs no state from the first request, and no name occurs twice.
-// Clients   enter() and release_lock() need a client of the owner's session. withdraw() takes any client.
-// Safety    Several requests may act on one node: a caller retries at another member before the first member notices
-//           the disconnect. withdraw() must never delete a node that was granted. So it deletes the node in one
-//           transaction with a check that an earlier contender exists.
-// Fairness  A retry increments the node's ACL version. An older request that sees this leaves the node in the queue.
-//           Writing the data instead would fire the watch of a LeaderLatch, which does not set it again.
-// Errors    are thrown as boost::system::system_error, with the client's codes. The node may stay then.
+// Format    The layout is that of recipes/lock_queue.hpp with twins. A session has one contender per queue. It is found
+//           among the session's ephemerals, so a retry needs no state from the first request, and no name occurs twice.
+// Errors    Failures are thrown as boost::system::system_error, with the client's codes. The node may stay then.
+//
+// - enter() and release_lock() need a client of the owner's session. withdraw() takes any client.
+// - Several requests may act on one node: a caller retries at another member before the first member notices the
+//   disconnect. withdraw() must never delete a node that was granted. So it deletes the node in one transaction with a
+//   check that an earlier contender exists.
+// - A retry increments the node's ACL version. An older request that sees this leaves the node in the queue. Writing
+//   the data instead would fire the watch of a LeaderLatch, which does not set it again.
 #pragma once
 
 #include "base/ids.hpp"

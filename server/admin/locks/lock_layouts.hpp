@@ -3,17 +3,18 @@
 // Use       Call add() for the nodes that may belong to a recipe, in any order, and then for those of markers_wanted()
 //           that exist. Then read the data of the nodes in limits_wanted() and call find() with the numbers.
 // Effects   none.
-// Layouts   curator: Curator, go-zk, and the recipes of zabd's client, which write the same names. kazoo: kazoo, and
-//           zabd's recipes with the kazoo flavor. zookeeper: the examples of ZooKeeper's documentation (x-<session>-N,
-//           n_N).
-// Result    Holders and waiters in the order of the queue. Lock: the first contender holds. Read-write lock: the
-//           readers in front of the first writer hold. Semaphore: the leases hold, except that of an owner who is still
-//           acquiring. Double barrier: the members hold once it is open. Queue: claimed entries hold, the others wait.
-// Limits    Curator's LeaderSelector and kazoo's Election use the names of locks, so they appear as locks. A single
-//           barrier, a shared counter and group membership have no names of their own and are not found.
-// Mixed     Contenders of Curator and of kazoo on the same path do not see each other, so both hold the lock. The
-//           result then has an entry for each of them.
+// Format    The layout `curator` is that of Curator, go-zk, and the recipes of zabd's client, which write the same
+//           names. `kazoo` is that of kazoo, and zabd's recipes with the kazoo flavor. `zookeeper` is that of the
+//           examples of ZooKeeper's documentation (x-<session>-N, n_N).
 // Bounds    The caller limits memory by the number of nodes that it adds. Node names are untrusted text.
+//
+// - The result has holders and waiters in the order of the queue. Lock: the first contender holds. Read-write lock: the
+//   readers in front of the first writer hold. Semaphore: the leases hold, except that of an owner who is still
+//   acquiring. Double barrier: the members hold once it is open. Queue: claimed entries hold, the others wait.
+// - Curator's LeaderSelector and kazoo's Election use the names of locks, so they appear as locks. A single barrier, a
+//   shared counter and group membership have no names of their own and are not found.
+// - Contenders of Curator and of kazoo on the same path do not see each other, so both hold the lock. The result then
+//   has an entry for each of them.
 #pragma once
 
 #include "base/ids.hpp"

@@ -1,10 +1,11 @@
 // Detects possible deadlocks: cycles of sessions that wait for each other's locks.
 //
-// Waits     count at locks, read-write locks, and semaphores with one holder. A session that both holds and waits for
-//           one lock is not a cycle, because these are two of its threads.
-// Result    Cycles that share no session. If there is any cycle, at least one is found.
-// Limits    The tree shows sessions, not threads. A session that holds in one thread and waits in another may still
-//           release its lock.
+// - Waits count at locks, read-write locks, and semaphores with one holder. A session that both holds and waits for one
+//   lock is not a cycle, because these are two of its threads.
+// - The result has cycles that share no session. If there is any cycle, at least one is found.
+// - The tree shows sessions, not threads. A session that holds in one thread and waits in another may still release its
+//   lock.
+//
 // Effects   none. Cost: linear in the holders and waiters.
 #pragma once
 

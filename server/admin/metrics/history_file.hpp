@@ -2,10 +2,11 @@
 //
 // Format    A 64-byte header that begins with kMagic, then a 64-byte point with a checksum for each slot. The file is
 //           sparse, and at most 3 MB.
-// Crashes   There is no fsync. After a power failure, points that did not reach the disk are missing, and torn points
-//           are ignored.
 // Errors    never stop the server: it logs a warning and keeps the history in memory only. A file in an unknown format
 //           is renamed to figures.unreadable. On a full disk, the file is created once there is free space.
+//
+// There is no fsync. After a power failure, points that did not reach the disk are missing, and torn points are
+// ignored.
 #pragma once
 
 #include "base/result.hpp"

@@ -1,6 +1,7 @@
 // The load history of this server: its costliest clients, and the time that writes spent in each stage.
 //
-// Periods   10 s for the last hour, and 15 minutes for the week before. A span includes each period that it touches.
+// Time      A period is 10 s for the last hour, and 15 minutes for the week before. A span includes each period that it
+//           touches.
 // Bounds    Each period keeps its kClientsMax costliest clients, and the sum of all. A period without requests takes no
 //           memory. Nothing survives a restart.
 // Effects   none. Used on the admin thread only.

@@ -1,8 +1,9 @@
 // The metrics history: a point for each second of the last hour, and one for each minute of the last 31 days.
 //
-// Slots     Seconds and minutes each form a ring buffer indexed by time, so a point replaces the point of the previous
-//           cycle. Nothing is sorted or moved: a clock jump loses only the points whose slots are overwritten.
-// Memory    grows to 5 MB within 31 days.
+// Seconds and minutes each form a ring buffer indexed by time, so a point replaces the point of the previous cycle.
+// Nothing is sorted or moved: a clock jump loses only the points whose slots are overwritten.
+//
+// Bounds    The memory grows to 5 MB within 31 days.
 // Effects   none. The caller passes the time.
 #pragma once
 

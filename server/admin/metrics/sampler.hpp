@@ -2,9 +2,10 @@
 // (load_history.hpp).
 //
 // Threads   Used on the admin thread only. The arguments of the constructor must outlive the object.
-// Restarts  Only the metrics history survives a restart.
-// Gaps      There is no sample for a second in which the server was too busy to answer, did not run, or the machine was
-//           suspended.
+//
+// - Only the metrics history survives a restart.
+// - There is no sample for a second in which the server was too busy to answer, did not run, or the machine was
+//   suspended.
 #pragma once
 
 #include "core/core.hpp"

@@ -1,9 +1,9 @@
 // The real LMDB code against a disk that loses power: every write and sync of a run is recorded, and the checkpoint is
 // opened again as each crash may have left it.
 //
-// The disk  what was synced is there. Of what was not, any blocks of 4 KiB may be there, in any order, a block with
-//           some of its sectors too: LMDB's first pages are no exception. A file renamed to another's name replaces it
-//           in one step.
+// After the power loss, what was synced is on the disk. Of what was not, any blocks of 4 KiB may be there, in any
+// order, a block with some of its sectors too: LMDB's first pages are no exception. A file renamed to another's name
+// replaces it in one step.
 #include "storage/checkpoint/lmdb_store.hpp"
 #include "storage/checkpoint/pending_images.hpp"
 #include "tests/catch.hpp"
