@@ -18,8 +18,8 @@
 #include <string>
 #include <vector>
 
-using namespace zabd;
-using namespace zabd::admin::http;
+namespace zabd::admin::http {
+
 using namespace std::chrono_literals;
 namespace asio = boost::asio;
 using asio::ip::tcp;
@@ -381,3 +381,5 @@ TEST_CASE("a request waits for memory until another one is answered", "[net][htt
     asio::write(first, asio::buffer("x", 1));
     CHECK(body_of(loopback.rest(second)) == "done");
 }
+
+}  // namespace zabd::admin::http

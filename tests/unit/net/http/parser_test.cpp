@@ -5,7 +5,7 @@
 #include <functional>
 #include <string>
 
-using namespace zabd::admin::http;
+namespace zabd::admin::http {
 
 namespace {
 
@@ -134,3 +134,5 @@ TEST_CASE("a client that waits to be told to go on is seen to", "[net][http]") {
     CHECK(parser.feed("ab") == State::kComplete);
     CHECK(parser.take_request().body == "ab");
 }
+
+}  // namespace zabd::admin::http

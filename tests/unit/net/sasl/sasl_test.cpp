@@ -63,7 +63,7 @@ TEST_CASE("only principals of the own realm are shortened, or members", "[sasl]"
 TEST_CASE("with DIGEST-MD5 both sides prove that they know the password", "[sasl]") {
     const std::string user = GENERATE("bob", "bob@example.com", "J\xc3\xbcrgen");
     const bool forged = GENERATE(false, true);
-    const ServerOptions options{.passwords = {{user, "secret"}}};
+    const zabd::sasl::ServerOptions options{.passwords = {{user, "secret"}}};
     const auto server = server_exchange(options);
     const auto client = client_exchange({.user = user, .password = "secret"}, "host");
     const auto challenge = server->step(client->step({}).value().token).value();

@@ -3,9 +3,9 @@
 #include "server/convert/import.hpp"
 #include "storage/zookeeper/snapshot_file.hpp"
 #include "tests/catch.hpp"
+#include "tests/unit/server/zookeeper_data.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 #include "wire/txns.hpp"
-#include "zookeeper_data.hpp"
 
 #include <functional>
 #include <future>

@@ -5,9 +5,9 @@
 #include "storage/zookeeper/log_file.hpp"
 #include "storage/zookeeper/snapshot_file.hpp"
 #include "tests/catch.hpp"
+#include "tests/unit/server/zookeeper_data.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 #include "wire/zookeeper_txn.hpp"
-#include "zookeeper_data.hpp"
 
 #include <functional>
 #include <string>

@@ -3,8 +3,8 @@
 #include "storage/zookeeper/directory.hpp"
 #include "storage/zookeeper/log_file.hpp"
 #include "storage/zookeeper/snapshot_file.hpp"
-#include "temporary_directory.hpp"
 #include "tests/catch.hpp"
+#include "tests/unit/storage/temporary_directory.hpp"
 #include "wire/jute.hpp"
 #include "wire/zookeeper_txn.hpp"
 
