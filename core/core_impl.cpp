@@ -10,7 +10,7 @@ namespace zabd::core {
 namespace {
 
 Peers::Bounds packet_bounds(const Options& options) {
-    // A path of one letter takes three times its own length, with the length before it.
+    // A closeSession lists the ephemerals. At worst, the path "/a" takes 6 bytes with its length prefix.
     const auto session_end = 3 * options.prepare.ephemeral_bytes_per_session_max;
     // That also allows for a leader with a higher jute.maxbuffer: we must accept whatever it has committed.
     const auto of_leader = options.packet_bytes_max + session_end;
@@ -71,7 +71,7 @@ void CoreImpl::on(const TimeSpent& spent, Outputs& out) {
     if (work_.resume(WorkKind::kLearners)) router_.leader().handle_deferred(out);
     if (work_.resume(WorkKind::kClients)) clients_.serve_clients(out);
     if (work_.resume(WorkKind::kExpiry)) upkeep_.expire(out);
-    if (work_.resume(WorkKind::kWatches)) clients_.client_watches().maintain();
+    if (work_.resume(WorkKind::kWatches)) clients_.watches().maintain();
     if (work_.resume(WorkKind::kReaping)) reap(out);
     if (work_.resume(WorkKind::kStages) || !stages_left_.empty()) run_stages(out);
 }
@@ -112,7 +112,7 @@ void CoreImpl::run(Stage stage, Outputs& out) {
         case Stage::kCleanup:
             work_.grant(quarter);
             upkeep_.expire(out);
-            clients_.client_watches().maintain();
+            clients_.watches().maintain();
             break;
     }
 }

@@ -19,6 +19,7 @@
 
 #include <cstdint>
 #include <span>
+#include <string_view>
 #include <utility>
 
 namespace zabd::core {
@@ -50,7 +51,7 @@ struct CoreImpl {
     void on(const TimeIs& time, Outputs& out);
     void on(const TimeSpent& spent, Outputs& out);
     void on(const RunDeferredWork&, Outputs& out);
-    // Clients, peers and storage each have their part. The overloads are for inputs that concern other parts.
+    // Clients' inputs go to Clients, those of peers to zab, and those of storage to the Pipeline, unless listed.
     void on(const OneOf<ClientInputs> auto& input, Outputs& out) { clients_.on(input, out); }
     void on(const OneOf<PeerInputs> auto& input, Outputs& out) { pipeline_.step_zab(input, out); }
     void on(const PeerOpened& opened, Outputs& out) { peers_.on(opened, out); }

@@ -123,7 +123,9 @@ public:
     [[nodiscard]] std::uint64_t replacements() const { return replacements_; }
 
     /// Moves the state out, for another StateMachine. Take the images first.
-    [[nodiscard]] Replacement release() && { return {std::move(state_), sessions_.table(), zxid_applied_}; }
+    [[nodiscard]] Replacement release() && {
+        return {std::move(state_), std::move(sessions_).release(), zxid_applied_};
+    }
 
     [[nodiscard]] Zxid zxid_applied() const { return zxid_applied_; }
     [[nodiscard]] const znode::State& state() const { return state_; }

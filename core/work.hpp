@@ -81,7 +81,7 @@ private:
     std::uint64_t overruns_ = 0;
     std::uint64_t allowed_ = kUnlimited;  // of done()
     std::uint64_t time_slice_units_ = 0;
-    std::uint64_t time_slice_begin_ = 0;  // this and the next: of counted()
+    std::uint64_t time_slice_begin_ = 0;  // begin and end are values of counted()
     std::uint64_t time_slice_end_ = kUnlimited;
     unsigned interrupted_ = 0;  // a bit for each WorkKind
 };

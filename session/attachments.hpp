@@ -1,4 +1,4 @@
-// At which member each session's client has last reconnected (hazard Z-66).
+// A session's attachment is the member at which its client has last reconnected (hazard Z-66).
 //
 // Rules     - The leader proposes a record (wire/attachment.hpp) for each reconnect, and the client gets its connect
 //             reply when the record is applied. So the history says which attachment is the newest, also under the next

@@ -4,7 +4,7 @@
 //           writes like any other. Before the first ephemeral, its createSession makes the session global.
 // Why       No packet says that a session is local, so it looks like a global session that has ended. A member may
 //           forward the writes of an ended session until it has applied the end. So the leader remembers ended sessions
-//           for longer than a member can lag without losing its link. A new link has no older connections.
+//           for longer than a member can lag without losing its link. A member that loses its link closes its clients.
 // Bounds    One entry for each session that has ended in that time.
 #pragma once
 

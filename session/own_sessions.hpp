@@ -4,9 +4,9 @@
 //           - A session misses heartbeats if it was silent for half of its timeout. A living client pings after a
 //             third.
 //           - A new leader gives every session a full timeout, so that clients can find a member after an outage. A
-//             member takes that back for its sessions that miss heartbeats. So their age outlasts elections.
-//           - A session that is missing here only lives longer. So the Tracker forgets them all if it may have missed
-//             an attachment at another member.
+//             member restores the time that was left to its sessions that miss heartbeats.
+//           - Forgetting a session here can only delay its expiry. So the Tracker forgets them all if it may have
+//             missed an attachment at another member.
 // Time      All times are those of the session clock (tracker.hpp).
 #pragma once
 
@@ -27,7 +27,7 @@ public:
     void renew(SessionId session, Millis timeout, Instant now) { renewed(session, timeout, now); }
     /// The same, and the session is in the next report.
     void renew_and_report(SessionId session, Millis timeout, Instant now);
-    /// The session has ended, or was attached elsewhere. The next report has it all the same, if it was heard.
+    /// The session has ended, or was attached elsewhere. If it was heard, it stays in the next report.
     void remove(SessionId session) { sessions_.erase(session); }
 
     /// In the form of an answer to PING, ordered by id. Never null.

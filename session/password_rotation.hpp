@@ -5,7 +5,7 @@
 // the password of each connect reply, so it has to reconnect to a zabd server once:
 //   1. A ZooKeeper server asks to join. The leader lets it wait (zab::Options::zookeeper_delay) and tells the members.
 //      All open sessions accept passwords in ZooKeeper's form from then on.
-//   2. Each member waits an eighth of this time, so that all of them have heard of it.
+//   2. Each member waits an eighth of that delay, so that all members know of the join.
 //   3. Until half of the time has passed, it disconnects the clients with keyed passwords, one after the other, if
 //      possible when no request of theirs is in flight.
 //   4. They reconnect. The ZooKeeper server serves nobody yet, so they arrive at zabd servers, with their sessions.

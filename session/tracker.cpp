@@ -106,8 +106,8 @@ void Tracker::learner_lost(LinkId link) {
     if (reported_at_.erase(link) == 0) return;
     for (auto& [session, reporters] : reporters_) {
         if (reporters.link != link && reporters.former != link) continue;
-        extend(session,
-               reporters.timeout);  // not renew(): after missed heartbeats, this is only the time that was left
+        // Not renew(): after missed heartbeats, `timeout` is only the time that was left.
+        extend(session, reporters.timeout);
         reporters = {reporters.link == link ? reporters.former : reporters.link, reporters.timeout};
     }
     erase_if(reporters_, [](const auto& entry) { return entry.second.link == LinkId::kNone; });

@@ -1,4 +1,4 @@
-// All that a server knows of sessions: which are open, which member owns each, and when each expires.
+// The ensemble's sessions: which are open, at which member each is attached, and when each expires.
 //
 // A change of a session comes in through one call, which updates all parts:
 //
@@ -8,9 +8,10 @@
 //   Expiry        the deadlines, on the leader
 //
 // Rules     Only the leader expires sessions. It hears its own clients, and its learners report theirs. A new leader
-//           gives every session its full timeout (hazard Z-64). So does a leader for the sessions of a learner that is
-//           gone, or has not reported for a tick: that learner may have answered their clients since its last report.
-//           This happens once for each sign of life, so a learner that comes and goes keeps no session alive.
+//           gives every session its full timeout (hazard Z-64). It also restarts the timeouts of a learner's sessions
+//           if the learner is gone or has not reported for a tick: that learner may have answered their clients since
+//           its last report. This happens once for each sign of life, so a learner that comes and goes keeps no session
+//           alive.
 // Time      Sessions age by the session clock, which runs only while their clients could be heard.
 // Invariant Only a leader has deadlines. A session is closing only while it is open or opening.
 #pragma once
@@ -33,6 +34,7 @@
 #include <optional>
 #include <set>
 #include <span>
+#include <utility>
 
 namespace zabd::session {
 
@@ -49,19 +51,21 @@ public:
     void attach(SessionId session, Attachment attachment);
     /// A checkpoint or a snapshot has these sessions. Their attachments are unknown.
     void restore(Table table);
+    [[nodiscard]] Table release() && { return std::move(table_); }
     void accept_zookeeper_passwords() { table_.accept_zookeeper_passwords(); }
 
     // --- the leader's proposals, which count until they are applied or discarded ---
     void propose_open(SessionId session) { opening_.insert(session); }
     void propose_close(SessionId session) { closing_.insert(session); }
-    /// `recorded`: as a transaction. Otherwise the attachment counts for as long as this server leads.
+    /// `recorded`: a transaction will log the attachment. Otherwise it counts for as long as this server leads.
     void propose_attach(SessionId session, Attachment attachment, bool recorded) {
         attachments_.propose(session, attachment, recorded);
     }
     void discard_proposals();
 
     // --- roles and time ---
-    /// Recovery is over, and there are other members. From now on own() has the sessions that begin or are heard here.
+    /// Recovery is over, and this server is not standalone. From now on own() has the sessions that begin or are heard
+    /// here.
     void join_ensemble() { in_ensemble_ = true; }
     struct Role {
         bool leads = false;
@@ -96,7 +100,7 @@ public:
     [[nodiscard]] std::optional<SessionId> take_expired();
     /// From take_expired() until the session's end is applied or discarded.
     [[nodiscard]] bool is_expiring(SessionId session) const { return expiring_.contains(session); }
-    /// Since the start.
+    /// How many sessions this process has expired.
     [[nodiscard]] std::uint64_t expired_count() const { return expired_count_; }
 
     // --- queries ---
@@ -129,7 +133,7 @@ private:
     Table table_;
     Attachments attachments_;
     OwnSessions own_;
-    // The leader's.
+    // Used only while this server leads.
     std::set<SessionId> opening_;
     std::set<SessionId> closing_;
     Expiry expiry_;

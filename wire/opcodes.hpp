@@ -47,8 +47,8 @@ enum class OpCode : std::int32_t {
 /// How a server treats a client's request.
 enum class OpKind : std::uint8_t {
     kRead,     // answered from the server's own state, in the session's order
-    kInOrder,  // the same, but it returns no data, so linearizable reads do not apply
-    kWrite,    // becomes a transaction, whether it succeeds or fails
+    kInOrder,  // sync and setWatches: answered in the same order, but not reads
+    kWrite,    // goes to the leader, which logs a transaction even if the write fails
     kOther,    // concerns only the connection, or cannot be sent by itself
 };
 

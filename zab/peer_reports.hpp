@@ -1,6 +1,6 @@
 // The state reports that members exchange, and what this member concludes from them about its own data (docs/zab.md).
 //
-// - A report tells its receiver the last position that the sender saw it at, which exposes a rollback.
+// - A report tells its receiver the receiver's last position that the sender knows, which exposes a rollback.
 // - If a majority with the same history agrees on a digest and this member has another, its tree has diverged.
 //
 // Effects   none. Time passes in rounds.

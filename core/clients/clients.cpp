@@ -1,7 +1,6 @@
 #include "core/clients/clients.hpp"
 
 #include "base/assert.hpp"
-#include "core/clients/reads.hpp"
 #include "znode/path.hpp"
 
 #include <algorithm>
@@ -10,6 +9,7 @@
 #include <utility>
 
 namespace zabd::core {
+
 Clients::Clients(const CoreContext& core, const MemberRole& role, RequestRouter& router)
     : core_(core),
       role_(role),

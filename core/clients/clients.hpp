@@ -35,8 +35,6 @@
 #include "core/inputs.hpp"
 #include "core/inspect/loads.hpp"
 #include "core/outputs.hpp"
-#include "core/request.hpp"
-#include "wire/error_codes.hpp"
 #include "znode/event_history.hpp"
 #include "znode/watches.hpp"
 
@@ -92,7 +90,7 @@ public:
     [[nodiscard]] Handshakes& handshakes() { return handshakes_; }
     [[nodiscard]] RequestOrder& order() { return order_; }
     [[nodiscard]] Replies& replies() { return replies_; }
-    [[nodiscard]] ClientWatches& client_watches() { return watches_; }
+    [[nodiscard]] ClientWatches& watches() { return watches_; }
     [[nodiscard]] TimeSharing& time_sharing() { return sharing_; }
 
     // --- queries ---
@@ -101,7 +99,7 @@ public:
     [[nodiscard]] const ConnectionTable& connections() const { return connections_; }
     /// nullopt: it has a request in flight, or its session is just being opened or closed.
     [[nodiscard]] std::optional<ClientImage> image_of(ConnectionId connection) const;
-    [[nodiscard]] const znode::Watches& watches() const { return watch_table_; }
+    [[nodiscard]] const znode::Watches& watch_table() const { return watch_table_; }
     [[nodiscard]] const znode::LimitRules& limit_rules() const { return tenants_.rules(); }
     /// Requests that are not answered yet.
     [[nodiscard]] std::size_t outstanding() const { return admission_.frames_held() + order_.pending(); }

@@ -2,7 +2,7 @@
 //
 // Order     Pings and authentication are answered at once. A write that this server cannot accept, for example with a
 //           full disk, is refused in the session's order.
-// Invariant A request reaches RequestOrder only if its client has the enforced identity, and its session is alive.
+// Invariant A request reaches RequestOrder only if its client has authenticated as required, and its session is alive.
 #pragma once
 
 #include "core/clients/authentication.hpp"

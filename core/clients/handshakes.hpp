@@ -111,7 +111,7 @@ private:
     /// `valid`: the leader says that the client's session is open.
     void validated(Client& client, bool valid, Outputs& out);
     void attach(Client& client, bool valid, Outputs& out);
-    /// The leader does not know the client's session, which is a reader's.
+    /// The leader does not know the client's session, which was opened in read-only mode.
     void promote_reader(Client& client, Outputs& out);
     void send_connect_reply(Client& client, Outputs& out);
     void refuse(Client& client, Outputs& out);

@@ -308,8 +308,8 @@ void RequestOrder::answer_front(Client& client, Outputs& out) {
 // --- the leader is lost ----------------------------------------------------------------------------------------------
 
 void RequestOrder::leader_lost() {
-    suspects_ =
-        core_.zab().zxid_proposed().counter() < core_.options.zab.counter_max;  // else it was a planned rollover
+    // At the end of the counter, the leader has left for a planned rollover.
+    suspects_ = core_.zab().zxid_proposed().counter() < core_.options.zab.counter_max;
     for (auto& [id, client] : connections_.all()) {
         using enum PendingRequest::For;
         for (auto& waiting : client.pending.queue_)

@@ -76,7 +76,7 @@ public:
 
     // --- the leader ---
     void leader_lost();
-    /// A write may be the very cause of the loss. If it was the suspect Options::sends_max times, it is not retried,
+    /// A write may have caused the leader's loss. If it was suspected Options::sends_max times, it is not retried,
     /// and this closes its connection. Call it when everything that the lost leader has committed is applied.
     void drop_suspect(Outputs& out);
 

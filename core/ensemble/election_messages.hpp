@@ -1,4 +1,4 @@
-// The messages on the election links: zab's notifications and heartbeats, and reports about their data.
+// The messages on the election links: zab's notifications and heartbeats, and members' reports about their data.
 //
 // Format    A frame holds a heartbeat, a notification, a report, or a notification and then a report. Each notification
 //           that is sent has a report. When a frame with both is received, zab gets the report first.

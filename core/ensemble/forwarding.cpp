@@ -47,9 +47,9 @@ void Forwarding::revalidate(Bytes revalidation, Outputs& out) {
 }
 
 void Forwarding::confirm_syncs(Outputs& out) {
-    if (!syncs_.must_ask() || !role_.available()) return;
+    if (!syncs_.needs_confirmation() || !role_.available()) return;
     ZABD_ASSERT(!role_.leads());
-    const auto session = clients_.session_of(syncs_.ask());
+    const auto session = clients_.session_of(syncs_.request_confirmation());
     const auto body = wire::encoded(wire::PathRequest{"/"});
     const auto request = wire::encoded_request({session, 0, OpCode::kSync, body});
     peers_.send(role_.leader_link(), {PacketType::kRequest, kZxidUnknown, request}, out);
@@ -102,7 +102,7 @@ void Forwarding::handle_answer(const wire::QuorumPacket& packet, Outputs& out) {
         if (!validity) return peers_.fail(role_.leader_link(), "malformed answer to REVALIDATE", out);
         return revalidations_.answered(validity->session, validity->valid, core_.zab().zxid_committed());
     }
-    if (!syncs_.asking()) return;
+    if (!syncs_.awaits_confirmation()) return;
     syncs_.confirm(core_.zab().zxid_committed());
     confirm_syncs(out);
 }

@@ -3,7 +3,7 @@
 // Order     A forwarded write is in flight until its transaction is applied here, or the leader refuses it without a
 //           transaction. The transactions come in the order of the requests, but a refusal may come early. The answer
 //           to a sync or revalidation counts once all that was committed at its arrival is applied here.
-// Rules     Conditions on czxids go to the leader once all voters have announced them. Until then this server's tree
+// Rules     Conditions on czxids go to the leader once all voters have announced support. Until then this server's tree
 //           decides, which misses a node that is replaced while the write is in flight.
 // Errors    A malformed answer closes the link. An unexpected answer is ignored.
 // Invariant Only a learner that serves has writes in flight. When it stops serving, their outcome is unknown.

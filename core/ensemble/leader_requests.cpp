@@ -64,15 +64,15 @@ void LeaderRequests::revalidate(Bytes revalidation, Outputs& out) {
 }
 
 void LeaderRequests::confirm_syncs(Outputs& out) {
-    if (!syncs_.must_ask() || !role_.available()) return;
+    if (!syncs_.needs_confirmation() || !role_.available()) return;
     ZABD_ASSERT(role_.leads());
-    syncs_.ask();
+    syncs_.request_confirmation();
     sync_bound_ = core_.zab().zxid_proposed();
     core_.pipeline.step_zab(zab::Confirm{}, out);
 }
 
 void LeaderRequests::on(const zab::Confirmed&, Outputs& out) {
-    if (!role_.serving() || !syncs_.asking()) return;
+    if (!role_.serving() || !syncs_.awaits_confirmation()) return;
     for (const auto link : syncs_.confirm(sync_bound_)) learners_.queue_answer(link, {sync_bound_});
     confirm_syncs(out);
 }

@@ -1,4 +1,4 @@
-// The ports on which one server listens, what its server line makes of them, and which of them collide.
+// The ports on which one server listens, how its server line changes them, and which of them collide.
 //
 // A server opens its ports by this table (server/config/listeners.hpp). A leader applies the same rules to each line
 // of a reconfig.

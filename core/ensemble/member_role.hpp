@@ -17,14 +17,14 @@
 
 namespace zabd::core {
 
-/// For so long after its last confirmation a member answers every client (clients/availability.hpp).
+/// The shortest lease: how long a member answers clients after its last confirmation (clients/availability.hpp).
 inline constexpr Millis kLeaseMin{1000};
 
 /// What a member that begins to serve knows of the attachments since it last served.
 enum class AttachmentsSeen : std::uint8_t {
     kAll,
     kNotAll,       // a leader in between, or the present one, records none
-    kNeverServed,  // the present leader records them
+    kNeverServed,  // this is the member's first role, and its leader records attachments
 };
 
 class MemberRole {
@@ -55,7 +55,7 @@ public:
     }
     /// Writes can be proposed or forwarded now.
     [[nodiscard]] bool accepts_writes() const { return available() && (!leads() || core_.pipeline.may_prepare()); }
-    /// Our leader records attachments, and understands claims.
+    /// Our leader records attachments, and understands wire::Revalidation::Claim.
     [[nodiscard]] bool records_attachments() const { return core_.zab().recorded().first != 0; }
     /// Our leader may be a ZooKeeper server.
     [[nodiscard]] bool may_follow_zookeeper() const {

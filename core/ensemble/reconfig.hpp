@@ -42,7 +42,7 @@ public:
 
     /// Call it when all requests are handled that waited while nothing could be proposed.
     void note_requests_handled() { in_progress_ = in_progress_ && core_.zab().members().proposed(); }
-    /// The learner is gone, and takes its request for lost.
+    /// The learner is gone, and treats its request as lost.
     void forget(LinkId origin);
     void stop_serving() {
         in_progress_ = false;

@@ -2,7 +2,7 @@
 //
 // Rules     A leader handles them together with the requests of its learners (leader_requests.hpp). A learner forwards
 //           them (forwarding.hpp). A standalone server leads an ensemble of one.
-// Invariant Nothing is in flight between two roles: stop_serving() forgets it all.
+// Invariant Nothing is in flight between two roles: stop_serving() and leader().forget_learners() drop it all.
 #pragma once
 
 #include "core/context.hpp"

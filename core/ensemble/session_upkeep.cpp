@@ -8,7 +8,7 @@ namespace zabd::core {
 
 /// The new leader has given every session its full timeout. A learner takes that back for the sessions that miss
 /// heartbeats: it revalidates each with the time that the session has left, and ignores the answer. It does not do so
-/// under a leader of 0.3.0 or ZooKeeper. 0.3.0 would set that short timeout again whenever a report is overdue.
+/// under a ZooKeeper leader, or zabd 0.3.0, which would set that short timeout again whenever a report is overdue.
 void SessionUpkeep::begin_serving(AttachmentsSeen seen, Outputs& out) {
     auto& sessions = core_.sessions();
     sessions.begin_serving({.leads = role_.leads(), .saw_all_attachments = seen == AttachmentsSeen::kAll});

@@ -19,14 +19,14 @@ public:
         : core_(core), clients_(clients), role_(role), router_(router) {}
 
     void begin_serving(AttachmentsSeen seen, Outputs& out);
-    /// Notices the records of attachments.
+    /// Applies an attachment, which is logged as an error transaction, and disconnects a client that has moved.
     void applied(const wire::TxnHeader& header, Outputs& out);
     /// With each batch of inputs. Returns by how much the session clock has advanced.
     Millis time_passed(Outputs& out);
 
     /// With each batch of inputs. Calls expire(), unless sessions from earlier batches wait for RunDeferredWork.
     void check_deadlines(Outputs& out);
-    /// Proposes the end of expired sessions, while work is left.
+    /// Proposes the end of expired sessions, while the work budget lasts.
     void expire(Outputs& out);
     [[nodiscard]] bool has_work() const { return core_.sessions().has_expired() && may_expire(); }
 

@@ -1,7 +1,7 @@
 // Receives a leader's snapshot. The state that it describes is built in memory, and emitted as images for a new
 // checkpoint beside the checkpoint in use.
 //
-// Bounds    the new state, and one unfinished element of the stream.
+// Bounds    Memory holds the new state, and one unfinished element of the stream.
 // Errors    failed() if the stream is malformed or does not describe a valid state: a node without its parent, or an
 //           ephemeral whose session is not open. The latter is allowed in a fuzzy snapshot, because the session's
 //           transaction follows.

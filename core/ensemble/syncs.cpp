@@ -20,24 +20,24 @@ Syncs::Group Syncs::join(ConnectionId connection) {
 void Syncs::join(LinkId link) { next().links.push_back(link); }
 
 Syncs::Group Syncs::join_confirmed(ConnectionId connection, Zxid bound) {
-    ZABD_ASSERT(asked_.number == 0 && next_.number == 0);
+    ZABD_ASSERT(requested_.number == 0 && next_.number == 0);
     if (confirmed_.empty() || confirmed_.back().bound != bound) confirmed_.push_back({++number_last_, bound, {}, {}});
     confirmed_.back().connections.push_back(connection);
     return confirmed_.back().number;
 }
 
-ConnectionId Syncs::ask() {
-    ZABD_ASSERT(must_ask());
-    asked_ = std::exchange(next_, {});
-    ZABD_ASSERT(asked_.size() != 0);
-    return asked_.connections.empty() ? ConnectionId::kNone : asked_.connections.front();
+ConnectionId Syncs::request_confirmation() {
+    ZABD_ASSERT(needs_confirmation());
+    requested_ = std::exchange(next_, {});
+    ZABD_ASSERT(requested_.size() != 0);
+    return requested_.connections.empty() ? ConnectionId::kNone : requested_.connections.front();
 }
 
 std::vector<LinkId> Syncs::confirm(Zxid bound) {
-    ZABD_ASSERT(asking());
+    ZABD_ASSERT(awaits_confirmation());
     ZABD_ASSERT(confirmed_.empty() || confirmed_.back().bound <= bound);
-    ZABD_ASSERT(confirmed_.empty() || confirmed_.back().number < asked_.number);
-    auto group = std::exchange(asked_, {});
+    ZABD_ASSERT(confirmed_.empty() || confirmed_.back().number < requested_.number);
+    auto group = std::exchange(requested_, {});
     auto links = std::exchange(group.links, {});
     group.bound = bound;
     confirmed_.push_back(std::move(group));
@@ -54,14 +54,14 @@ std::vector<ConnectionId> Syncs::next_passed(Zxid applied) {
 }
 
 std::size_t Syncs::waiting() const {
-    auto count = next_.size() + asked_.size();
+    auto count = next_.size() + requested_.size();
     for (const auto& group : confirmed_) count += group.size();
     return count;
 }
 
 void Syncs::clear() {
     next_ = {};
-    asked_ = {};
+    requested_ = {};
     confirmed_.clear();
 }
 

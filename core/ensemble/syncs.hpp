@@ -5,8 +5,8 @@
 //           confirmed without delay, and many need only one confirmation. A group holds connections of this server and,
 //           on the leader, the links of learners that have forwarded a sync.
 // Order     Groups are numbered, and pass in that order.
-// Use       join() adds a sync. If must_ask(), call ask() and request a confirmation. Call confirm() when it comes, and
-//           next_passed() whenever more transactions have been applied.
+// Use       join() adds a sync. If needs_confirmation(), call request_confirmation() and send the request. Call
+//           confirm() with the answer, and next_passed() whenever more transactions have been applied.
 #pragma once
 
 #include "base/ids.hpp"
@@ -29,14 +29,14 @@ public:
     Group join_confirmed(ConnectionId connection, Zxid bound);
 
     /// Syncs are waiting, and no confirmation is pending.
-    [[nodiscard]] bool must_ask() const { return asked_.number == 0 && next_.number != 0; }
+    [[nodiscard]] bool needs_confirmation() const { return requested_.number == 0 && next_.number != 0; }
     /// The next group's confirmation is requested. Returns a connection of the group, whose session can be named in
     /// the request; kNone if the group has only links.
-    ConnectionId ask();
+    ConnectionId request_confirmation();
     /// The leader has answered: the group passes once `bound` is applied. Returns the links in the group, in the order
-    /// in which they joined. Requires asking().
+    /// in which they joined. Requires awaits_confirmation().
     std::vector<LinkId> confirm(Zxid bound);
-    [[nodiscard]] bool asking() const { return asked_.number != 0; }
+    [[nodiscard]] bool awaits_confirmation() const { return requested_.number != 0; }
 
     [[nodiscard]] bool one_passes(Zxid applied) const {
         return !confirmed_.empty() && confirmed_.front().bound <= applied;
@@ -62,7 +62,7 @@ private:
     Waiters& next();
 
     Waiters next_;
-    Waiters asked_;
+    Waiters requested_;
     std::deque<Waiters> confirmed_;
     Group number_last_ = 0;  // the highest number given to a group
     Group passed_ = 0;

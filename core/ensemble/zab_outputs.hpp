@@ -1,4 +1,5 @@
-// Executes the outputs of zab that concern other servers or the operator. The Pipeline executes those for the history.
+// Executes the outputs of zab that concern other servers or the operator. The Pipeline executes those for the disk, and
+// CoreImpl executes RoleChanged.
 #pragma once
 
 #include "core/context.hpp"
@@ -35,7 +36,7 @@ public:
     void execute(zab::InstallSnapshot&, Outputs& out) { core_.pipeline.begin_replacement(peers_.take_snapshot(), out); }
     void execute(zab::DropSnapshot&, Outputs& out);
 
-    // --- the server's log ---
+    // --- messages for the operator ---
     void execute(zab::Unserved& unserved, Outputs& out) { core_.log(Event::Kind::kUnserved, unserved.why, out); }
     void execute(zab::Alarm& alarm, Outputs& out) { core_.log(Event::Kind::kAlarm, alarm.text, out); }
     void execute(zab::Note& note, Outputs& out) {

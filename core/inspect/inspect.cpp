@@ -17,7 +17,7 @@ SessionView view_of(const Pipeline& pipeline, const Clients& clients, SessionId 
     const auto connection = clients.connections().connection_of(id);
     if (connection == ConnectionId::kNone) return view;
     view.connection = connection;
-    view.watches = clients.watches().count_of(connection);
+    view.watches = clients.watch_table().count_of(connection);
     return view;
 }
 
@@ -165,7 +165,7 @@ std::vector<zab::LearnerStatus> Inspector::learners() const { return core_.pipel
 
 WatchesAnswer Inspector::watches_page(WatchCursor from, std::size_t max, std::size_t bytes_max) const {
     const auto& clients = core_.clients_;
-    const auto& watches = clients.watches();
+    const auto& watches = clients.watch_table();
     WatchesAnswer answer{.total = watches.count()};
     // The first so many connections that watch at all: each has at least one watch.
     std::vector<ConnectionId> watching;
@@ -196,7 +196,7 @@ std::optional<std::size_t> Inspector::list_watches_by_path(std::size_t from, std
     const auto& clients = core_.clients_;
     const char* listed = nullptr;  // the last path. Comparing its text for each watcher could take long
     const auto next =
-        clients.watches().for_each_data_watch(from, max, [&](std::string_view path, ConnectionId watcher) {
+        clients.watch_table().for_each_data_watch(from, max, [&](std::string_view path, ConnectionId watcher) {
             const auto session = clients.connections().session_of(watcher);
             if (session == SessionId::kNone) return;
             if (std::exchange(listed, path.data()) != path.data()) list.emplace_back().first = path;
@@ -205,6 +205,6 @@ std::optional<std::size_t> Inspector::list_watches_by_path(std::size_t from, std
     return next == 0 ? std::nullopt : std::optional(next);
 }
 
-znode::Watches::DataCounts Inspector::watch_counts() const { return core_.clients_.watches().data_counts(); }
+znode::Watches::DataCounts Inspector::watch_counts() const { return core_.clients_.watch_table().data_counts(); }
 
 }  // namespace zabd::core

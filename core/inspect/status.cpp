@@ -42,13 +42,13 @@ Status Inspector::status() const {
     status.local_sessions = clients.read_only().reader_count();
     status.nodes = tree.nodes;
     status.ephemerals = tree.ephemerals;
-    status.watches = clients.watches().count();
+    status.watches = clients.watch_table().count();
     status.approximate_bytes = tree.approximate_bytes;
     status.state_bytes = pipeline.machine().memory_bytes();
     const auto& store = pipeline.state().tree.store();
     status.free_slot_bytes = (store.slot_count() - store.size()) * znode::kNodeBytes;
     status.state_bytes_max = pipeline.proposer().memory_budget().bytes_max();
-    status.watch_bytes = clients.watches().memory_bytes();
+    status.watch_bytes = clients.watch_table().memory_bytes();
     status.sequence_used_percent = pipeline.state().tree.inventory().fullest_sequence().percent;
     status.digest = tree.digest;
     status.digests_compared = pipeline.machine().digests().compared();
