@@ -1,6 +1,6 @@
 // How the process's memory and file descriptors are divided, so that no part can take what another one needs.
 //
-// Pure      the limits of the process are arguments (server/system/process.hpp finds them).
+// Effects   none. The limits of the process are arguments (server/system/process.hpp finds them).
 #pragma once
 
 #include "server/config/config.hpp"

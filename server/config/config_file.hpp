@@ -1,6 +1,6 @@
 // Reads the configuration as a start does: zoo.cfg, and the JVM flags of an existing ZooKeeper installation.
 //
-// Flags     A ZooKeeper flag (jvm_flags.hpp) has the effect of a line in the file, but the file wins over it. The few
+// Rules     A ZooKeeper flag (jvm_flags.hpp) has the effect of a line in the file, but the file wins over it. The few
 //           flags that ZooKeeper does not read from the file, such as jute.maxbuffer, win over the file.
 #pragma once
 

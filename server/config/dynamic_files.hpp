@@ -1,8 +1,8 @@
 // The files in which ZooKeeper keeps the members: zoo.cfg.dynamic.VERSION, and the line of zoo.cfg that names it.
 //
-// Truth     The membership in the data directory is authoritative. These files are for people, for tools, for
+// Rules     The membership in the data directory is authoritative. These files are for people, for tools, for
 //           ZooKeeper, and for a start with an empty directory (hazard Z-30).
-// Crashes   each file is replaced in one step, and zoo.cfg last.
+// Order     To survive a crash, each file is replaced in one step, and zoo.cfg last.
 #pragma once
 
 #include "base/result.hpp"

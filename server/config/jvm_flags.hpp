@@ -2,11 +2,11 @@
 // not in zoo.cfg, also those that require authentication. So no flag is dropped or guessed: a flag that cannot be
 // determined is an error.
 //
-// Sources   The variables that ZooKeeper's, Kafka's and Pulsar's scripts and the JVM itself read, as the environment
+// Source    The variables that ZooKeeper's, Kafka's and Pulsar's scripts and the JVM itself read, as the environment
 //           and then the shell scripts beside zoo.cfg set them: zookeeper-env.sh, java.env and environment (Debian's).
-// Scripts   are read (script_reading.hpp), or bash runs them (script_running.hpp). With ZABD_SCRIPTS_ARE_SOURCED in the
-//           environment, a shell has run the first two already.
-// Service   The scripts in /etc/zabd are always run. That cannot depend on an argument: a server of an earlier version
+// Rules     The scripts are read (script_reading.hpp), or bash runs them (script_running.hpp). With
+//           ZABD_SCRIPTS_ARE_SOURCED in the environment, a shell has run the first two already.
+//           The scripts in /etc/zabd are always run. That cannot depend on an argument: a server of an earlier version
 //           starts its successor with its own arguments, and the successor must get the flags of a restart.
 #pragma once
 

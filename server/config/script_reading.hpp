@@ -2,8 +2,9 @@
 //
 // Why       Outside /etc/zabd, zabd promises not to run the scripts beside zoo.cfg unless asked to. They were written
 //           for ZooKeeper's user, and may have side effects, call a missing JVM, or have CRLF line ends.
-// Evaluated Assignments, export, unset, and `.` of a known absolute path. What branches, loops and functions assign
-//           is uncertain (script_variables.hpp). External programs cannot set variables, so they are skipped.
+// Rules     Assignments, export, unset, and `.` of a known absolute path are evaluated. What branches, loops and
+//           functions assign is uncertain (script_variables.hpp). External programs cannot set variables, so they are
+//           skipped.
 // Errors    A command that could set any variable, such as eval, ends the analysis: "java.env:3: it runs eval".
 #pragma once
 

@@ -98,7 +98,8 @@ bool await_bash(pid_t process, std::chrono::milliseconds time_max) {
     while (::waitpid(process, nullptr, WNOHANG) == 0) {
         if (std::chrono::steady_clock::now() > deadline) {
             ::kill(process, SIGKILL);
-            return ::waitpid(process, nullptr, 0), false;
+            ::waitpid(process, nullptr, 0);
+            return false;
         }
         std::this_thread::sleep_for(kShellPoll);
     }

@@ -1,7 +1,7 @@
 // Sources scripts in bash, as ZooKeeper's `zkServer.sh start-foreground` does, and returns their variables.
 //
-// Shell     All scripts run in one shell, with this process's user and environment, and without standard input.
-// Secrets   The scripts' output is discarded, as it may contain passwords. Errors quote only paths and line numbers.
+// Effects   All scripts run in one shell, with this process's user and environment, and without standard input.
+//           The scripts' output is discarded, as it may contain passwords. Errors quote only paths and line numbers.
 // Errors    A syntax error, an exit, or a missing or unreadable file or command, even if the script only tests for an
 //           unreadable file. bash would continue, but without the flags that ZooKeeper's user got from that file.
 #pragma once

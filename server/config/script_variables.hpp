@@ -1,11 +1,11 @@
 // The variables of a shell script under static analysis. Each value consists of known text and uncertain parts.
 //
-// Uncertain The output of a command, and whatever a branch, a loop or a function assigns. That is an error only where
-//           it could form one of ZooKeeper's flags. So `-Xmx$(...)` is accepted, and so is a branch that only adds or
-//           replaces flags of the JVM itself.
-// Splitting A computed value is assumed to be one word, unless its expression contains -D or a variable with blanks.
-// Unset     Between flags, an unset variable is empty. Inside one of ZooKeeper's flags it is uncertain, because
-//           ZooKeeper's own scripts might have set it.
+// - The output of a command is uncertain, and so is whatever a branch, a loop or a function assigns. That is an error
+//   only where it could form one of ZooKeeper's flags. So `-Xmx$(...)` is accepted, and so is a branch that only adds
+//   or replaces flags of the JVM itself.
+// - A computed value is assumed to be one word, unless its expression contains -D or a variable with blanks.
+// - Between flags, an unset variable is empty. Inside one of ZooKeeper's flags it is uncertain, because ZooKeeper's own
+//   scripts might have set it.
 #pragma once
 
 #include "base/result.hpp"

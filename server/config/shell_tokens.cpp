@@ -60,7 +60,8 @@ private:
         while (!rest_.empty() && characters.contains(rest_.front())) take();
     }
     void skip_blanks() {
-        while (skip_any_of(kBlanks), skip("\\\n") || skip("\\\r\n")) continue;
+        skip_any_of(kBlanks);
+        while (skip("\\\n") || skip("\\\r\n")) skip_any_of(kBlanks);
         if (rest_.starts_with('#')) rest_.remove_prefix(std::min(rest_.find('\n'), rest_.size()));
     }
 
@@ -68,8 +69,14 @@ private:
 
     std::string take_operator() {
         if (skip("\n")) return ";";
-        if (depth_ == 0 && rest_.starts_with("((")) return fail(line_, "it has arithmetic"), ";";
-        if (skip("(")) return skip_any_of(kBlanks), skip(")") ? "()" : "(";
+        if (depth_ == 0 && rest_.starts_with("((")) {
+            fail(line_, "it has arithmetic");
+            return ";";
+        }
+        if (skip("(")) {
+            skip_any_of(kBlanks);
+            return skip(")") ? "()" : "(";
+        }
         for (const auto* op : {"&&", "||", ";", "|", "&", ")"})
             if (skip(op)) return op;
         return {};
@@ -126,7 +133,10 @@ private:
         if (c == '\\' && !rest_.empty() && (!quoted || std::string_view("$`\"\\").contains(rest_.front())))
             return add_character(parts, take());
         if (c == '$') return add_expansion(parts, quoted);
-        if (c == '`') return take_escaped_until('`'), parts.push_back({kComputed});
+        if (c == '`') {
+            take_escaped_until('`');
+            return parts.push_back({kComputed});
+        }
         if (c == '"') return add_until('"', parts, true);
         if (c == '\'' && !quoted) return add_single_quoted(parts);
         if (c == '~' && !quoted && value_begins) return parts.push_back({kComputed});
@@ -162,11 +172,14 @@ private:
         if (skip("{")) {
             parts.push_back(braced(quoted));
         } else if (skip("(")) {
-            skip_command(), parts.push_back({kComputed});
+            skip_command();
+            parts.push_back({kComputed});
         } else if (!quoted && skip("'")) {
-            take_escaped_until('\''), parts.push_back({kComputed});
+            take_escaped_until('\'');
+            parts.push_back({kComputed});
         } else if (!rest_.empty() && std::string_view("0123456789@*#?$!-[").contains(rest_.front())) {
-            take(), parts.push_back({kComputed});
+            take();
+            parts.push_back({kComputed});
         } else {
             add_character(parts, '$');
         }
@@ -175,7 +188,10 @@ private:
     ShellPart braced(bool quoted) {
         ShellPart part{.kind = kComputed, .text = take_name()};
         if (!part.text.empty()) {
-            if (skip("}")) return part.kind = kVariable, part;
+            if (skip("}")) {
+                part.kind = kVariable;
+                return part;
+            }
             if (skip("-"))
                 part.kind = kDefaultIfUnset;
             else if (skip(":-"))

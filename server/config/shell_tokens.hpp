@@ -1,6 +1,6 @@
 // Splits a script of bash into words and operators. Quotes and comments are removed, and nothing is expanded.
 //
-// Left out  Redirections, and tests in [[ ]]: they set no variable.
+// Rules     Redirections and tests in [[ ]] are left out: they set no variable.
 // Errors    "12: a quote is not closed". Also for a here-document, <( ) and (( )), which have a syntax of their own.
 #pragma once
 
