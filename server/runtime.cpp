@@ -274,7 +274,6 @@ Result<void> Runtime::Impl::recover(std::optional<HotStart> hot) {
         loaded = steady_clock::now();
         auto options = core_options(config_, wall_now());
         share_memory(memory_.budget(), options);
-        options.zab.repairs = config_.backup.repairs;
         options.zab.repaired_at = repairs_->last_at();
         std::random_device device;
         options.zab.timeline_seed = std::uniform_int_distribution<std::uint64_t>(1)(device);
@@ -309,7 +308,7 @@ void Runtime::Impl::join_ensemble() {
     auto links = security_.for_peers();
     links.incoming_max = descriptor_budget(config_, descriptor_limit()).unidentified_peers;
     links.observer_port = config_.observer_master_port;
-    if (config_.reconfig_enabled) {
+    if (config_.core.zab.reconfig_enabled) {
         config_.set_members(core_->inspect().members().committed());
         links.admits_guests = true;
     }
@@ -336,7 +335,7 @@ HealthShell::ClosedPorts Runtime::Impl::closed_ports() {
 }
 
 void Runtime::Impl::start_ticking() {
-    const auto shortest = std::min(config_.tick / 2, config_.container_check_interval);
+    const auto shortest = std::min(config_.core.zab.tick / 2, config_.core.reaper.interval);
     tick_timer_.expires_after(std::clamp(shortest, milliseconds{1}, kTickMax));
     tick_timer_.async_wait([this](const error_code& error) {
         if (error) return;

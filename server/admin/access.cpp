@@ -165,12 +165,12 @@ void Access::update_config(const server::Config& config) { anonymous_role_ = ano
 Access::Access(const server::Config& config)
     : config_(config.admin),
       proxies_(config.admin.trusted_proxies),
-      super_digest_(config.super_digest),
-      super_certificate_(config.super_certificate),
-      digest_algorithm_(config.digest_algorithm),
-      digest_identities_(config.digest_enabled),
+      super_digest_(config.core.authentication.super_digest),
+      super_certificate_(config.core.authentication.super_certificate),
+      digest_algorithm_(config.core.authentication.digest_algorithm),
+      digest_identities_(config.core.authentication.digest_enabled),
       anonymous_role_(anonymous_role_of(config)),
-      login_limit_(config.failed_logins_max) {
+      login_limit_(config.core.authentication.failed_logins_max) {
     // The configuration parser does this already; a Config that a test builds by hand may lack it.
     if (!super_digest_.empty() && std::ranges::find(config_.operators, super_digest_) == config_.operators.end()) {
         config_.operators.push_back(super_digest_);

@@ -121,7 +121,7 @@ CallerClient CallerSessions::connect(const Caller& caller, client::Options optio
     options.operation_timeout = kOperationMax;
     options.connect_timeout = kOperationMax / 2;
     options.backoff_max = client::Millis{500};
-    options.request_bytes_max = config_.frame_bytes_max;
+    options.request_bytes_max = config_.net.frame_bytes_max;
     options.open_socket = [&queries = queries_, caller] { return socket_to_core(queries, caller); };
     return std::make_shared<client::Client>(executor_, "localhost", options);
 }
@@ -182,7 +182,7 @@ asio::awaitable<CallerClient> CallerSessions::open(const Call& call, client::Mil
     co_await require_serving();
     const auto slot = co_await acquire_slot(SessionId::kNone, call.caller.address);
     co_await check_session_limit(call.caller.address);
-    timeout = std::min(std::max(timeout, config_.session_timeout_min), config_.session_timeout_max);
+    timeout = std::min(std::max(timeout, config_.core.sessions.timeout_min), config_.core.sessions.timeout_max);
     auto client = connect(call.caller, {.session_timeout = timeout, .renew_session = false});
     const auto [error] = co_await client->sync("/", kAsValue);
     require_admitted(error);
@@ -196,7 +196,8 @@ asio::awaitable<CallerClient> CallerSessions::try_attach(const Call& call, Sessi
     attachment->slot = co_await acquire_slot(secret.session.id, call.caller.address);
     // The caller may have retried at another member long ago, so this request may be stale.
     if (call.request.hung_up()) fail_not_serving("the caller has closed its connection; nothing was done");
-    const auto timeout = std::min(std::max(secret.timeout, config_.session_timeout_min), config_.session_timeout_max);
+    const auto timeout =
+        std::min(std::max(secret.timeout, config_.core.sessions.timeout_min), config_.core.sessions.timeout_max);
     attachment->client =
         connect(call.caller, {.session_timeout = timeout, .session = secret.session, .renew_session = false});
     static_cast<void>(attachment->client->session());  // from now on its destructor leaves the session open
@@ -244,7 +245,7 @@ asio::awaitable<std::shared_ptr<void>> CallerSessions::acquire_slot(SessionId id
 }
 
 asio::awaitable<void> CallerSessions::check_session_limit(std::string address) {
-    const auto max = config_.connections_per_address_max;
+    const auto max = config_.net.connections_per_address_max;
     const auto within_limit = [&] {
         const auto count = std::ranges::count_if(opened_, [&](const auto& entry) { return entry.second == address; });
         return opened_.size() + slots_->taken.count(SessionId::kNone) <= kOpenedMax &&

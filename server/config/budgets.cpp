@@ -26,7 +26,7 @@ MemoryBudget memory_budget(const Config& config, const MemoryLimit& found) {
                         .watches = all / 32,
                         .window = std::min(all / 32, 32 * kMiB),
                         .checkpoint = fitted(config.checkpoint, all / 8)};
-    const auto program = 24 * kMiB + config.event_history_bytes_max;
+    const auto program = 24 * kMiB + config.core.event_history_bytes_max;
     const auto headroom = std::min(all / 16 * 5, 896 * kMiB + all / 32 * 3);
     const auto others = program + budget.window + budget.checkpoint.bytes_reserved() + headroom;
     budget.state = std::max(all - std::min(others, all), all / 8);
@@ -79,7 +79,7 @@ DescriptorBudget descriptor_budget(const Config& config, std::size_t limit, std:
     others += budget_threads(config, limit, budget) + listening_names(config).size() * kDescriptorsPerNamedPort;
     budget.clients = std::max(limit - std::min(others, limit), limit / 8);
     budget.overcommitted = others + budget.clients > limit;
-    const auto rings = config.io_uring ? net::IoScheduler::kBatchesPerThread * io_thread_count : 0;
+    const auto rings = config.net.io_uring ? net::IoScheduler::kBatchesPerThread * io_thread_count : 0;
     budget.clients -= std::min(rings, budget.clients / 2);
     return budget;
 }

@@ -3,7 +3,6 @@
 #include "base/properties.hpp"
 #include "base/text.hpp"
 #include "server/config/config_file.hpp"
-#include "server/config/effective_keys.hpp"
 #include "server/config/key_sources.hpp"
 #include "server/config/key_values.hpp"
 #include "server/config/keys.hpp"
@@ -21,7 +20,6 @@
 #include <cstdint>
 #include <cstring>
 #include <fstream>
-#include <limits>
 #include <optional>
 #include <sstream>
 #include <string>
@@ -35,30 +33,6 @@ constexpr milliseconds kTickDefault{3000};  // ZooKeeper's default. Without a fi
 constexpr int kTicksPerSessionMin = 2;
 constexpr int kTicksPerSessionMax = 20;
 
-/// These keys restrict access when they are true. Keys for which a bad value stops the start need no entry.
-constexpr std::string_view kRestrictingFlags[] = {"sessionRequireClientSASLAuth",
-                                                  "enforce.auth.enabled",
-                                                  "enforceQuota",
-                                                  "admin.forceHttps",
-                                                  "admin.needClientAuth",
-                                                  "ssl.hostnameVerification",
-                                                  "ssl.clientHostnameVerification",
-                                                  "ssl.crl",
-                                                  "ssl.ocsp",
-                                                  "ssl.need.client.auth",
-                                                  "client.certReload",
-                                                  "sslQuorumReloadCertFiles"};
-
-/// A comment such as "# never cons, dump" would add to them.
-constexpr std::string_view kAllowLists[] = {"4lw.commands.whitelist", "ssl.ciphersuites"};
-
-/// The TLS keys of all ports count as those of the client port.
-std::string as_for_clients(std::string_view key) {
-    for (const std::string_view prefix : {"ssl.quorum.", "metricsProvider.ssl."})
-        if (key.starts_with(prefix)) return "ssl." + std::string(key.substr(prefix.size()));
-    return std::string(key);
-}
-
 bool begins_with_yes(std::string_view value) {
     const auto text = lowered(trimmed(value, "\"'"));
     const auto word = text.substr(0, text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789"));
@@ -68,17 +42,15 @@ bool begins_with_yes(std::string_view value) {
 /// Reads the lines of zoo.cfg that restrict access as they were meant.
 ///
 /// In a properties file, a trailing comment is part of the value. ZooKeeper reads "true # for all" as false, and so it
-/// does "yes". For most keys zabd does the same, and warns. For the keys here, that would leave something open.
+/// does "yes". For most keys zabd does the same, and warns. For these keys, that would leave something open.
 /// The value to apply in place of the written one. nullopt: the key restricts nothing, or the value is as meant.
 std::optional<std::string> intended_restriction(std::string_view key, std::string_view value) {
-    const auto name = as_for_clients(key);
-    if (std::ranges::count(kRestrictingFlags, name) != 0 && begins_with_yes(value) &&
-        !equal_but_for_case(value, "true"))
+    if (config_keys().has(key, &KeyTraits::restricts) && begins_with_yes(value) && !equal_but_for_case(value, "true"))
         return "true";
     const auto bare = without_trailing_comment(value);
     if (bare == value) return std::nullopt;
     const bool is_rule = key.starts_with("zabd.limit.") && znode::parse_limit_rule(bare).has_value();
-    if (is_rule || std::ranges::count(kAllowLists, name) != 0) return std::string(bare);
+    if (is_rule || config_keys().has(key, &KeyTraits::allow_list)) return std::string(bare);
     return std::nullopt;
 }
 
@@ -97,28 +69,33 @@ Result<void> check_prefixed_key(const ConfigLine& line, std::vector<std::string>
         "line",
         line.place, line.key_shown(), printable(bare));
     const bool enables = !line.value.empty() && boolean(line.value) != false;
-    if (enables && controls_access(bare)) return failure(ErrorKind::kBadConfig, std::move(text));
-    return warnings.push_back(std::move(text)), Result<void>{};
+    if (enables && config_keys().has(bare, &KeyTraits::controls_access))
+        return failure(ErrorKind::kBadConfig, std::move(text));
+    warnings.push_back(std::move(text));
+    return {};
 }
 
 std::string unknown_key(const ConfigLine& line) {
-    const auto similar = similar_config_key(line.key);
+    const auto similar = config_keys().similar_to(line.key);
     return fmt::format("{}: {} is not a known key and has no effect{}", line.place, line.key_shown(),
                        similar.empty() ? "" : fmt::format(". Did you mean {}?", similar));
 }
 
-Result<void> apply(const ConfigLine& line, ConfigDraft& draft) {
+Result<void> apply(const ConfigLine& line, const KeyTable& keys, ConfigDraft& draft) {
     auto& warnings = draft.config.warnings;
     if (line.before.empty() && line.key.starts_with(kPropertyPrefix)) return check_prefixed_key(line, warnings);
-    const auto* key = find_config_key(line.key);
-    if (key == nullptr) return warnings.push_back(unknown_key(line)), Result<void>{};
-    if (key->apply == nullptr) {
+    const auto* key = keys.find(line.key);
+    if (key == nullptr) {
+        warnings.push_back(unknown_key(line));
+        return {};
+    }
+    if (!key->has_effect()) {
         warnings.push_back(fmt::format("{}: {} has no effect: {}", line.place, line.key_shown(), key->reason));
         return {};
     }
-    draft.suffix = key_suffix(*key, line.key);
     const auto intended = intended_restriction(line.key, line.value);
-    const auto outcome = key->apply(draft, intended.value_or(line.value));
+    const auto outcome =
+        key->value.parse({.value = intended ? *intended : line.value, .suffix = key_suffix(*key, line.key)});
     const auto value = outcome.secret ? "***" : line.value;
     const auto shown = fmt::format("{}: {}={} ", line.place, line.key_shown(), printable(value));
     const bool comment = line.value.contains(" #") || line.value.contains("\t#");
@@ -138,25 +115,40 @@ Result<void> apply(const ConfigLine& line, ConfigDraft& draft) {
 
 // --- all lines together ----------------------------------------------------------------------------------------------
 
-Result<void> fill_in_timeouts(const std::string& name, ConfigDraft& draft) {
+void fill_in_derived(ConfigDraft& draft) {
     auto& config = draft.config;
-    // The protocol's range. minSessionTimeout=0 means no lower bound.
-    const auto in_range = [](milliseconds timeout) {
-        return std::clamp(timeout, milliseconds{1}, milliseconds{std::numeric_limits<std::int32_t>::max()});
+    if (config.core.zab.serves_read_only) config.words.insert("isro");
+    config.checkpoint.bytes_max = config.checkpoint.bytes / 2 * 5;  // one batch being written, and the next one
+    config.core.holds_half_timeout = !draft.given.contains("zabd.holdMs");
+    if (config.core.holds_half_timeout) config.core.hold_max = config.core.zab.tick;
+    if (!draft.has_txn_bytes_extra) config.txn_bytes_extra = config.net.frame_bytes_max;
+    // ZooKeeper takes jute.maxbuffer only from a flag, and its extrasize from the file too.
+    auto& zookeeper = config.core.zab.zookeeper;
+    if (draft.java_properties.contains("jute.maxbuffer")) zookeeper.request_bytes_max = config.net.frame_bytes_max;
+    const auto extra = draft.has_txn_bytes_extra ? config.txn_bytes_extra : zookeeper.request_bytes_max;
+    zookeeper.txn_bytes_max = zookeeper.request_bytes_max + extra;
+}
+
+Result<void> fill_in_timeouts(const std::string& name, ConfigDraft& draft) {
+    auto& sessions = draft.config.core.sessions;
+    const auto in_force = [&](std::string_view key, milliseconds timeout, int default_ticks) {
+        if (!draft.given.contains(key) || timeout.count() < 0) timeout = draft.config.core.zab.tick * default_ticks;
+        // The protocol's range. minSessionTimeout=0 means no lower bound.
+        return std::clamp(timeout, milliseconds{1}, milliseconds{kIntMax});
     };
-    config.session_timeout_min = in_range(draft.session_timeout_min.value_or(config.tick * kTicksPerSessionMin));
-    config.session_timeout_max = in_range(draft.session_timeout_max.value_or(config.tick * kTicksPerSessionMax));
-    if (config.session_timeout_min <= config.session_timeout_max) return {};
+    sessions.timeout_min = in_force("minSessionTimeout", sessions.timeout_min, kTicksPerSessionMin);
+    sessions.timeout_max = in_force("maxSessionTimeout", sessions.timeout_max, kTicksPerSessionMax);
+    if (sessions.timeout_min <= sessions.timeout_max) return {};
     return failure(
         ErrorKind::kBadConfig,
         fmt::format(
             "{}: minSessionTimeout={} is greater than maxSessionTimeout={}. Lower the first or raise the second",
-            draft.place("minSessionTimeout", draft.place("maxSessionTimeout", name)),
-            config.session_timeout_min.count(), config.session_timeout_max.count()));
+            draft.place("minSessionTimeout", draft.place("maxSessionTimeout", name)), sessions.timeout_min.count(),
+            sessions.timeout_max.count()));
 }
 
 Result<void> complete_enforced_schemes(const std::string& name, ConfigDraft& draft) {
-    auto& schemes = draft.config.enforced_schemes;
+    auto& schemes = draft.config.core.authentication.enforced_schemes;
     if (!draft.enforce_auth) schemes.clear();
     if (!draft.enforce_auth || !schemes.empty()) return {};
     const auto text = draft.place("enforce.auth.enabled", name) +
@@ -172,17 +164,12 @@ Result<void> finish(const std::string& name, ConfigDraft& draft, const Overrides
     const auto refuse = [](std::string text) { return failure(ErrorKind::kBadConfig, std::move(text)); };
     if (overrides.data_dir) {
         config.data_dir = config.log_dir = *overrides.data_dir;
-    } else if (!draft.has_data_dir) {
+    } else if (!draft.given.contains("dataDir")) {
         return refuse(name + ": dataDir is missing. Set the directory for the data, such as dataDir=/var/lib/zabd");
-    } else if (!draft.has_log_dir) {
+    } else if (!draft.given.contains("dataLogDir")) {
         config.log_dir = config.data_dir;
     }
-    config.hold_max = draft.hold_max.value_or(config.tick);
-    config.holds_half_timeout = !draft.hold_max;
-    config.txn_bytes_extra = draft.txn_bytes_extra.value_or(config.frame_bytes_max);
-    // ZooKeeper takes jute.maxbuffer only from a flag, and its extrasize from the file too.
-    if (draft.java_properties.contains("jute.maxbuffer")) config.zookeeper_frame_bytes_max = config.frame_bytes_max;
-    config.zookeeper_txn_bytes_extra = draft.txn_bytes_extra.value_or(config.zookeeper_frame_bytes_max);
+    fill_in_derived(draft);
     if (auto servers = complete_ensemble(name, draft); !servers) return servers;
     if (draft.port || overrides.client_port) {
         close_unusable_secure_port(name, draft);
@@ -209,9 +196,10 @@ Result<void> read_into(ConfigDraft& draft, std::string_view text, const std::str
     const auto properties = parse_properties(text, name);
     if (!properties) return std::unexpected(properties.error());
     draft.java_properties = java_properties(*properties, flags);
+    const auto keys = keys_of(draft);
     Result<void> outcome;
     for (const auto& line : effective_lines(*properties, name, flags, draft.config.warnings)) {
-        auto applied = apply(line, draft);
+        auto applied = apply(line, keys, draft);
         if (!applied && outcome) outcome = std::move(applied);  // later lines may give warnings that explain it
     }
     return outcome ? finish(name, draft, overrides) : outcome;
@@ -231,8 +219,15 @@ void follow_own_ports(const EnsembleLines& next, Ensemble& ensemble) {
 
 }  // namespace
 
+core::Options core_defaults() {
+    core::Options options;
+    options.slow_request = milliseconds{1000};
+    return options;
+}
+
 bool Config::requires_authentication() const {
-    const bool anybody = enforced_schemes.empty() || std::ranges::count(enforced_schemes, "ip") != 0;
+    const auto& schemes = core.authentication.enforced_schemes;
+    const bool anybody = schemes.empty() || std::ranges::count(schemes, "ip") != 0;
     return !anybody || (serves_only_tls() && client_tls.client_certificate == tls::ClientCertificate::kNeed);
 }
 
@@ -255,7 +250,7 @@ ConfigReading parse_with_flags(std::string_view text, const std::string& name, c
                                std::span<const JvmFlag> flags) {
     ConfigDraft draft;
     draft.config.client_address.clear();
-    draft.config.tick = kTickDefault;
+    draft.config.core.zab.tick = kTickDefault;
     auto read = read_into(draft, text, name, overrides, flags);
     if (read) return {.config = std::move(draft.config), .warnings_before_error = {}};
     return {.config = std::unexpected(std::move(read.error())),

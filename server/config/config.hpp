@@ -9,12 +9,13 @@
 #include "base/ids.hpp"
 #include "base/result.hpp"
 #include "core/options.hpp"
+#include "net/client_server.hpp"
 #include "net/sasl/options.hpp"
 #include "net/sasl/principal.hpp"
 #include "net/tls/options.hpp"
 #include "server/config/server_list.hpp"
 #include "storage/checkpoint/writer.hpp"
-#include "znode/limit_rules.hpp"
+#include "storage/log/log.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -71,9 +72,7 @@ struct MetricsConfig {
 
 struct SaslConfig {
     std::optional<sasl::ServerOptions> clients;  // nullopt: no SASL for clients
-    bool may_fail = false;                       // a client that fails SASL continues unauthenticated
     sasl::IdOptions ids;
-    std::vector<std::string> super_users;
     std::optional<sasl::ServerOptions> members;  // nullopt: no SASL for other members
     bool members_must_authenticate = false;
     std::optional<sasl::ClientOptions> own_login;  // at other members
@@ -101,7 +100,6 @@ struct BackupConfig {
     std::uint64_t log_mebibytes_max = 2048;       // a larger log is no longer kept for the archive
     std::chrono::seconds scrub_interval{86'400};  // 0: never
     std::uint64_t scrub_mebibytes_per_second = 8;
-    bool repairs = true;
 
     [[nodiscard]] bool archives() const { return !archive_directory.empty() || !archive_command.empty(); }
 };
@@ -119,101 +117,62 @@ struct PortProblem {
     std::string text;
 };
 
+/// The options of the core in a server for which no key is set.
+[[nodiscard]] core::Options core_defaults();
+
 /// The values that the server uses, with defaults filled in and limits derived.
 struct Config {
     std::filesystem::path file;  // empty: none
+
+    // The modules' own options. derived_options.hpp adds what follows from several keys or from the machine.
+    core::Options core = core_defaults();
+    net::ServerOptions net;
+    storage::LogOptions log;
+    storage::CheckpointTriggers checkpoint;
 
     // The client port.
     std::string client_address = "127.0.0.1";  // empty: all addresses
     std::uint16_t client_port = 2181;
     bool has_plain_port = true;
-    int client_backlog = -1;                       // connections waiting to be accepted; below 0: the system's maximum
-    std::size_t connections_per_address_max = 60;  // 0: no limit
-    std::size_t connections_max = 0;               // 0: no limit
-    std::size_t frame_bytes_max = 1048575;         // of a request
-    std::size_t txn_bytes_extra = 1048575;         // bytes by which a transaction may exceed a request
-    milliseconds first_frame_timeout{10'000};      // for the first request of a new connection
-    bool io_uring = true;
+    std::size_t txn_bytes_extra = 1048575;  // bytes by which a transaction may exceed a request
     std::optional<std::size_t> io_threads;  // none: derived from the number of CPUs
-    std::size_t io_batch_min = 32;
-    bool keep_alive = false;              // TCP keep-alive probes on client connections
-    std::set<std::string> words{"srvr"};  // allowed four-letter words
+    std::set<std::string> words{"srvr"};    // allowed four-letter words
 
     // TLS for clients.
     std::optional<std::uint16_t> secure_port;
-    std::string secure_address{};      // empty: all addresses
-    bool client_port_unified = false;  // clients may speak TLS on the client port, too
+    std::string secure_address{};  // empty: all addresses
     tls::Options client_tls;
     std::uint32_t tls_ticket_seconds = 86'400;  // for clients and HTTPS. 0: no session resumption
     /// Set where a reconfig can add a secure port: whether the stores for it could be used at the start.
     std::optional<bool> client_tls_ready;
-    std::string super_certificate;  // subject of the client certificate that is super; empty: none is
 
     // Data.
     std::filesystem::path data_dir = "zabd-data";
     std::filesystem::path log_dir = "zabd-data";
     bool create_directories = true;
-    std::size_t log_segment_bytes = 16 << 20;
-    storage::CheckpointTriggers checkpoint;
     BackupConfig backup;
-    bool log_pacing = true;
-    milliseconds slow_sync{1000};  // an fsync that takes longer gives a warning
+    milliseconds slow_sync{1000};        // an fsync that takes longer gives a warning
+    std::uint64_t memory_bytes_max = 0;  // of the process; 0: as the system limits it
 
-    // Sessions and requests.
-    milliseconds tick{2000};
-    milliseconds session_timeout_min{4000};
-    milliseconds session_timeout_max{40'000};
-    std::size_t outstanding_max = 16'000;           // writes that this server has in flight
-    std::size_t event_history_bytes_max = 8 << 20;  // watch events kept for clients that reconnect; 0: none
-    std::uint64_t memory_bytes_max = 0;             // of the process; 0: as the system limits it
-    znode::LimitRules limit_rules;                  // of tenants
-    bool ttl_nodes = false;
-    bool reconfig_enabled = false;
-    bool enforce_quota = false;
-    bool skip_acl = false;
-    bool digest_enabled = true;
-    std::string digest_algorithm = "SHA1";
+    // Authentication.
     std::set<std::string> auth_providers;  // the schemes of authProvider.*
     std::vector<std::string> ensemble_names;
-    std::size_t failed_logins_max = 20;  // of an address in a minute; 0: no limit
     SaslConfig sasl;
-    std::string super_digest;                   // secret: never shown
-    std::vector<std::string> enforced_schemes;  // clients must authenticate with one of these; empty: no need
-    milliseconds container_check_interval{60'000};
-    std::uint32_t containers_per_minute_max = 10'000;
-    bool container_check_interval_given = false;  // only then does it apply to TTL nodes; likewise the next
-    bool containers_per_minute_given = false;
-    milliseconds container_never_used_max{0};  // when to delete containers that never had a child; 0: never
 
     // The ensemble. Without one this server is standalone.
     std::optional<Ensemble> ensemble;
     bool standalone_enabled = true;          // false: an ensemble may have a single participant
-    bool multi_address = false;              // a server line may have several addresses
     std::uint16_t observer_master_port = 0;  // for ZooKeeper's observers; 0: none
     bool local_sessions = false;             // zabd has none, but refuses what they could not do
     bool local_sessions_upgrade = false;
-    int leader_priority = 0;
-    bool may_form_ensemble = true;     // may start a new ensemble with other empty servers
-    milliseconds silence{700};         // heartbeat timeout between zabd members; 0: only syncLimit counts
-    milliseconds hold_max{2000};       // how long clients' requests wait for a leader
-    bool holds_half_timeout = true;    // zabd.holdMs is not set
     bool ssl_quorum = false;           // TLS to the other servers
     bool quorum_port_unified = false;  // other servers may connect with TLS or without
     tls::Options quorum_tls;
-    bool linearizable_reads = false;  // a quorum confirms every read
-    bool zookeeper_passwords = true;  // see core::Options
-    bool zookeeper_create2 = false;   // this and the next two: see wire::ZookeeperDialect
-    std::size_t zookeeper_frame_bytes_max = 1048575;
-    std::size_t zookeeper_txn_bytes_extra = 1048575;
-    bool read_only_enabled = false;                // without a quorum, serve reads to read-only clients
-    std::uint64_t log_retain_bytes = 64 << 20;     // log that the checkpoint covers, kept for members that lag
-    Counter epoch_counter_max = zab::kCounterMax;  // transactions in an epoch, then the leader starts the next one
 
     // Monitoring.
     AdminConfig admin;
     MetricsConfig metrics;
     AuditConfig audit;
-    milliseconds slow_request{1000};  // a slower request is logged with the time of each stage; 0: none
 
     milliseconds hot_restart_timeout{60'000};  // the new process must serve within this time
 
@@ -223,13 +182,15 @@ struct Config {
     std::vector<std::string> warnings;      // to log after the log is set up
     std::vector<PortProblem> closed_ports;  // that the file names, but whose keys are incomplete
 
-    [[nodiscard]] bool serves_tls() const { return client_tls_ready.value_or(secure_port || client_port_unified); }
+    [[nodiscard]] bool serves_tls() const { return client_tls_ready.value_or(secure_port || net.tls_on_plain_port); }
     [[nodiscard]] bool serves_only_tls() const { return !has_plain_port; }
     /// Whether members of this version come from a reconfig, and not from the first leader's file.
-    [[nodiscard]] bool is_from_reconfig(Zxid version) const { return reconfig_enabled && version.counter() != 0; }
+    [[nodiscard]] bool is_from_reconfig(Zxid version) const {
+        return core.zab.reconfig_enabled && version.counter() != 0;
+    }
     /// Standalone, or an ensemble of one that cannot grow, which 0.2.0 ran as standalone.
     [[nodiscard]] bool stays_standalone() const {
-        return !ensemble || (ensemble->servers.size() == 1 && !reconfig_enabled);
+        return !ensemble || (ensemble->servers.size() == 1 && !core.zab.reconfig_enabled);
     }
     [[nodiscard]] bool has_quorum_tls() const { return ensemble && (ssl_quorum || quorum_port_unified); }
     /// Applies a reconfiguration. The client ports follow this server's `server.N` line (core/ensemble/listeners.hpp).

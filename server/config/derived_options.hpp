@@ -1,4 +1,4 @@
-// Derives the options of the core and of the client port from the configuration.
+// Completes the modules' options in Config with what follows from several keys or from the machine.
 #pragma once
 
 #include "core/options.hpp"

@@ -13,12 +13,8 @@
 namespace zabd::server {
 namespace {
 
-/// Java properties without a prefix, which ZooKeeper reads only from flags.
-bool is_unprefixed_property(std::string_view name) {
-    return name == "jute.maxbuffer" || name == "readonlymode.enabled" || name == "fsync.warningthresholdms" ||
-           name.starts_with("znode.container.") || name == kJaasKey || name == "java.security.krb5.conf" ||
-           name == "java.security.properties" || name == "com.sun.net.ssl.checkRevocation";
-}
+bool is_unprefixed_property(std::string_view name) { return config_keys().has(name, &KeyTraits::bare_flag); }
+bool is_ignored_as_flag(std::string_view name) { return config_keys().has(name, &KeyTraits::no_prefixed_flag); }
 
 /// Splits -Dname=value. The name of any other flag is empty.
 std::pair<std::string, std::string> name_and_value(std::string_view flag) {
@@ -105,8 +101,8 @@ bool affects_zabd(std::string_view flag) {
     const auto name = name_and_value(flag).first;
     if (!name.starts_with(kPropertyPrefix)) return is_unprefixed_property(name) || names_file_of_flags(flag);
     const auto bare = std::string_view(name).substr(kPropertyPrefix.size());
-    const auto* key = find_config_key(bare);
-    return key != nullptr && key->apply != nullptr && !is_ignored_as_flag(bare);
+    const auto* key = config_keys().find(bare);
+    return key != nullptr && key->has_effect() && !is_ignored_as_flag(bare);
 }
 
 bool names_file_of_flags(std::string_view flag) {

@@ -1,12 +1,141 @@
 #include "server/config/key_values.hpp"
 
+#include "base/base64.hpp"
 #include "base/config_number.hpp"
+#include "base/host_port.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <fstream>
 
 namespace zabd::server {
+
+KeyValue KeyValue::checked_by(Check check) const {
+    const auto checked = [inner = parse, check](KeyInput input) {
+        auto outcome = inner(input);
+        return outcome.kind == KeyOutcome::Kind::kAccepted ? check(input.value) : outcome;
+    };
+    return {checked, show};
+}
+
+KeyValue KeyValue::noted_in(bool& is_set) const {
+    const auto noted = [inner = parse, &is_set](KeyInput input) {
+        auto outcome = inner(input);
+        is_set = outcome.kind == KeyOutcome::Kind::kAccepted;
+        return outcome;
+    };
+    return {noted, show};
+}
+
+KeyValue KeyValue::shown_by(Show other) const { return {parse, std::move(other)}; }
+
+KeyValue KeyValue::secret() const {
+    return {[inner = parse](KeyInput input) { return with_secret_value(inner(input)); },
+            [inner = show] { return inner().empty() ? "" : "***"; }};
+}
+
+KeyValue as_checked(KeyValue::Check check) {
+    return {[check](KeyInput input) { return check(input.value); }};
+}
+
+// --- numbers and durations -------------------------------------------------------------------------------------------
+
+KeyValue as_number(const NumberField& field, const Range& range) {
+    const std::int64_t scale = range.unit == "MiB" ? 1 << 20 : range.unit == "KB" ? 1 << 10 : 1;
+    const auto parse = [field, range, scale](KeyInput input) {
+        if (input.value.empty() && range.property) return warning("is empty, so the default applies");
+        const auto number = config_number(input.value, range.property ? Octal::kAfterZero : Octal::kNever);
+        if (!number) return error(fmt::format("is not a number{}{}", range.unit.empty() ? "" : " of ", range.unit));
+        const bool in_range = (*number >= range.min && *number <= range.max) || (range.or_zero && input.value == "0");
+        if (!in_range) return error(fmt::format("is out of range ({} to {})", range.min, range.max));
+        field.set(std::clamp(*number, range.raised_to, range.lowered_to) * scale);
+        return accepted();
+    };
+    return {parse, [field, scale] { return field.get() ? std::to_string(*field.get() / scale) : ""; }};
+}
+
+KeyValue as_millis(std::chrono::milliseconds& field, Range range) {
+    range.unit = "ms";
+    return as_number(field, range);
+}
+
+KeyValue as_port(const NumberField& field) { return as_number(field, {.max = 65535}); }
+
+// --- booleans --------------------------------------------------------------------------------------------------------
+
+KeyValue as_bool(bool& field) {
+    const auto parse = [&field](KeyInput input) {
+        const auto yes = boolean(input.value);
+        if (!yes) return error("is neither true nor false");
+        field = *yes;
+        return accepted();
+    };
+    return {parse, [&field] { return boolean_text(field); }};
+}
+
+KeyValue as_flag(bool& field) {
+    const auto parse = [&field](KeyInput input) {
+        const auto flag = flag_of(input.value);
+        field = flag.on;
+        return flag.outcome;
+    };
+    return {parse, as_bool(field).show};
+}
+
+std::optional<bool> boolean(std::string_view value) {
+    if (equal_but_for_case("true", value) || equal_but_for_case("yes", value)) return true;
+    if (equal_but_for_case("false", value) || equal_but_for_case("no", value)) return false;
+    return std::nullopt;
+}
+
+std::string boolean_text(bool value) { return value ? "true" : "false"; }
+
+Flag flag_of(std::string_view value, std::string_view word) {
+    // ZooKeeper ignores the case of "true" (Boolean.parseBoolean), but not that of "yes".
+    if (word == "true" ? equal_but_for_case(word, value) : value == word) return {.on = true, .outcome = accepted()};
+    if (boolean(value) == false) return {.on = false, .outcome = accepted()};
+    return {.on = false,
+            .outcome = warning(fmt::format("turns this option off, as in ZooKeeper: only '{}' turns it on", word))};
+}
+
+// --- texts, paths and lists ------------------------------------------------------------------------------------------
+
+KeyValue as_text(std::string& field) {
+    const auto parse = [&field](KeyInput input) {
+        field = input.value;
+        return accepted();
+    };
+    return {parse, [&field] { return field; }};
+}
+
+KeyValue as_path(std::filesystem::path& field, const char* remedy) {
+    const auto parse = [&field, remedy](KeyInput input) {
+        field = input.value;
+        return field.empty() ? error(fmt::format("is empty. {}", remedy)) : accepted();
+    };
+    return {parse, [&field] { return field.string(); }};
+}
+
+KeyValue as_list(std::vector<std::string>& field, KeyValue::Check check) {
+    const auto parse = [&field, check](KeyInput input) {
+        field = comma_list(input.value);
+        if (check == nullptr) return accepted();
+        for (const auto& item : field)
+            if (auto outcome = check(item); outcome.kind != KeyOutcome::Kind::kAccepted) return outcome;
+        return accepted();
+    };
+    return {parse, [&field] { return fmt::format("{}", fmt::join(field, ",")); }};
+}
+
+KeyValue as_item_of(std::vector<std::string>& field) {
+    const auto parse = [&field](KeyInput input) {
+        if (!input.value.empty()) field.emplace_back(input.value);
+        return accepted();
+    };
+    return {parse};
+}
 
 std::vector<std::string> comma_list(std::string_view value) {
     std::vector<std::string> items;
@@ -18,31 +147,102 @@ std::vector<std::string> comma_list(std::string_view value) {
     return items;
 }
 
-NumberOrError number_in(std::string_view value, const Range& range) {
-    const auto result = config_number(value, range.property ? Octal::kAfterZero : Octal::kNever);
-    if (!result) return {.number = 0, .error = fmt::format("is not a number{}", range.unit)};
-    if (*result < range.min || *result > range.max) {
-        return {.number = 0, .error = fmt::format("is out of range ({} to {})", range.min, range.max)};
-    }
-    return {.number = *result, .error = {}};
+// --- addresses -------------------------------------------------------------------------------------------------------
+
+KeyValue as_host(std::string& field, const char* port_key) {
+    const auto parse = [&field, port_key](KeyInput input) {
+        auto host = parse_host(input.value);
+        if (!host) return error(fmt::format("is not a host name or IP address. Set the port in {}", port_key));
+        field = std::move(*host);
+        return accepted();
+    };
+    return {parse, as_text(field).show};
+}
+
+KeyValue as_listening_address(std::string& field, const char* port_key) {
+    const auto parse = [&field, port_key](KeyInput input) {
+        auto outcome = as_host(field, port_key).parse(input);
+        field = listening_address(field);
+        return outcome;
+    };
+    return {parse, as_text(field).show};
 }
 
 std::string listening_address(std::string host) {
     return host == "0.0.0.0" || host == "::" ? std::string() : std::move(host);
 }
 
-std::optional<bool> boolean(std::string_view value) {
-    if (equal_but_for_case("true", value) || equal_but_for_case("yes", value)) return true;
-    if (equal_but_for_case("false", value) || equal_but_for_case("no", value)) return false;
-    return std::nullopt;
+// --- credentials -----------------------------------------------------------------------------------------------------
+
+namespace {
+
+constexpr std::size_t kTokenBytesMin = 16;   // shorter tokens can be guessed
+constexpr std::size_t kTokenBytesMax = 512;  // the token must fit into a request's header
+constexpr std::size_t kSha1Base64Bytes = 28;
+constexpr std::size_t kPasswordFileBytesMax = 4096;
+
+/// Characters that the header "Authorization: Bearer TOKEN" allows.
+bool is_token_byte(char c) { return c > ' ' && c < 0x7f; }
+
+KeyOutcome set_token(std::string& token, std::string_view value) {
+    if (!token.empty()) return error("sets the token a second time. Set either the token or its file, not both");
+    if (value.size() < kTokenBytesMin || value.size() > kTokenBytesMax) {
+        return error(fmt::format("is not a token of {} to {} characters", kTokenBytesMin, kTokenBytesMax));
+    }
+    if (!std::ranges::all_of(value, is_token_byte)) {
+        return error("is not a valid token: it contains spaces or characters other than printable ASCII");
+    }
+    token = value;
+    return accepted();
 }
 
-Flag flag_of(std::string_view value, std::string_view word) {
-    // ZooKeeper ignores the case of "true" (Boolean.parseBoolean), but not that of "yes".
-    if (word == "true" ? equal_but_for_case(word, value) : value == word) return {.on = true, .outcome = accepted()};
-    if (boolean(value) == false) return {.on = false, .outcome = accepted()};
-    return {.on = false,
-            .outcome = warning(fmt::format("turns this option off, as in ZooKeeper: only '{}' turns it on", word))};
+bool readable_by_others(const std::filesystem::path& file) {
+    std::error_code ignored;
+    const auto mode = std::filesystem::status(file, ignored).permissions();
+    return (mode & (std::filesystem::perms::group_read | std::filesystem::perms::others_read)) !=
+           std::filesystem::perms::none;
+}
+
+/// Reads the token from the file's only line. Messages never contain it.
+KeyOutcome set_token_file(std::string& token, std::string_view value) {
+    const std::filesystem::path file{value};
+    std::ifstream stream{file};
+    std::string text(kPasswordFileBytesMax, '\0');
+    stream.read(text.data(), static_cast<std::streamsize>(text.size()));
+    if (!stream.is_open() || stream.bad()) return error("cannot be read");
+    text.resize(static_cast<std::size_t>(stream.gcount()));
+    text.erase(text.find_last_not_of(" \t\r\n") + 1);
+    auto outcome = set_token(token, text);
+    if (outcome.kind == KeyOutcome::Kind::kAccepted && readable_by_others(file)) {
+        return warning("can be read by other users. Restrict it with chmod 600");
+    }
+    return outcome;
+}
+
+KeyOutcome check_digest(std::string_view value) {
+    const bool usable = value.empty() || value.contains(':');
+    return usable ? accepted() : error("is not of the form user:base64(SHA-1(user:password))");
+}
+
+KeyOutcome check_listed_digest(std::string_view item) {
+    const auto colon = item.rfind(':');
+    const auto hash = colon == std::string_view::npos ? std::string_view() : item.substr(colon + 1);
+    if (colon != 0 && hash.size() == kSha1Base64Bytes && from_base64(hash)) return accepted();
+    return error("is not a comma-separated list of user:base64(SHA-1(user:password))");
+}
+
+}  // namespace
+
+KeyValue as_digest(std::string& field) { return as_text(field).checked_by(check_digest).secret(); }
+
+KeyValue as_digests(std::vector<std::string>& field) { return as_list(field, check_listed_digest).secret(); }
+
+KeyValue as_token(std::string& field) {
+    return KeyValue{[&field](KeyInput input) { return set_token(field, input.value); }, as_text(field).show}.secret();
+}
+
+KeyValue as_token_file(std::string& field) {
+    return {[&field](KeyInput input) { return set_token_file(field, input.value); }};
 }
 
 }  // namespace zabd::server

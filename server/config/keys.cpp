@@ -1,484 +1,530 @@
 #include "server/config/keys.hpp"
 
-#include "server/config/key_values.hpp"
-#include "server/config/keys_clients.hpp"
-#include "server/config/keys_ensemble.hpp"
-#include "server/config/keys_monitoring.hpp"
-#include "server/config/keys_sasl.hpp"
 #include "server/config/keys_tls.hpp"
+#include "server/config/special_values.hpp"
 
-#include <unistd.h>
-
-#include <algorithm>
-#include <cerrno>
-#include <numeric>
-#include <utility>
-#include <vector>
+#include <string>
+#include <string_view>
 
 namespace zabd::server {
 namespace {
 
-// --- values that are stored unchanged --------------------------------------------------------------------------------
+constexpr const char* kAsAbove = "";  // the key shares the previous key's line in the manual
 
-enum class From { kParser, kProperty };  // how ZooKeeper reads the key: see Range::property
-
-template <milliseconds Config::* member, std::int64_t min = 0, From from = From::kProperty>
-KeyOutcome set_milliseconds(ConfigDraft& draft, std::string_view value) {
-    const Range range{.min = min, .unit = " of ms", .property = from == From::kProperty};
-    return with_number(value, range, [&](std::int64_t ms) { draft.config.*member = milliseconds{ms}; });
+void add_client_keys(KeyTable& keys, ConfigDraft& draft) {
+    auto& config = draft.config;
+    keys.begin_section("Clients");
+    keys.add("clientPort", as_port(draft.port).shown_by(as_port(config.client_port).show),
+             "port for clients; 0 takes a free one. Not needed with `secureClientPort`, or if the member's `server.N` "
+             "line has one",
+             {.no_prefixed_flag = true, .default_text = "required"});
+    keys.add("clientPortAddress", as_client_address(config.client_address),
+             "address to bind the client port to. The key with an empty value means 127.0.0.1",
+             {.no_prefixed_flag = true, .default_text = "all addresses"});
+    keys.add("clientPortListenBacklog", as_number(config.net.backlog, {.min = kIntMin}),
+             "connections that wait to be accepted; negative: the system's maximum", {.no_prefixed_flag = true});
+    keys.add("maxClientCnxns", as_number(config.net.connections_per_address_max, {.min = kIntMin, .raised_to = 0}),
+             "maximum connections from one IP address; 0: no limit", {.no_prefixed_flag = true});
+    keys.add("maxCnxns", as_number(config.net.connections_max, {.min = kIntMin, .raised_to = 0, .property = true}),
+             "maximum connections in total; 0: as [file descriptors](limits.md#file-descriptors) allow");
+    keys.add("jute.maxbuffer", as_number(config.net.frame_bytes_max, {.min = 1, .unit = "bytes", .property = true}),
+             "maximum request size in bytes, which also limits the [size of a "
+             "znode](limits.md#maximum-sizes-and-jutemaxbuffer). [In a mixed ensemble](migration.md#mixed-ensembles), "
+             "only `-Djute.maxbuffer` raises it for writes",
+             {.no_prefixed_flag = true, .bare_flag = true});
+    keys.add("jute.maxbuffer.extrasize",
+             as_number(config.txn_bytes_extra, {.unit = "bytes", .raised_to = 1024, .property = true})
+                 .noted_in(draft.has_txn_bytes_extra),
+             "bytes by which a transaction may exceed that size; at least 1024",
+             {.derived = true, .default_text = "as `jute.maxbuffer`"});
+    keys.add("nio.sessionlessCnxnTimeout", as_millis(config.net.first_frame_timeout, {.min = 1, .property = true}),
+             "timeout for a connection's first request");
+    keys.add("clientTcpKeepAlive", as_flag(config.net.keep_alive), "send TCP keep-alive probes");
+    keys.add("zabd.ioThreads", as_io_threads(config.io_threads),
+             "[I/O threads](performance.md#io-threads) for clients, 0 to 64. `auto` is two fewer than the CPUs that "
+             "the cgroup and the affinity mask allow, and at most 6");
+    keys.add("zabd.ioBatchMin", as_number(config.net.io_batch_min, {.min = 1, .max = 128}),
+             "if fewer sockets are ready, the core thread serves them itself; 1 to 128");
+    keys.add("zabd.ioUring", as_bool(config.net.io_uring),
+             "use [io_uring](performance.md#io_uring) if possible. Set `false` if a system call filter would kill the "
+             "process");
+    keys.add("4lw.commands.whitelist", as_four_letter_words(config.words),
+             "allowed [four-letter words](monitoring.md#four-letter-words-4lw-ruok-stat-mntr), besides `srvr`, `admn` "
+             "and `hlth`; `*`: all",
+             {.allow_list = true});
+    keys.add("readonlymode.enabled", as_flag(config.core.zab.serves_read_only),
+             "read-only mode: serve reads without a quorum; also allows `isro`",
+             {.no_prefixed_flag = true, .bare_flag = true});
+    keys.add("serverCnxnFactory", as_checked(check_connection_factory),
+             "a class other than ZooKeeper's NIO or Netty factory gives a warning", {.checked = true});
 }
 
-/// A limit. 0 and negative numbers mean no limit.
-template <std::size_t Config::* member, From from>
-KeyOutcome set_limit(ConfigDraft& draft, std::string_view value) {
-    const Range range{.min = kAnyInt.min, .property = from == From::kProperty};
-    return with_number(value, range, [&](std::int64_t limit) {
-        draft.config.*member = static_cast<std::size_t>(std::max<std::int64_t>(limit, 0));
-    });
-}
-
-/// A key that ZooKeeper reads as a Java property.
-template <bool Config::* member>
-KeyOutcome set_flag(ConfigDraft& draft, std::string_view value) {
-    return with_flag(value, [&](bool yes) { draft.config.*member = yes; });
-}
-
-/// A key of zabd's own, or one that ZooKeeper reads only from zoo.cfg.
-template <bool Config::* member>
-KeyOutcome set_own_flag(ConfigDraft& draft, std::string_view value) {
-    return with_bool(value, [&](bool yes) { return draft.config.*member = yes, accepted(); });
-}
-
-template <bool ConfigDraft::* member>
-KeyOutcome set_bool(ConfigDraft& draft, std::string_view value) {
-    return with_bool(value, [&](bool yes) { return draft.*member = yes, accepted(); });
-}
-
-template <int ConfigDraft::* member>
-KeyOutcome set_ticks(ConfigDraft& draft, std::string_view value) {
-    const Range range{.min = 1, .unit = " of ticks"};
-    return with_number(value, range, [&](std::int64_t ticks) { draft.*member = static_cast<int>(ticks); });
-}
-
-template <Millis storage::CheckpointTriggers::* member>
-KeyOutcome set_checkpoint_time(ConfigDraft& draft, std::string_view value) {
-    return with_number(value, {.min = 1, .unit = " of ms"},
-                       [&](std::int64_t ms) { draft.config.checkpoint.*member = Millis{ms}; });
-}
-
-template <tls::Options Config::* member>
-KeyOutcome set_reload(ConfigDraft& draft, std::string_view value) {
-    return with_flag(value, [&](bool yes) { (draft.config.*member).reloads = yes; });
-}
-
-KeyOutcome set_ticket_lifetime(ConfigDraft& draft, std::string_view value) {
-    constexpr std::chrono::seconds kLifetimeMax = std::chrono::days{7};  // RFC 8446, 4.6.1
-    return with_number(value, {.max = kLifetimeMax.count(), .unit = " of seconds"}, [&](std::int64_t lifetime) {
-        draft.config.tls_ticket_seconds = static_cast<std::uint32_t>(lifetime);
-    });
-}
-
-KeyOutcome set_log_format(ConfigDraft& draft, std::string_view value) {
-    draft.config.log_as_json = value == "json";
-    return value == "json" || value == "text" ? accepted() : error("is neither text nor json");
-}
-
-// Values that are used after the last line, by ConfigDraft::value().
-KeyOutcome keep_text(ConfigDraft&, std::string_view) { return accepted(); }
-KeyOutcome keep_flag(ConfigDraft&, std::string_view value) { return flag_of(value).outcome; }
-KeyOutcome keep_bool(ConfigDraft&, std::string_view value) {
-    return with_bool(value, [](bool) { return accepted(); });
-}
-
-// --- backups, the archive and the scrubber ---------------------------------------------------------------------------
-
-/// For members that have the unit of their key.
-template <auto kMember, std::int64_t kMin>
-KeyOutcome set_backup_number(ConfigDraft& draft, std::string_view value) {
-    using Number = std::remove_reference_t<decltype(draft.config.backup.*kMember)>;
-    return with_number(value, {.min = kMin}, [&](std::int64_t n) { draft.config.backup.*kMember = Number(n); });
-}
-
-template <auto kMember>
-KeyOutcome set_backup_flag(ConfigDraft& draft, std::string_view value) {
-    return with_flag(value, [&](bool yes) { draft.config.backup.*kMember = yes; });
-}
-
-KeyOutcome set_archive_directory(ConfigDraft& draft, std::string_view value) {
-    if (value.empty()) return error("is empty. Write a directory or remove the line");
-    draft.config.backup.archive_directory = value;
-    const auto& directory = draft.config.backup.archive_directory;
-    if (std::error_code ignored; !std::filesystem::is_directory(directory, ignored))
-        return warning("is not a directory. Nothing is archived until you create or mount it");
-    if (::access(directory.c_str(), R_OK | W_OK | X_OK) == 0) return accepted();
-    return warning(errno == EROFS ? "is read-only. Mount it for writing, and under systemd add it to ReadWritePaths"
-                                  : "is not writable. The server's user must own it, with the same uid on all members");
-}
-
-KeyOutcome set_archive_command(ConfigDraft& draft, std::string_view value) {
-    draft.config.backup.archive_command = value;
-    const bool names_file = value.contains("%p") || value.contains("%f");
-    return with_secret_value(names_file ? accepted() : error("has no %p, which stands for the file to archive"));
-}
-
-KeyOutcome set_repairs(ConfigDraft& draft, std::string_view value) {
-    return with_bool(value, [&](bool yes) { return draft.config.backup.repairs = yes, accepted(); });
-}
-
-// --- the table -------------------------------------------------------------------------------------------------------
-
-constexpr const char* kEnsemble = "it is for the Java server's ensemble code";
-constexpr const char* kNotYet = "it is for a feature that zabd does not support yet";
-constexpr const char* kSasl = "it is for Java's side of SASL, or zabd does not know it";
-constexpr const char* kJava = "it is for internals of the Java server";
-constexpr const char* kAdminConnections = "zabd closes each HTTP connection after its response";
-constexpr const char* kMetricsInside = "it is for internals of the Java server's metrics";
-constexpr const char* kAudit = "it is for the Java server's audit loggers. Set zabd.audit.file instead";
-constexpr const char* kClient = "it is for Java clients";
-constexpr const char* kLog = "it is for the Java server's log. Use the argument --log-level instead";
-constexpr const char* kAlways = "zabd always works this way";
-constexpr const char* kStorage =
-    "it is for ZooKeeper's snapshots and logs. zabd has its own files, and deletes old ones by itself";
-
-// In the order of docs/configuration.md. An exact name wins over a pattern, and the first matching pattern wins.
-constexpr ConfigKey kKeys[] = {
-    {"clientPort", set_client_port},
-    {"clientPortAddress", set_client_address},
-    {"clientPortListenBacklog", set_backlog},
-    {"maxClientCnxns", set_limit<&Config::connections_per_address_max, From::kParser>},
-    {"maxCnxns", set_limit<&Config::connections_max, From::kProperty>},
-    {"jute.maxbuffer", set_frame_bytes},
-    {"jute.maxbuffer.extrasize", set_extra_bytes},
-    {"nio.sessionlessCnxnTimeout", set_milliseconds<&Config::first_frame_timeout, 1>},
-    {"clientTcpKeepAlive", set_flag<&Config::keep_alive>},
-    {"4lw.commands.whitelist", set_words},
-    {"readonlymode.enabled", set_read_only_mode},
-    {"secureClientPort", set_secure_port},
-    {"secureClientPortAddress", set_secure_address},
-    {"client.portUnification", set_flag<&Config::client_port_unified>},
-    {"X509AuthenticationProvider.superUser", set_super_certificate},
-    {"java.security.properties", keep_text},
-    {"com.sun.net.ssl.checkRevocation", keep_flag},
-    {"zabd.tlsTicketSeconds", set_ticket_lifetime},
-    {"client.certReload", set_reload<&Config::client_tls>},
-    {"sslQuorumReloadCertFiles", set_reload<&Config::quorum_tls>},
-    {"dataDir", set_data_dir},
-    {"dataLogDir", set_log_dir},
-    {"datadir.autocreate", set_flag<&Config::create_directories>},
-    {"snapCount", set_checkpoint_transactions},
-    {"zabd.checkpoint.memoryMiB", set_checkpoint_memory},
-    {"zabd.checkpoint.logMiB", set_checkpoint_log},
-    {"zabd.checkpoint.ageMs", set_checkpoint_time<&storage::CheckpointTriggers::age>},
-    {"zabd.checkpoint.quietMs", set_checkpoint_time<&storage::CheckpointTriggers::quiet>},
-    {"preAllocSize", set_segment_bytes},
-    {"zabd.ioThreads", set_io_threads},
-    {"zabd.ioBatchMin", set_io_batch_min},
-    {"zabd.ioUring", set_own_flag<&Config::io_uring>},
-    {"zabd.log.pacing", set_own_flag<&Config::log_pacing>},
-    {"fsync.warningthresholdms", set_milliseconds<&Config::slow_sync>},
-    {"forceSync", check_force_sync},
-    {"tickTime", set_milliseconds<&Config::tick, 1, From::kParser>},
-    {"minSessionTimeout", set_session_timeout_min},
-    {"maxSessionTimeout", set_session_timeout_max},
-    {"globalOutstandingLimit", set_outstanding},
-    {"zabd.eventHistoryMiB", set_event_history},
-    {"zabd.memoryMaxMiB", set_memory_max},
-    {"zabd.limit.*", add_limit_rule},
-    {"extendedTypesEnabled", set_flag<&Config::ttl_nodes>},
-    {"reconfigEnabled", set_reconfig},
-    {"enforceQuota", set_flag<&Config::enforce_quota>},
-    {"znode.container.checkIntervalMs", set_container_interval},
-    {"znode.container.maxPerMinute", set_containers_per_minute},
-    {"znode.container.maxNeverUsedIntervalMs", set_milliseconds<&Config::container_never_used_max>},
-    {"skipACL", set_skip_acl},
-    {"DigestAuthenticationProvider.enabled", set_flag<&Config::digest_enabled>},
-    {"DigestAuthenticationProvider.superDigest", set_super_digest},
-    {"DigestAuthenticationProvider.digestAlg", set_digest_algorithm},
-    {"enforce.auth.enabled", set_enforce_auth},
-    {"enforce.auth.schemes", set_enforced_schemes},
-    {"authProvider.*", add_auth_provider},
-    {"ensembleAuthName", set_ensemble_names},
-    {"zabd.failedLoginsMax", set_limit<&Config::failed_logins_max, From::kParser>},
-    {"java.security.auth.login.config", keep_text},
-    {"java.security.krb5.conf", keep_text},
-    {"sasl.serverconfig", keep_text},
-    {"zabd.sasl.usersFile", read_sasl_users},
-    {"sessionRequireClientSASLAuth", keep_flag},
-    {"allowSaslFailedClients", keep_flag},
-    {"superUser", add_super_user},
-    {"superUser.*", add_super_user},
-    {"SASLAuthenticationProvider.superPassword", set_super_password},
-    {"kerberos.removeHostFromPrincipal", keep_flag},
-    {"kerberos.removeRealmFromPrincipal", keep_flag},
-    {"security.auth_to_local", keep_text},
-    {"quorum.auth.enableSasl", keep_bool},
-    {"quorum.auth.learnerRequireSasl", keep_bool},
-    {"quorum.auth.serverRequireSasl", keep_bool},
-    {"quorum.auth.learner.saslLoginContext", keep_text},
-    {"quorum.auth.server.saslLoginContext", keep_text},
-    {"quorum.auth.kerberos.servicePrincipal", keep_text},
-    {"server.*", add_server},
-    {"group.*", add_group},
-    {"weight.*", set_weight},
-    {"peerType", set_peer_type},
-    {"initLimit", set_ticks<&ConfigDraft::init_limit>},
-    {"syncLimit", set_ticks<&ConfigDraft::sync_limit>},
-    {"quorumListenOnAllIPs", set_bool<&ConfigDraft::listen_on_all_ips>},
-    {"multiAddress.enabled", set_flag<&Config::multi_address>},
-    {"observerMasterPort", set_observer_master_port},
-    {"localSessionsEnabled", set_own_flag<&Config::local_sessions>},
-    {"localSessionsUpgradingEnabled", set_own_flag<&Config::local_sessions_upgrade>},
-    {"standaloneEnabled", set_standalone},
-    {"dynamicConfigFile", set_dynamic_file},
-    {"zabd.leaderPriority", set_leader_priority},
-    {"db.autocreate", set_flag<&Config::may_form_ensemble>},
-    {"sslQuorum", set_own_flag<&Config::ssl_quorum>},
-    {"portUnification", set_own_flag<&Config::quorum_port_unified>},
-    {"zabd.silenceMs", set_silence},
-    {"zabd.holdMs", set_hold},
-    {"zabd.linearizableReads", set_own_flag<&Config::linearizable_reads>},
-    {"zabd.log.retainMiB", set_log_retained},
-    {"zabd.epochCounterMax", set_epoch_counter},
-    {"zabd.zookeeperPasswords", set_own_flag<&Config::zookeeper_passwords>},
-    {"zabd.zookeeperCreate2", set_own_flag<&Config::zookeeper_create2>},
-    {"admin.enableServer", set_admin_enabled},
-    {"admin.serverAddress", set_admin_address},
-    {"admin.serverPort", set_admin_port},
-    {"admin.commandURL", set_admin_command_url},
-    {"zabd.admin.operatorToken", set_operator_token},
-    {"zabd.admin.operatorTokenFile", set_operator_token_file},
-    {"zabd.admin.readerToken", set_reader_token},
-    {"zabd.admin.readerTokenFile", set_reader_token_file},
-    {"zabd.admin.operators", set_operators},
-    {"zabd.admin.readers", set_readers},
-    {"zabd.admin.hosts", set_admin_hosts},
-    {"zabd.admin.trustedProxies", set_trusted_proxies},
-    {"zabd.admin.tlsCertificate", set_admin_certificate},
-    {"zabd.admin.tlsKey", set_admin_key},
-    {"admin.portUnification", keep_flag},
-    {"admin.needClientAuth", keep_flag},
-    {"zabd.admin.operatorCertificate.*", add_operator_certificate},
-    {"metricsProvider.className", set_metrics_provider},
-    {"metricsProvider.httpHost", set_metrics_address},
-    {"metricsProvider.httpPort", set_metrics_port},
-    {"metricsProvider.httpsPort", set_metrics_https_port},
-    {"metricsProvider.ssl.*", set_metrics_tls},
-    {"audit.enable", set_audit},
-    {"zabd.audit.file", set_audit_file},
-    {"zabd.audit.fileMaxMiB", set_audit_file_size},
-    {"zabd.audit.filesMax", set_audit_files},
-    {"admin.snapshot.enabled", set_backup_flag<&BackupConfig::snapshot_enabled>},
-    {"admin.restore.enabled", set_backup_flag<&BackupConfig::restore_enabled>},
-    {"admin.rateLimiterIntervalInMS", set_backup_number<&BackupConfig::command_interval, 0>},
-    {"zabd.backup.MiBPerSecond", set_backup_number<&BackupConfig::mebibytes_per_second, 0>},
-    {"zabd.archive.directory", set_archive_directory},
-    {"zabd.archive.command", set_archive_command},
-    {"zabd.archive.logIntervalMs", set_backup_number<&BackupConfig::log_interval, 10>},
-    {"zabd.archive.baseIntervalSeconds", set_backup_number<&BackupConfig::base_interval, 1>},
-    {"zabd.archive.keepHours", set_backup_number<&BackupConfig::keep_time, 0>},
-    {"zabd.archive.keepBases", set_backup_number<&BackupConfig::keep_bases, 1>},
-    {"zabd.archive.backlogMaxMiB", set_backup_number<&BackupConfig::log_mebibytes_max, 1>},
-    {"zabd.scrub.intervalSeconds", set_backup_number<&BackupConfig::scrub_interval, 0>},
-    {"zabd.scrub.MiBPerSecond", set_backup_number<&BackupConfig::scrub_mebibytes_per_second, 1>},
-    {"zabd.scrub.repair", set_repairs},
-    {"zabd.slowRequestMs", set_milliseconds<&Config::slow_request, 0, From::kParser>},
-    {"zabd.logFormat", set_log_format},
-    {"zabd.takeOverTimeoutMs", set_milliseconds<&Config::hot_restart_timeout, 100, From::kParser>},
-
-    // Checked only: zabd works in one way.
-    {"electionAlg", check_election},
-    {"leaderServes", check_leader_serves},
-    {"serverCnxnFactory", check_connection_factory},
-    {"admin.forceHttps", set_admin_force_tls},
-
-    // Known, but without an effect.
-    {"connectToLearnerMasterLimit", nullptr, kEnsemble},
-    {"observerMaster.sizeLimit", nullptr, kEnsemble},
-    {"syncEnabled", nullptr, kEnsemble},
-    {"observer.*", nullptr, kEnsemble},
-    {"oraclePath", nullptr, kNotYet},
-    {"multiAddress.*", nullptr, kEnsemble},
-    {"tcpKeepAlive", nullptr, kEnsemble},
-    {"cnxTimeout", nullptr, kEnsemble},
-    {"quorumCnxnTimeoutMs", nullptr, kEnsemble},
-    {"electionPortBindRetry", nullptr, kEnsemble},
-    {"fastleader.*", nullptr, kEnsemble},
-    {"leader.*", nullptr, kEnsemble},
-    {"learner.*", nullptr, kEnsemble},
-    {"follower.*", nullptr, kEnsemble},
-    {"leaderConnectDelayDuringRetryMs", nullptr, kEnsemble},
-    {"forward_learner_requests_to_commit_processor_disabled", nullptr, kEnsemble},
-    {"maxConcurrentSnapSyncs", nullptr, kEnsemble},
-    {"maxConcurrentDiffSyncs", nullptr, kEnsemble},
-    {"maxTimeToWaitForEpoch", nullptr, kEnsemble},
-    {"forceSnapshotSync", nullptr, kEnsemble},
-    {"commitLogCount", nullptr, kEnsemble},
-    {"snapshotSizeFactor", nullptr, kEnsemble},
-    {"quorum.auth.*", nullptr, kSasl},
-    {"quorum.cnxn.threads.size", nullptr, kEnsemble},
-    {"quorumSync", nullptr, kAlways},
-    {"outstandingHandshake.limit", nullptr, kJava},
-    {"autopurge.*", nullptr, kStorage},
-    {"snapSizeLimitInKb", nullptr, kStorage},
-    {"txnLogSizeLimitInKb", nullptr, kStorage},
-    {"snapshot.*", nullptr, kStorage},
-    {"serializeLastProcessedZxid.enabled", nullptr, kStorage},
-    {"digest.enabled", nullptr, kStorage},
-    {"closeSessionTxn.enabled", nullptr, kStorage},
-    {"flushDelay", nullptr, kStorage},
-    {"maxWriteQueuePollTime", nullptr, kStorage},
-    {"maxBatchSize", nullptr, kStorage},
-    {"emulate353TTLNodes", nullptr, kStorage},
-    {"enableEagerACLCheck", nullptr, kNotYet},
-    {"request_*", nullptr, kNotYet},
-    {"requestThrottle*", nullptr, kNotYet},
-    {"requestStale*", nullptr, kNotYet},
-    {"throttled_op_wait_time", nullptr, kNotYet},
-    {"throttledOpWaitTime", nullptr, kNotYet},
-    {"largeRequest*", nullptr, kNotYet},
-    {"connection_throttle_*", nullptr, kNotYet},
-    {"connectionMaxTokens", nullptr, kNotYet},
-    {"connectionTokenFill*", nullptr, kNotYet},
-    {"connectionFreezeTime", nullptr, kNotYet},
-    {"connectionDrop*", nullptr, kNotYet},
-    {"connectionDecreaseRatio", nullptr, kNotYet},
-    {"admin.idleTimeout", nullptr, kAdminConnections},
-    {"admin.*", nullptr, kNotYet},
-    {"metricsProvider.*", nullptr, kMetricsInside},
-    {"audit.*", nullptr, kAudit},
-    {"IPAuthenticationProvider.usexforwardedfor", nullptr, kNotYet},
-    {"ssl.quorum.*", set_quorum_tls},
-    {"ssl.*", set_client_tls},
-    {"fips-mode", nullptr, kJava},
-    {"letAnySaslUserDoX", nullptr, kNotYet},
-    {"kerberos.*", nullptr, kSasl},
-    {"server.realm", nullptr, kSasl},
-    {"sasl.*", nullptr, kSasl},
-    {"requireKerberosConfig", nullptr, kSasl},
-    {"kinit", nullptr, kSasl},
-    {"maxResponseCacheSize", nullptr, kJava},
-    {"maxGetChildrenResponseCacheSize", nullptr, kJava},
-    {"commitProcessor.*", nullptr, kJava},
-    {"nio.*", nullptr, kJava},
-    {"netty.*", nullptr, kJava},
-    {"advancedFlowControlEnabled", nullptr, kJava},
-    {"watchManagerName", nullptr, kJava},
-    {"watcherClean*", nullptr, kJava},
-    {"maxInProcessingDeadWatchers", nullptr, kJava},
-    {"bitHashCacheSize", nullptr, kJava},
-    {"intBufferStartingSizeBytes", nullptr, kJava},
-    {"messageTracker.*", nullptr, kJava},
-    {"pathStats.*", nullptr, kJava},
-    {"jvm.*", nullptr, kJava},
-    {"jmx.*", nullptr, kJava},
-    {"client.secure", nullptr, kClient},
-    {"clientCnxnSocket", nullptr, kClient},
-    {"request.timeout", nullptr, kClient},
-    {"disableAutoWatchReset", nullptr, kClient},
-    {"log.*", nullptr, kLog},
-    {"root.logger", nullptr, kLog},
-    {"console.threshold", nullptr, kLog},
-    {"tracelog.*", nullptr, kLog},
-};
-
-bool matches(std::string_view pattern, std::string_view name) {
-    if (!pattern.ends_with('*')) return pattern == name;
-    pattern.remove_suffix(1);
-    return name.size() > pattern.size() && name.starts_with(pattern);
-}
-
-/// Keys that have an effect in zoo.cfg, but that ZooKeeper ignores as -Dzookeeper.KEY.
-constexpr std::string_view kIgnoredAsFlag[] = {
-    "clientPort",
-    "clientPortAddress",
-    "clientPortListenBacklog",
-    "maxClientCnxns",
-    "secureClientPort",
-    "secureClientPortAddress",
-    "dataDir",
-    "dataLogDir",
-    "tickTime",
-    "minSessionTimeout",
-    "maxSessionTimeout",
-    "server.*",
-    "group.*",
-    "weight.*",
-    "initLimit",
-    "syncLimit",
-    "peerType",
-    "electionAlg",
-    "standaloneEnabled",
-    "quorumListenOnAllIPs",
-    "dynamicConfigFile",
-    "reconfigEnabled",
-    "sslQuorum",
-    "quorum.auth.*",
-    "localSessionsEnabled",
-    "localSessionsUpgradingEnabled",
-    "observerMasterPort",
-    "metricsProvider.*",
-    "jute.maxbuffer",
-    "zabd.*",
-    "readonlymode.enabled",
-    "znode.container.*",
-};
-
-/// Keys that control authentication or ACLs.
-constexpr std::string_view kAccessKeys[] = {
-    "skipACL",
-    "DigestAuthenticationProvider.*",
-    "enforce.auth.*",
-    "sessionRequireClientSASLAuth",
-    "quorum.auth.*",
-    "sslQuorum",
-    "secureClientPort",
-    "client.portUnification",
-    "ssl.*",
-    "X509AuthenticationProvider.superUser",
-};
-
-/// The edit distance: how many characters to change, insert or delete.
-std::size_t edit_distance(std::string_view from, std::string_view to) {
-    std::vector<std::size_t> row(to.size() + 1);
-    std::iota(row.begin(), row.end(), std::size_t{0});
-    for (std::size_t i = 0; i < from.size(); ++i) {
-        auto diagonal = std::exchange(row[0], i + 1);
-        for (std::size_t j = 0; j < to.size(); ++j) {
-            const auto changed = diagonal + (from[i] == to[j] ? 0 : 1);
-            diagonal = row[j + 1];
-            row[j + 1] = std::min({changed, row[j] + 1, diagonal + 1});
-        }
+void add_tls_keys(KeyTable& keys, ConfigDraft& draft) {
+    auto& config = draft.config;
+    keys.begin_section("[TLS](security.md#tls-and-mtls)");
+    keys.add("secureClientPort", as_port(config.secure_port),
+             "port for TLS, which also needs `ssl.keyStore.location` and `ssl.trustStore.location` "
+             "([example](security.md#tls-and-mtls)). Without `clientPort`, or with `clientPort=0`, no plain port "
+             "opens. With `clientPort` but no key store it stays closed, with a warning",
+             {.no_prefixed_flag = true, .controls_access = true, .as_given = true});
+    keys.add("secureClientPortAddress", as_listening_address(config.secure_address, "secureClientPort"),
+             "address to bind the TLS port to",
+             {.no_prefixed_flag = true, .as_given = true, .default_text = "all addresses"});
+    keys.add("client.portUnification", as_flag(config.net.tls_on_plain_port), "accept TLS on `clientPort` too",
+             {.controls_access = true});
+    keys.add(
+        "ssl.*", as_tls(config.client_tls),
+        "for clients: `ssl.keyStore.location`, `.password`, `.passwordPath`, `.type`; the same of `ssl.trustStore`; "
+        "`ssl.clientAuth` (`need` for mTLS, the default; `want`; `none`); `ssl.enabledProtocols` (`TLSv1.2`, "
+        "`TLSv1.3`; older ones stay off); `ssl.ciphersuites`; [`ssl.crl`, "
+        "`ssl.ocsp`](security.md#certificate-revocation-crl-and-ocsp). With `ssl.clientHostnameVerification=true`, a "
+        "client's certificate must name its IP address. `ssl.context.supplier.class` is an error",
+        {.controls_access = true, .default_text = ""});
+    keys.add("ssl.quorum.*", as_tls(config.quorum_tls),
+             "the same for members. `ssl.quorum.hostnameVerification=false` accepts certificates for any host; "
+             "`ssl.quorum.clientHostnameVerification=false` does so only for incoming connections",
+             {.default_text = ""});
+    keys.add("X509AuthenticationProvider.superUser", as_text(config.core.authentication.super_certificate),
+             "subject of the super user's certificate", {.controls_access = true, .as_given = true});
+    // RFC 8446, 4.6.1, allows seven days.
+    keys.add("zabd.tlsTicketSeconds", as_number(config.tls_ticket_seconds, {.max = 604'800, .unit = "seconds"}),
+             "lifetime of the tickets for [session resumption](security.md#session-resumption), at most 604800. `0` "
+             "turns it off. Give all members the same value");
+    keys.add("client.certReload", as_flag(config.client_tls.reloads), "reload rotated certificates without a restart",
+             {.restricts = true});
+    keys.add("sslQuorumReloadCertFiles", as_flag(config.quorum_tls.reloads), kAsAbove, {.restricts = true});
+    keys.add("java.security.properties", as_text(draft.java_security_file),
+             "with TLS, a file that disables algorithms is an error. It has no other effect",
+             {.bare_flag = true, .as_given = true});
+    keys.add("com.sun.net.ssl.checkRevocation", as_flag(draft.java_checks_revocation),
+             "with TLS, `true` needs `ssl.crl` or `ssl.quorum.crl` to be set", {.bare_flag = true, .checked = true});
+    for (const std::string prefix : {"ssl.", "ssl.quorum.", "metricsProvider.ssl."}) {
+        keys.mark(prefix + "ciphersuites", {.allow_list = true});
+        for (const auto* flag :
+             {"hostnameVerification", "clientHostnameVerification", "crl", "ocsp", "need.client.auth"})
+            keys.mark(prefix + flag, {.restricts = true});
     }
-    return row.back();
+}
+
+void add_data_keys(KeyTable& keys, Config& config) {
+    keys.begin_section("Data");
+    keys.add("dataDir", as_path(config.data_dir, "Set the directory for the data, such as dataDir=/var/lib/zabd"),
+             "directory of the checkpoint and `myid`", {.no_prefixed_flag = true, .default_text = "required"});
+    keys.add("dataLogDir", as_path(config.log_dir, "Set a directory, or remove the line to keep the log in dataDir"),
+             "directory of the transaction log (WAL). A dedicated disk makes writes faster. Existing data must be "
+             "[moved](operations.md#move-the-transaction-log-to-a-dedicated-disk)",
+             {.no_prefixed_flag = true, .derived = true, .default_text = "as `dataDir`"});
+    keys.add("datadir.autocreate", as_flag(config.create_directories), "create missing directories");
+    keys.add("snapCount",
+             as_number(config.checkpoint.transactions,
+                       {.min = kIntMin, .unit = "transactions", .raised_to = 2, .property = true}),
+             "write the checkpoint after this many transactions, at least 2. Prefer the next four keys",
+             {.default_text = "none"});
+    keys.add("zabd.checkpoint.memoryMiB", as_number(config.checkpoint.bytes, {.min = 1, .unit = "MiB"}),
+             "write the checkpoint when this much data has changed. It takes up to 2.5 times as much memory. The "
+             "default [grows with the tree](storage.md#write-amplification)");
+    keys.add("zabd.checkpoint.logMiB", as_number(config.checkpoint.log_bytes, {.min = 1, .unit = "MiB"}),
+             "write the checkpoint when a restart would replay this much transaction log");
+    keys.add("zabd.checkpoint.ageMs", as_millis(config.checkpoint.age, {.min = 1}),
+             "write the checkpoint when a change has waited this long");
+    keys.add("zabd.checkpoint.quietMs", as_millis(config.checkpoint.quiet, {.min = 1}),
+             "write the checkpoint after this time without changes");
+    keys.add("preAllocSize",
+             as_number(config.log.segment_bytes,
+                       {.min = 1, .unit = "KB", .raised_to = 1 << 10, .lowered_to = 1 << 20, .property = true}),
+             "size of a transaction log segment in KB, from 1024 to 1048576");
+    keys.add("zabd.log.pacing", as_bool(config.log.pacing),
+             "[delay the group commit](storage.md#pacing) if fsyncs keep stalling or writes come in pairs; writes wait "
+             "up to 1 ms longer");
+    keys.add("fsync.warningthresholdms", as_millis(config.slow_sync, {.property = true}),
+             "log a warning if an fsync takes longer", {.bare_flag = true});
+    keys.add("forceSync", as_checked(check_force_sync),
+             "`no` gives a warning: zabd always fsyncs before it acknowledges a write", {.checked = true});
+}
+
+void add_session_keys(KeyTable& keys, Config& config) {
+    auto& core = config.core;
+    keys.begin_section("Sessions and requests");
+    keys.add("tickTime", as_millis(core.zab.tick, {.min = 1}), "length of a tick. Sessions expire at multiples of it",
+             {.no_prefixed_flag = true});
+    keys.add("minSessionTimeout", as_millis(core.sessions.timeout_min, {.min = -1}),
+             "bounds of the [session timeout](operations.md#session-timeouts) that clients negotiate",
+             {.no_prefixed_flag = true, .derived = true, .default_text = "2 ticks"});
+    keys.add("maxSessionTimeout", as_millis(core.sessions.timeout_max, {.min = -1}), kAsAbove,
+             {.no_prefixed_flag = true, .derived = true, .default_text = "20 ticks"});
+    keys.add("globalOutstandingLimit",
+             as_number(core.outstanding_max, {.min = 1, .unit = "requests", .property = true}),
+             "requests in flight at which further writes are delayed by [backpressure](limits.md#backpressure); "
+             "ZooKeeper's default is 1000");
+    keys.add("zabd.eventHistoryMiB", as_number(core.event_history_bytes_max, {.max = 1024, .unit = "MiB"}),
+             "memory for events that [persistent watches have "
+             "missed](compatibility.md#persistent-watches-addwatch-after-a-reconnect); 0: off");
+    keys.add("zabd.memoryMaxMiB", as_number(config.memory_bytes_max, {.min = 64, .unit = "MiB", .or_zero = true}),
+             "the [memory limit](limits.md#memory-and-heap-size), at least 64; 0: the system's");
+    keys.add("zabd.limit.*", as_limit_rule(core.limit_rules),
+             "a named [rate limit or other limit for a tenant](limits.md#rate-limits-for-tenants)");
+    keys.add("extendedTypesEnabled", as_flag(core.prepare.extended_types), "allow TTL nodes");
+    keys.add("reconfigEnabled", as_bool(core.zab.reconfig_enabled),
+             "allow [dynamic reconfiguration](operations.md#add-remove-or-replace-a-server), which rewrites `zoo.cfg`",
+             {.no_prefixed_flag = true});
+    keys.add("enforceQuota", as_flag(core.prepare.enforce_quota), "refuse writes over a hard quota",
+             {.restricts = true});
+    keys.mark("znode.container.*", {.no_prefixed_flag = true, .bare_flag = true});
+    keys.mark("znode.container.", {.bare_flag = true});
+    keys.add(
+        "znode.container.checkIntervalMs",
+        as_millis(core.reaper.interval, {.min = 1, .property = true}).noted_in(core.reaper.ttl_nodes_wait_for_interval),
+        "time between searches for empty containers. If set, expired TTL nodes wait for these searches too");
+    keys.add("znode.container.maxPerMinute",
+             as_number(core.reaper.per_minute_max, {.min = 1, .unit = "nodes", .property = true})
+                 .noted_in(core.reaper.ttl_nodes_are_paced),
+             "most containers to delete in a minute. TTL nodes count if this key or the previous one is set");
+    keys.add("znode.container.maxNeverUsedIntervalMs", as_millis(core.reaper.never_used_max, {.property = true}),
+             "lifetime of containers that never had a child; 0: unlimited");
+}
+
+void add_access_keys(KeyTable& keys, ConfigDraft& draft) {
+    auto& config = draft.config;
+    auto& authentication = config.core.authentication;
+    const auto enforced = [&authentication] { return boolean_text(!authentication.enforced_schemes.empty()); };
+    keys.begin_section("[Access](security.md)");
+    keys.add("skipACL", as_skip_acl(config.core.prepare.check_acls), "`yes`: do not check ACLs",
+             {.controls_access = true});
+    keys.mark("DigestAuthenticationProvider.*", {.controls_access = true});
+    keys.add("DigestAuthenticationProvider.enabled", as_flag(authentication.digest_enabled),
+             "accept the scheme `digest`");
+    keys.add("DigestAuthenticationProvider.superDigest", as_digest(authentication.super_digest),
+             "the super user, as `user:base64(SHA-1(user:password))`");
+    keys.mark("enforce.auth.*", {.controls_access = true});
+    keys.add("enforce.auth.enabled", as_flag(draft.enforce_auth).shown_by(enforced),
+             "refuse clients without an identity of `enforce.auth.schemes`", {.restricts = true});
+    keys.add("enforce.auth.schemes", as_list(authentication.enforced_schemes, check_scheme),
+             "a list of `digest`, `ip`, `sasl`, `x509`");
+    keys.add("DigestAuthenticationProvider.digestAlg", as_digest_algorithm(authentication.digest_algorithm),
+             "hash of all digests, such as `SHA-256`. ACLs made with another one no longer match");
+    keys.add(
+        "authProvider.*", as_auth_provider(config.auth_providers),
+        "ZooKeeper's SASL and X.509 classes allow ACLs of their schemes, even if nobody can authenticate that way. Its "
+        "ensemble class enables the next key. Its other classes give a warning, and custom classes an error");
+    keys.add("ensembleAuthName", as_list(config.ensemble_names),
+             "names of this ensemble. A client that sends another with the scheme `ensemble` is disconnected",
+             {.as_given = true, .default_text = "any"});
+    keys.add("zabd.failedLoginsMax", as_number(authentication.failed_logins_max, {.min = kIntMin, .raised_to = 0}),
+             "[failed authentication attempts](security.md#failed-logins) per address and minute; 0: no limit");
+}
+
+void add_sasl_keys(KeyTable& keys, ConfigDraft& draft) {
+    auto& config = draft.config;
+    keys.begin_section("[SASL](security.md#sasl)");
+    keys.add("java.security.auth.login.config", as_text(draft.sasl.jaas_file), "the JAAS file",
+             {.bare_flag = true, .as_given = true});
+    keys.add("java.security.krb5.conf", as_text(config.sasl.kerberos_file), "configuration of Kerberos",
+             {.bare_flag = true, .as_given = true, .default_text = "the machine's"});
+    keys.add("sasl.serverconfig", as_text(draft.sasl.client_section), "JAAS section for clients", {.as_given = true});
+    keys.add("zabd.sasl.usersFile", as_users_file(draft.sasl.passwords),
+             "file of `user:password` lines for DIGEST-MD5");
+    keys.add("sessionRequireClientSASLAuth", as_flag(draft.sasl.required),
+             "refuse clients that have not authenticated with SASL",
+             {.controls_access = true, .restricts = true, .as_given = true});
+    keys.add("allowSaslFailedClients", as_flag(config.core.authentication.sasl_may_fail),
+             "keep clients connected after SASL authentication fails, unless it is required", {.as_given = true});
+    keys.add("superUser", as_item_of(config.core.authentication.super_users), "SASL ids of super users");
+    keys.add("superUser.*", as_item_of(config.core.authentication.super_users), kAsAbove);
+    keys.add("SASLAuthenticationProvider.superPassword", as_text(draft.sasl.super_password).secret(),
+             "password of the DIGEST-MD5 user `super`, who matches every `sasl` ACL", {.as_given = true});
+    keys.add("kerberos.removeHostFromPrincipal", as_flag(config.sasl.ids.removes_host),
+             "shorten the [ids of principals](security.md#kerberos-principals-and-auth_to_local)", {.as_given = true});
+    keys.add("kerberos.removeRealmFromPrincipal", as_flag(config.sasl.ids.removes_realm), kAsAbove, {.as_given = true});
+    keys.add("security.auth_to_local", as_text(draft.sasl.name_rules), "rules that map principals to short names",
+             {.as_given = true, .default_text = "the default realm alone"});
+    keys.mark("quorum.auth.*", {.no_prefixed_flag = true, .controls_access = true});
+    keys.add("quorum.auth.enableSasl", as_bool(draft.sasl.between_members),
+             "enable SASL authentication between members", {.as_given = true});
+    keys.add("quorum.auth.learnerRequireSasl", as_bool(draft.sasl.logs_in), "authenticate to other members",
+             {.as_given = true});
+    keys.add("quorum.auth.serverRequireSasl", as_bool(config.sasl.members_must_authenticate),
+             "refuse members that do not authenticate", {.as_given = true});
+    keys.add("quorum.auth.learner.saslLoginContext", as_text(draft.sasl.learner_section), "JAAS sections for members",
+             {.as_given = true});
+    keys.add("quorum.auth.server.saslLoginContext", as_text(draft.sasl.server_section), kAsAbove, {.as_given = true});
+    keys.add("quorum.auth.kerberos.servicePrincipal", as_text(draft.sasl.member_principal),
+             "the other members' principal; `_HOST` is the server line's host", {.as_given = true});
+}
+
+void add_ensemble_keys(KeyTable& keys, ConfigDraft& draft) {
+    auto& config = draft.config;
+    auto& core = config.core;
+    keys.begin_section("Ensemble");
+    keys.add("server.*", as_ensemble_line(draft.ensemble, "server."),
+             "[members and quorums](#server-lines-groups-and-weights)", {.no_prefixed_flag = true});
+    keys.add("group.*", as_ensemble_line(draft.ensemble, "group."), kAsAbove, {.no_prefixed_flag = true});
+    keys.add("weight.*", as_ensemble_line(draft.ensemble, "weight."), kAsAbove, {.no_prefixed_flag = true});
+    keys.add("peerType", as_peer_type(draft.peer_type_observer), "participant or observer; the server line wins",
+             {.no_prefixed_flag = true, .default_text = "participant"});
+    keys.add("initLimit", as_number(draft.init_limit, {.min = 1, .unit = "ticks"}),
+             "ticks for a member to receive its leader's state. Progress restarts the count",
+             {.no_prefixed_flag = true, .as_given = true, .default_text = "required in an ensemble"});
+    keys.add("syncLimit", as_number(draft.sync_limit, {.min = 1, .unit = "ticks"}),
+             "ticks without a message after which member and leader disconnect",
+             {.no_prefixed_flag = true, .as_given = true, .default_text = "required in an ensemble"});
+    keys.add("quorumListenOnAllIPs", as_bool(draft.listen_on_all_ips), "listen for members on all addresses",
+             {.no_prefixed_flag = true, .as_given = true});
+    keys.add("multiAddress.enabled", as_flag(core.zab.multi_address), "allow several addresses in a server line");
+    keys.add("observerMasterPort", as_observer_master_port(config.observer_master_port),
+             "port for [ZooKeeper's observers](compatibility.md#observer-masters); 0: none",
+             {.no_prefixed_flag = true});
+    keys.add("localSessionsEnabled", as_bool(config.local_sessions),
+             "[sessions stay global](compatibility.md#local-sessions). With `localSessionsEnabled` alone, a session "
+             "cannot create ephemeral nodes at the member where it began",
+             {.no_prefixed_flag = true});
+    keys.add("localSessionsUpgradingEnabled", as_bool(config.local_sessions_upgrade), kAsAbove,
+             {.no_prefixed_flag = true});
+    keys.add("standaloneEnabled", as_bool(config.standalone_enabled),
+             "`false`: a single participant is an ensemble, and needs `myid`, `initLimit` and `syncLimit`",
+             {.no_prefixed_flag = true, .as_given = true});
+    keys.add("db.autocreate", as_flag(core.zab.may_form_ensemble),
+             "`false`: a new ensemble needs the [file `initialize`](operations.md#bootstrap-a-new-ensemble)");
+    keys.add("sslQuorum", as_bool(config.ssl_quorum), "connect to other members with mutual TLS (mTLS)",
+             {.no_prefixed_flag = true, .controls_access = true});
+    keys.add("portUnification", as_bool(config.quorum_port_unified), "accept members with TLS and without");
+    // Members send ten heartbeats a second.
+    keys.add("zabd.silenceMs", as_millis(core.zab.silence, {.min = 300, .or_zero = true}),
+             "heartbeat timeout, after which members [detect a failed "
+             "leader](operations.md#failover-and-network-partitions), and a leader the loss of its quorum. At least "
+             "300. A shorter `syncLimit` comes first; 0: only `syncLimit` counts");
+    keys.add("zabd.leaderPriority", as_number(core.zab.priority, {.max = 255}),
+             "up to 255; [the highest leads](operations.md#preferred-leader)");
+    keys.add("zabd.holdMs", as_millis(core.hold_max),
+             "how long a member without a leader [keeps its clients connected](#hold-time-without-a-leader)",
+             {.derived = true, .default_text = "half the session timeout"});
+    keys.add("zabd.linearizableReads", as_bool(core.linearizable_reads),
+             "a quorum confirms every read, as after `sync`");
+    keys.add("zabd.log.retainMiB", as_number(config.log.retain_bytes, {.unit = "MiB"}),
+             "transaction log to retain, so that members that were down can catch up without a snapshot");
+    keys.add("zabd.epochCounterMax",
+             as_number(core.zab.counter_max, {.min = 1, .max = zab::kCounterMax, .unit = "transactions"}),
+             "transactions after which the leader begins a new epoch. Lower it only for tests");
+    keys.add("zabd.zookeeperPasswords", as_bool(core.sessions.zookeeper_passwords),
+             "beside ZooKeeper members, use [their session passwords](security.md#sessions)");
+    keys.add("zabd.zookeeperCreate2", as_bool(core.zab.zookeeper.create2_in_multi),
+             "send ZooKeeper members [`create2` in a multi](migration.md#mixed-ensembles). **Only if all are 3.7.2, "
+             "3.8.2, 3.9.0 or later:** older ones lose such writes");
+    keys.add("dynamicConfigFile", as_text(draft.dynamic_file),
+             "file with the `server`, `group` and `weight` lines, which `zoo.cfg` then must not have. Its name ends "
+             "with their version",
+             {.no_prefixed_flag = true, .as_given = true});
+    keys.add("electionAlg", as_checked(check_election), "must be 3", {.no_prefixed_flag = true, .checked = true});
+    keys.add("leaderServes", as_checked(check_leader_serves), "`no` is a warning: a leader always serves",
+             {.checked = true});
+}
+
+void add_admin_keys(KeyTable& keys, ConfigDraft& draft) {
+    auto& admin = draft.config.admin;
+    const auto only_https = [&admin] { return boolean_text(admin.tls && !admin.plain_too); };
+    keys.begin_section("[HTTP endpoint](admin.md)");
+    keys.add("admin.enableServer", as_flag(admin.enabled),
+             "serve the admin UI, the JSON API and ZooKeeper's AdminServer commands");
+    keys.add("admin.serverAddress", as_host(admin.address, "admin.serverPort"),
+             "address to bind the endpoint to. The key with an empty value means all addresses. Beyond loopback, "
+             "callers need [credentials](security.md#roles-on-the-http-endpoint)");
+    keys.add("admin.serverPort", as_port(admin.port).noted_in(admin.port_given),
+             "0 takes a free port. A port in use is an error only if the key is set");
+    keys.add("admin.commandURL", as_text(admin.command_url).checked_by(check_command_url),
+             "path of ZooKeeper's commands");
+    keys.add("admin.forceHttps", as_flag(draft.admin_tls_wanted).shown_by(only_https),
+             "speak only [HTTPS](security.md#https)", {.restricts = true, .derived = true});
+    keys.add("zabd.admin.operatorToken", as_token(admin.operator_token),
+             "each role's token, 16 to 512 characters. Once readers have credentials, reading needs them");
+    keys.add("zabd.admin.readerToken", as_token(admin.reader_token), kAsAbove);
+    keys.add("zabd.admin.operatorTokenFile", as_token_file(admin.operator_token), "files with these tokens");
+    keys.add("zabd.admin.readerTokenFile", as_token_file(admin.reader_token), kAsAbove);
+    keys.add("zabd.admin.operators", as_digests(admin.operators), "lists of `user:base64(SHA-1(user:password))`");
+    keys.add("zabd.admin.readers", as_digests(admin.readers), kAsAbove);
+    keys.add("zabd.admin.hosts", as_host_names(admin.hosts), "further names for the `Host` header");
+    keys.add("zabd.admin.trustedProxies", as_list(admin.trusted_proxies, check_network),
+             "IP addresses or networks of [reverse proxies](admin.md#behind-a-reverse-proxy) whose `X-Forwarded-For` "
+             "counts");
+    keys.add("zabd.admin.tlsCertificate", as_path(admin.tls_certificate),
+             "PEM files of a certificate chain and its key. They turn HTTPS on");
+    keys.add("zabd.admin.tlsKey", as_path(admin.tls_key), kAsAbove);
+    keys.add("admin.portUnification", as_flag(draft.admin_port_unified),
+             "speak both HTTPS and HTTP. Not with `zabd.admin.tlsCertificate`", {.as_given = true});
+    keys.add("admin.needClientAuth", as_flag(draft.admin_needs_certificate),
+             "require mTLS. A trusted client certificate grants the reader role",
+             {.restricts = true, .as_given = true});
+    keys.add("zabd.admin.operatorCertificate.*", as_item_of(admin.operator_certificates).checked_by(check_subject),
+             "subject of an operator's certificate");
+}
+
+void add_monitoring_keys(KeyTable& keys, Config& config) {
+    const auto audit_file = [&config] {
+        return (config.audit.file.empty() ? config.data_dir / "audit.log" : config.audit.file).string();
+    };
+    keys.begin_section("[Monitoring](monitoring.md)");
+    keys.mark("metricsProvider.*", {.no_prefixed_flag = true});
+    keys.add("metricsProvider.className", as_metrics_provider(config.metrics.enabled),
+             "`org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider` opens a port for metrics, without "
+             "credentials");
+    keys.add("metricsProvider.httpHost", as_host(config.metrics.address, "metricsProvider.httpPort"),
+             "address to bind the metrics port to", {.default_text = "all addresses"});
+    keys.add("metricsProvider.httpPort", as_port(config.metrics.port), "port for Prometheus");
+    keys.add("metricsProvider.httpsPort", as_port(config.metrics.https_port),
+             "a port for HTTPS. Without its stores it stays closed, with a warning. With this key or a "
+             "`metricsProvider.ssl.keyStore.location`, the plain port opens only if set too",
+             {.as_given = true});
+    keys.add("metricsProvider.ssl.*", as_metrics_tls(config.metrics.tls),
+             "key store and trust store of that port. Scrapers need a client certificate unless "
+             "`metricsProvider.ssl.need.client.auth=false`",
+             {.default_text = "as `ssl.*`"});
+    keys.add("audit.enable", as_flag(config.audit.enabled), "write the audit log");
+    keys.add("zabd.audit.file", as_path(config.audit.file).shown_by(audit_file), "path of the audit log",
+             {.derived = true, .default_text = "`audit.log` in `dataDir`"});
+    keys.add("zabd.audit.fileMaxMiB", as_number(config.audit.file_bytes_max, {.min = 1, .max = 1 << 20, .unit = "MiB"}),
+             "size at which it is rotated");
+    keys.add("zabd.audit.filesMax", as_number(config.audit.files_max, {.max = 10'000, .unit = "files"}),
+             "rotated files to keep");
+}
+
+void add_backup_keys(KeyTable& keys, Config& config) {
+    auto& backup = config.backup;
+    keys.begin_section("[Backup](backup.md)");
+    keys.add("admin.snapshot.enabled", as_flag(backup.snapshot_enabled),
+             "operators may fetch all data, whatever the ACLs");
+    keys.add("admin.restore.enabled", as_flag(backup.restore_enabled), "operators may call `restore`");
+    keys.add("admin.rateLimiterIntervalInMS", as_number(backup.command_interval),
+             "minimum time between calls of `snapshot`, or of `restore`");
+    keys.add("zabd.backup.MiBPerSecond", as_number(backup.mebibytes_per_second),
+             "rate limit for backups, snapshots and base backups; 0: no limit");
+    keys.add(
+        "zabd.archive.directory",
+        as_path(backup.archive_directory, "Write a directory or remove the line").checked_by(check_archive_directory),
+        "directory of the archive for point-in-time recovery");
+    keys.add("zabd.archive.command", as_text(backup.archive_command).checked_by(check_archive_command).secret(),
+             "shell command that archives each finished file; `%p` is the file's name");
+    keys.add("zabd.archive.logIntervalMs", as_number(backup.log_interval, {.min = 10}),
+             "how often the WAL is archived");
+    keys.add("zabd.archive.baseIntervalSeconds", as_number(backup.base_interval, {.min = 1}),
+             "time between base backups");
+    keys.add("zabd.archive.keepHours", as_number(backup.keep_time),
+             "retention: how far back point-in-time recovery reaches");
+    keys.add("zabd.archive.keepBases", as_number(backup.keep_bases, {.min = 1}), "base backups to keep, however old");
+    keys.add("zabd.archive.backlogMaxMiB", as_number(backup.log_mebibytes_max, {.min = 1}),
+             "maximum transaction log to retain for an archive or a backup that lags");
+    keys.add("zabd.scrub.intervalSeconds", as_number(backup.scrub_interval),
+             "time between [corruption checks](backup.md#consistency-checks-and-self-repair) of the files; 0: never");
+    keys.add("zabd.scrub.MiBPerSecond", as_number(backup.scrub_mebibytes_per_second, {.min = 1}),
+             "rate limit for these checks");
+    keys.add("zabd.scrub.repair", as_bool(config.core.zab.repairs),
+             "a member repairs its data automatically. `false`: it only reports the fault, and exits with code 3 if "
+             "its data directory is stale");
+}
+
+void add_process_keys(KeyTable& keys, Config& config) {
+    keys.begin_section("Logging and hot restart");
+    keys.add("zabd.slowRequestMs", as_millis(config.core.slow_request), "log requests that take longer; 0: off");
+    keys.add("zabd.logFormat", as_log_format(config.log_as_json),
+             "`json`: log [JSON lines](operations.md#logging-and-the-log-level)");
+    keys.add("zabd.takeOverTimeoutMs", as_millis(config.hot_restart_timeout, {.min = 100}),
+             "timeout for a [hot restart](operations.md#hot-restart), and again for its preload. A value below 10000 "
+             "also shortens the timeouts of the old process's steps");
+}
+
+void add_ignored_keys(KeyTable& keys) {
+    keys.begin_section("No effect");
+    keys.ignore("Java's ensemble code", "it is for the Java server's ensemble code",
+                "connectToLearnerMasterLimit observerMaster.sizeLimit multiAddress.* syncEnabled observer.* "
+                "tcpKeepAlive cnxTimeout quorumCnxnTimeoutMs electionPortBindRetry fastleader.* leader.* learner.* "
+                "follower.* leaderConnectDelayDuringRetryMs forward_learner_requests_to_commit_processor_disabled "
+                "maxConcurrentSnapSyncs maxConcurrentDiffSyncs maxTimeToWaitForEpoch forceSnapshotSync commitLogCount "
+                "snapshotSizeFactor quorum.cnxn.threads.size");
+    keys.ignore("always on", "zabd always works this way", "quorumSync");
+    keys.ignore(
+        "ZooKeeper's files. zabd removes its old files by itself",
+        "it is for ZooKeeper's snapshots and logs. zabd has its own files, and deletes old ones by itself",
+        "autopurge.* snapSizeLimitInKb txnLogSizeLimitInKb snapshot.* serializeLastProcessedZxid.enabled "
+        "digest.enabled closeSessionTxn.enabled flushDelay maxWriteQueuePollTime maxBatchSize emulate353TTLNodes");
+    keys.ignore("features that zabd lacks", "it is for a feature that zabd does not support yet",
+                "oraclePath enableEagerACLCheck request_* requestThrottle* requestStale* throttled_op_wait_time "
+                "throttledOpWaitTime largeRequest* connection_throttle_* connectionMaxTokens connectionTokenFill* "
+                "connectionFreezeTime connectionDrop* connectionDecreaseRatio admin.* letAnySaslUserDoX "
+                "IPAuthenticationProvider.usexforwardedfor");
+    keys.ignore("zabd keeps no idle HTTP connections", "zabd closes each HTTP connection after its response",
+                "admin.idleTimeout");
+    keys.ignore("Java's metrics", "it is for internals of the Java server's metrics", "metricsProvider.*");
+    keys.ignore("Java's audit loggers", "it is for the Java server's audit loggers. Set zabd.audit.file instead",
+                "audit.*");
+    keys.ignore("Java's side of SASL", "it is for Java's side of SASL, or zabd does not know it",
+                "quorum.auth.* kerberos.* server.realm sasl.* requireKerberosConfig kinit");
+    keys.ignore(
+        "Java's internals", "it is for internals of the Java server",
+        "outstandingHandshake.limit fips-mode maxResponseCacheSize maxGetChildrenResponseCacheSize commitProcessor.* "
+        "nio.* netty.* advancedFlowControlEnabled watchManagerName watcherClean* maxInProcessingDeadWatchers "
+        "bitHashCacheSize intBufferStartingSizeBytes messageTracker.* pathStats.* jvm.* jmx.*");
+    keys.ignore("Java clients", "it is for Java clients",
+                "client.secure clientCnxnSocket request.timeout disableAutoWatchReset");
+    keys.ignore("Java's log; see `--log-level`",
+                "it is for the Java server's log. Use the argument --log-level instead",
+                "log.* root.logger console.threshold tracelog.*");
+}
+
+/// Whether an argument of the command line replaces the key.
+bool overridden(std::string_view key, const Overrides& overrides) {
+    if (key == "clientPort") return overrides.client_port.has_value();
+    if (key == "clientPortAddress") return overrides.client_address.has_value();
+    return (key == "dataDir" || key == "dataLogDir") && overrides.data_dir.has_value();
+}
+
+std::string source_of(const ConfigKey& key, const GivenValues& given, const Overrides& overrides) {
+    if (overridden(key.name, overrides)) return "command line";
+    if (const auto line = given.find(key.name); line != given.end()) return line->second.place;
+    // A token that comes from its own file, such as zabd.admin.readerTokenFile.
+    if (const auto line = given.find(std::string(key.name) + "File"); line != given.end()) return line->second.place;
+    return key.traits.derived ? "derived" : "default";
 }
 
 }  // namespace
 
-std::span<const ConfigKey> config_keys() { return kKeys; }
-
-const ConfigKey* find_config_key(std::string_view name) {
-    const auto exact = std::ranges::find(kKeys, name, &ConfigKey::name);
-    if (exact != std::end(kKeys)) return exact;
-    const auto pattern = std::ranges::find_if(kKeys, [&](const ConfigKey& key) { return matches(key.name, name); });
-    return pattern == std::end(kKeys) ? nullptr : pattern;
+KeyTable keys_of(ConfigDraft& draft) {
+    KeyTable keys;
+    keys.mark("zabd.*", {.no_prefixed_flag = true});
+    add_client_keys(keys, draft);
+    add_tls_keys(keys, draft);
+    add_data_keys(keys, draft.config);
+    add_session_keys(keys, draft.config);
+    add_access_keys(keys, draft);
+    add_sasl_keys(keys, draft);
+    add_ensemble_keys(keys, draft);
+    add_admin_keys(keys, draft);
+    add_monitoring_keys(keys, draft.config);
+    add_backup_keys(keys, draft.config);
+    add_process_keys(keys, draft.config);
+    add_ignored_keys(keys);
+    return keys;
 }
 
-std::string_view similar_config_key(std::string_view name) {
-    constexpr std::size_t kEditsMax = 2;
-    constexpr std::size_t kNameMin = 5;  // shorter names are similar to too many keys
-    constexpr std::size_t kNameMax = 100;
-    if (name.size() < kNameMin || name.size() > kNameMax) return {};
-    const auto edits = [&](const ConfigKey& key) { return edit_distance(name, key.name); };
-    const auto nearest = std::ranges::min_element(kKeys, {}, edits);
-    return edits(*nearest) <= kEditsMax ? nearest->name : std::string_view();
+const KeyTable& config_keys() {
+    // Never destroyed, because a detached thread may still read the file while the process exits.
+    static auto* const unused = new ConfigDraft;
+    static const auto* const keys = new KeyTable(keys_of(*unused));
+    return *keys;
 }
 
-bool is_ignored_as_flag(std::string_view name) {
-    return std::ranges::any_of(kIgnoredAsFlag, [&](std::string_view pattern) { return matches(pattern, name); });
-}
-
-bool controls_access(std::string_view name) {
-    return std::ranges::any_of(kAccessKeys, [&](std::string_view pattern) { return matches(pattern, name); });
+std::vector<Setting> settings_of(const Config& config, const GivenValues& given, const Overrides& overrides) {
+    ConfigDraft draft;
+    draft.config = config;
+    const auto keys = keys_of(draft);
+    std::vector<Setting> settings;
+    for (const auto& key : keys.rows()) {
+        if (!key.is_always_shown()) continue;
+        settings.push_back(
+            {.key = std::string(key.name), .value = key.value.show(), .source = source_of(key, given, overrides)});
+    }
+    for (const auto& [name, line] : given) {
+        const auto* key = keys.find(name);
+        if (key == nullptr || key->is_always_shown() || key->traits.checked) continue;
+        settings.push_back({.key = name, .value = line.value, .source = line.place});
+    }
+    return settings;
 }
 
 }  // namespace zabd::server

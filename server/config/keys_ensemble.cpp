@@ -1,6 +1,5 @@
 #include "server/config/keys_ensemble.hpp"
 
-#include "base/config_number.hpp"
 #include "base/text.hpp"
 #include "server/config/dynamic_files.hpp"
 #include "server/config/key_values.hpp"
@@ -13,83 +12,6 @@
 #include <utility>
 
 namespace zabd::server {
-namespace {
-
-constexpr milliseconds kSilenceMin{300};  // members send ten heartbeats a second
-
-KeyOutcome add_line(ConfigDraft& draft, std::string key, std::string_view value) {
-    auto added = draft.ensemble.add(key.append(draft.suffix), value);
-    return added ? accepted() : error(std::move(added.error().where));
-}
-
-}  // namespace
-
-// --- single lines ----------------------------------------------------------------------------------------------------
-
-KeyOutcome add_server(ConfigDraft& draft, std::string_view value) { return add_line(draft, "server.", value); }
-KeyOutcome add_group(ConfigDraft& draft, std::string_view value) { return add_line(draft, "group.", value); }
-KeyOutcome set_weight(ConfigDraft& draft, std::string_view value) { return add_line(draft, "weight.", value); }
-
-KeyOutcome set_peer_type(ConfigDraft& draft, std::string_view value) {
-    const bool observer = equal_but_for_case("observer", value);
-    if (!observer && !equal_but_for_case("participant", value)) return error("is neither participant nor observer");
-    draft.peer_type_observer = observer;
-    return accepted();
-}
-
-KeyOutcome set_hold(ConfigDraft& draft, std::string_view value) {
-    return with_number(value, {.unit = " of ms"}, [&](std::int64_t ms) { draft.hold_max = milliseconds{ms}; });
-}
-
-KeyOutcome set_silence(ConfigDraft& draft, std::string_view value) {
-    if (value == "0") return draft.config.silence = milliseconds{0}, accepted();
-    const Range range{.min = kSilenceMin.count(), .unit = " of ms"};
-    return with_number(value, range, [&](std::int64_t ms) { draft.config.silence = milliseconds{ms}; });
-}
-
-KeyOutcome set_log_retained(ConfigDraft& draft, std::string_view value) {
-    return with_number(value, {.unit = " of MiB"}, [&](std::int64_t mebibytes) {
-        draft.config.log_retain_bytes = static_cast<std::uint64_t>(mebibytes) << 20;
-    });
-}
-
-KeyOutcome set_epoch_counter(ConfigDraft& draft, std::string_view value) {
-    const Range range{.min = 1, .max = zab::kCounterMax, .unit = " of transactions"};
-    return with_number(value, range,
-                       [&](std::int64_t count) { draft.config.epoch_counter_max = static_cast<Counter>(count); });
-}
-
-KeyOutcome set_standalone(ConfigDraft& draft, std::string_view value) {
-    return with_bool(value, [&](bool yes) { return draft.config.standalone_enabled = yes, accepted(); });
-}
-
-/// Up to 0.2.0 every value was a warning, so none stops the start.
-KeyOutcome set_observer_master_port(ConfigDraft& draft, std::string_view value) {
-    const auto port = config_number(value);
-    if (!port || *port > 65535) return warning("is not a port, and has no effect");
-    draft.config.observer_master_port = static_cast<std::uint16_t>(std::max<std::int64_t>(*port, 0));
-    return accepted();
-}
-
-KeyOutcome set_dynamic_file(ConfigDraft& draft, std::string_view value) {
-    draft.dynamic_file = value;
-    return accepted();
-}
-
-KeyOutcome set_leader_priority(ConfigDraft& draft, std::string_view value) {
-    return with_number(value, {.max = 255},
-                       [&](std::int64_t priority) { draft.config.leader_priority = static_cast<int>(priority); });
-}
-
-KeyOutcome check_leader_serves(ConfigDraft&, std::string_view value) {
-    return boolean(value) == true ? accepted() : warning("has no effect: in zabd, the leader always serves clients");
-}
-
-KeyOutcome check_election(ConfigDraft&, std::string_view value) {
-    return config_number(value) == 3 ? accepted() : error("is not supported. Write electionAlg=3 or remove the line");
-}
-
-// --- the ensemble ----------------------------------------------------------------------------------------------------
 
 Result<ServerId> read_myid(const std::filesystem::path& data_dir) {
     const auto file = data_dir / "myid";
@@ -116,7 +38,7 @@ bool is_ensemble(const ConfigDraft& draft) {
     if (servers.size() > 1) return true;
     if (draft.config.standalone_enabled || draft.init_limit == 0 || draft.sync_limit == 0) return false;
     const auto self = read_myid(draft.config.data_dir);
-    return self && (servers.contains(*self) || draft.config.reconfig_enabled);
+    return self && (servers.contains(*self) || draft.config.core.zab.reconfig_enabled);
 }
 
 Result<void> add_dynamic_file(const std::string& name, ConfigDraft& draft) {
@@ -144,7 +66,7 @@ std::string why_members_stay_fixed(EnsembleLines lines, const Result<ServerId>& 
 }
 
 Result<void> check_servers(const std::string& name, ConfigDraft& draft) {
-    if (draft.ensemble.has_further_addresses() && !draft.config.multi_address) {
+    if (draft.ensemble.has_further_addresses() && !draft.config.core.zab.multi_address) {
         return failure(ErrorKind::kBadConfig,
                        name + ": a server line has several addresses. Set multiAddress.enabled=true on all members");
     }
@@ -156,7 +78,7 @@ Result<void> check_servers(const std::string& name, ConfigDraft& draft) {
     if (const auto valid = zab::membership_of({.servers = draft.ensemble.servers, .groups = {}, .weights = {}}); !valid)
         return failure(ErrorKind::kBadConfig, name + ": " + valid.error().where);
     if (const auto why = why_members_stay_fixed(draft.ensemble, read_myid(draft.config.data_dir));
-        !why.empty() && std::exchange(draft.config.reconfig_enabled, false))
+        !why.empty() && std::exchange(draft.config.core.zab.reconfig_enabled, false))
         draft.config.warnings.push_back(draft.place("reconfigEnabled", name) +
                                         ": reconfigEnabled=true has no effect: " + why);
     if (!is_ensemble(draft)) {
@@ -200,7 +122,7 @@ Result<void> set_client_endpoint(const std::string& name, const ServerLine& line
     port = named->port;
     const auto address = listening_address(named->host);
     auto& given = secure ? config.secure_address : config.client_address;
-    if (!(secure ? draft.given.contains(key + "Address") : draft.has_address)) {
+    if (!draft.given.contains(key + "Address")) {
         given = address;
     } else if (!address.empty() && address != given) {
         config.warnings.push_back(fmt::format(

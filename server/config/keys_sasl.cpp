@@ -1,14 +1,13 @@
 #include "server/config/keys_sasl.hpp"
 
+#include "base/text.hpp"
 #include "net/sasl/jaas.hpp"
 #include "server/config/key_sources.hpp"
-#include "server/config/key_values.hpp"
 #include "server/config/name_rules.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <fstream>
 #include <utility>
 
 namespace zabd::server {
@@ -22,23 +21,20 @@ public:
         : name_(name), draft_(draft), sasl_(draft.config.sasl), jaas_(std::move(jaas)) {}
 
     Result<void> complete_clients() {
-        auto found = server_in(draft_.value("sasl.serverconfig", "Server"));
+        auto found = server_in(draft_.sasl.client_section);
         if (!found) return std::unexpected(found.error());
         auto& clients = *found;
-        for (const auto& [user, password] : draft_.sasl_passwords) clients.passwords[user] = password;
-        if (!draft_.sasl_super_password.empty() && !clients.passwords.empty())
-            clients.passwords["super"] = draft_.sasl_super_password;
+        for (const auto& [user, password] : draft_.sasl.passwords) clients.passwords[user] = password;
+        if (!draft_.sasl.super_password.empty() && !clients.passwords.empty())
+            clients.passwords["super"] = draft_.sasl.super_password;
         if (has_users(clients)) sasl_.clients = std::move(clients);
-        sasl_.may_fail = flag("allowSaslFailedClients");
-        sasl_.ids = {.removes_host = flag("kerberos.removeHostFromPrincipal"),
-                     .removes_realm = flag("kerberos.removeRealmFromPrincipal")};
         if (sasl_.clients) {
-            auto rules = parse_name_rules(draft_.value(kRulesKey, "DEFAULT"));
+            auto rules = parse_name_rules(draft_.sasl.name_rules);
             if (!rules) return refuse(kRulesKey, rules.error().where);
             sasl_.ids.short_name = std::move(*rules);
         }
-        auto& enforced = draft_.config.enforced_schemes;
-        const bool required = flag("sessionRequireClientSASLAuth");
+        auto& enforced = draft_.config.core.authentication.enforced_schemes;
+        const bool required = draft_.sasl.required;
         if (required) enforced = {"sasl"};
         if (sasl_.clients || std::ranges::find(enforced, "sasl") == enforced.end()) return {};
         auto refusal =
@@ -56,30 +52,29 @@ public:
         constexpr auto kEnabled = "quorum.auth.enableSasl";
         constexpr auto kLogsIn = "quorum.auth.learnerRequireSasl";
         constexpr auto kRequired = "quorum.auth.serverRequireSasl";
-        if (is_true(kRequired) && !is_true(kLogsIn)) return refuse(kRequired, fmt::format("needs {}=true", kLogsIn));
-        if (is_true(kLogsIn) && !is_true(kEnabled)) return refuse(kLogsIn, fmt::format("needs {}=true", kEnabled));
-        if (!is_true(kEnabled)) return {};
-        const auto server = draft_.value("quorum.auth.server.saslLoginContext", "QuorumServer");
+        if (sasl_.members_must_authenticate && !draft_.sasl.logs_in)
+            return refuse(kRequired, fmt::format("needs {}=true", kLogsIn));
+        if (draft_.sasl.logs_in && !draft_.sasl.between_members)
+            return refuse(kLogsIn, fmt::format("needs {}=true", kEnabled));
+        if (!draft_.sasl.between_members) return {};
+        const auto& server = draft_.sasl.server_section;
         auto members = server_in(server);
         if (!members) return std::unexpected(members.error());
         sasl_.members = std::move(*members);
         sasl_.members->port = sasl::Port::kQuorum;
-        sasl_.members_must_authenticate = is_true(kRequired);
         if (!has_users(*sasl_.members)) return needs_section(kEnabled, server);
-        if (!is_true(kLogsIn)) return {};
-        const auto learner = draft_.value("quorum.auth.learner.saslLoginContext", "QuorumLearner");
+        if (!draft_.sasl.logs_in) return {};
+        const auto& learner = draft_.sasl.learner_section;
         const auto section = jaas_[learner].expanded(draft_.java_properties);
         if (!section) return std::unexpected(section.error());
         auto& login = sasl_.own_login.emplace(section->for_client());
         login.port = sasl::Port::kQuorum;
-        login.server_principal = draft_.value("quorum.auth.kerberos.servicePrincipal", "zkquorum/localhost");
+        login.server_principal = draft_.sasl.member_principal;
         return login.kerberos || !login.user.empty() ? Result<void>{} : needs_section(kLogsIn, learner);
     }
 
 private:
     static bool has_users(const sasl::ServerOptions& server) { return server.kerberos || !server.passwords.empty(); }
-    [[nodiscard]] bool flag(std::string_view key) const { return flag_of(draft_.value(key)).on; }
-    [[nodiscard]] bool is_true(std::string_view key) const { return boolean(draft_.value(key)) == true; }
 
     Result<sasl::ServerOptions> server_in(const std::string& name) {
         const auto section = jaas_[name].expanded(draft_.java_properties);
@@ -104,33 +99,8 @@ private:
 
 }  // namespace
 
-KeyOutcome add_super_user(ConfigDraft& draft, std::string_view value) {
-    if (!value.empty()) draft.config.sasl.super_users.emplace_back(value);
-    return accepted();
-}
-
-KeyOutcome set_super_password(ConfigDraft& draft, std::string_view value) {
-    draft.sasl_super_password = value;
-    return with_secret_value(accepted());
-}
-
-KeyOutcome read_sasl_users(ConfigDraft& draft, std::string_view value) {
-    std::ifstream file{std::string(value)};
-    if (!file) return error("cannot be read");
-    std::size_t count = 0;
-    for (std::string text; std::getline(file, text);) {
-        const auto line = trimmed(++count == 1 ? without_byte_order_mark(text) : std::string_view(text), " \t\r");
-        if (line.empty() || line.starts_with('#')) continue;
-        const auto colon = line.find(':');
-        if (colon == 0 || colon >= line.size() - 1) return error(fmt::format("has no user:password in line {}", count));
-        draft.sasl_passwords[std::string(line.substr(0, colon))] = line.substr(colon + 1);
-    }
-    return accepted();
-}
-
 Result<void> complete_sasl(const std::string& name, ConfigDraft& draft) {
-    draft.config.sasl.kerberos_file = draft.value("java.security.krb5.conf");
-    const auto file = draft.value(kJaasKey);
+    const auto& file = draft.sasl.jaas_file;
     auto jaas = file.empty() ? sasl::Jaas() : sasl::read_jaas(file);
     const auto key = fmt::format("{}: {}", draft.place(kJaasKey, name), kJaasKey);
     if (jaas && jaas->empty() && !file.empty())
@@ -145,7 +115,7 @@ Result<void> complete_sasl(const std::string& name, ConfigDraft& draft) {
     if (complete) complete = keys.complete_members();
     if (complete && !file.empty() && !draft.config.sasl.clients && !draft.config.sasl.members) {
         draft.config.warnings.push_back(fmt::format("{} has no effect: the file has no users in a section {}", key,
-                                                    printable(draft.value("sasl.serverconfig", "Server"))));
+                                                    printable(draft.sasl.client_section)));
     }
     return complete;
 }

@@ -1,6 +1,5 @@
 #include "server/config/keys_tls.hpp"
 
-#include "base/host_port.hpp"
 #include "base/properties.hpp"
 #include "net/sasl/jaas.hpp"
 #include "net/tls/endpoint.hpp"
@@ -29,12 +28,16 @@ KeyOutcome unknown_tls_key() {
 KeyOutcome set_password_file(tls::Store& store, std::string_view file) {
     if (file.empty()) return accepted();
     if (!std::ifstream(std::string(file))) return warning("cannot be read");
-    return store.password_file = file, accepted();
+    store.password_file = file;
+    return accepted();
 }
 
 KeyOutcome set_store(tls::Store& store, std::string_view part, std::string_view value) {
-    if (part == "location") return store.location = value, accepted();
-    if (part == "password") return store.password = value, with_secret_value(accepted());
+    if (part == "location") {
+        store.location = value;
+        return accepted();
+    }
+    if (part == "password") return as_text(store.password).secret().parse({value});
     if (part == "passwordPath") return set_password_file(store, value);
     if (part != "type") return unknown_tls_key();
     const bool known = std::ranges::any_of(kStoreTypes, [&](auto type) { return equal_but_for_case(type, value); });
@@ -57,17 +60,16 @@ KeyOutcome set_tls(tls::Options& options, std::string_view key, std::string_view
     if (key.starts_with(kKeyStore)) return set_store(options.key_store, key.substr(kKeyStore.size()), value);
     if (key.starts_with(kTrustStore)) return set_store(options.trust_store, key.substr(kTrustStore.size()), value);
     if (key == "clientAuth") return set_client_certificate(options.client_certificate, value);
-    if (key == "enabledProtocols") return options.protocols = comma_list(value), accepted();
+    if (key == "enabledProtocols") return as_list(options.protocols).parse({value});
     if (key == "protocol") {
         if (options.protocols.empty()) options.protocols = comma_list(value);
         return accepted();
     }
-    if (key == "ciphersuites") return options.cipher_suites = comma_list(value), accepted();
-    if (key == "crl") return with_flag(value, [&](bool yes) { options.crl = yes; });
-    if (key == "ocsp") return with_flag(value, [&](bool yes) { options.ocsp = yes; });
-    if (key == "hostnameVerification") return with_flag(value, [&](bool yes) { options.checks_server_host = yes; });
-    if (key == "clientHostnameVerification")
-        return with_flag(value, [&](bool yes) { options.checks_client_host = yes; });
+    if (key == "ciphersuites") return as_list(options.cipher_suites).parse({value});
+    if (key == "crl") return as_flag(options.crl).parse({value});
+    if (key == "ocsp") return as_flag(options.ocsp).parse({value});
+    if (key == "hostnameVerification") return as_flag(options.checks_server_host).parse({value});
+    if (key == "clientHostnameVerification") return as_flag(options.checks_client_host).parse({value});
     if (key == "authProvider")
         return value == "x509" ? accepted() : warning("cannot be used: zabd cannot load Java classes");
     return unknown_tls_key();
@@ -75,34 +77,17 @@ KeyOutcome set_tls(tls::Options& options, std::string_view key, std::string_view
 
 }  // namespace
 
-KeyOutcome set_secure_port(ConfigDraft& draft, std::string_view value) {
-    return with_number(value, {.max = 65535},
-                       [&](std::int64_t port) { draft.config.secure_port = static_cast<std::uint16_t>(port); });
+KeyValue as_tls(tls::Options& field) {
+    return {[&field](KeyInput input) { return set_tls(field, input.suffix, input.value); }};
 }
 
-KeyOutcome set_secure_address(ConfigDraft& draft, std::string_view value) {
-    auto host = parse_host(value);
-    if (!host) return error("is not a host name or IP address. Set the port in secureClientPort");
-    draft.config.secure_address = listening_address(std::move(*host));
-    return accepted();
-}
-
-KeyOutcome set_super_certificate(ConfigDraft& draft, std::string_view value) {
-    draft.config.super_certificate = value;
-    return accepted();
-}
-
-KeyOutcome set_client_tls(ConfigDraft& draft, std::string_view value) {
-    return set_tls(draft.config.client_tls, draft.suffix, value);
-}
-
-KeyOutcome set_quorum_tls(ConfigDraft& draft, std::string_view value) {
-    return set_tls(draft.config.quorum_tls, draft.suffix, value);
-}
-
-KeyOutcome set_metrics_tls(ConfigDraft& draft, std::string_view value) {
-    if (draft.suffix == "need.client.auth" || draft.suffix == "want.client.auth") return flag_of(value).outcome;
-    return set_tls(draft.config.metrics.tls, draft.suffix, value);
+KeyValue as_metrics_tls(tls::Options& field) {
+    const auto parse = [&field](KeyInput input) {
+        if (input.suffix == "need.client.auth" || input.suffix == "want.client.auth")
+            return flag_of(input.value).outcome;
+        return set_tls(field, input.suffix, input.value);
+    };
+    return {parse};
 }
 
 namespace {
@@ -125,14 +110,14 @@ Result<void> check_understood(const std::string& name, const std::string& prefix
     if (const auto key = prefix + "context.supplier.class"; draft.given.contains(key))
         return refuse(key, "names a Java class that decides whom to trust. Remove it to trust the trust store");
     const std::string security = "java.security.properties";
-    if (const auto key = java_restriction_in(sasl::file_named_by(draft.value(security))); !key.empty()) {
+    if (const auto key = java_restriction_in(sasl::file_named_by(draft.java_security_file)); !key.empty()) {
         return refuse(security,
                       fmt::format("restricts TLS by {0}, which zabd cannot follow. Set {1}enabledProtocols and "
                                   "{1}ciphersuites instead, and remove the flag",
                                   printable(key), prefix));
     }
     const std::string revocation = "com.sun.net.ssl.checkRevocation";
-    if (flag_of(draft.value(revocation)).on && !draft.given.contains(prefix + "crl"))
+    if (draft.java_checks_revocation && !draft.given.contains(prefix + "crl"))
         return refuse(revocation, "acts only in some versions of ZooKeeper. Set " + prefix + "crl to true or false");
     return {};
 }
@@ -169,14 +154,14 @@ Result<void> complete_client_tls(const std::string& name, ConfigDraft& draft) {
 Result<void> prepare_client_tls(const std::string& name, ConfigDraft& draft) {
     auto& config = draft.config;
     if (!config.serves_tls()) {
-        if (config.ensemble && config.reconfig_enabled)
+        if (config.ensemble && config.core.zab.reconfig_enabled)
             config.client_tls_ready = complete_client_tls(name, draft) && tls::check(config.client_tls);
         return {};
     }
     auto complete = complete_client_tls(name, draft);
     const bool imposed =
         config.ensemble && config.ensemble->own().secure_client && config.is_from_reconfig(draft.ensemble.version);
-    if (complete || !imposed || config.client_port_unified) return complete;
+    if (complete || !imposed || config.net.tls_on_plain_port) return complete;
     config.warnings.push_back(complete.error().where);
     config.client_tls_ready = false;
     return {};

@@ -1,20 +1,15 @@
 // Functions for the keys of TLS: ports, stores and the verification of peers.
 #pragma once
 
-#include "server/config/keys.hpp"
+#include "server/config/draft.hpp"
+#include "server/config/key_values.hpp"
 
 namespace zabd::server {
 
-KeyOutcome set_secure_port(ConfigDraft& draft, std::string_view value);
-KeyOutcome set_secure_address(ConfigDraft& draft, std::string_view value);
-KeyOutcome set_super_certificate(ConfigDraft& draft, std::string_view value);
-/// ssl.*, for clients.
-KeyOutcome set_client_tls(ConfigDraft& draft, std::string_view value);
-
-/// ssl.quorum.*, for other servers.
-KeyOutcome set_quorum_tls(ConfigDraft& draft, std::string_view value);
-/// metricsProvider.ssl.*
-KeyOutcome set_metrics_tls(ConfigDraft& draft, std::string_view value);
+/// All keys below a prefix such as "ssl." or "ssl.quorum.".
+[[nodiscard]] KeyValue as_tls(tls::Options& field);
+/// The same for "metricsProvider.ssl.", which has two more.
+[[nodiscard]] KeyValue as_metrics_tls(tls::Options& field);
 
 /// Configuration templates often set a secure port without a key store. Call this only if the server has a plain port.
 void close_unusable_secure_port(const std::string& name, ConfigDraft& draft);

@@ -38,8 +38,8 @@ void describe_access(const Config& config, Listener& listener) {
         case kSecureClient:
         case kClient:
             listener.waits_for_name = config.ensemble.has_value();
-            return set(listener.kind == kSecureClient || config.client_port_unified, config.client_tls,
-                       listener.kind == kClient, !config.enforced_schemes.empty());
+            return set(listener.kind == kSecureClient || config.net.tls_on_plain_port, config.client_tls,
+                       listener.kind == kClient, !config.core.authentication.enforced_schemes.empty());
         case kAdmin:
             listener.prefix = "admin: ";
             return set(admin.tls.has_value(), admin.tls.value_or(tls::Options{}), admin.plain_too,

@@ -14,7 +14,7 @@ namespace {
 
 zab::ConfiguredMembers configured_members(const Config& config, const EnsembleLines& recorded) {
     if (const auto& given = config.ensemble) {
-        if (!config.reconfig_enabled) return {given->self, given->membership};
+        if (!config.core.zab.reconfig_enabled) return {given->self, given->membership};
         return {given->self, given->membership, wire::parse_server_lines(given->config_text).value()};
     }
     // A standalone server needs no myid. Without one it cannot be told from any other of several members.
@@ -47,7 +47,7 @@ bool votes_alone(const Config& config, std::string_view stored) {
 }
 
 Config with_stored_members(Config config, std::string_view stored) {
-    if (!config.ensemble || !config.reconfig_enabled) return config;
+    if (!config.ensemble || !config.core.zab.reconfig_enabled) return config;
     const auto members = zab::Configuration::of(zab::recorded_members(stored));
     if (members && members->version() > wire::version_in(config.ensemble->config_text)) config.set_members(*members);
     return config;
@@ -55,7 +55,7 @@ Config with_stored_members(Config config, std::string_view stored) {
 
 std::string members_at_start(const Config& config, const HardState& found, const znode::Tree& tree) {
     const bool versioned = wire::version_in(found.members) != Zxid{};
-    if (versioned || !found.provisional || !config.ensemble || !config.reconfig_enabled) return found.members;
+    if (versioned || !found.provisional || !config.ensemble || !config.core.zab.reconfig_enabled) return found.members;
     const auto given = wire::version_in(config.ensemble->config_text);  // 0: the data begin another ensemble
     const auto* node = tree.find(znode::kConfigPath);
     const auto change = zab::Configuration::parse(node ? node->data.view() : "");

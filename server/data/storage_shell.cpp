@@ -68,7 +68,8 @@ Result<void> StorageShell::open(const RecoveryCallbacks& callbacks, const storag
                                 HotStart hot) {
     if (auto usable = check_directories(config_); !usable) return usable;
     const auto* preloaded = hot.preloaded ? &hot.preloaded->files : nullptr;
-    auto loader = preloaded ? std::move(hot.preloaded->loader) : std::make_unique<StateLoader>(config_.frame_bytes_max);
+    auto loader =
+        preloaded ? std::move(hot.preloaded->loader) : std::make_unique<StateLoader>(config_.net.frame_bytes_max);
     if (loader->zxid() > hot.committed)
         return failure(ErrorKind::kIo, "zxid=" + hex(loader->zxid()) + " is not known to be committed");
     storage::RecoveredState found;
@@ -92,9 +93,9 @@ Result<void> StorageShell::open(const RecoveryCallbacks& callbacks, const storag
     auto opened = storage::open_storage(
         {.data_root = config_.data_dir,
          .log_root = config_.log_dir,
-         .segment_bytes = config_.log_segment_bytes,
-         .retain_bytes = config_.ensemble ? config_.log_retain_bytes : 0,
-         .pacing = config_.log_pacing,
+         .segment_bytes = config_.log.segment_bytes,
+         .retain_bytes = config_.ensemble ? config_.log.retain_bytes : 0,
+         .pacing = config_.log.pacing,
          .checkpoint = triggers,
          .member = config_.ensemble.has_value()},
         {.state = loader->visitor(), .on_state = on_state, .on_record = on_record, .preloaded = preloaded});
@@ -185,7 +186,7 @@ void StorageShell::execute(core::SaveHardState& output) {
 void StorageShell::flush(bool may_fsync_inline) {
     if (unflushed_ == 1 && commit_delay_.waiting()) return;
     const bool single = unflushed_ == 1 && progress_.log().zxid_durable == zxid_flushed_;
-    if (!single || !config_.log_pacing || !commit_delay_.begin()) return flush_now(may_fsync_inline);
+    if (!single || !config_.log.pacing || !commit_delay_.begin()) return flush_now(may_fsync_inline);
     const auto log = storage_.log->stats();
     const std::chrono::microseconds fsync(log.sync_us_sum / std::max<std::uint64_t>(log.syncs, 1));
     commit_timer_.expires_after(storage::CommitDelay::length(fsync));
@@ -216,7 +217,7 @@ void StorageShell::open_snapshot(OnSnapshot ready) {
 // --- installing ------------------------------------------------------------------------------------------------------
 
 void StorageShell::execute(core::PutInstall& output) {
-    if (output.begins) large_nodes_ = LargeNodes(config_.frame_bytes_max);
+    if (output.begins) large_nodes_ = LargeNodes(config_.net.frame_bytes_max);
     large_nodes_.add(output.images);
     storage_.installer->put(std::move(output.images), output.begins);
 }

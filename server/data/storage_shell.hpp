@@ -175,9 +175,9 @@ private:
     storage::Log::Stats log_stats_last_;              // at the last tick
     storage::CheckpointStats checkpoint_stats_last_;  // after the last batch
     storage::RewriteStats rewrites_logged_;
-    LargeNodes large_nodes_{config_.frame_bytes_max};  // of the checkpoint or snapshot that is being loaded
-    storage::Checkpoint* loading_ = nullptr;           // the checkpoint, while open() replays the log
-    storage::Storage storage_;                         // below the members that its threads use
+    LargeNodes large_nodes_{config_.net.frame_bytes_max};  // of the checkpoint or snapshot that is being loaded
+    storage::Checkpoint* loading_ = nullptr;               // the checkpoint, while open() replays the log
+    storage::Storage storage_;                             // below the members that its threads use
 };
 
 }  // namespace zabd::server

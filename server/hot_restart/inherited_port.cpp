@@ -19,7 +19,7 @@ Result<InheritedPort> InheritedPort::open(const Config& config, net::ListeningSo
             for (const auto& socket : inherited) ::shutdown(socket.get(), SHUT_RD);
         return port;
     }
-    auto trial = net::listen_on(config.client_address, 0, config.client_backlog);  // on the addresses of a start
+    auto trial = net::listen_on(config.client_address, 0, config.net.backlog);  // on the addresses of a start
     if (!trial) return std::unexpected(trial.error());
     const auto had = net::local_end_of(inherited.front()).port, free = net::local_end_of(trial->front()).port;
 
@@ -43,7 +43,7 @@ Result<InheritedPort> InheritedPort::open(const Config& config, net::ListeningSo
 Result<void> InheritedPort::open_missing() {
     for (auto& socket : listening_) {
         if (net::local_end_of(socket).port == number_) continue;
-        auto opened = net::listen_like(socket, number_, config_->client_backlog);
+        auto opened = net::listen_like(socket, number_, config_->net.backlog);
         if (!opened) return std::unexpected(opened.error());
         socket = std::move(*opened);
     }

@@ -93,7 +93,7 @@ private:
     Result<PreloadedState> load() {
         if (auto granted = receive_grant(); !granted) return std::unexpected(granted.error());
         const auto began = std::chrono::steady_clock::now();
-        auto loader = std::make_unique<StateLoader>(config_.frame_bytes_max);
+        auto loader = std::make_unique<StateLoader>(config_.net.frame_bytes_max);
         auto files = storage::preload({config_.data_dir, config_.log_dir},
                                       {.state = loader->visitor(),
                                        .on_state = std::bind_front(&StateLoader::end_checkpoint, loader.get()),

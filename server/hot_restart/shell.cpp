@@ -46,7 +46,7 @@ bool HotRestartShell::begin_preload(Successor successor, const std::string& obje
         successor.deny_preload(why);
         return false;
     }
-    if (!memory_.fits_twice(config_.log_segment_bytes)) {
+    if (!memory_.fits_twice(config_.log.segment_bytes)) {
         successor.deny_preload("there is not enough free memory for a second process");
         return false;
     }

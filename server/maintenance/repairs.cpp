@@ -82,7 +82,7 @@ Result<void> Repairs::act_on(zab::Findings found, const Config& config, storage:
                              const storage::IntactHistory& history) {
     using enum zab::Repair;
     found.fault = *fault_;
-    found.may_discard = config.backup.repairs;
+    found.may_discard = config.core.zab.repairs;
     const auto repair = zab::repair_for(found);
     if (repair == kLeave) return {};
     if (repair == kRefuse)

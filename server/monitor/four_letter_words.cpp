@@ -216,10 +216,10 @@ std::string conf_text(const Config& config, const ServerStats& stats) {
     text.add("clientPort={}\nsecureClientPort={}\n", config.client_port, secure_port)
         .add("dataDir={}\ndataDirSize={}\n", config.data_dir.string(), stats.checkpoint_bytes)
         .add("dataLogDir={}\ndataLogSize={}\n", config.log_dir.string(), stats.log_bytes)
-        .add("tickTime={}\nmaxClientCnxns={}\n", config.tick.count(), config.connections_per_address_max)
-        .add("minSessionTimeout={}\n", config.session_timeout_min.count())
-        .add("maxSessionTimeout={}\n", config.session_timeout_max.count())
-        .add("clientPortListenBacklog={}\n", config.client_backlog)
+        .add("tickTime={}\nmaxClientCnxns={}\n", config.core.zab.tick.count(), config.net.connections_per_address_max)
+        .add("minSessionTimeout={}\n", config.core.sessions.timeout_min.count())
+        .add("maxSessionTimeout={}\n", config.core.sessions.timeout_max.count())
+        .add("clientPortListenBacklog={}\n", config.net.backlog)
         .add("serverId={}\n", config.ensemble ? static_cast<int>(config.ensemble->self) : 0);
     if (config.ensemble) add_ensemble(text, *config.ensemble);
     return text.release();

@@ -86,7 +86,7 @@ Listing listing_for(std::string_view word, ConnectionId asker, const QueryContex
         if (word == "cons") return connection_listing(cons_text(asker));
         if (word == "stat") return connection_listing(stat_text(status, server.stats(), asker));
     }
-    if (word == "dump") return dump_listing(config.first_frame_timeout);
+    if (word == "dump") return dump_listing(config.net.first_frame_timeout);
     if (word == "wchc") return by_session_listing();
     return word == "wchp" ? by_path_listing() : Listing();
 }

@@ -2,7 +2,7 @@
 
 #include "base/host_port.hpp"
 #include "server/config/config_file.hpp"
-#include "server/config/effective_keys.hpp"
+#include "server/config/keys.hpp"
 #include "server/config/listeners.hpp"
 #include "server/hot_restart/processes.hpp"
 #include "server/program/backup_commands.hpp"

@@ -87,7 +87,7 @@ Result<std::vector<server::PortProblem>> check_ports(const server::Config& confi
 }
 
 server::Config current_config(const server::Config& config) {
-    if (!config.reconfig_enabled) return config;
+    if (!config.core.zab.reconfig_enabled) return config;
     const auto members = storage::read_stored_members(storage::real_file_system(), config.data_dir / "zabd");
     return server::with_stored_members(config, members.value_or(""));
 }

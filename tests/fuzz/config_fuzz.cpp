@@ -16,14 +16,14 @@ constexpr const char* kName = "zoo.cfg";
 
 void check_usable(const server::Config& config) {
     using std::chrono::milliseconds;
-    ZABD_ASSERT(config.tick >= milliseconds(1));
-    ZABD_ASSERT(config.session_timeout_min >= milliseconds(1));
-    ZABD_ASSERT(config.session_timeout_min <= config.session_timeout_max);
-    ZABD_ASSERT(config.session_timeout_max.count() <= INT32_MAX);
-    ZABD_ASSERT(config.first_frame_timeout >= milliseconds(1));
-    ZABD_ASSERT(config.frame_bytes_max > 0 && config.frame_bytes_max <= INT32_MAX);
-    ZABD_ASSERT(config.outstanding_max > 0);
-    ZABD_ASSERT(config.log_segment_bytes > 0);
+    ZABD_ASSERT(config.core.zab.tick >= milliseconds(1));
+    ZABD_ASSERT(config.core.sessions.timeout_min >= milliseconds(1));
+    ZABD_ASSERT(config.core.sessions.timeout_min <= config.core.sessions.timeout_max);
+    ZABD_ASSERT(config.core.sessions.timeout_max.count() <= INT32_MAX);
+    ZABD_ASSERT(config.net.first_frame_timeout >= milliseconds(1));
+    ZABD_ASSERT(config.net.frame_bytes_max > 0 && config.net.frame_bytes_max <= INT32_MAX);
+    ZABD_ASSERT(config.core.outstanding_max > 0);
+    ZABD_ASSERT(config.log.segment_bytes > 0);
     ZABD_ASSERT(!config.data_dir.empty() && !config.log_dir.empty());
     for (const auto& warning : config.warnings) {
         ZABD_ASSERT(warning.starts_with(kName));

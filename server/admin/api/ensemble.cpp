@@ -280,7 +280,7 @@ asio::awaitable<http::Response> show_ensemble(Services& services, std::shared_pt
               {"version", server::zabd_version_text()}};
     body["health"] = health_json(health_of(config, survey), services.role_changes);
     body["warnings"] = survey.warnings();
-    body["reconfigurable"] = config.ensemble && config.reconfig_enabled;
+    body["reconfigurable"] = config.ensemble && config.core.zab.reconfig_enabled;
     body["quorum"] = quorum_of(config, status);
     body["servers"] = rows_of(services, status, reports, survey);
     body["elections"] = elections_of(services.role_changes);

@@ -55,7 +55,7 @@ asio::awaitable<http::Response> read_limits(Services& services, Call call) {
         return LimitsInForce{inspector.limit_rules(), std::string(stored.node.data.view()), context.stats().limit_hits};
     };
     const auto limits = co_await ask(services.queries, std::move(query));
-    co_return json_reply(limits_answer(limits, services.config.limit_rules));
+    co_return json_reply(limits_answer(limits, services.config.core.limit_rules));
 }
 
 // --- changing ---

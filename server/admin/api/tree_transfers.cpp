@@ -237,7 +237,7 @@ http::Response failure_with_effect(const std::error_code& error, std::string_vie
 }
 
 ops::subtree::Bounds transaction_bounds(const Services& services) {
-    return {std::min(services.config.frame_bytes_max, client::Options().request_bytes_max)};
+    return {std::min(services.config.net.frame_bytes_max, client::Options().request_bytes_max)};
 }
 
 asio::awaitable<http::Response> delete_subtree(Services& services, const Call& call, client::Client& writer,

@@ -38,12 +38,12 @@ CommandResult configuration(const server::Config& config) {
     fields["client_port"] = config.client_port;
     fields["data_dir"] = config.data_dir.string();
     fields["data_log_dir"] = config.log_dir.string();
-    fields["tick_time"] = config.tick.count();
-    fields["max_client_cnxns"] = config.connections_per_address_max;
-    fields["min_session_timeout"] = config.session_timeout_min.count();
-    fields["max_session_timeout"] = config.session_timeout_max.count();
+    fields["tick_time"] = config.core.zab.tick.count();
+    fields["max_client_cnxns"] = config.net.connections_per_address_max;
+    fields["min_session_timeout"] = config.core.sessions.timeout_min.count();
+    fields["max_session_timeout"] = config.core.sessions.timeout_max.count();
     fields["server_id"] = config.ensemble ? static_cast<int>(config.ensemble->self) : 0;
-    fields["client_port_listen_backlog"] = config.client_backlog;
+    fields["client_port_listen_backlog"] = config.net.backlog;
     return result;
 }
 

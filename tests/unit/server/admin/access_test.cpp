@@ -27,7 +27,7 @@ server::Config guarded_config() {
     config.admin.reader_token = kReaderToken;
     config.admin.operators = {kAnn};
     config.admin.readers = {kBen};
-    config.super_digest = kSuper;
+    config.core.authentication.super_digest = kSuper;
     return config;
 }
 
@@ -179,7 +179,7 @@ TEST_CASE("reading is closed by readers' credentials and by an address that othe
     if ((given & 2u) != 0) config.admin.readers = {kBen};
     if ((given & 4u) != 0) config.admin.operator_token = kOperatorToken;
     if ((given & 8u) != 0) config.admin.operators = {kAnn};
-    if ((given & 16u) != 0) config.super_digest = kSuper;
+    if ((given & 16u) != 0) config.core.authentication.super_digest = kSuper;
     CAPTURE(address, given);
     const bool others_reach_it = address != "127.0.0.1" && address != "::1";
 
@@ -353,7 +353,7 @@ TEST_CASE("who fails again and again waits longer, who is right never does", "[a
 
 TEST_CASE("with digests switched off a user has a role but no identity for ACLs", "[admin][access]") {
     auto config = guarded_config();
-    config.digest_enabled = false;
+    config.core.authentication.digest_enabled = false;
     Access access{config};
     const auto decision = access.caller_of(with("Basic YW5uOnNlY3JldA=="), AccessRole::kReader, kNow);
     CHECK(caller(decision).role == AccessRole::kOperator);

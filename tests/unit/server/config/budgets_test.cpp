@@ -135,7 +135,7 @@ TEST_CASE("the io_uring instances of I/O threads come out of the clients' descri
     Config config;
     const auto all = descriptor_budget(config, 1024).clients;
     CHECK(descriptor_budget(config, 1024, 3).clients == all - 6);
-    config.io_uring = false;
+    config.net.io_uring = false;
     CHECK(descriptor_budget(config, 1024, 3).clients == all);
 }
 

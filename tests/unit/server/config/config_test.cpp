@@ -32,17 +32,17 @@ TEST_CASE("what a file does not say has ZooKeeper's default", "[server][config]"
     CHECK(config.log_dir == "/d");
     CHECK(config.client_port == 2181);
     CHECK(config.client_address.empty());
-    CHECK(config.tick == 3000ms);
-    CHECK(config.session_timeout_min == 6000ms);
-    CHECK(config.session_timeout_max == 60'000ms);
-    CHECK(config.connections_per_address_max == 60);
-    CHECK(config.connections_max == 0);
-    CHECK(config.frame_bytes_max == 0xfffff);
-    CHECK(config.first_frame_timeout == 10s);
-    CHECK(config.outstanding_max == 16'000);
-    CHECK(config.epoch_counter_max == zab::kCounterMax);
+    CHECK(config.core.zab.tick == 3000ms);
+    CHECK(config.core.sessions.timeout_min == 6000ms);
+    CHECK(config.core.sessions.timeout_max == 60'000ms);
+    CHECK(config.net.connections_per_address_max == 60);
+    CHECK(config.net.connections_max == 0);
+    CHECK(config.net.frame_bytes_max == 0xfffff);
+    CHECK(config.net.first_frame_timeout == 10s);
+    CHECK(config.core.outstanding_max == 16'000);
+    CHECK(config.core.zab.counter_max == zab::kCounterMax);
     CHECK(config.words == std::set<std::string>{"srvr"});
-    CHECK_FALSE(config.ttl_nodes);
+    CHECK_FALSE(config.core.prepare.extended_types);
     CHECK(config.warnings.empty());
 }
 
@@ -51,9 +51,9 @@ TEST_CASE("the embedded default listens on loopback only", "[server][config]") {
     CHECK(config.client_address == "127.0.0.1");
     CHECK(config.client_port == 2181);
     CHECK(config.data_dir == "zabd-data");
-    CHECK(config.tick == 2000ms);
-    CHECK(config.session_timeout_min == 4000ms);
-    CHECK(config.session_timeout_max == 40'000ms);
+    CHECK(config.core.zab.tick == 2000ms);
+    CHECK(config.core.sessions.timeout_min == 4000ms);
+    CHECK(config.core.sessions.timeout_max == 40'000ms);
 }
 
 TEST_CASE("keys that zabd acts on", "[server][config]") {
@@ -70,20 +70,20 @@ TEST_CASE("keys that zabd acts on", "[server][config]") {
         {"clientPortAddress=[::1]", [](auto& got) { return got.client_address == "::1"; }},
         {"clientPortAddress=fe80::1%eth0", [](auto& got) { return got.client_address == "fe80::1%eth0"; }},
         {"clientPortAddress=0.0.0.0", [](auto& got) { return got.client_address.empty(); }},
-        {"clientPortListenBacklog=50", [](auto& got) { return got.client_backlog == 50; }},
-        {"maxClientCnxns=0", [](auto& got) { return got.connections_per_address_max == 0; }},
-        {"maxClientCnxns=-1", [](auto& got) { return got.connections_per_address_max == 0; }},
-        {"maxCnxns=7", [](auto& got) { return got.connections_max == 7; }},
+        {"clientPortListenBacklog=50", [](auto& got) { return got.net.backlog == 50; }},
+        {"maxClientCnxns=0", [](auto& got) { return got.net.connections_per_address_max == 0; }},
+        {"maxClientCnxns=-1", [](auto& got) { return got.net.connections_per_address_max == 0; }},
+        {"maxCnxns=7", [](auto& got) { return got.net.connections_max == 7; }},
         {"jute.maxbuffer=4194304",
-         [](auto& got) { return got.frame_bytes_max == 4194304 && got.txn_bytes_extra == 4194304; }},
-        {"jute.maxbuffer=0x400000", [](auto& got) { return got.frame_bytes_max == 4194304; }},
-        {"jute.maxbuffer=#FFFFF", [](auto& got) { return got.frame_bytes_max == 0xfffff; }},
+         [](auto& got) { return got.net.frame_bytes_max == 4194304 && got.txn_bytes_extra == 4194304; }},
+        {"jute.maxbuffer=0x400000", [](auto& got) { return got.net.frame_bytes_max == 4194304; }},
+        {"jute.maxbuffer=#FFFFF", [](auto& got) { return got.net.frame_bytes_max == 0xfffff; }},
         {"snapCount=0X10", [](auto& got) { return got.checkpoint.transactions == 16; }},
         {"snapCount=010", [](auto& got) { return got.checkpoint.transactions == 8; }},
         {"snapCount=-0x10", [](auto& got) { return got.checkpoint.transactions == 2; }},
         {"jute.maxbuffer.extrasize=10", [](auto& got) { return got.txn_bytes_extra == 1024; }},
-        {"nio.sessionlessCnxnTimeout=500", [](auto& got) { return got.first_frame_timeout == 500ms; }},
-        {"clientTcpKeepAlive=true", [](auto& got) { return got.keep_alive; }},
+        {"nio.sessionlessCnxnTimeout=500", [](auto& got) { return got.net.first_frame_timeout == 500ms; }},
+        {"clientTcpKeepAlive=true", [](auto& got) { return got.net.keep_alive; }},
         {"4lw.commands.whitelist=ruok, stat ,,mntr",
          [](auto& got) { return got.words == std::set<std::string>{"srvr", "ruok", "stat", "mntr"}; }},
         {"4lw.commands.whitelist=*", [](auto& got) { return got.words.contains("*"); }},
@@ -96,51 +96,55 @@ TEST_CASE("keys that zabd acts on", "[server][config]") {
         {"zabd.checkpoint.logMiB=3", [](auto& got) { return got.checkpoint.log_bytes == 3 << 20; }},
         {"zabd.checkpoint.ageMs=4", [](auto& got) { return got.checkpoint.age == 4ms; }},
         {"zabd.checkpoint.quietMs=5", [](auto& got) { return got.checkpoint.quiet == 5ms; }},
-        {"preAllocSize=2048", [](auto& got) { return got.log_segment_bytes == 2 << 20; }},
-        {"preAllocSize=1", [](auto& got) { return got.log_segment_bytes == 1 << 20; }},
+        {"preAllocSize=2048", [](auto& got) { return got.log.segment_bytes == 2 << 20; }},
+        {"preAllocSize=1", [](auto& got) { return got.log.segment_bytes == 1 << 20; }},
         {"fsync.warningthresholdms=20", [](auto& got) { return got.slow_sync == 20ms; }},
-        {"tickTime=100", [](auto& got) { return got.session_timeout_min == 200ms && got.session_timeout_max == 2s; }},
-        {"minSessionTimeout=10", [](auto& got) { return got.session_timeout_min == 10ms; }},
-        {"minSessionTimeout=0", [](auto& got) { return got.session_timeout_min == 1ms; }},
-        {"tickTime=2000000000", [](auto& got) { return got.session_timeout_max == 2'147'483'647ms; }},
-        {"minSessionTimeout=-1", [](auto& got) { return got.session_timeout_min == 6s; }},
-        {"maxSessionTimeout=90000", [](auto& got) { return got.session_timeout_max == 90s; }},
-        {"globalOutstandingLimit=5", [](auto& got) { return got.outstanding_max == 5; }},
-        {"extendedTypesEnabled=true", [](auto& got) { return got.ttl_nodes; }},
-        {"extendedTypesEnabled=TRUE", [](auto& got) { return got.ttl_nodes; }},
-        {"reconfigEnabled=true", [](auto& got) { return got.reconfig_enabled; }},
-        {"enforceQuota=true", [](auto& got) { return got.enforce_quota; }},
-        {"znode.container.checkIntervalMs=50", [](auto& got) { return got.container_check_interval == 50ms; }},
-        {"znode.container.checkIntervalMs=60000", [](auto& got) { return got.container_check_interval_given; }},
-        {"znode.container.maxPerMinute=10000", [](auto& got) { return got.containers_per_minute_given; }},
-        {"znode.container.maxPerMinute=60", [](auto& got) { return got.containers_per_minute_max == 60; }},
-        {"znode.container.maxNeverUsedIntervalMs=9", [](auto& got) { return got.container_never_used_max == 9ms; }},
-        {"DigestAuthenticationProvider.enabled=false", [](auto& got) { return !got.digest_enabled; }},
+        {"tickTime=100",
+         [](auto& got) { return got.core.sessions.timeout_min == 200ms && got.core.sessions.timeout_max == 2s; }},
+        {"minSessionTimeout=10", [](auto& got) { return got.core.sessions.timeout_min == 10ms; }},
+        {"minSessionTimeout=0", [](auto& got) { return got.core.sessions.timeout_min == 1ms; }},
+        {"tickTime=2000000000", [](auto& got) { return got.core.sessions.timeout_max == 2'147'483'647ms; }},
+        {"minSessionTimeout=-1", [](auto& got) { return got.core.sessions.timeout_min == 6s; }},
+        {"maxSessionTimeout=90000", [](auto& got) { return got.core.sessions.timeout_max == 90s; }},
+        {"globalOutstandingLimit=5", [](auto& got) { return got.core.outstanding_max == 5; }},
+        {"extendedTypesEnabled=true", [](auto& got) { return got.core.prepare.extended_types; }},
+        {"extendedTypesEnabled=TRUE", [](auto& got) { return got.core.prepare.extended_types; }},
+        {"reconfigEnabled=true", [](auto& got) { return got.core.zab.reconfig_enabled; }},
+        {"enforceQuota=true", [](auto& got) { return got.core.prepare.enforce_quota; }},
+        {"znode.container.checkIntervalMs=50", [](auto& got) { return got.core.reaper.interval == 50ms; }},
+        {"znode.container.checkIntervalMs=60000",
+         [](auto& got) { return got.core.reaper.ttl_nodes_wait_for_interval; }},
+        {"znode.container.maxPerMinute=10000", [](auto& got) { return got.core.reaper.ttl_nodes_are_paced; }},
+        {"znode.container.maxPerMinute=60", [](auto& got) { return got.core.reaper.per_minute_max == 60; }},
+        {"znode.container.maxNeverUsedIntervalMs=9", [](auto& got) { return got.core.reaper.never_used_max == 9ms; }},
+        {"DigestAuthenticationProvider.enabled=false",
+         [](auto& got) { return !got.core.authentication.digest_enabled; }},
         {"DigestAuthenticationProvider.superDigest=super:xyz",
-         [](auto& got) { return got.super_digest == "super:xyz"; }},
+         [](auto& got) { return got.core.authentication.super_digest == "super:xyz"; }},
         {"enforce.auth.enabled=true\nenforce.auth.schemes=digest, ip",
-         [](auto& got) { return got.enforced_schemes == Strings{"digest", "ip"}; }},
-        {"enforce.auth.schemes=digest", [](auto& got) { return got.enforced_schemes.empty(); }},
-        {"readonlymode.enabled=true", [](auto& got) { return got.read_only_enabled && got.words.contains("isro"); }},
-        {"tickTime=100", [](auto& got) { return got.hold_max == 100ms && got.holds_half_timeout; }},
-        {"zabd.holdMs=0", [](auto& got) { return got.hold_max == 0ms && !got.holds_half_timeout; }},
-        {"zabd.linearizableReads=true", [](auto& got) { return got.linearizable_reads; }},
-        {"zabd.eventHistoryMiB=0", [](auto& got) { return got.event_history_bytes_max == 0; }},
+         [](auto& got) { return got.core.authentication.enforced_schemes == Strings{"digest", "ip"}; }},
+        {"enforce.auth.schemes=digest", [](auto& got) { return got.core.authentication.enforced_schemes.empty(); }},
+        {"readonlymode.enabled=true",
+         [](auto& got) { return got.core.zab.serves_read_only && got.words.contains("isro"); }},
+        {"tickTime=100", [](auto& got) { return got.core.hold_max == 100ms && got.core.holds_half_timeout; }},
+        {"zabd.holdMs=0", [](auto& got) { return got.core.hold_max == 0ms && !got.core.holds_half_timeout; }},
+        {"zabd.linearizableReads=true", [](auto& got) { return got.core.linearizable_reads; }},
+        {"zabd.eventHistoryMiB=0", [](auto& got) { return got.core.event_history_bytes_max == 0; }},
         {"zabd.ioThreads=0", [](auto& got) { return got.io_threads == 0U; }},
         {"zabd.ioThreads=auto", [](auto& got) { return !got.io_threads; }},
-        {"zabd.ioBatchMin=1", [](auto& got) { return got.io_batch_min == 1; }},
+        {"zabd.ioBatchMin=1", [](auto& got) { return got.net.io_batch_min == 1; }},
         {"zabd.tlsTicketSeconds=0", [](auto& got) { return got.tls_ticket_seconds == 0; }},
-        {"zabd.ioUring=false", [](auto& got) { return !got.io_uring; }},
-        {"zabd.log.pacing=false", [](auto& got) { return !got.log_pacing; }},
-        {"zabd.log.retainMiB=2", [](auto& got) { return got.log_retain_bytes == 2 << 20; }},
-        {"zabd.epochCounterMax=1", [](auto& got) { return got.epoch_counter_max == 1; }},
-        {"zabd.epochCounterMax=4293918719", [](auto& got) { return got.epoch_counter_max == zab::kCounterMax; }},
-        {"zabd.linearizableReads=Yes", [](auto& got) { return got.linearizable_reads; }},
-        {"zabd.zookeeperPasswords=yes", [](auto& got) { return got.zookeeper_passwords; }},
-        {"zabd.zookeeperPasswords=no", [](auto& got) { return !got.zookeeper_passwords; }},
-        {"reconfigEnabled=yes", [](auto& got) { return got.reconfig_enabled; }},
+        {"zabd.ioUring=false", [](auto& got) { return !got.net.io_uring; }},
+        {"zabd.log.pacing=false", [](auto& got) { return !got.log.pacing; }},
+        {"zabd.log.retainMiB=2", [](auto& got) { return got.log.retain_bytes == 2 << 20; }},
+        {"zabd.epochCounterMax=1", [](auto& got) { return got.core.zab.counter_max == 1; }},
+        {"zabd.epochCounterMax=4293918719", [](auto& got) { return got.core.zab.counter_max == zab::kCounterMax; }},
+        {"zabd.linearizableReads=Yes", [](auto& got) { return got.core.linearizable_reads; }},
+        {"zabd.zookeeperPasswords=yes", [](auto& got) { return got.core.sessions.zookeeper_passwords; }},
+        {"zabd.zookeeperPasswords=no", [](auto& got) { return !got.core.sessions.zookeeper_passwords; }},
+        {"reconfigEnabled=yes", [](auto& got) { return got.core.zab.reconfig_enabled; }},
         {"peerType=Participant", [](auto&) { return true; }},
-        {"tickTime=1\ntickTime=500", [](auto& got) { return got.tick == 500ms; }},
+        {"tickTime=1\ntickTime=500", [](auto& got) { return got.core.zab.tick == 500ms; }},
     }));
     CAPTURE(c.line);
     const auto config = parsed(c.line);
@@ -349,10 +353,10 @@ TEST_CASE("flags of ZooKeeper's JVM count like lines of the file", "[server][con
     };
     const auto text = std::string(kLeast) + "snapCount=10\njute.maxbuffer=10\n";
     const auto config = parse_with_flags(text, "zoo.cfg", {}, flags).config.value();
-    CHECK(config.frame_bytes_max == 4194304);  // ZooKeeper reads it from there alone
+    CHECK(config.net.frame_bytes_max == 4194304);  // ZooKeeper reads it from there alone
     CHECK(config.checkpoint.transactions == 10);
-    CHECK(config.connections_max == 7);
-    CHECK(config.tick == 3s);
+    CHECK(config.net.connections_max == 7);
+    CHECK(config.core.zab.tick == 3s);
     CHECK(config.client_tls.key_store.password == "pa$$`word");
     CHECK(config.warnings ==
           Strings{
@@ -382,10 +386,10 @@ TEST_CASE("a file is read from disk, or told why not", "[server][config]") {
 
 TEST_CASE("no key is in the table twice, and each has an effect or a reason", "[server][config]") {
     std::set<std::string_view> names;
-    for (const auto& key : config_keys()) {
+    for (const auto& key : config_keys().rows()) {
         CAPTURE(key.name);
         CHECK(names.insert(key.name).second);
-        CHECK((key.apply == nullptr) != (key.reason == nullptr));
-        CHECK(find_config_key(key.name) == &key);
+        CHECK(key.has_effect() == (key.reason == nullptr));
+        CHECK(config_keys().find(key.name) == &key);
     }
 }

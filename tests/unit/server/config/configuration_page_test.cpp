@@ -1,15 +1,16 @@
-// Holds the table of docs/configuration.md to the keys that the program knows: each key stands there once, with what
-// becomes of it, its default, and, if it has no effect, beside those that have none for the same reason.
-#include "server/config/config.hpp"
-#include "server/config/effective_keys.hpp"
+// Generates the table of keys in docs/configuration.md, and compares the page with it. With ZABD_REWRITE=1 in the
+// environment, the test updates the page instead.
 #include "server/config/keys.hpp"
 #include "tests/catch.hpp"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <cstdlib>
 #include <fstream>
-#include <map>
 #include <set>
+#include <sstream>
 #include <string>
-#include <string_view>
 #include <vector>
 
 using namespace zabd;
@@ -17,103 +18,96 @@ using namespace zabd::server;
 
 namespace {
 
-struct PageRow {
-    std::vector<std::string> keys;
-    std::string verdict;
-    std::string default_shown;
-};
-
-std::vector<std::string> cells_of(std::string_view line) {
-    std::vector<std::string> cells;
-    for (line.remove_prefix(1); !line.empty();) {
-        const auto cell = line.substr(0, line.find('|'));
-        line.remove_prefix(std::min(line.size(), cell.size() + 1));
-        const auto first = cell.find_first_not_of(' ');
-        cells.emplace_back(first == cell.npos ? "" : cell.substr(first, cell.find_last_not_of(' ') + 1 - first));
-    }
-    return cells;
+ConfigDraft draft_with_defaults() {
+    ConfigDraft draft;
+    draft.config = parse_config("dataDir=/d\nclientPort=2181\n", "zoo.cfg").value();
+    return draft;
 }
 
-/// What stands between backticks.
-std::vector<std::string> code_in(std::string_view cell) {
-    std::vector<std::string> found;
-    for (auto begin = cell.find('`'); begin != cell.npos; begin = cell.find('`')) {
-        cell.remove_prefix(begin + 1);
-        found.emplace_back(cell.substr(0, cell.find('`')));
-        cell.remove_prefix(std::min(cell.size(), found.back().size() + 1));
-    }
-    return found;
+std::string_view verdict_on_page(const ConfigKey& key) {
+    if (!key.has_effect()) return "ignored";
+    return key.traits.checked ? "checked" : "acts";
 }
 
-/// The rows that name keys, in the section "Keys". Other rows are headings.
-std::vector<PageRow> rows_of_page() {
-    std::ifstream page{ZABD_SOURCE_DIR "/docs/configuration.md"};
-    std::vector<PageRow> rows;
-    bool in_section = false;
-    for (std::string line; std::getline(page, line);) {
-        if (line.starts_with("## ")) in_section = line == "## Keys";
-        if (!in_section || !line.starts_with("| `")) continue;
-        const auto cells = cells_of(line);
-        CAPTURE(line);
-        REQUIRE(cells.size() == 4);
-        rows.push_back({.keys = code_in(cells[0]), .verdict = cells[1], .default_shown = cells[2]});
-    }
-    return rows;
+std::string default_on_page(const ConfigKey& key) {
+    if (verdict_on_page(key) != "acts") return {};
+    if (key.traits.default_text != nullptr) return key.traits.default_text;
+    const auto value = key.value.show ? key.value.show() : "";
+    return value.empty() ? "none" : fmt::format("`{}`", value);
 }
 
-/// Keys whose value is shown among the settings in force: others are read only to be judged.
-std::set<std::string> keys_in_force() {
-    GivenValues given;
-    for (const auto& key : config_keys()) {
-        if (key.apply == nullptr) continue;
-        const bool pattern = key.name.ends_with('*');
-        given[pattern ? std::string(key.name.substr(0, key.name.size() - 1)) + "1" : std::string(key.name)] = {};
+std::string line_on_page(std::span<const ConfigKey> keys) {
+    const auto& first = keys.front();
+    std::vector<std::string_view> names;
+    auto defaults = default_on_page(first);
+    for (const auto& key : keys) {
+        CAPTURE(key.name);
+        CHECK(verdict_on_page(key) == verdict_on_page(first));
+        CHECK(key.reason == first.reason);
+        names.push_back(key.name);
+        if (const auto own = default_on_page(key); own != defaults) defaults.append(", ").append(own);
     }
-    std::set<std::string> names;
-    for (const auto& setting : settings_of({}, given, {})) {
-        const auto* key = find_config_key(setting.key);
-        REQUIRE(key != nullptr);
-        names.emplace(key->name);
+    if (!defaults.empty()) defaults += ' ';
+    return fmt::format("| `{}` | {} | {}| {} |\n", fmt::join(names, "` `"), verdict_on_page(first), defaults,
+                       first.meaning);
+}
+
+std::string table_on_page(std::span<const ConfigKey> keys) {
+    std::string table;
+    std::string_view section;
+    while (!keys.empty()) {
+        if (section != keys.front().section) table += fmt::format("| **{}** | | | |\n", keys.front().section);
+        section = keys.front().section;
+        std::size_t count = 1;
+        while (count < keys.size() && keys[count].meaning.empty()) ++count;
+        table += line_on_page(keys.first(count));
+        keys = keys.subspan(count);
     }
-    return names;
+    return table;
 }
 
 }  // namespace
 
-TEST_CASE("docs/configuration.md has each key once, with its verdict", "[server][config]") {
-    const auto in_force = keys_in_force();
-    std::set<std::string> on_page;
-    for (const auto& row : rows_of_page()) {
-        std::set<std::string_view> reasons;
-        for (const auto& name : row.keys) {
-            CAPTURE(name);
-            CHECK(on_page.insert(name).second);
-            const auto* key = find_config_key(name);
-            REQUIRE(key != nullptr);
-            CHECK(key->name == name);
-            CHECK(row.verdict == (key->apply == nullptr ? "ignored" : in_force.contains(name) ? "acts" : "checked"));
-            if (key->reason != nullptr) reasons.insert(key->reason);
-        }
-        CAPTURE(row.keys);
-        CHECK(reasons.size() == (row.verdict == "ignored" ? 1 : 0));
+TEST_CASE("docs/configuration.md has the table that the keys generate", "[server][config]") {
+    const auto* file = ZABD_SOURCE_DIR "/docs/configuration.md";
+    const std::string_view head = "| key | verdict | default | meaning |\n| --- | --- | --- | --- |\n";
+    std::ostringstream text;
+    text << std::ifstream(file).rdbuf();
+    auto page = text.str();
+    REQUIRE(page.contains(head));
+    const auto begin = page.find(head) + head.size();
+    const auto size = page.find("\n\n", begin) + 1 - begin;
+
+    auto draft = draft_with_defaults();
+    const auto table = table_on_page(keys_of(draft).rows());
+    if (std::getenv("ZABD_REWRITE") != nullptr) {
+        std::ofstream(file) << page.replace(begin, size, table);
+        return;
     }
-    for (const auto& key : config_keys()) {
-        CAPTURE(key.name);
-        CHECK(on_page.contains(std::string(key.name)));
-    }
+    INFO("Edit server/config/keys.cpp, and run this test with ZABD_REWRITE=1");
+    CHECK(page.substr(begin, size) == table);
 }
 
 TEST_CASE("docs/configuration.md has the defaults that count", "[server][config]") {
-    std::map<std::string, std::string> shown;
-    for (const auto& row : rows_of_page())
-        for (const auto& name : row.keys) shown[name] = row.default_shown;
-    const auto config = parse_config("dataDir=/d\nclientPort=2181\n", "zoo.cfg");
-    REQUIRE(config);
-    for (const auto& setting : config->settings) {
-        CAPTURE(setting.key, setting.value, shown[setting.key]);
+    auto draft = draft_with_defaults();
+    const auto keys = keys_of(draft);
+    for (const auto& setting : draft.config.settings) {
         if (setting.source != "default") continue;  // words say of what it is derived
-        const bool nothing = setting.value.empty() || (setting.value == "0" && shown[setting.key] == "none");
-        CHECK((nothing ? shown[setting.key].find('`') == std::string::npos
-                       : shown[setting.key] == "`" + setting.value + "`"));
+        const auto shown = default_on_page(*keys.find(setting.key));
+        CAPTURE(setting.key, setting.value, shown);
+        const bool nothing = setting.value.empty() || (setting.value == "0" && shown == "none");
+        CHECK((nothing ? !shown.contains('`') : shown == "`" + setting.value + "`"));
+    }
+}
+
+TEST_CASE("exactly the keys that act are shown among the settings", "[server][config]") {
+    GivenValues given;
+    for (const auto& key : config_keys().rows())
+        if (key.has_effect()) given[std::string(key.name)] = {};
+    std::set<std::string, std::less<>> shown;
+    for (const auto& setting : settings_of({}, given, {})) shown.insert(setting.key);
+    for (const auto& key : config_keys().rows()) {
+        CAPTURE(key.name);
+        CHECK(shown.contains(key.name) == (verdict_on_page(key) == "acts"));
     }
 }

@@ -16,10 +16,10 @@ TEST_CASE("a server without an ensemble is a voter alone", "[server][core_option
 
 TEST_CASE("a member's core knows the ensemble", "[server][core_options]") {
     Config config;
-    config.hold_max = 77ms;
-    config.read_only_enabled = true;
-    config.linearizable_reads = true;
-    config.epoch_counter_max = 99;
+    config.core.hold_max = 77ms;
+    config.core.zab.serves_read_only = true;
+    config.core.linearizable_reads = true;
+    config.core.zab.counter_max = 99;
     config.ensemble = Ensemble{.self = ServerId{3},
                                .servers = {},
                                .membership = zab::Membership({ServerId{1}, ServerId{3}}),
@@ -40,7 +40,7 @@ TEST_CASE("a member's core knows the ensemble", "[server][core_options]") {
 
 TEST_CASE("a peer's packet may carry the longest transaction", "[server][core_options]") {
     Config config;
-    config.frame_bytes_max = 8 << 20;
+    config.net.frame_bytes_max = 8 << 20;
     config.txn_bytes_extra = 8 << 20;
     CHECK(core_options(config, WallTime{}).packet_bytes_max >= (16 << 20) + 4096);
 }

@@ -2,7 +2,6 @@
 #include "base/host_port.hpp"
 #include "server/config/config.hpp"
 #include "server/config/derived_options.hpp"
-#include "server/config/effective_keys.hpp"
 #include "server/config/keys.hpp"
 #include "tests/catch.hpp"
 
@@ -69,7 +68,7 @@ TEST_CASE("the endpoint is on by itself, for this machine alone and for reading"
     CHECK_FALSE(config.admin.has_credentials());
     CHECK_FALSE(config.metrics.enabled);
     CHECK_FALSE(config.audit.enabled);
-    CHECK(config.slow_request == 1s);
+    CHECK(config.core.slow_request == 1s);
 }
 
 TEST_CASE("keys for seeing into a server", "[server][config]") {
@@ -115,7 +114,7 @@ TEST_CASE("keys for seeing into a server", "[server][config]") {
              return got.audit.file == "/a/b" && got.audit.file_bytes_max == 3 << 20 && got.audit.files_max == 0;
          }},
         {"zabd.slowRequestMs=5",
-         [](auto& got) { return got.slow_request == 5ms && core_options(got, WallTime{}).slow_request == 5ms; }},
+         [](auto& got) { return got.core.slow_request == 5ms && core_options(got, WallTime{}).slow_request == 5ms; }},
         {"DigestAuthenticationProvider.superDigest=super:xyz",
          [](auto& got) { return got.admin.operators == Strings{"super:xyz"} && !got.admin.reads_need_credentials(); }},
         {"metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider",
@@ -320,8 +319,8 @@ TEST_CASE("every key with an effect has a setting", "[server][config]") {
                                              "zabd.admin.operatorTokenFile",
                                              "zabd.admin.readerTokenFile"};
     const auto config = parsed_keys("");
-    for (const auto& key : config_keys()) {
-        if (key.apply == nullptr || key.name.ends_with('*') || without.contains(key.name)) continue;
+    for (const auto& key : config_keys().rows()) {
+        if (!key.has_effect() || key.name.ends_with('*') || without.contains(key.name)) continue;
         CAPTURE(key.name);
         CHECK_FALSE(setting(config, std::string(key.name)).source.empty());
     }

@@ -22,7 +22,7 @@ TEST_CASE("a flag that restricts is on however its yes is written", "[server][re
     const std::string yes =
         GENERATE("true # why", "true\t#why", "true#why", "true ; why", "\"true\"", "yes", "On", "1");
     const auto with = [&](const std::string& key) { return restricted_by(key + "=" + yes, "is read as 'true'"); };
-    CHECK(with("enforceQuota").enforce_quota);
+    CHECK(with("enforceQuota").core.prepare.enforce_quota);
     CHECK(with("ssl.crl").client_tls.crl);
     CHECK(with("ssl.quorum.hostnameVerification").quorum_tls.checks_server_host);
     CHECK(with("enforce.auth.schemes=digest\nenforce.auth.enabled").requires_authentication());
@@ -30,7 +30,7 @@ TEST_CASE("a flag that restricts is on however its yes is written", "[server][re
 
 TEST_CASE("a comment neither lifts a limit nor allows more", "[server][restrictions]") {
     const auto tenant = [](const std::string& text, const std::string& warning) {
-        return restricted_by("zabd.limit.a=watches=5 for " + text, warning).limit_rules.at("a").tenant;
+        return restricted_by("zabd.limit.a=watches=5 for " + text, warning).core.limit_rules.at("a").tenant;
     };
     CHECK(tenant("subtree /jobs  # nightly", "is read as") == "/jobs");
     CHECK(tenant("identity digest:batch #nightly", "is read as") == "digest:batch");
@@ -38,8 +38,8 @@ TEST_CASE("a comment neither lifts a limit nor allows more", "[server][restricti
     CHECK(tenant("subtree /jobs/ # nightly", "includes the text after #") == "/jobs/ # nightly");
     CHECK(zabd::znode::parse_limit_rules("a=watches=5 for subtree /jobs # stored").rules.at("a").tenant == "/jobs");
     CHECK_FALSE(restricted_by("4lw.commands.whitelist=ruok # not cons, dump", "is read as").words.contains("dump"));
-    CHECK_FALSE(restricted_by("skipACL=yes # for now", "turns this option off").skip_acl);
-    CHECK_FALSE(restricted_by("enforceQuota=false # true", "turns this option off").enforce_quota);
+    CHECK(restricted_by("skipACL=yes # for now", "turns this option off").core.prepare.check_acls);
+    CHECK_FALSE(restricted_by("enforceQuota=false # true", "turns this option off").core.prepare.enforce_quota);
     CHECK(restricted_by("dataDir=/d # fast", "includes the text after #").data_dir == "/d # fast");
 }
 

@@ -280,10 +280,10 @@ TEST_CASE("a wildcard stands for the host that this server knows", "[server][ens
     };
     const std::string keys = "initLimit=10\nsyncLimit=5\nreconfigEnabled=true\n";
     const Member member{"1"};
-    CHECK_FALSE(member.parse(keys + lines("a", "0.0.0.0"))->reconfig_enabled);
-    CHECK_FALSE(member.parse(keys + lines("localhost", "b"))->reconfig_enabled);
+    CHECK_FALSE(member.parse(keys + lines("a", "0.0.0.0"))->core.zab.reconfig_enabled);
+    CHECK_FALSE(member.parse(keys + lines("localhost", "b"))->core.zab.reconfig_enabled);
     auto config = member.parse(keys + lines("0.0.0.0", "b")).value();
-    CHECK(config.reconfig_enabled);
+    CHECK(config.core.zab.reconfig_enabled);
 
     const auto follow = [&](const std::string& own_ports, const std::string& version) {
         auto text = lines("a", "0.0.0.0") + "version=" + version;

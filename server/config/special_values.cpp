@@ -1,0 +1,248 @@
+#include "server/config/special_values.hpp"
+
+#include "base/config_number.hpp"
+#include "server/config/config.hpp"
+#include "znode/acl_rules.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cctype>
+#include <cerrno>
+#include <fstream>
+
+namespace zabd::server {
+namespace {
+
+constexpr const char* kPrometheusProvider = "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider";
+constexpr const char* kDefaultProvider = "org.apache.zookeeper.metrics.impl.DefaultMetricsProvider";
+constexpr const char* kNullProvider = "org.apache.zookeeper.metrics.impl.NullMetricsProvider";
+
+bool is_host_byte(unsigned char c) {
+    return std::isalnum(c) != 0 || c == '-' || c == '.' || c == '_' || c == ':' || c == '[' || c == ']';
+}
+
+}  // namespace
+
+KeyValue as_client_address(std::string& field) {
+    const auto parse = [&field](KeyInput input) {
+        if (!input.value.empty()) return as_listening_address(field, "clientPort").parse(input);
+        field = "127.0.0.1";
+        return warning(
+            "is empty, so only this machine can connect, as in ZooKeeper. Remove the line to listen on all addresses");
+    };
+    return {parse, as_text(field).show};
+}
+
+KeyValue as_io_threads(std::optional<std::size_t>& field) {
+    const auto parse = [&field](KeyInput input) {
+        field.reset();
+        return input.value == "auto" ? accepted() : as_number(field, {.max = 64}).parse(input);
+    };
+    return {parse, [&field] { return field ? std::to_string(*field) : "auto"; }};
+}
+
+KeyValue as_four_letter_words(std::set<std::string>& field) {
+    const auto parse = [&field](KeyInput input) {
+        std::string unknown;
+        for (auto& word : comma_list(input.value)) {
+            if (word != "*" && !std::ranges::binary_search(kFourLetterWords, word))
+                unknown += " '" + printable(word) + "'";
+            field.insert(std::move(word));
+        }
+        return unknown.empty() ? accepted() : warning("has four-letter words that do not exist:" + unknown);
+    };
+    return {parse, [&field] { return fmt::format("{}", fmt::join(field, ",")); }};
+}
+
+KeyValue as_limit_rule(znode::LimitRules& field) {
+    const auto parse = [&field](KeyInput input) {
+        if (!znode::is_rule_name(input.suffix)) return error("needs a name of letters, digits, '-' and '_'");
+        auto rule = znode::parse_limit_rule(input.value);
+        if (!rule) return error("is no rule: " + rule.error().where);
+        field.insert_or_assign(std::string(input.suffix), std::move(*rule));
+        return field.size() > znode::kLimitRulesMax ? error("is one rule too many") : accepted();
+    };
+    return {parse};
+}
+
+KeyValue as_skip_acl(bool& check_acls) {
+    const auto parse = [&check_acls](KeyInput input) {
+        auto flag = flag_of(input.value, "yes");
+        check_acls = !flag.on;
+        return flag.on ? warning("turns off ACLs: every client can read and change every node")
+                       : std::move(flag.outcome);
+    };
+    return {parse, [&check_acls] { return check_acls ? "no" : "yes"; }};
+}
+
+KeyValue as_digest_algorithm(std::string& field) {
+    const auto parse = [&field](KeyInput input) {
+        if (input.value.empty()) return accepted();
+        field = input.value;
+        return znode::is_digest_algorithm(field) ? accepted()
+                                                 : error("is not a known hash, such as SHA1, SHA-256 or SHA3-256");
+    };
+    return {parse, as_text(field).show};
+}
+
+KeyValue as_auth_provider(std::set<std::string>& field) {
+    const auto parse = [&field](KeyInput input) {
+        static constexpr std::string_view kPackage = "org.apache.zookeeper.server.auth.";
+        if (input.value.empty()) return warning("is empty and has no effect");
+        if (!input.value.starts_with(kPackage))
+            return error(
+                "is a Java class, which zabd cannot load. Remove the line to serve without this authentication");
+        const auto name = input.value.substr(kPackage.size());
+        for (const std::string scheme : {"Digest", "IP", "SASL", "X509", "Ensemble"}) {
+            if (name != scheme + "AuthenticationProvider") continue;
+            field.insert(lowered(scheme));
+            return accepted();
+        }
+        return warning(
+            "has no effect: zabd does not support this scheme yet, so no client will match ACLs that use it");
+    };
+    return {parse};
+}
+
+KeyValue as_users_file(std::map<std::string, std::string>& passwords) {
+    const auto parse = [&passwords](KeyInput input) {
+        std::ifstream file{std::string(input.value)};
+        if (!file) return error("cannot be read");
+        std::size_t count = 0;
+        for (std::string text; std::getline(file, text);) {
+            const auto line = trimmed(++count == 1 ? without_byte_order_mark(text) : std::string_view(text), " \t\r");
+            if (line.empty() || line.starts_with('#')) continue;
+            const auto colon = line.find(':');
+            if (colon == 0 || colon >= line.size() - 1)
+                return error(fmt::format("has no user:password in line {}", count));
+            passwords[std::string(line.substr(0, colon))] = line.substr(colon + 1);
+        }
+        return accepted();
+    };
+    return {parse};
+}
+
+KeyValue as_ensemble_line(EnsembleLines& field, const char* prefix) {
+    const auto parse = [&field, prefix](KeyInput input) {
+        auto added = field.add(prefix + std::string(input.suffix), input.value);
+        return added ? accepted() : error(std::move(added.error().where));
+    };
+    return {parse};
+}
+
+KeyValue as_peer_type(std::optional<bool>& is_observer) {
+    const auto parse = [&is_observer](KeyInput input) {
+        const bool observer = equal_but_for_case("observer", input.value);
+        if (!observer && !equal_but_for_case("participant", input.value))
+            return error("is neither participant nor observer");
+        is_observer = observer;
+        return accepted();
+    };
+    return {parse};
+}
+
+/// Up to 0.2.0 every value was a warning, so none stops the start.
+KeyValue as_observer_master_port(std::uint16_t& field) {
+    const auto parse = [&field](KeyInput input) {
+        const auto port = config_number(input.value);
+        if (!port || *port > 65535) return warning("is not a port, and has no effect");
+        field = static_cast<std::uint16_t>(std::max<std::int64_t>(*port, 0));
+        return accepted();
+    };
+    return {parse, as_port(field).show};
+}
+
+KeyValue as_host_names(std::vector<std::string>& field) {
+    const auto parse = [&field](KeyInput input) {
+        field = comma_list(input.value);
+        for (auto& host : field) {
+            if (!std::ranges::all_of(host, is_host_byte)) return error("is not a comma-separated list of host names");
+            host = lowered(host);
+        }
+        return accepted();
+    };
+    return {parse, as_list(field).show};
+}
+
+KeyValue as_metrics_provider(bool& prometheus) {
+    const auto parse = [&prometheus](KeyInput input) {
+        prometheus = input.value == kPrometheusProvider;
+        if (prometheus || input.value == kDefaultProvider) return accepted();
+        if (input.value == kNullProvider) return warning("has no effect: zabd always counts metrics");
+        return warning("has no effect: zabd cannot load Java classes");
+    };
+    return {parse, [&prometheus] { return prometheus ? kPrometheusProvider : kDefaultProvider; }};
+}
+
+KeyValue as_log_format(bool& is_json) {
+    const auto parse = [&is_json](KeyInput input) {
+        is_json = input.value == "json";
+        return input.value == "json" || input.value == "text" ? accepted() : error("is neither text nor json");
+    };
+    return {parse, [&is_json] { return is_json ? "json" : "text"; }};
+}
+
+// --- checks ----------------------------------------------------------------------------------------------------------
+
+KeyOutcome check_connection_factory(std::string_view value) {
+    const bool known = value == "org.apache.zookeeper.server.NIOServerCnxnFactory" ||
+                       value == "org.apache.zookeeper.server.NettyServerCnxnFactory";
+    return known ? accepted() : warning("has no effect: zabd cannot load Java classes");
+}
+
+KeyOutcome check_force_sync(std::string_view value) {
+    return boolean(value) == true ? accepted() : warning("has no effect: zabd always fsyncs a write before it answers");
+}
+
+KeyOutcome check_scheme(std::string_view value) {
+    if (value == "digest" || value == "ip" || value == "sasl" || value == "x509") return accepted();
+    return error("contains an unknown scheme: zabd supports only digest, ip, sasl and x509");
+}
+
+KeyOutcome check_election(std::string_view value) {
+    return config_number(value) == 3 ? accepted() : error("is not supported. Write electionAlg=3 or remove the line");
+}
+
+KeyOutcome check_leader_serves(std::string_view value) {
+    return boolean(value) == true ? accepted() : warning("has no effect: in zabd, the leader always serves clients");
+}
+
+KeyOutcome check_command_url(std::string_view value) {
+    const bool valid = value.size() > 1 && value.starts_with('/') && !value.ends_with('/') &&
+                       std::ranges::all_of(value, [](char c) { return c == '/' || (c != '%' && is_host_byte(c)); });
+    if (!valid) return error("is not a path such as /commands");
+    for (const std::string_view used : {"/api", "/ui", "/metrics", "/livez", "/readyz"}) {
+        if (value == used || (value.starts_with(used) && value[used.size()] == '/')) {
+            return error("is a path that zabd uses itself. Choose another one");
+        }
+    }
+    return accepted();
+}
+
+KeyOutcome check_network(std::string_view value) {
+    if (znode::normalized_acl(wire::AclList{{wire::kRead, {"ip", std::string(value)}}}, {})) return accepted();
+    return error("is not a comma-separated list of IP addresses or networks, such as 10.0.0.0/24");
+}
+
+KeyOutcome check_subject(std::string_view value) {
+    return value.contains('=') ? accepted() : error("is not the subject of a certificate, such as CN=ann,O=Example");
+}
+
+KeyOutcome check_archive_directory(std::string_view value) {
+    const std::filesystem::path directory{value};
+    if (std::error_code ignored; !std::filesystem::is_directory(directory, ignored))
+        return warning("is not a directory. Nothing is archived until you create or mount it");
+    if (::access(directory.c_str(), R_OK | W_OK | X_OK) == 0) return accepted();
+    return warning(errno == EROFS ? "is read-only. Mount it for writing, and under systemd add it to ReadWritePaths"
+                                  : "is not writable. The server's user must own it, with the same uid on all members");
+}
+
+KeyOutcome check_archive_command(std::string_view value) {
+    const bool names_file = value.contains("%p") || value.contains("%f");
+    return names_file ? accepted() : error("has no %p, which stands for the file to archive");
+}
+
+}  // namespace zabd::server
