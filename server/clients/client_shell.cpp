@@ -49,15 +49,7 @@ void ClientShell::add_stats(ServerStats& stats) const {
     stats.words_received = words_received_;
     stats.words_sent = words_sent_;
     stats.bytes_received = bytes_received_;
-    const auto counts = server_->stats();
-    stats.connections_rejected = counts.rejected;
-    stats.connections_expired = counts.expired;
-    stats.connections_full = counts.full;
-    stats.tls_handshakes = counts.handshakes;
-    stats.plaintext_local = counts.plaintext_local;
-    stats.plaintext_remote = counts.plaintext_remote;
-    stats.io_threads = counts.io_threads;
-    stats.transfers_offloaded = counts.transfers_offloaded;
+    stats.connections = server_->stats();
     stats.io_uring = server_->uses_io_uring();
 }
 

@@ -13,7 +13,7 @@
 #include "server/core_driver.hpp"
 #include "server/core_feed.hpp"
 #include "server/monitor/event_log.hpp"
-#include "server/monitor/four_letter_words.hpp"
+#include "server/monitor/server_stats.hpp"
 #include "server/monitor/word_handler.hpp"
 #include "server/queries.hpp"
 

@@ -91,9 +91,7 @@ void SecurityShell::on_step(ConnectionId connection, const std::string& address,
 void SecurityShell::add_stats(ServerStats& stats) const {
     if (client_tls_) {
         stats.certificates_expire["client"] = client_tls_->expires();
-        const auto handshakes = client_tls_->counts();
-        stats.tls_handshakes_full = handshakes.full;
-        stats.tls_handshakes_resumed = handshakes.resumed;
+        stats.handshakes = client_tls_->counts();
     }
     if (quorum_tls_) stats.certificates_expire["quorum"] = quorum_tls_->expires();
 }

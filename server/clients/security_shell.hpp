@@ -10,8 +10,8 @@
 #include "net/tls/ticket_keys.hpp"
 #include "server/config/config.hpp"
 #include "server/core_feed.hpp"
-#include "server/monitor/four_letter_words.hpp"
 #include "server/monitor/rate_limited_log.hpp"
+#include "server/monitor/server_stats.hpp"
 
 #include <memory>
 #include <unordered_map>

@@ -408,19 +408,9 @@ void StorageShell::warn_of_checkpoint_corruption() {
 }
 
 void StorageShell::add_stats(ServerStats& stats) const {
-    const auto checkpoint = storage_.checkpoint->stats();
-    stats.checkpoint_bytes = checkpoint.size_bytes;
-    stats.checks.corrupt = stats.checks.corrupt || !checkpoint.corruption.empty();
-    stats.checkpoint_write_ms = checkpoint.write_ms;
-    const auto log = storage_.log->stats();
-    stats.log_bytes = log.size_bytes;
-    stats.syncs = log.syncs;
-    stats.sync_us_sum = log.sync_us_sum;
-    stats.sync_records = log.sync_records;
-    stats.sync_us_min = log.sync_us_min;
-    stats.sync_us_max = log.sync_us_max;
-    stats.sync_us_max_recent = log.sync_us_max_recent;
-    stats.sync_us_now = log.sync_us_now;
+    stats.checkpoint = storage_.checkpoint->stats();
+    stats.checks.corrupt = stats.checks.corrupt || !stats.checkpoint.corruption.empty();
+    stats.log = storage_.log->stats();
     stats.slow_syncs = slow_syncs_;
     stats.zxid_durable = progress_.log().zxid_durable;
     stats.zxid_checkpointed = progress_.checkpoint().zxid_durable;

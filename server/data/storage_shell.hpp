@@ -17,7 +17,7 @@
 #include "server/data/progress_signal.hpp"
 #include "server/data/state_loader.hpp"
 #include "server/data/storage_progress.hpp"
-#include "server/monitor/four_letter_words.hpp"
+#include "server/monitor/server_stats.hpp"
 #include "storage/log/commit_delay.hpp"
 #include "storage/recovery.hpp"
 #include "storage/repair.hpp"

@@ -7,8 +7,9 @@
 
 #include "core/core.hpp"
 #include "net/client_server.hpp"
-#include "server/monitor/four_letter_words.hpp"
+#include "server/config/config.hpp"
 #include "server/monitor/rate_limited_log.hpp"
+#include "server/monitor/server_stats.hpp"
 
 #include <chrono>
 

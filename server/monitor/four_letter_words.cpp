@@ -214,8 +214,8 @@ std::string conf_text(const Config& config, const ServerStats& stats) {
     Text text;
     const int secure_port = config.secure_port ? *config.secure_port : -1;
     text.add("clientPort={}\nsecureClientPort={}\n", config.client_port, secure_port)
-        .add("dataDir={}\ndataDirSize={}\n", config.data_dir.string(), stats.checkpoint_bytes)
-        .add("dataLogDir={}\ndataLogSize={}\n", config.log_dir.string(), stats.log_bytes)
+        .add("dataDir={}\ndataDirSize={}\n", config.data_dir.string(), stats.checkpoint.size_bytes)
+        .add("dataLogDir={}\ndataLogSize={}\n", config.log_dir.string(), stats.log.size_bytes)
         .add("tickTime={}\nmaxClientCnxns={}\n", config.core.zab.tick.count(), config.net.connections_per_address_max)
         .add("minSessionTimeout={}\n", config.core.sessions.timeout_min.count())
         .add("maxSessionTimeout={}\n", config.core.sessions.timeout_max.count())
@@ -241,7 +241,7 @@ std::string envi_text(const Environment& environment) {
 }
 
 std::string dirs_text(const ServerStats& stats) {
-    return fmt::format("datadir_size: {}\nlogdir_size: {}\n", stats.checkpoint_bytes, stats.log_bytes);
+    return fmt::format("datadir_size: {}\nlogdir_size: {}\n", stats.checkpoint.size_bytes, stats.log.size_bytes);
 }
 
 std::string dump_begin_text(const core::SessionsStatus& sessions) {

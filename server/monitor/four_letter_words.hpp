@@ -6,17 +6,13 @@
 // Units     times in ms, dates in UTC.
 #pragma once
 
-#include "base/limit.hpp"
 #include "core/inspect/inspect.hpp"
 #include "core/status.hpp"
 #include "server/config/config.hpp"
-#include "server/monitor/stage_sampler.hpp"
+#include "server/monitor/server_stats.hpp"
 #include "wire/health_record.hpp"
 
-#include <algorithm>
-#include <array>
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -33,90 +29,6 @@ namespace zabd::server {
 /// False for most words while this server serves no requests, as during an election. Answer not_serving_text() then.
 [[nodiscard]] bool word_answerable(std::string_view word, const core::Status& status);
 [[nodiscard]] std::string not_serving_text();
-
-/// In bytes. -1: there was no proposal.
-struct ProposalSizes {
-    std::int64_t last = -1;
-    std::int64_t min = -1;
-    std::int64_t max = -1;
-    void add(std::int64_t bytes) {
-        last = bytes;
-        min = min < 0 ? bytes : std::min(min, bytes);
-        max = std::max(max, bytes);
-    }
-};
-
-/// What the server read at its start.
-struct Recovery {
-    milliseconds checkpoint{0};  // time to read the checkpoint
-    milliseconds log{0};         // time to read and apply the log after the checkpoint
-    std::uint64_t records = 0;   // read from the log
-};
-
-struct IntegrityStats {
-    std::uint64_t scrubs = 0;
-    bool corrupt = false;
-    std::uint64_t repairs = 0;
-};
-
-struct ArchiveStats {
-    std::int64_t lag_ms = 0;        // since the archive was last up to date
-    std::int64_t base_time_ms = 0;  // 0: there is no base backup yet
-    std::uint64_t failures = 0;
-    std::uint64_t gaps = 0;
-};
-
-using LimitHits = std::array<std::uint64_t, kLimitNames.size()>;  // by Limit
-
-/// Metrics of the process and its storage. Those of the replicated state are in core::Status.
-struct ServerStats {
-    std::uint64_t words_received = 0;  // since start or srst
-    std::uint64_t words_sent = 0;
-    std::uint64_t bytes_received = 0;        // from clients, since start
-    std::uint64_t connections_rejected = 0;  // because of a limit
-    std::uint64_t connections_expired = 0;   // closed because they asked for no session in time
-    bool connections_full = false;           // the next one would be refused
-    std::uint64_t tls_handshakes = 0;        // in progress
-    std::uint64_t plaintext_local = 0;       // connections from loopback, since start
-    std::uint64_t plaintext_remote = 0;
-    std::size_t io_threads = 0;
-    std::uint64_t transfers_offloaded = 0;
-    bool io_uring = false;  // is in use for client sockets
-    std::uint64_t checkpoint_bytes = 0;
-    Summary checkpoint_write_ms{};  // per batch
-    std::uint64_t log_bytes = 0;
-    std::uint64_t syncs = 0;  // of the log
-    Summary sync_records{};
-    std::uint64_t sync_us_sum = 0;
-    std::uint64_t sync_us_min = 0;
-    std::uint64_t sync_us_max = 0;
-    std::uint64_t sync_us_max_recent = 0;  // within the last second or two
-    std::uint64_t sync_us_now = 0;         // how long the running fsync has taken so far; 0: none is running
-    std::uint64_t slow_syncs = 0;          // approximately: those that took longer than Config::slow_sync
-    Zxid zxid_durable{};                   // in the log
-    Zxid zxid_checkpointed{};              // of the checkpoint on disk
-    std::int64_t checkpoint_at = 0;        // wall ms: when it was written; 0: there is none
-    bool disk_full = false;                // writes are refused when the log's preallocated space is used up
-    std::optional<ArchiveStats> archive{};
-    IntegrityStats checks{};
-    Recovery recovery{};
-    StepTimes steps{};
-    std::size_t voters = 1;
-    std::vector<zab::LearnerStatus> learners{};
-    ProposalSizes proposals{};
-    milliseconds time_in_role{0};        // since this server became leader, follower, ...
-    LimitHits limit_hits{};              // since start
-    std::uint64_t memory_bytes_max = 0;  // of the process
-    std::uint64_t memory_bytes = 0;      // this and the next: see MemoryAccount
-    std::uint64_t memory_waste_bytes = 0;
-    std::uint64_t longest_turn_cpu_us = 0;  // since start or srst; see turn_meter.hpp
-    std::uint64_t descriptors_open = 0;
-    std::uint64_t descriptors_max = 0;
-    std::uint64_t server_log_lines_dropped = 0;                             // since start
-    std::map<std::string, std::chrono::sys_seconds> certificates_expire{};  // by the kind of port
-    std::uint64_t tls_handshakes_full = 0;
-    std::uint64_t tls_handshakes_resumed = 0;
-};
 
 struct Environment {
     std::string host_name, os_name, os_arch, os_version, user_name, user_home, user_dir;

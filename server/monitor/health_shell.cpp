@@ -79,7 +79,7 @@ void HealthShell::complete(wire::HealthRecord& record, const ServerStats& stats,
 /// A rewrite of the checkpoint needs its size once more, and the log allocates a segment ahead.
 void HealthShell::begin_check(const ServerStats& stats) {
     const auto check = [could_restart = restart_check_, data = config_.data_dir, log = config_.log_dir,
-                        data_bytes = stats.checkpoint_bytes, log_bytes = 2 * config_.log.segment_bytes] {
+                        data_bytes = stats.checkpoint.size_bytes, log_bytes = 2 * config_.log.segment_bytes] {
         Files files;
         warn_of_space(files.warnings, "dataDir", data, data_bytes + (data == log ? log_bytes : 0));
         if (data != log) warn_of_space(files.warnings, "dataLogDir", log, log_bytes);

@@ -8,7 +8,7 @@
 
 #include "base/result.hpp"
 #include "server/config/config.hpp"
-#include "server/monitor/four_letter_words.hpp"
+#include "server/monitor/server_stats.hpp"
 #include "wire/health_record.hpp"
 
 #include <chrono>

@@ -87,19 +87,19 @@ void basics(Metrics& out, const Status& status, const ServerStats& stats) {
               "Sessions opened in read-only mode, which no other server knows");
     out.gauge("open_file_descriptor_count", stats.descriptors_open, "Open file descriptors");
     out.gauge("max_file_descriptor_count", stats.descriptors_max, "Limit of open file descriptors");
-    out.gauge("connection_drop_probability", stats.connections_full ? 1.0 : 0.0,
+    out.gauge("connection_drop_probability", stats.connections.full ? 1.0 : 0.0,
               "1 while maxCnxns or the file descriptors allow no further connection");
     out.gauge("last_client_response_size", status.reply_bytes_last, "Bytes of the last reply, -1 before the first");
     out.gauge("max_client_response_size", status.reply_bytes_max, "Bytes of the longest reply, -1 before the first");
     out.gauge("min_client_response_size", status.reply_bytes_min, "Bytes of the shortest reply, -1 before the first");
-    out.gauge("outstanding_tls_handshake", stats.tls_handshakes, "TLS handshakes in progress with clients");
+    out.gauge("outstanding_tls_handshake", stats.connections.handshakes, "TLS handshakes in progress with clients");
     out.gauge("auth_failed_count", status.auth_failures, "Failed authentication attempts");
-    out.gauge("non_mtls_remote_conn_count", stats.plaintext_remote,
+    out.gauge("non_mtls_remote_conn_count", stats.connections.plaintext_remote,
               "Connections without TLS since the start, except from loopback");
-    out.gauge("non_mtls_local_conn_count", stats.plaintext_local,
+    out.gauge("non_mtls_local_conn_count", stats.connections.plaintext_local,
               "Connections without TLS since the start, from loopback");
     out.counter("stale_sessions_expired", status.sessions_expired, "Sessions that expired");
-    out.counter("connection_rejected", stats.connections_rejected, "Connections refused because of a limit");
+    out.counter("connection_rejected", stats.connections.rejected, "Connections refused because of a limit");
 }
 
 void member(Metrics& out, const Status& status, const ServerStats& stats) {
@@ -171,7 +171,7 @@ void clients(Metrics& out, const core::Counters& counters, const ServerStats& st
     out.counter("connection_request_count", counters.connect_requests, "Connections that requested a session");
     out.counter("connection_revalidate_count", counters.reconnects, "Connections that resumed a session");
     out.counter("connection_drop_count", counters.connections_dropped, "Connections that ended before their session");
-    out.counter("sessionless_connections_expired", stats.connections_expired,
+    out.counter("sessionless_connections_expired", stats.connections.expired,
                 "Connections closed because they requested no session in time");
     out.counter("bytes_received_count", stats.bytes_received, "Bytes received from clients");
     out.counter("response_bytes", counters.reply_bytes, "Bytes of replies to clients");
@@ -208,12 +208,12 @@ void preparing(Metrics& out, const core::QueueStats& queues, const StepTimes& st
 
 /// Its SyncRequestProcessor is the log.
 void logging(Metrics& out, const core::QueueStats& queues, const ServerStats& stats) {
-    const Summary syncs{stats.syncs, stats.sync_us_sum, stats.sync_us_min, stats.sync_us_max};
+    const Summary syncs{stats.log.syncs, stats.log.sync_us_sum, stats.log.sync_us_min, stats.log.sync_us_max};
     out.summary("fsynctime", syncs, "Duration of an fsync of the log, in ms", kThousand);
     out.summary("zabd_log_sync_seconds", syncs, "Duration of an fsync of the log", kMillion).only_prometheus();
     out.counter("sync_processor_request_queued", queues.logged, "Transactions given to the log");
     out.summary("sync_processor_queue_size", queues.log_queue, "Transactions in the log's queue when an fsync ends");
-    out.summary("sync_processor_batch_size", stats.sync_records, "Transactions in one fsync");
+    out.summary("sync_processor_batch_size", stats.log.sync_records, "Transactions in one fsync");
     out.summary("sync_processor_queue_flush_time_ms", queues.log_wait,
                 "Sampled: time from giving a transaction to the log until it is durable");
 }
@@ -243,7 +243,7 @@ void applying(Metrics& out, const core::QueueStats& queues, const StepTimes& ste
 
 void snapshots(Metrics& out, const ServerStats& stats) {
     const auto& [checkpoint, log, records] = stats.recovery;
-    out.summary("snapshottime", stats.checkpoint_write_ms, "Working time to write a batch of the checkpoint");
+    out.summary("snapshottime", stats.checkpoint.write_ms, "Working time to write a batch of the checkpoint");
     out.summary("dbinittime", once((checkpoint + log).count()), "Time to read the checkpoint and the log at the start");
     out.summary("startup_snap_load_time", once(checkpoint.count()), "Time to read the checkpoint at the start");
     out.summary("startup_txns_load_time", once(log.count()), "Time to read the log at the start");
@@ -268,14 +268,14 @@ void service(Metrics& out, const Status& status, const ServerStats& stats) {
                 kThousand)
         .only_prometheus();
     out.counter("zabd_writes_refused_total", status.writes_refused, "Writes refused because the disk was full");
-    out.gauge("zabd_io_threads", stats.io_threads, "Threads that read and write the sockets of clients");
-    out.counter("zabd_io_thread_transfers_total", stats.transfers_offloaded,
+    out.gauge("zabd_io_threads", stats.connections.io_threads, "Threads that read and write the sockets of clients");
+    out.counter("zabd_io_thread_transfers_total", stats.connections.transfers_offloaded,
                 "Times that an I/O thread has read or written a socket");
     out.gauge("zabd_io_uring", stats.io_uring, "1 if io_uring serves the sockets of clients");
     out.counter("zabd_server_log_lines_dropped_total", stats.server_log_lines_dropped,
                 "Lines of the server's own log that were dropped because nobody read standard error");
-    out.counter("zabd_tls_full_handshakes_total", stats.tls_handshakes_full, "Full TLS handshakes with clients");
-    out.counter("zabd_tls_resumed_handshakes_total", stats.tls_handshakes_resumed,
+    out.counter("zabd_tls_full_handshakes_total", stats.handshakes.full, "Full TLS handshakes with clients");
+    out.counter("zabd_tls_resumed_handshakes_total", stats.handshakes.resumed,
                 "TLS handshakes with clients that resumed a session by a ticket");
     auto& ends =
         out.family("zabd_certificate_expiry_timestamp_seconds", kGauge, "Time when the certificate in use expires");
@@ -305,12 +305,13 @@ void limits(Metrics& out, const Status& status, const ServerStats& stats) {
 }
 
 void stored_data(Metrics& out, const Status& status, const ServerStats& stats) {
-    out.gauge("zabd_log_sync_max_seconds", seconds_of_us(stats.sync_us_max), "Longest fsync of the log since start");
-    out.gauge("zabd_log_sync_running_seconds", seconds_of_us(stats.sync_us_now),
+    out.gauge("zabd_log_sync_max_seconds", seconds_of_us(stats.log.sync_us_max),
+              "Longest fsync of the log since start");
+    out.gauge("zabd_log_sync_running_seconds", seconds_of_us(stats.log.sync_us_now),
               "Duration so far of the running fsync of the log, 0 if there is none");
     out.counter("zabd_log_slow_syncs_total", stats.slow_syncs, "Warnings about a slow fsync of the log");
-    out.gauge("zabd_log_bytes", stats.log_bytes, "Size of all log segments");
-    out.gauge("zabd_checkpoint_bytes", stats.checkpoint_bytes, "Size of the checkpoint");
+    out.gauge("zabd_log_bytes", stats.log.size_bytes, "Size of all log segments");
+    out.gauge("zabd_checkpoint_bytes", stats.checkpoint.size_bytes, "Size of the checkpoint");
     out.gauge("zabd_checkpoint_written_timestamp_seconds", seconds_of_ms(stats.checkpoint_at),
               "Time when the checkpoint was written, 0 if there is none");
     out.gauge("zabd_disk_full", stats.disk_full, "1 if the disk of the log or of the checkpoint is full");

@@ -64,15 +64,15 @@ asio::awaitable<http::Response> storage(Services& services, Call) {
     json body;
     body["data_dir"] = services.config.data_dir.string();
     body["log_dir"] = services.config.log_dir.string();
-    body["log"] = {{"bytes", stats.log_bytes},
+    body["log"] = {{"bytes", stats.log.size_bytes},
                    {"segments", segment_count(services.config)},
                    {"last_zxid", hex(stats.zxid_durable)}};
-    body["checkpoint"] = {{"bytes", stats.checkpoint_bytes},
+    body["checkpoint"] = {{"bytes", stats.checkpoint.size_bytes},
                           {"zxid", checkpointed ? json(hex(stats.zxid_checkpointed)) : json()},
                           {"age_ms", checkpointed ? json(age_ms) : json()}};
-    body["syncs"] = {{"count", stats.syncs},
-                     {"avg_us", stats.syncs == 0 ? 0 : stats.sync_us_sum / stats.syncs},
-                     {"max_us", stats.sync_us_max}};
+    body["syncs"] = {{"count", stats.log.syncs},
+                     {"avg_us", stats.log.syncs == 0 ? 0 : stats.log.sync_us_sum / stats.log.syncs},
+                     {"max_us", stats.log.sync_us_max}};
     body["disk"] = disk_of(services.config);
     body["memory"] = {{"resident_bytes", server::resident_bytes()},
                       {"approximate_data_bytes", stored.status.approximate_bytes}};

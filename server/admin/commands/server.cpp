@@ -121,8 +121,8 @@ CommandAnswer server_stats_command(Services& services) {
 CommandAnswer dirs_command(Services& services) {
     const auto state = co_await state_of(services.queries);
     CommandResult result;
-    result.fields["datadir_size"] = state.stats.checkpoint_bytes;
-    result.fields["logdir_size"] = state.stats.log_bytes;
+    result.fields["datadir_size"] = state.stats.checkpoint.size_bytes;
+    result.fields["logdir_size"] = state.stats.log.size_bytes;
     co_return result;
 }
 

@@ -52,7 +52,7 @@ Sample sample_of(const Reading& before, const Reading& now) {
         return static_cast<double>(increase(from, to)) / seconds;
     };
     const auto delay = [](const core::Traffic& traffic) { return Delay{traffic.requests, traffic.latency_ms_sum}; };
-    const auto sync = [](const server::ServerStats& stats) { return Delay{stats.syncs, stats.sync_us_sum}; };
+    const auto sync = [](const server::ServerStats& stats) { return Delay{stats.log.syncs, stats.log.sync_us_sum}; };
     Sample sample;
     sample.at = now.at;
     sample.state = is.state;
@@ -61,12 +61,12 @@ Sample sample_of(const Reading& before, const Reading& now) {
     sample.epoch = is.epoch;
     sample.zxid = is.zxid_applied;
     sample.ops = rate(was.traffic.requests, is.traffic.requests);
-    sample.sync_rate = rate(before.stats.syncs, now.stats.syncs);
+    sample.sync_rate = rate(before.stats.log.syncs, now.stats.log.syncs);
     // In a new epoch the counter starts again at 0, so its value is the number of transactions applied in that epoch.
     sample.zxid_rate = rate(was.zxid_applied.counter(), is.zxid_applied.counter());
     set_delays(delay(was.traffic), delay(is.traffic), is.latency_ms_max_recent, sample.latency_avg_ms,
                sample.latency_max_ms);
-    set_delays(sync(before.stats), sync(now.stats), now.stats.sync_us_max_recent, sample.sync_avg_us,
+    set_delays(sync(before.stats), sync(now.stats), now.stats.log.sync_us_max_recent, sample.sync_avg_us,
                sample.sync_max_us);
     sample.outstanding = is.outstanding;
     sample.connections = is.connected_sessions;

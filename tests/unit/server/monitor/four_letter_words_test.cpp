@@ -191,11 +191,8 @@ TEST_CASE("cons leaves out the last xid of a session that has had none", "[serve
 TEST_CASE("mntr", "[server][words]") {
     const ServerStats stats{.words_received = 1,
                             .words_sent = 0,
-                            .connections_rejected = 3,
-                            .syncs = 4,
-                            .sync_us_sum = 5000,
-                            .sync_us_min = 1000,
-                            .sync_us_max = 2999,
+                            .connections = {.rejected = 3},
+                            .log = {.syncs = 4, .sync_us_min = 1000, .sync_us_max = 2999, .sync_us_sum = 5000},
                             .descriptors_open = 12,
                             .descriptors_max = 1024};
     CHECK(mntr_text(busy(), stats)
@@ -292,7 +289,7 @@ TEST_CASE("mntr has ZooKeeper's counters, and its summaries in five parts", "[se
     status.counters.watches_fired[1].add(7);
     ServerStats stats;
     stats.bytes_received = 12;
-    stats.checkpoint_write_ms.add(40);
+    stats.checkpoint.write_ms.add(40);
     stats.recovery = {.checkpoint = 30ms, .log = 5ms, .records = 9};
     const auto text = mntr_text(status, stats);
     const auto line = GENERATE(values<std::string>({
@@ -338,7 +335,7 @@ TEST_CASE("conf", "[server][words]") {
     Config config;
     config.data_dir = "/data";
     config.log_dir = "/log";
-    CHECK(conf_text(config, {.checkpoint_bytes = 8192, .log_bytes = 67108880}) ==
+    CHECK(conf_text(config, {.checkpoint = {.size_bytes = 8192}, .log = {.size_bytes = 67108880}}) ==
           "clientPort=2181\n"
           "secureClientPort=-1\n"
           "dataDir=/data\n"
@@ -354,7 +351,8 @@ TEST_CASE("conf", "[server][words]") {
 }
 
 TEST_CASE("dirs", "[server][words]") {
-    CHECK(dirs_text({.checkpoint_bytes = 1, .log_bytes = 2}) == "datadir_size: 1\nlogdir_size: 2\n");
+    CHECK(dirs_text({.checkpoint = {.size_bytes = 1}, .log = {.size_bytes = 2}}) ==
+          "datadir_size: 1\nlogdir_size: 2\n");
 }
 
 TEST_CASE("envi", "[server][words]") {

@@ -22,8 +22,8 @@ TEST_CASE("a sample tells of what happened between two readings", "[admin][sampl
     auto before = reading(0ms);
     before.status.traffic = {.requests = 100, .latency_ms_sum = 500, .latency_ms_max = 40};
     before.status.zxid_applied = Zxid::of(3, 10);
-    before.stats.syncs = 7;
-    before.stats.sync_us_sum = 7000;
+    before.stats.log.syncs = 7;
+    before.stats.log.sync_us_sum = 7000;
     auto now = reading(2000ms);
     now.status.traffic = {.requests = 140, .latency_ms_sum = 600, .latency_ms_max = 40};
     now.status.latency_ms_max_recent = 30;
@@ -34,9 +34,9 @@ TEST_CASE("a sample tells of what happened between two readings", "[admin][sampl
     now.status.nodes = 6;
     now.status.sessions = 7;
     now.status.watches = 8;
-    now.stats.syncs = 9;
-    now.stats.sync_us_sum = 19'000;
-    now.stats.sync_us_max_recent = 9000;
+    now.stats.log.syncs = 9;
+    now.stats.log.sync_us_sum = 19'000;
+    now.stats.log.sync_us_max_recent = 9000;
 
     const auto sample = sample_of(before, now);
     CHECK(sample.at == WallTime{2000});
