@@ -8,10 +8,10 @@
 #include "server/config/config.hpp"
 #include "server/core_feed.hpp"
 #include "server/data/storage_shell.hpp"
-#include "server/ensemble/learner_backlog.hpp"
 #include "server/ensemble/member_messages.hpp"
 #include "server/ensemble/snapshot_reader.hpp"
 #include "server/monitor/rate_limited_log.hpp"
+#include "server/policy/learner_backlog.hpp"
 
 #include <boost/asio/steady_timer.hpp>
 

@@ -22,6 +22,7 @@
 #include "base/state_images.hpp"
 #include "base/time.hpp"
 #include "storage/checkpoint/pending_images.hpp"
+#include "storage/progress.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -60,13 +61,6 @@ struct CheckpointTriggers {
 struct CheckpointLevels {
     QueueLevels pressure;
     std::uint64_t behind = 0;  // above this, the caller must stop adding images
-};
-
-struct CheckpointProgress {
-    Zxid zxid_durable;          // the checkpoint on disk holds everything up to here
-    bool behind = false;        // more than CheckpointLevels::behind is pending
-    bool out_of_space = false;  // the last batch found no space
-    friend bool operator==(const CheckpointProgress&, const CheckpointProgress&) = default;
 };
 
 class CheckpointWriter {

@@ -23,12 +23,12 @@
 #include "base/log_record.hpp"
 #include "base/result.hpp"
 #include "base/summary.hpp"
+#include "storage/progress.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
 #include <functional>
-#include <limits>
 #include <memory>
 #include <optional>
 #include <string>
@@ -58,22 +58,6 @@ struct LogScan {
     Zxid zxid_begin{};               // records after this one can be read
     std::vector<Zxid> epoch_ends{};  // the last zxid of each finished epoch, after zxid_begin and up to zxid_last
     std::uint64_t torn_bytes = 0;    // cut from the tail: written but never acknowledged
-};
-
-inline constexpr std::uint64_t kUnlimitedSpace = std::numeric_limits<std::uint64_t>::max();
-
-struct LogProgress {
-    Zxid zxid_durable;  // this record and all earlier ones survive a power loss
-    /// Bytes of batches (storage/log/format.hpp) that still fit after zxid_durable. Later records wait until the
-    /// disk has space again. kUnlimitedSpace unless the disk is full.
-    std::uint64_t free_bytes = kUnlimitedSpace;
-    Zxid zxid_begin{};              // records after this one can be read
-    std::uint64_t truncations = 0;  // made durable since the start; zxid_durable is the value after the last of them
-    std::uint64_t segment_bytes = kUnlimitedSpace;  // of the segment that free_bytes or allocated_bytes is in
-    /// Bytes of batches that fit after zxid_durable without a new file, whatever their sizes.
-    std::uint64_t allocated_bytes = kUnlimitedSpace;
-    bool has_next_segment = false;
-    friend bool operator==(const LogProgress&, const LogProgress&) = default;
 };
 
 class Log {

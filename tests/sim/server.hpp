@@ -11,8 +11,8 @@
 #pragma once
 
 #include "core/core.hpp"
-#include "server/data/full_disk.hpp"
-#include "server/data/storage_progress.hpp"
+#include "server/policy/full_disk.hpp"
+#include "server/policy/storage_progress.hpp"
 #include "tests/sim/mesh.hpp"
 #include "tests/sim/oracle.hpp"
 #include "tests/sim/packet_tap.hpp"

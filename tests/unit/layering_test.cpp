@@ -30,9 +30,11 @@ const std::map<std::string, Folder> kFolders{
     {"session", {.pure = true, .may_include = {"base", "wire"}}},
     {"zab", {.pure = true, .may_include = {"base", "wire"}}},
     {"core", {.pure = true, .may_include = {"base", "wire", "znode", "session", "zab"}}},
+    {"storage/progress.hpp", {.pure = true, .may_include = {"base"}}},  // a layer of one file
+    {"server/policy", {.pure = true, .may_include = {"base", "core", "storage/progress.hpp"}}},
     {"storage/disk", {.pure = false, .may_include = {"base"}}},
-    {"storage/log", {.pure = false, .may_include = {"base", "wire", "storage/disk"}}},
-    {"storage/checkpoint", {.pure = false, .may_include = {"base", "wire", "storage/disk"}}},
+    {"storage/log", {.pure = false, .may_include = {"base", "wire", "storage/disk", "storage/progress.hpp"}}},
+    {"storage/checkpoint", {.pure = false, .may_include = {"base", "wire", "storage/disk", "storage/progress.hpp"}}},
     {"storage/zookeeper", {.pure = false, .may_include = {"base", "wire", "storage/disk"}}},
     {"storage",
      {.pure = false,
@@ -59,7 +61,7 @@ const std::map<std::string, Folder> kFolders{
      {.pure = false,
       .may_include = {"base", "wire", "core", "storage", "storage/log", "storage/checkpoint", "net", "server/config",
                       "server/convert", "server/hot_restart", "storage/disk", "storage/backup", "net/tls", "net/sasl",
-                      "zab", "net/dns"}}},
+                      "zab", "net/dns", "server/policy"}}},
     {"client", {.pure = false, .may_include = {"base", "wire", "net/dns", "net/tls", "net/sasl"}}},
     {"recipes", {.pure = false, .may_include = {"base", "client"}}},
     {"recipes/simple", {.pure = false, .may_include = {"client", "recipes"}}},
@@ -121,6 +123,7 @@ using Sources = std::map<std::string, std::string>;  // path from the root -> te
 using Findings = std::vector<std::string>;
 
 std::string folder_of(const std::string& path) {
+    if (kFolders.contains(path)) return path;
     const auto folder = path.substr(0, path.rfind('/'));
     return kSubjectDirectories.contains(folder) ? folder_of(folder) : folder;
 }

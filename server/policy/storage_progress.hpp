@@ -8,8 +8,7 @@
 #pragma once
 
 #include "core/core.hpp"
-#include "storage/checkpoint/writer.hpp"
-#include "storage/log/log.hpp"
+#include "storage/progress.hpp"
 
 #include <optional>
 

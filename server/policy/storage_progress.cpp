@@ -1,4 +1,4 @@
-#include "server/data/storage_progress.hpp"
+#include "server/policy/storage_progress.hpp"
 
 #include <utility>
 

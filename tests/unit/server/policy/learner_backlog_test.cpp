@@ -1,4 +1,4 @@
-#include "server/ensemble/learner_backlog.hpp"
+#include "server/policy/learner_backlog.hpp"
 
 #include "tests/catch.hpp"
 
