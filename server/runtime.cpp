@@ -365,7 +365,7 @@ void Runtime::Impl::report_pressure() {
 
 void Runtime::Impl::finish_batch() {
     memory_.measure_if_due(clients_.server());
-    if (peers_) peers_->limit_backlog(memory_.account().left().queue_bytes);
+    if (peers_) peers_->throttle().set_limit(memory_.account().left().queue_bytes);
     report_pressure();
     execute_outputs();
     if (core_->inspect().wants_log_segment()) storage_.request_log_segment();
@@ -418,7 +418,7 @@ void Runtime::Impl::update_time() {
 void Runtime::Impl::execute(core::AppendToLog& output) {
     proposals_.add(static_cast<std::int64_t>(output.txn.size()));
     if (core_.stages().measuring()) core_.stages().on_append(output);
-    if (peers_) peers_->note_record(output);
+    if (peers_) peers_->throttle().note_record(output);
     storage_.execute(output);
 }
 

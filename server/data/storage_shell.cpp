@@ -1,6 +1,5 @@
 #include "server/data/storage_shell.hpp"
 
-#include "base/assert.hpp"
 #include "base/text.hpp"
 #include "server/config/stored_members.hpp"
 #include "server/data/disk_full_retry.hpp"
@@ -60,6 +59,7 @@ StorageShell::StorageShell(asio::io_context& io, const Config& config, CoreFeed&
       feed_(feed),
       log_signal_(io, [this](const auto& progress) { on_log_progress(progress); }),
       checkpoint_signal_(io, [this](const auto& progress) { on_checkpoint_progress(progress); }),
+      sequencer_([this](const core::Input& input) { feed_.submit(input); }),
       commit_timer_(io) {}
 
 // --- start -----------------------------------------------------------------------------------------------------------
@@ -109,8 +109,9 @@ Result<void> StorageShell::open(const RecoveryCallbacks& callbacks, const storag
 
 void StorageShell::start() {
     hard_state_ = storage_.hard_state_found;
-    progress_ = {storage_.log_found.zxid_last, storage_.checkpoint_found.zxid};
-    log_begin_reported_ = storage_.log_found.zxid_begin;
+    sequencer_.start({.log_begin = storage_.log_found.zxid_begin,
+                      .logged = storage_.log_found.zxid_last,
+                      .checkpointed = storage_.checkpoint_found.zxid});
     const auto directory = storage_.directory->checkpoint_directory(storage_.hard_state_found.generation);
     checkpoint_at_ = written_at(directory / "data.mdb");
     start_log_and_checkpoint();
@@ -129,31 +130,29 @@ void StorageShell::start_log_and_checkpoint() {
 // --- outputs ---------------------------------------------------------------------------------------------------------
 
 void StorageShell::execute(core::AppendToLog& output) {
-    if (log_stopped_) return;  // as if the process had ended before: the record is never acknowledged
-    if (installing_) return void(deferred_.emplace_back(std::move(output)));
+    if (!sequencer_.admit(output)) return;
     storage_.log->append(output.zxid, std::move(output.txn));
     zxid_appended_ = output.zxid;
     ++unflushed_;
 }
 
 void StorageShell::execute(core::PutCheckpoint& output) {
-    if (installing_) return void(deferred_.emplace_back(std::move(output)));
+    if (!sequencer_.admit(output)) return;
     auto& checkpoint = storage_.checkpoint ? *storage_.checkpoint : *loading_;
     const bool hurried = std::exchange(zxid_put_, output.images.zxid) < zxid_hurried_;
-    if (!checkpoint.put(std::move(output.images))) progress_.set_checkpoint_behind();
+    if (!checkpoint.put(std::move(output.images))) sequencer_.set_checkpoint_behind();
     if (hurried) checkpoint.request_flush();
     if (storage_.checkpoint) measure_pressure();
 }
 
 /// On a full disk, slowing down would not help.
 void StorageShell::measure_pressure() {
-    pressure_percent_ = progress_.checkpoint().out_of_space ? 0 : storage_.checkpoint->stats().pressure_percent;
+    pressure_percent_ =
+        sequencer_.progress().checkpoint().out_of_space ? 0 : storage_.checkpoint->stats().pressure_percent;
 }
 
 void StorageShell::execute(core::TruncateLog& output) {
-    if (log_stopped_) return;
-    if (installing_) return void(deferred_.emplace_back(output));
-    truncations_pending_.push_back(output.up_to);
+    if (!sequencer_.admit(output)) return;
     storage_.log->truncate(output.up_to);
 }
 
@@ -165,12 +164,12 @@ void StorageShell::execute(core::ReadLog& output) {
             feed_.finish_batch();
         });
     };
-    if (log_stopped_ || installing_) return done({});
+    if (!sequencer_.log_open()) return done({});
     storage_.log->read(output.after, output.bytes_max, std::move(done));
 }
 
 void StorageShell::execute(core::SaveHardState& output) {
-    if (installing_) return void(deferred_.emplace_back(output));
+    if (!sequencer_.admit(output)) return;
     static_cast<HardState&>(hard_state_) = output.state;
     storage_.hard_state->update(
         [state = output.state](storage::StoredHardState& stored) { static_cast<HardState&>(stored) = state; },
@@ -185,7 +184,7 @@ void StorageShell::execute(core::SaveHardState& output) {
 /// A single record may wait briefly for a second one, so that both share an fsync (storage/log/commit_delay.hpp).
 void StorageShell::flush(bool may_fsync_inline) {
     if (unflushed_ == 1 && commit_delay_.waiting()) return;
-    const bool single = unflushed_ == 1 && progress_.log().zxid_durable == zxid_flushed_;
+    const bool single = unflushed_ == 1 && sequencer_.progress().log().zxid_durable == zxid_flushed_;
     if (!single || !config_.log.pacing || !commit_delay_.begin()) return flush_now(may_fsync_inline);
     const auto log = storage_.log->stats();
     const std::chrono::microseconds fsync(log.sync_us_sum / std::max<std::uint64_t>(log.syncs, 1));
@@ -199,16 +198,16 @@ void StorageShell::flush_now(bool may_fsync_inline) {
     if (commit_delay_.waiting()) commit_delay_.end(unflushed_ > 1);
     unflushed_ = 0;
     zxid_flushed_ = zxid_appended_;
-    if (log_stopped_) return;  // it has flushed itself
+    if (sequencer_.log_stopped()) return;  // it has flushed itself
     if (const auto progress = storage_.log->flush(may_fsync_inline)) on_log_progress(*progress);
 }
 
 void StorageShell::request_log_segment() {
-    if (!log_stopped_ && !installing_ && !std::exchange(segment_requested_, true)) storage_.log->request_next_segment();
+    if (sequencer_.admit_segment_request()) storage_.log->request_next_segment();
 }
 
 void StorageShell::open_snapshot(OnSnapshot ready) {
-    if (installing_) return asio::post(io_, [ready = std::move(ready)] { ready(nullptr); });
+    if (sequencer_.installing()) return asio::post(io_, [ready = std::move(ready)] { ready(nullptr); });
     storage_.checkpoint->open_snapshot([this, ready = std::move(ready)](auto source) {
         asio::post(io_, [ready, source = std::move(source)]() mutable { ready(std::move(source)); });
     });
@@ -223,8 +222,7 @@ void StorageShell::execute(core::PutInstall& output) {
 }
 
 void StorageShell::execute(core::FinishInstall& output) {
-    ZABD_ASSERT(!installing_);
-    installing_ = true;
+    sequencer_.begin_install();
     log_signal_.begin_source();  // ignore reports of the old log and checkpoint from now on
     checkpoint_signal_.begin_source();
     storage_.installer->finish(output.zxid, [this](storage::Installed done) {
@@ -237,17 +235,12 @@ void StorageShell::on_installed(storage::Installed installed) {
     std::swap(storage_.log, installed.log);
     std::swap(storage_.checkpoint, installed.checkpoint);
     storage_.installer->retire(std::move(installed.log), std::move(installed.checkpoint));
-    installing_ = false;
+    auto deferred = sequencer_.end_install(zxid);
     ++hard_state_.generation;
-    progress_ = {zxid, zxid};
     checkpoint_at_ = static_cast<std::int64_t>(wall_now());
     rewrites_logged_ = {};
-    log_begin_reported_ = zxid;
-    zxid_discarded_ = {};
-    truncations_pending_.clear();
-    truncations_reported_ = 0;
     start_log_and_checkpoint();
-    for (auto& output : std::exchange(deferred_, {})) std::visit([this](auto& one) { execute(one); }, output);
+    for (auto& output : deferred) std::visit([this](auto& one) { execute(one); }, output);
     flush_now(false);
     feed_.submit(core::SnapshotInstalled{zxid});
     feed_.finish_batch();
@@ -256,30 +249,14 @@ void StorageShell::on_installed(storage::Installed installed) {
 // --- progress --------------------------------------------------------------------------------------------------------
 
 void StorageShell::on_log_progress(const storage::LogProgress& progress) {
-    progress_.update(progress);
-    segment_requested_ = false;
-    report_truncations(progress.truncations);
-    report_log_begin(progress.zxid_begin);
+    sequencer_.update(progress);
     report_progress();
 }
 
-void StorageShell::report_truncations(std::uint64_t count) {
-    while (truncations_reported_ < count) {
-        feed_.submit(core::LogTruncated{truncations_pending_.front()});
-        truncations_pending_.erase(truncations_pending_.begin());
-        ++truncations_reported_;
-    }
-}
-
-void StorageShell::report_log_begin(Zxid zxid) {
-    if (zxid > std::exchange(log_begin_reported_, zxid)) feed_.submit(core::LogBegins{zxid});
-}
-
 void StorageShell::on_checkpoint_progress(const storage::CheckpointProgress& progress) {
-    const auto before = progress_.checkpoint().zxid_durable;
-    progress_.update(progress);
+    const bool advanced = sequencer_.update(progress);
     measure_pressure();
-    if (progress.zxid_durable != before) {
+    if (advanced) {
         checkpoint_at_ = static_cast<std::int64_t>(wall_now());
         discard_log();
         warn_of_checkpoint();
@@ -287,44 +264,31 @@ void StorageShell::on_checkpoint_progress(const storage::CheckpointProgress& pro
     report_progress();
 }
 
-/// Lets the log remove records that are in the checkpoint, except those that a learner still needs (hazard Z-22).
 void StorageShell::discard_log() {
-    const bool may_hold = !full_disk_.full() && log_stats_last_.size_bytes >> 20 < config_.backup.log_mebibytes_max;
-    const auto zxid = std::min(
-        {progress_.checkpoint().zxid_durable, feed_.log_needed(), may_hold ? log_holds_.lowest() : kZxidUnknown});
-    if (log_stopped_ || installing_ || zxid <= zxid_discarded_) return;
-    zxid_discarded_ = zxid;
-    storage_.log->discard_through(zxid);
+    const auto zxid = sequencer_.advance_discard(
+        {.learners = feed_.log_needed(),
+         .backups = log_holds_.lowest(),
+         .log_too_large = log_stats_last_.size_bytes >> 20 >= config_.backup.log_mebibytes_max});
+    if (zxid) storage_.log->discard_through(*zxid);
 }
 
 void StorageShell::report_progress() {
     if (watch().alarmed()) return;
-    report_disk_space();
-    if (const auto report = progress_.report()) {
-        feed_.submit(report->space);
-        feed_.submit(report->durable);
-    } else {
-        feed_.submit(core::LogReportsDelayed{});
-    }
+    log_space_change(sequencer_.report_progress());
     feed_.finish_batch();
 }
 
 void StorageShell::note_wait(FullDisk::Part part, std::string_view purpose, const std::optional<Error>& lack) {
-    if (full_disk_.set(part, lack.has_value())) log_error("{}", full_disk_line(config_, purpose, *lack));
-}
-
-void StorageShell::report_disk_space() {
-    if (full_disk_.set(FullDisk::Part::kLogOrCheckpoint, progress_.out_of_space())) warn_of_log_or_checkpoint_space();
-    const auto full = full_disk_.take_change();
-    if (!full) return;
-    if (!*full) log_info("disk has space again");
-    feed_.submit(core::DiskFull{*full});
+    if (sequencer_.set_waits_for_space(part, lack.has_value()))
+        log_error("{}", full_disk_line(config_, purpose, *lack));
 }
 
 // --- warnings and metrics --------------------------------------------------------------------------------------------
 
-void StorageShell::warn_of_log_or_checkpoint_space() const {
-    const auto space = progress_.log().free_bytes;
+void StorageShell::log_space_change(StorageSequencer::SpaceChange change) const {
+    if (change == StorageSequencer::SpaceChange::kNone) return;
+    if (change == StorageSequencer::SpaceChange::kFreed) return log_info("disk has space again");
+    const auto space = sequencer_.progress().log().free_bytes;
     if (space != storage::kUnlimitedSpace) {
         return log_error(
             "disk full directory={} room_bytes={}: free some space. Writes are refused when the log's space is used up",
@@ -338,10 +302,9 @@ void StorageShell::on_tick() {
     if (watch().alarmed()) return;
     const auto now = storage_.log->stats();
     const auto before = std::exchange(log_stats_last_, now);
-    if (!progress_.report()) feed_.submit(core::LogReportsDelayed{});
     note_wait(FullDisk::Part::kHardState, "save its epochs and members", storage_.hard_state->disk_full_error());
     note_wait(FullDisk::Part::kInstall, "install its leader's snapshot", storage_.installer->disk_full_error());
-    report_disk_space();
+    log_space_change(sequencer_.on_tick());
     discard_log();
     measure_pressure();
     warn_of_pressure();
@@ -412,18 +375,17 @@ void StorageShell::add_stats(ServerStats& stats) const {
     stats.checks.corrupt = stats.checks.corrupt || !stats.checkpoint.corruption.empty();
     stats.log = storage_.log->stats();
     stats.slow_syncs = slow_syncs_;
-    stats.zxid_durable = progress_.log().zxid_durable;
-    stats.zxid_checkpointed = progress_.checkpoint().zxid_durable;
+    stats.zxid_durable = sequencer_.progress().log().zxid_durable;
+    stats.zxid_checkpointed = sequencer_.progress().checkpoint().zxid_durable;
     stats.checkpoint_at = checkpoint_at_;
-    stats.disk_full = full_disk_.full();
+    stats.disk_full = sequencer_.disk_full();
 }
 
 // --- end -------------------------------------------------------------------------------------------------------------
 
 void StorageShell::stop_log() {
     storage_.log->stop();
-    log_stopped_ = true;
-    progress_.clear_checkpoint_behind();
+    sequencer_.stop_log();
     log_signal_.deliver();
 }
 

@@ -1,8 +1,7 @@
 // Connects the core with its disk: executes its outputs for the log, the checkpoint and the hard state, and passes
 // their results to it.
 //
-// Order     Outputs for the log are executed in order, and so are those for the hard state. While a snapshot is being
-//           installed, later outputs wait: they belong to the new log and checkpoint.
+// Order     StorageSequencer decides when an output is executed, and what the core learns of it.
 // Threads   All calls come on the core thread. Results of the storage's threads are passed to the core there.
 // Errors    open() returns them. If the disk fails later, the process stops. If it is full, the work waits; that is
 //           logged and reported to the core. After watch() has raised an alarm, the core gets no more progress reports
@@ -16,8 +15,7 @@
 #include "server/data/progress_signal.hpp"
 #include "server/data/state_loader.hpp"
 #include "server/monitor/server_stats.hpp"
-#include "server/policy/full_disk.hpp"
-#include "server/policy/storage_progress.hpp"
+#include "server/policy/storage_sequencer.hpp"
 #include "storage/log/commit_delay.hpp"
 #include "storage/recovery.hpp"
 #include "storage/repair.hpp"
@@ -29,8 +27,6 @@
 #include <memory>
 #include <optional>
 #include <string_view>
-#include <variant>
-#include <vector>
 
 namespace zabd::server {
 
@@ -67,7 +63,7 @@ public:
     void execute(core::FinishInstall& output);
     void execute(core::DropInstall&) { storage_.installer->drop(); }
     [[nodiscard]] std::uint64_t install_queue_bytes() const { return storage_.installer->queued_bytes(); }
-    [[nodiscard]] Zxid zxid_durable() const { return installing_ ? Zxid{} : progress_.log().zxid_durable; }
+    [[nodiscard]] Zxid zxid_durable() const { return sequencer_.zxid_durable(); }
     /// How many appended records need a flush().
     [[nodiscard]] std::size_t unflushed() const { return unflushed_; }
     /// Hands them to the log as one group commit, at once or after a storage::CommitDelay. `may_fsync_inline`: if the
@@ -81,26 +77,29 @@ public:
     void open_snapshot(OnSnapshot ready);
     /// As Log::read(). While the log is replaced, `done` is dropped.
     void read_log(Zxid after, std::size_t bytes_max, std::function<void(storage::Log::Records)> done) {
-        if (!log_stopped_ && !installing_) storage_.log->read(after, bytes_max, std::move(done));
+        if (sequencer_.log_open()) storage_.log->read(after, bytes_max, std::move(done));
     }
     [[nodiscard]] storage::Log::Stats log_stats() const { return storage_.log->stats(); }
-    [[nodiscard]] Zxid log_begin() const { return log_begin_reported_; }
+    [[nodiscard]] Zxid log_begin() const { return sequencer_.log_begin(); }
     /// Thread-safe. Holds do not count while the disk is full or the log is larger than the configuration allows.
     [[nodiscard]] LogHolds& log_holds() { return log_holds_; }
     /// Requests a checkpoint now. The request also covers images up to this zxid that the core still holds back for the
     /// log.
-    void hurry_checkpoint(Zxid up_to) { zxid_hurried_ = up_to, storage_.checkpoint->request_flush(); }
+    void hurry_checkpoint(Zxid up_to) {
+        zxid_hurried_ = up_to;
+        storage_.checkpoint->request_flush();
+    }
     /// Do not keep the reference: installing a snapshot replaces the checkpoint.
     [[nodiscard]] storage::Checkpoint& checkpoint() const { return *storage_.checkpoint; }
     void set_spare_memory(std::uint64_t bytes) { storage_.checkpoint->set_spare_memory(bytes); }
     /// See core::Backpressure.
     [[nodiscard]] int pressure_percent() const { return pressure_percent_; }
-    [[nodiscard]] Zxid zxid_checkpointed() const { return progress_.checkpoint().zxid_durable; }
+    [[nodiscard]] Zxid zxid_checkpointed() const { return sequencer_.progress().checkpoint().zxid_durable; }
     /// No checkpoint was written yet: the state is the log, applied to an empty tree.
     [[nodiscard]] bool log_has_all() const {
         return !storage_.checkpoint_found.present && zxid_checkpointed() == Zxid{} && log_begin() == Zxid{};
     }
-    [[nodiscard]] bool disk_is_full() const { return full_disk_.full(); }
+    [[nodiscard]] bool disk_is_full() const { return sequencer_.disk_full(); }
     /// It may not be durable yet.
     [[nodiscard]] const HardState& hard_state() const { return hard_state_; }
     [[nodiscard]] storage::Metadata metadata() const { return {storage_.directory->identity(0), hard_state_}; }
@@ -128,12 +127,9 @@ private:
     void on_installed(storage::Installed installed);
     void on_log_progress(const storage::LogProgress& progress);
     void on_checkpoint_progress(const storage::CheckpointProgress& progress);
-    void report_truncations(std::uint64_t count);
-    void report_log_begin(Zxid zxid);
     void report_progress();
     void note_wait(FullDisk::Part part, std::string_view purpose, const std::optional<Error>& lack);
-    void report_disk_space();
-    void warn_of_log_or_checkpoint_space() const;
+    void log_space_change(StorageSequencer::SpaceChange change) const;
     void warn_of_fast_syncs() const;
     void warn_of_slow_syncs(const storage::Log::Stats& before, const storage::Log::Stats& now);
     void discard_log();
@@ -147,28 +143,18 @@ private:
     CoreFeed& feed_;
     ProgressSignal<storage::LogProgress> log_signal_;
     ProgressSignal<storage::CheckpointProgress> checkpoint_signal_;
-    StorageProgress progress_;
+    StorageSequencer sequencer_;
     std::size_t unflushed_ = 0;
     Zxid zxid_appended_;
     Zxid zxid_flushed_;
     storage::CommitDelay commit_delay_;
     boost::asio::steady_timer commit_timer_;
-    bool segment_requested_ = false;  // since the log's last progress
-    bool log_stopped_ = false;
-    bool installing_ = false;  // a snapshot
-    using Deferred = std::variant<core::AppendToLog, core::PutCheckpoint, core::TruncateLog, core::SaveHardState>;
-    std::vector<Deferred> deferred_;         // outputs that wait until the snapshot is installed
-    std::vector<Zxid> truncations_pending_;  // requested, but not yet reported to the core as durable; in order
-    std::uint64_t truncations_reported_ = 0;
-    Zxid log_begin_reported_;
     std::chrono::steady_clock::time_point pressure_warning_due_;
     int pressure_percent_ = 0;
     Zxid zxid_put_;  // of the last images
     Zxid zxid_hurried_;
-    Zxid zxid_discarded_;
     LogHolds log_holds_;
     storage::StoredHardState hard_state_;
-    FullDisk full_disk_;
     std::uint64_t slow_syncs_ = 0;    // ticks in which a slow fsync ended
     std::int64_t checkpoint_at_ = 0;  // wall ms: when its last batch was written; 0: there is no checkpoint
 

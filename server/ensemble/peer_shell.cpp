@@ -110,7 +110,7 @@ void PeerShell::execute(const core::CloseLink& output) {
 
 void PeerShell::forget(LinkId link) {
     drop_snapshot(link);
-    if (link == leader_link_) leader_link_ = LinkId::kNone;
+    throttle_.on_closed(link);
 }
 
 void PeerShell::execute(const core::OpenSnapshot& output) {
@@ -170,25 +170,15 @@ void PeerShell::snapshot_streamed(LinkId link) {
     feed_.finish_batch();
 }
 
-bool PeerShell::backlog_is_full() {
-    if (leader_link_ == LinkId::kNone) return false;
-    backlog_.note_durable(storage_.zxid_durable());
-    return backlog_.bytes() + storage_.install_queue_bytes() >= backlog_bytes_max_;
-}
-
-/// While this server does not read the link, it feeds the core empty input so that the leader does not time out. That
-/// ends after 30 s: a disk that stays full or hangs must not pin the leader's snapshot and log for ever.
 void PeerShell::await_disk() {
-    constexpr milliseconds kPollInterval{5};
-    static constexpr std::chrono::seconds kBackpressureMax{30};
-    const bool full = backlog_is_full();
-    links_->hold_input(leader_link_, full);
-    if (!full) return held_since_.reset();
-    hold_timer_.expires_after(kPollInterval);
+    const bool held = throttle_.poll(written(), instant_of(std::chrono::steady_clock::now()));
+    links_->hold_input(throttle_.leader_link(), held);
+    if (!held) return;
+    hold_timer_.expires_after(LeaderThrottle::kPollInterval);
     hold_timer_.async_wait([this](const boost::system::error_code& error) {
         if (error || !links_) return;
-        if (leader_link_ != LinkId::kNone && std::chrono::steady_clock::now() - *held_since_ < kBackpressureMax) {
-            feed_.submit(core::PeerBytes{leader_link_, ""});
+        if (const auto input = throttle_.keep_alive(instant_of(std::chrono::steady_clock::now()))) {
+            feed_.submit(*input);
             feed_.finish_batch();
         }
         if (links_) await_disk();
@@ -199,9 +189,7 @@ void PeerShell::await_disk() {
 
 void PeerShell::on_turn_end() {
     feed_.finish_batch();
-    if (held_since_ || !links_ || !backlog_is_full()) return;
-    held_since_ = std::chrono::steady_clock::now();
-    await_disk();
+    if (links_ && throttle_.reading() && throttle_.full(written())) await_disk();
 }
 
 void PeerShell::on_election_frame(ServerId from, std::string_view payload) {
@@ -219,7 +207,7 @@ void PeerShell::on_election_link(ServerId peer, bool up) {
 }
 
 void PeerShell::on_peer_opened(LinkId link, bool dialled) {
-    if (dialled) leader_link_ = link, backlog_ = {};
+    if (dialled) throttle_.on_dialled(link);
     feed_.submit(core::PeerOpened{link, dialled, links_->exposed(link)});
 }
 

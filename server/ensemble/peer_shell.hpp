@@ -11,7 +11,7 @@
 #include "server/ensemble/member_messages.hpp"
 #include "server/ensemble/snapshot_reader.hpp"
 #include "server/monitor/rate_limited_log.hpp"
-#include "server/policy/learner_backlog.hpp"
+#include "server/policy/leader_throttle.hpp"
 
 #include <boost/asio/steady_timer.hpp>
 
@@ -41,10 +41,7 @@ public:
     void send(LinkId link, std::string_view bytes);
     void send_election(const core::SendElection& output, std::string_view payload);
     [[nodiscard]] MemberMessages& messages() { return messages_; }
-    void note_record(const core::AppendToLog& record) {
-        if (leader_link_ != LinkId::kNone) backlog_.note_record(record.zxid, record.txn.size());
-    }
-    void limit_backlog(std::uint64_t bytes) { backlog_bytes_max_ = bytes; }
+    [[nodiscard]] LeaderThrottle& throttle() { return throttle_; }
     /// Writes queued bytes now instead of at the end of the turn.
     void flush();
     /// Why the other members cannot connect to this one yet; empty: they can.
@@ -69,7 +66,9 @@ private:
     void on_peer_warning(const net::PeerWarning& warning) override;
     void on_turn_end() override;
 
-    [[nodiscard]] bool backlog_is_full();
+    [[nodiscard]] LeaderThrottle::Written written() const {
+        return {storage_.zxid_durable(), storage_.install_queue_bytes()};
+    }
     void await_disk();
     void forget(LinkId link);
 
@@ -89,10 +88,7 @@ private:
     std::optional<net::PeerLinks> links_;  // empty after stop()
     MemberMessages messages_;
     std::map<LinkId, Snapshot> snapshots_;
-    LearnerBacklog backlog_;
-    std::uint64_t backlog_bytes_max_ = UINT64_MAX;  // with the images of a snapshot
-    LinkId leader_link_ = LinkId::kNone;
-    std::optional<std::chrono::steady_clock::time_point> held_since_;  // the leader's link is not read
+    LeaderThrottle throttle_;
     boost::asio::steady_timer hold_timer_{io_};
     struct Obstacle {
         std::chrono::steady_clock::time_point met;

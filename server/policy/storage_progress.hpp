@@ -1,6 +1,6 @@
 // Combines the progress of the log and of the checkpoint into one report for the core.
 //
-// Rule      Backpressure slows writes down as images pile up for the checkpoint. If they reach their limit all the
+// Rules     Backpressure slows writes down as images pile up for the checkpoint. If they reach their limit all the
 //           same, the core gets no report that records are durable, so commits wait and a learner applies nothing. If
 //           the checkpoint cannot continue because its disk is full, waiting would not help: the report then shows no
 //           free space for writes, and the core refuses them.

@@ -1,0 +1,102 @@
+#include "server/policy/storage_sequencer.hpp"
+
+#include "base/assert.hpp"
+
+#include <algorithm>
+
+namespace zabd::server {
+
+void StorageSequencer::start(const Opened& opened) {
+    ZABD_ASSERT(!installing_);
+    progress_ = {opened.logged, opened.checkpointed};
+    truncations_pending_.clear();
+    truncations_reported_ = 0;
+    log_begin_ = opened.log_begin;
+    zxid_discarded_ = {};
+}
+
+bool StorageSequencer::admit(core::TruncateLog& write) {
+    if (log_stopped_ || defer(write)) return false;
+    truncations_pending_.push_back(write.up_to);
+    return true;
+}
+
+std::optional<Zxid> StorageSequencer::advance_discard(const Readers& readers) {
+    const auto checkpointed = progress_.checkpoint().zxid_durable;
+    ZABD_ASSERT(zxid_discarded_ <= checkpointed);
+    const bool backups_count = !disk_full() && !readers.log_too_large;
+    const auto zxid = std::min({checkpointed, readers.learners, backups_count ? readers.backups : kZxidUnknown});
+    if (!log_open() || zxid <= zxid_discarded_) return std::nullopt;
+    zxid_discarded_ = zxid;
+    return zxid;
+}
+
+void StorageSequencer::begin_install() {
+    ZABD_ASSERT(!installing_);
+    ZABD_ASSERT(deferred_.empty());
+    installing_ = true;
+}
+
+std::vector<StorageSequencer::Write> StorageSequencer::end_install(Zxid zxid) {
+    ZABD_ASSERT(installing_);
+    installing_ = false;
+    start({.log_begin = zxid, .logged = zxid, .checkpointed = zxid});
+    return std::exchange(deferred_, {});
+}
+
+void StorageSequencer::stop_log() {
+    log_stopped_ = true;
+    progress_.clear_checkpoint_behind();
+}
+
+void StorageSequencer::update(const storage::LogProgress& log) {
+    ZABD_ASSERT(log.truncations <= truncations_reported_ + truncations_pending_.size());
+    progress_.update(log);
+    segment_requested_ = false;
+    while (truncations_reported_ < log.truncations) {
+        const auto up_to = truncations_pending_.front();
+        truncations_pending_.pop_front();
+        ++truncations_reported_;
+        submit_(core::LogTruncated{up_to});
+    }
+    if (log.zxid_begin > std::exchange(log_begin_, log.zxid_begin)) submit_(core::LogBegins{log.zxid_begin});
+}
+
+bool StorageSequencer::update(const storage::CheckpointProgress& checkpoint) {
+    ZABD_ASSERT(!installing_);
+    const auto before = progress_.checkpoint().zxid_durable;
+    progress_.update(checkpoint);
+    return checkpoint.zxid_durable != before;
+}
+
+bool StorageSequencer::set_waits_for_space(FullDisk::Part part, bool waits) {
+    ZABD_ASSERT(part != FullDisk::Part::kLogOrCheckpoint);  // their progress says it
+    return full_disk_.set(part, waits);
+}
+
+StorageSequencer::SpaceChange StorageSequencer::report_progress() {
+    const auto change = report_disk_space();
+    if (const auto report = progress_.report()) {
+        submit_(report->space);
+        submit_(report->durable);
+    } else {
+        submit_(core::LogReportsDelayed{});
+    }
+    return change;
+}
+
+StorageSequencer::SpaceChange StorageSequencer::on_tick() {
+    if (!progress_.report()) submit_(core::LogReportsDelayed{});
+    return report_disk_space();
+}
+
+StorageSequencer::SpaceChange StorageSequencer::report_disk_space() {
+    const bool ran_out = full_disk_.set(FullDisk::Part::kLogOrCheckpoint, progress_.out_of_space());
+    if (const auto full = full_disk_.take_change()) {
+        submit_(core::DiskFull{*full});
+        if (!*full) return SpaceChange::kFreed;
+    }
+    return ran_out ? SpaceChange::kLogOrCheckpointFull : SpaceChange::kNone;
+}
+
+}  // namespace zabd::server
