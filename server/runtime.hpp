@@ -1,4 +1,4 @@
-// The composition root: creates the core and the shells for clients, storage and peers, and connects them.
+// The life of a server: its start, its graceful shutdown and its hot restart. shells.hpp has the parts that serve.
 //
 // Threads   The caller of run() is the core thread. It owns the sockets and the core. The log and the checkpoint
 //           have a thread each (storage). They exchange values: the core thread sends transactions and images, and the
@@ -42,19 +42,19 @@ public:
     /// is dropped.
     static Result<std::unique_ptr<Runtime>> open(const Config& config, std::shared_ptr<Repairs> repairs = {},
                                                  std::optional<HotStart> hot = {});
-    ~Runtime();
+    virtual ~Runtime() = default;
 
     /// Call it once, before run(). `taken`: the sockets and clients from the old process of a hot restart, or from an
     /// earlier runtime.
-    Result<void> listen(hot_restart::IncomingHandover taken = {});
+    virtual Result<void> listen(hot_restart::IncomingHandover taken = {}) = 0;
     /// The plain client port, or else the secure one.
-    [[nodiscard]] std::uint16_t port() const;
+    [[nodiscard]] virtual std::uint16_t port() = 0;
 
     /// For other threads, until the runtime is destroyed. Queries that are asked before run() wait for it.
-    [[nodiscard]] Queries& queries();
-    [[nodiscard]] DataAccess& data();
+    [[nodiscard]] virtual Queries& queries() = 0;
+    [[nodiscard]] virtual DataAccess& data() = 0;
     /// Call it before run(). `observer` must outlive the runtime.
-    void set_observer(RuntimeObserver& observer);
+    virtual void set_observer(RuntimeObserver& observer) = 0;
 
     /// What the runtime needs of the process around it. All but check_restart are called on the core thread.
     struct ProcessContext {
@@ -71,26 +71,24 @@ public:
         std::function<Result<pid_t>()> on_restart = [] { return failure(ErrorKind::kUnsupported, "it is no program"); };
     };
     /// Before run().
-    void set_process_context(ProcessContext process);
+    virtual void set_process_context(ProcessContext process) = 0;
 
     /// Serves clients until the server is stopped, or replaced by a hot restart. Call it once. Afterwards the ports are
     /// closed and the data directory is free; only the destructor waits for threads that hang. Fails if this is the new
     /// process of a hot restart that did not succeed.
-    Result<void> run();
+    virtual Result<void> run() = 0;
     /// After run(): performs a pending repair, because memory may hold the only intact copy of the state. Errors: see
     /// maintenance/repairs.hpp.
-    Result<void> save_only_copy();
+    virtual Result<void> save_only_copy() = 0;
     /// After run(). False: it ended for DataAccess::reopen(), so the server shall start again, or for a successor.
-    [[nodiscard]] bool is_stopped() const;
+    [[nodiscard]] virtual bool is_stopped() const = 0;
     /// Call it once, after run(). Returns the new process and the clients for it. nullopt: this is no hot restart.
-    [[nodiscard]] std::optional<hot_restart::OutgoingHandover> release_handover();
+    [[nodiscard]] virtual std::optional<hot_restart::OutgoingHandover> release_handover() = 0;
     /// Call it from any thread, or from a signal handler of Asio.
-    void stop();
+    virtual void stop() = 0;
 
 private:
     class Impl;
-    explicit Runtime(std::unique_ptr<Impl> impl);
-    std::unique_ptr<Impl> impl_;
 };
 
 }  // namespace zabd::server

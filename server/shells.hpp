@@ -1,0 +1,201 @@
+// The core with all its shells: recovers them, routes each output to its shell, and answers queries. The owner,
+// Runtime, decides when the server starts, stops or is replaced.
+//
+// Use       Call the steps of the start and of the end once each, in the order of their declarations.
+// Order     The outputs of a batch are executed in the core's order. Then the log is flushed, and then the sockets. A
+//           query sees the effects of all earlier inputs.
+// Threads   the core thread only, except for queries() and data().
+#pragma once
+
+#include "server/clients/client_ports.hpp"
+#include "server/clients/client_shell.hpp"
+#include "server/clients/security_shell.hpp"
+#include "server/core_driver.hpp"
+#include "server/core_feed.hpp"
+#include "server/data/data_access.hpp"
+#include "server/data/storage_shell.hpp"
+#include "server/ensemble/peer_shell.hpp"
+#include "server/ensemble/reconfig_shell.hpp"
+#include "server/maintenance/maintenance_shell.hpp"
+#include "server/maintenance/repairs.hpp"
+#include "server/memory/memory_shell.hpp"
+#include "server/monitor/event_log.hpp"
+#include "server/monitor/health_shell.hpp"
+#include "server/monitor/rate_limited_log.hpp"
+#include "server/monitor/word_handler.hpp"
+#include "server/queries.hpp"
+#include "server/runtime_observer.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+namespace zabd::server {
+
+class Shells final : public CoreFeed {
+public:
+    class Owner {
+    public:
+        /// Must not give the core an input.
+        virtual void on_outputs_executed() = 0;
+        /// See DataAccess::reopen(). False: the server cannot reopen now.
+        virtual bool reopen(DataAccess::Work work) = 0;
+        /// False during a shutdown or a hot restart.
+        [[nodiscard]] virtual bool may_move_ports() const = 0;
+        /// For the service manager.
+        virtual void show_status(const std::string& status) = 0;
+
+    protected:
+        ~Owner() = default;
+    };
+
+    /// The references must outlive the object. A reconfig changes the members and the client port in `config`.
+    Shells(boost::asio::io_context& io, Config& config, Repairs& repairs, Owner& owner)
+        : io_(io), config_(config), repairs_(repairs), owner_(owner) {}
+
+    // The start.
+    Result<void> recover(std::optional<HotStart> hot);
+    /// Creates client_server(), without a port.
+    void open_clients();
+    /// `inherits_plain`: a hot restart has taken care of the plain client port.
+    Result<void> listen(bool inherits_plain);
+
+    void set_observer(RuntimeObserver& observer) { observer_ = &observer; }
+    void describe_process(std::uint16_t admin_port, HealthShell::RestartCheck check_restart) {
+        words_.set_admin_port(admin_port);
+        health_.set_restart_check(std::move(check_restart));
+    }
+    /// The first call starts the core.
+    void update_time();
+    /// Call it after update_time(), about every tick.
+    void on_tick();
+
+    // CoreFeed. The outputs are executed when the batch ends.
+    void submit(const core::Input& input) override { core_.submit(input); }
+    void finish_batch() override;
+    void execute_outputs() override;
+    [[nodiscard]] Zxid log_needed() const override { return core_->inspect().log_needed(); }
+
+    // The end.
+    /// The other members notice it at once, and elect a leader if this was it.
+    void leave_ensemble() {
+        if (peers_) peers_->stop();
+    }
+    /// Closes the connections and completes the archive. A hot restart skips this step.
+    void disconnect_clients(std::function<void()> done);
+    /// When the event loop has ended: makes all records durable, applies them, and passes the last images on.
+    void finish_log();
+    /// Closes the sockets that are left, and writes the last batch of the checkpoint.
+    void finish_checkpoint();
+    /// Unlocks the data directory. Only the core remains usable.
+    void close();
+
+    /// Whether a graceful shutdown still has requests to wait for.
+    [[nodiscard]] bool has_requests_in_flight();
+    [[nodiscard]] bool found_corruption() const {
+        return maintenance_->found_corruption() || !storage_.checkpoint_corruption().empty();
+    }
+    /// Why no other process may take over now. Empty: one may.
+    [[nodiscard]] std::string hot_restart_objection() const;
+    /// See PeerShell::obstacles().
+    [[nodiscard]] std::string peer_obstacles() const { return peers_ ? peers_->obstacles() : ""; }
+
+    [[nodiscard]] CoreDriver& driver() { return core_; }
+    [[nodiscard]] net::ClientServer& client_server() { return clients_.server(); }
+    [[nodiscard]] SecurityShell& security() { return security_; }
+    [[nodiscard]] StorageShell& storage() { return storage_; }
+    [[nodiscard]] MemoryShell& memory() { return memory_; }
+    [[nodiscard]] QueryQueue& queries() { return queries_; }
+    [[nodiscard]] DataAccess& data() { return data_; }
+    [[nodiscard]] RuntimeObserver* observer() const { return observer_; }
+
+private:
+    class Context final : public QueryContext {
+    public:
+        explicit Context(Shells& shells) : shells_(shells) {}
+        [[nodiscard]] const core::Core& core() const override { return *shells_.core_; }
+        [[nodiscard]] ServerStats stats() const override { return shells_.stats(); }
+        [[nodiscard]] wire::HealthRecord health(Millis age_max) const override {
+            auto record = core().inspect().health(!shells_.config_.requires_authentication());
+            shells_.health_.complete(record, stats(), shells_.closed_ports(), age_max);
+            return record;
+        }
+        void submit(const core::Input& input) override {
+            shells_.submit(input);
+            shells_.finish_batch();
+        }
+        void reset_statistics(bool connections_only) override {
+            shells_.reset_statistics(connections_only);
+            shells_.finish_batch();
+        }
+        void send(wire::MemberMessage message) override {
+            shells_.peers_->messages().send(std::move(message), core().inspect().status().leader);
+        }
+        void connect(const LocalClient& client, Descriptor socket) override {
+            shells_.clients_.connect(client, std::move(socket));
+        }
+        void look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler) override {
+            shells_.clients_.look_up(client, std::move(query), continues, std::move(handler));
+        }
+
+    private:
+        Shells& shells_;
+    };
+
+    void join_ensemble();
+    void schedule_deferred_work();
+    template <class Output>
+    void execute(Output& output);
+    void execute(core::LimitHit& output) { event_log_.write(output); }
+    void execute(core::SendToPeer& output) { peers_->send(output.link, core_.bytes_of(output)); }
+    void execute(core::SendElection& output) { peers_->send_election(output, core_.bytes_of(output)); }
+    void execute(core::DistrustData& output);
+    void execute(core::AppendToLog& output);
+    void execute(core::Event& output);
+    void execute(core::MembersChanged& output);
+    void execute(core::CheckLine& output) { reconfig_.execute(output); }
+    void move_client_ports();
+    void warn_of_own_name();
+    [[nodiscard]] HealthShell::ClosedPorts closed_ports();
+    void reset_statistics(bool connections_only);
+    [[nodiscard]] ServerStats stats() const;
+
+    boost::asio::io_context& io_;
+    Config& config_;
+    Repairs& repairs_;
+    Owner& owner_;
+    CoreDriver core_;
+    int pressure_percent_ = 0;           // as the core was last told
+    bool deferred_work_posted_ = false;  // a RunDeferredWork is posted
+    Context context_{*this};
+    QueryQueue queries_{io_, [this] { return core_->inspect().is_consistent(); },
+                        [this](Queries::Query& query) {
+                            execute_outputs();
+                            query(context_);
+                        }};
+    WordHandler words_{config_, context_, [this](bool connections_only) { reset_statistics(connections_only); }};
+    RuntimeObserver* observer_ = nullptr;
+    RateLimitedLog warnings_;
+    std::set<std::string> name_warnings_;  // that were logged
+    MemoryShell memory_{config_, core_, warnings_};
+    EventLog event_log_{config_, warnings_};
+    SecurityShell security_{io_, config_, *this, warnings_};
+    ClientShell clients_{core_, *this, security_, event_log_, words_};
+    StorageShell storage_{io_, config_, *this};
+    std::optional<PeerShell> peers_;  // in an ensemble only
+    ReconfigShell reconfig_{io_, config_, *this};
+    ClientPorts client_ports_{config_, warnings_};
+    DataAccess data_{config_, queries_, storage_,
+                     [this](DataAccess::Work work) { return owner_.reopen(std::move(work)); }};
+    std::optional<MaintenanceShell> maintenance_;
+    HealthShell health_{config_};
+    Recovery recovery_;
+    ProposalSizes proposals_;  // since the last change of role, or srst
+    std::chrono::steady_clock::time_point role_since_ = std::chrono::steady_clock::now();
+};
+
+}  // namespace zabd::server
