@@ -1,8 +1,8 @@
 // Owns the core and its outputs, and gives it inputs in batches. Everybody else sees the core as const.
 //
-// Batches   The first input after clear_batch() begins a batch, and the core gets the time before it. The owner
+// Use       The first input after clear_batch() begins a batch, and the core gets the time before it. The owner
 //           executes outputs() and then calls clear_batch().
-// Measures  the core's time slices (core/work.hpp), the stages of sampled writes, and the longest turn.
+// Time      The driver measures the core's time slices (core/work.hpp), the stages of sampled writes, and the longest turn.
 // Threads   the core thread only.
 #pragma once
 
@@ -80,7 +80,10 @@ public:
     }
 
     /// No input may follow.
-    void abandon() { core_->abandon(), release_free_memory(); }
+    void abandon() {
+        core_->abandon();
+        release_free_memory();
+    }
     /// Likewise, but the caller decides when the tree is freed.
     [[nodiscard]] std::shared_ptr<core::Core> retire() { return core_; }
 

@@ -3,7 +3,7 @@
 // Threads   ask() is thread-safe. The core thread runs queries one by one, in order, each between two of its turns.
 //           Clients wait meanwhile, so a query looks at a thousand nodes at most; longer ones are asked in slices, each
 //           of which returns where the next one begins (core/inspect/inspect.hpp).
-// End       the server drops queries that it has not run when it stops, with all that they hold.
+// Errors    The server drops queries that it has not run when it stops, with all that they hold.
 #pragma once
 
 #include "base/system/descriptor.hpp"

@@ -1,15 +1,14 @@
 // The life of a server: its start, its graceful shutdown and its hot restart. shells.hpp has the parts that serve.
 //
+// - open() reads the checkpoint and replays the log. After listen(), clients can connect.
+// - SIGHUP reopens log files (RuntimeObserver::on_hangup). SIGUSR2 starts a hot restart.
+// - SIGTERM, SIGINT or stop() begin a graceful shutdown. The server reads no more requests, makes those in flight
+//   durable and answers them, and closes the connections. Then it writes the rest of the log and a last checkpoint.
+// - A hot restart (hot_restart/protocol.hpp) takes the same steps, but passes the open connections to the new process.
+//
 // Threads   The caller of run() is the core thread. It owns the sockets and the core. The log and the checkpoint
 //           have a thread each (storage). They exchange values: the core thread sends transactions and images, and the
 //           others answer "durable up to".
-// Start     open() reads the checkpoint and replays the log. After listen(), clients can connect.
-// Signals   SIGHUP reopens log files (RuntimeObserver::on_hangup). SIGUSR2 starts a hot restart.
-// End       SIGTERM, SIGINT or stop() begin a graceful shutdown. The server reads no more requests, makes those in
-//           flight durable and answers them, and closes the connections. Then it writes the rest of the log and a last
-//           checkpoint.
-// Restart   A hot restart (hot_restart/protocol.hpp) takes the same steps, but passes the open connections to the new
-//           process.
 // Errors    open() and listen() return them. Later errors stop the process if they endanger durability; any other
 //           error closes one connection.
 #pragma once

@@ -1,9 +1,10 @@
 // The state of a runtime's graceful shutdown, and whether the server reopens afterwards.
 //
-// Steps     running, draining, closing. None is entered twice. A hot restart goes from running to closing at once.
-// Draining  The server reads no more requests, and answers those in flight until a deadline.
-// Reopening Only a running server accepts it. A stop that comes later still lets the work be done, so that a restore or
-//           a repair is not lost, but the server does not start again.
+// Order     The states are running, draining, closing. None is entered twice. A hot restart goes from running to
+//           closing at once.
+// Rules     While draining, the server reads no more requests, and answers those in flight until a deadline.
+//           Only a running server accepts a reopening. A stop that comes later still lets the work be done, so that a
+//           restore or a repair is not lost, but the server does not start again.
 // Threads   the core thread only.
 #pragma once
 

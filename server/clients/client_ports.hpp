@@ -1,7 +1,7 @@
 // Opens the plain and the secure client port as the table of listeners specifies: at the start, and when a reconfig
 // changes this server's `server.N` line.
 //
-// Moves     The former port stays open until the new one is. Connected clients stay, unless the plain port goes away.
+// Order     The former port stays open until the new one is. Connected clients stay, unless the plain port goes away.
 // Threads   the core thread only.
 #pragma once
 

@@ -1,9 +1,9 @@
 // Connects the core with its clients: turns connection events into inputs, executes the outputs for clients, and
 // answers four-letter words.
 //
-// Batches   Everything that one turn of the event loop reads is one batch for the core. A four-letter word first ends
+// Order     Everything that one turn of the event loop reads is one batch for the core. A four-letter word first ends
 //           the open batch, so that its answer covers all earlier requests.
-// Life      The connections exist from open() to close(). Call execute() and add_stats() only in between.
+// Use       The connections exist from open() to close(). Call execute() and add_stats() only in between.
 // Threads   the core thread only.
 #pragma once
 

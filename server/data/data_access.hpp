@@ -2,7 +2,7 @@
 //
 // Threads   The calls block until the core thread has answered, so that thread must not make them. Exceptions are
 //           marked.
-// End       After stop() every wait ends at once with ErrorKind::kInUse. Sources must not be used after this object is
+// Use       After stop() every wait ends at once with ErrorKind::kInUse. Sources must not be used after this object is
 //           destroyed, but may be destroyed later.
 #pragma once
 

@@ -1,10 +1,10 @@
 // Retries a step of the start while the disk is full.
 //
-// Scope     every member, and a standalone server that has data. The first start of a standalone server fails: nobody
-//           depends on it yet, and the person who starts it sees the error at once.
-// Pauses    a second, or four times as long as the attempt took, because an attempt may read all data.
-// Log       one line when the wait begins and one when it ends. The service manager gets a status.
-// Signals   SIGTERM and SIGINT end the wait.
+// Rules     Every member retries, and so does a standalone server that has data. The first start of a standalone server
+//           fails: nobody depends on it yet, and the person who starts it sees the error at once.
+// Time      A pause lasts a second, or four times as long as the attempt took, because an attempt may read all data.
+// Effects   The log gets one line when the wait begins and one when it ends. The service manager gets a status.
+//           SIGTERM and SIGINT end the wait.
 #pragma once
 
 #include "base/result.hpp"

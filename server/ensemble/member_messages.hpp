@@ -1,14 +1,15 @@
 // Carries requests and responses between members, over their election links. The core knows nothing of them.
 //
-// Peers     A member gets messages only over a connection on which it has announced that it takes them. ZooKeeper and
-//           zabd before 0.3.0 never do.
-// Route     A message goes directly. Without a connection, as between two observers, the leader passes it on. No
-//           connection is dialled for a message.
-// Loss      A message may get lost, but it never arrives in part. If it is known that a question cannot arrive, its
+// - A member gets messages only over a connection on which it has announced that it takes them. ZooKeeper and zabd
+//   before 0.3.0 never do.
+// - A message goes directly. Without a connection, as between two observers, the leader passes it on. No connection is
+//   dialled for a message.
+// - After each report of a peer, a member asks it for the TLS ticket keys that it lacks. So keys reach all members, and
+//   return to one that has restarted. They travel only on links that `KeysFor` allows.
+//
+// Errors    A message may get lost, but it never arrives in part. If it is known that a question cannot arrive, its
 //           sender gets a refusal with the reason.
 // Bounds    A message has at most kBytesMax bytes. It is cut into pieces, so that votes can pass between them.
-// Keys      After each report of a peer, a member asks it for the TLS ticket keys that it lacks. So keys reach all
-//           members, and return to one that has restarted. They travel only on links that `KeysFor` allows.
 // Effects   only through the functions that the constructor is given.
 #pragma once
 

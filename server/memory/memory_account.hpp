@@ -1,12 +1,13 @@
 // Memory accounting for the whole process: derives all adaptive limits and backpressure from the measured usage.
 //
-// Free      is the limit, less what is held, less a margin for what happens between two measurements.
-// Queues    Each kind may hold a fraction of what is free, like the queues of a shared-buffer switch with dynamic
-//           thresholds. Any allocation shrinks all queue limits, so no component has to estimate its own memory.
-// Writes    slow down as the last two margins are used up. With nothing free, the state may not grow.
-// Waste     is memory that a compaction may free. One is due when waste has grown by 2/3 of the state, or by half of
-//           what is free. Waste that survived the last compaction does not count, which prevents futile repeats.
-// Pure      memory_shell.hpp measures.
+// - Free memory is the limit, less what is held, less a margin for what happens between two measurements.
+// - Each kind of queue may hold a fraction of what is free, like the queues of a shared-buffer switch with dynamic
+//   thresholds. Any allocation shrinks all queue limits, so no component has to estimate its own memory.
+// - Writes slow down as the last two margins are used up. With nothing free, the state may not grow.
+// - Waste is memory that a compaction may free. One is due when waste has grown by 2/3 of the state, or by half of what
+//   is free. Waste that survived the last compaction does not count, which prevents futile repeats.
+//
+// Effects   None. memory_shell.hpp measures.
 #pragma once
 
 #include "base/time.hpp"

@@ -76,7 +76,10 @@ void EventLog::write(const net::Refusal& refusal) {
 
 bool EventLog::may_log_slow_request() {
     const auto now = std::chrono::steady_clock::now();
-    if (now - second_began_ >= std::chrono::seconds{1}) second_began_ = now, slow_requests_ = 0;
+    if (now - second_began_ >= std::chrono::seconds{1}) {
+        second_began_ = now;
+        slow_requests_ = 0;
+    }
     return slow_requests_++ < kSlowRequestsPerSecond;
 }
 

@@ -1,9 +1,9 @@
 // The answers to the four-letter words, in ZooKeeper's text formats, so that existing monitoring tools can parse them.
 //
-// Pure      The texts depend only on the arguments.
-// Counts    ZooKeeper's tree has a second root, with an empty path. The texts count it too, so their node counts are
+// Effects   None. The texts depend only on the arguments.
+// Source    ZooKeeper's tree has a second root, with an empty path. The texts count it too, so their node counts are
 //           higher by one than the core's, and equal to those of a ZooKeeper server with the same content.
-// Units     times in ms, dates in UTC.
+// Format    Times are in ms, dates in UTC.
 #pragma once
 
 #include "core/inspect/inspect.hpp"

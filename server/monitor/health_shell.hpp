@@ -1,8 +1,9 @@
 // Completes the core's health record with the warnings that need files, sockets or a date: certificates, the archive,
 // free disk space, closed ports, and whether the server could restart now.
 //
-// Files     are checked on a thread of their own, and only when somebody asks for the record. The answer does not wait:
-//           it has the last results, and says that a check is running.
+// Files are checked on a thread of their own, and only when somebody asks for the record. The answer does not wait: it
+// has the last results, and says that a check is running.
+//
 // Threads   the core thread only. The destructor waits for a running check.
 #pragma once
 

@@ -1,10 +1,10 @@
 // Rate-limits log lines about events that may come in floods: the first event is logged, repetitions are only counted.
 //
-// Rule      The first event of a kind about a subject (an address, a server) is logged at once. Later ones are counted.
+// Rules     The first event of a kind about a subject (an address, a server) is logged at once. Later ones are counted.
 //           The count is logged after one minute, then after two, four and so on, at most an hour apart. After a pause
 //           without any event, the next one is logged at once again.
 // Bounds    kSubjectsMax subjects for each kind. Events about further subjects share one entry.
-// Pure      The caller passes the time. An event that is only counted costs one look-up, and its text is not composed.
+// Time      The caller passes the time. An event that is only counted costs one look-up, and its text is not composed.
 #pragma once
 
 #include "base/time.hpp"

@@ -13,7 +13,10 @@ void flatten_single(std::string_view metric, const Metric::Series& series, std::
     auto& line = out.emplace_back();
     line.name = metric;
     for (const auto& [label, value] : series.labels) line.name.append("_").append(value);
-    if (const auto* text = std::get_if<std::string>(&series.value)) return void(line.value = *text);
+    if (const auto* text = std::get_if<std::string>(&series.value)) {
+        line.value = *text;
+        return;
+    }
     std::visit([&](auto number) { line.value = number; }, std::get<MetricValue>(series.value).held);
     if (auto* fraction = std::get_if<double>(&line.value)) *fraction = std::round(*fraction * 1e4) / 1e4;
 }

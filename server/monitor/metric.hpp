@@ -1,7 +1,8 @@
 // The data model of metrics, and their flat form, which mntr and /commands show. metric_table.cpp lists the metrics.
 //
-// Flat      A name loses the suffix "_total". Values of labels follow it, as in zabd_limit_hits_memory. A summary
-//           becomes avg_NAME, min_NAME, max_NAME, cnt_NAME and sum_NAME, with labels before NAME, as in ZooKeeper.
+// Format    In the flat form, a name loses the suffix "_total". Values of labels follow it, as in
+//           zabd_limit_hits_memory. A summary becomes avg_NAME, min_NAME, max_NAME, cnt_NAME and sum_NAME, with labels
+//           before NAME, as in ZooKeeper.
 // Order     Summaries come last in the flat form, because collectd reads only the first 4096 bytes of mntr.
 #pragma once
 

@@ -1,10 +1,10 @@
 // The table of all metrics. It feeds the word mntr, /commands and /metrics.
 //
-// Names     ZooKeeper's for metrics of the same meaning, with times in ms; process_... as is usual in Prometheus;
-//           zabd_... in base units for all others.
-// Types     ZooKeeper's, so some gauges only rise.
-// New rows  need a mover in tests/e2e/test_metric_movers.py.
-// Pure      The metrics depend only on the arguments.
+// Format    Names are ZooKeeper's for metrics of the same meaning, with times in ms; process_... as is usual in
+//           Prometheus; zabd_... in base units for all others.
+//           Types are ZooKeeper's, so some gauges only rise.
+// Use       New rows need a mover in tests/e2e/test_metric_movers.py.
+// Effects   None. The metrics depend only on the arguments.
 #pragma once
 
 #include "core/inspect/load_stats.hpp"

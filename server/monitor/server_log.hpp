@@ -3,7 +3,7 @@
 // Threads   Any thread may log, and none waits for the reader of standard error: a thread of spdlog writes the lines.
 // Bounds    At most kLogLinesWaitingMax lines wait in memory. If the reader does not keep up, the oldest are dropped.
 //           When lines flow again, one of them says how many are missing.
-// Fatal     fatal() (base/assert.hpp) does not use this log, so its text is printed although the process ends at once.
+// Errors    fatal() (base/assert.hpp) does not use this log, so its text is printed although the process ends at once.
 #pragma once
 
 #include <fmt/format.h>

@@ -1,8 +1,9 @@
 // Measures how long a write spends in each stage on this server, for one write at a time. It reads a clock of its own,
 // because the core's time changes only once per batch.
 //
-// Cost      One frame in kInterval is measured, and the first one after kPause. The others only increment a counter.
-// Learners  forward a write, and know its transaction by session and xid when the leader sends it.
+// Learners forward a write, and know its transaction by session and xid when the leader sends it.
+//
+// Bounds    One frame in kInterval is measured, and the first one after kPause. The others only increment a counter.
 // Threads   the core thread only.
 #pragma once
 

@@ -1,7 +1,7 @@
 // Measures the longest CPU time that the core thread has spent between two batches of the core: the longest that one
 // piece of work has kept clients and the other members waiting, whatever else the machine did.
 //
-// Cost      the thread's clock needs a system call, so it is read once a millisecond at most. The result may be too
+// Bounds    The thread's clock needs a system call, so it is read once a millisecond at most. The result may be too
 //           high by as much.
 #pragma once
 

@@ -50,7 +50,10 @@ Listing by_session_listing() {
                 if (watch.kinds != std::vector{znode::WatchKind::kChild})
                     slice.emplace_back(watch.session, std::move(watch.path));
             text += by_session_text(slice, "", last);
-            if (!page.next) return text += "\n", false;
+            if (!page.next) {
+                text += "\n";
+                return false;
+            }
             next = *page.next;
             return true;
         };
@@ -127,8 +130,8 @@ std::string WordHandler::answer(ConnectionId asker, std::string_view word, std::
     if (word == "dirs") return dirs_text(server_.stats());
     if (word == "wchs") return wchs_text(core.inspect().watch_counts());
     if (word == "hash") return hash_text(core.inspect().digests());
-    if (word == "gtmk") return std::to_string(trace_mask_);
-    if (word == "stmk") return std::to_string(trace_mask_ = mask_of(argument));
+    if (word == "stmk") trace_mask_ = mask_of(argument);
+    if (word == "stmk" || word == "gtmk") return std::to_string(trace_mask_);
     const bool connections_only = word == "crst";
     reset_(connections_only);
     return connections_only ? "Connection stats reset.\n" : "Server stats reset.\n";

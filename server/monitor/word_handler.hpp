@@ -22,7 +22,7 @@ namespace zabd::server {
 // The answers to dump, wchc, wchp, cons and stat, which may have millions of lines. They are made in slices, between
 // the core's other work, only as fast as their clients read them, and only while the send buffers have free space.
 //
-// Content   An entry that exists throughout is listed once. One that is added or removed meanwhile may be missing.
+// Rules     An entry that exists throughout is listed once. One that is added or removed meanwhile may be missing.
 // Threads   the core thread only.
 
 /// Appends the next slice of an answer. False: that was the last one.

@@ -16,7 +16,10 @@ struct Limited {
     int texts = 0;
 
     std::optional<std::string> add(const std::string& subject, Instant now, LogTopic kind = LogTopic::kClientProtocol) {
-        return limit.add(kind, subject, now, [&] { return ++texts, "refused " + subject; });
+        return limit.add(kind, subject, now, [&] {
+            ++texts;
+            return "refused " + subject;
+        });
     }
 };
 
