@@ -29,9 +29,7 @@ public:
         storage_.hard_state = std::make_unique<HardStateWriter>(std::move(hard_state_));
         storage_.installer = std::make_unique<SnapshotInstaller>(
             *storage_.directory, *storage_.hard_state,
-            SnapshotInstallerOptions{.segment_bytes = options_.segment_bytes,
-                                     .retain_bytes = options_.retain_bytes,
-                                     .pacing = options_.pacing,
+            SnapshotInstallerOptions{.log = options_.log,
                                      .checkpoint = options_.checkpoint,
                                      .generation = storage_.hard_state_found.generation,
                                      .watch = *storage_.watch});
@@ -134,13 +132,11 @@ private:
     }
 
     Result<void> open_log() {
-        const LogOptions options{.directory = storage_.directory->log_directory(generation()),
-                                 .segment_bytes = options_.segment_bytes,
-                                 .identity = storage_.directory->identity(generation()),
-                                 .retain_bytes = options_.retain_bytes,
-                                 .pacing = options_.pacing,
-                                 .files = storage_.watch.get(),
-                                 .preloaded = visitor_.preloaded ? &visitor_.preloaded->log : nullptr};
+        auto options = options_.log;
+        options.directory = storage_.directory->log_directory(generation());
+        options.identity = storage_.directory->identity(generation());
+        options.files = storage_.watch.get();
+        options.preloaded = visitor_.preloaded ? &visitor_.preloaded->log : nullptr;
         // on_state needs the begin of the log, which is known only when the log passes its first record.
         std::optional<Result<void>> state_visited;
         const auto on_record = [&](LogRecord record) {

@@ -30,9 +30,7 @@ struct Preload;
 struct StorageOptions {
     std::filesystem::path data_root;
     std::filesystem::path log_root;  // empty: data_root
-    std::size_t segment_bytes = LogOptions{}.segment_bytes;
-    std::uint64_t retain_bytes = LogOptions{}.retain_bytes;
-    bool pacing = LogOptions{}.pacing;
+    LogOptions log{};                // without directory, identity and files, which come from the data directory
     CheckpointTriggers checkpoint{};
     bool member = false;  // of an ensemble
 };

@@ -156,12 +156,11 @@ private:
     }
 
     [[nodiscard]] LogOptions log_options() const {
-        return {.directory = directory_.log_directory(next()),
-                .segment_bytes = options_.segment_bytes,
-                .identity = directory_.identity(next()),
-                .retain_bytes = options_.retain_bytes,
-                .pacing = options_.pacing,
-                .files = &options_.watch};
+        auto options = options_.log;
+        options.directory = directory_.log_directory(next());
+        options.identity = directory_.identity(next());
+        options.files = &options_.watch;
+        return options;
     }
 
     [[nodiscard]] CheckpointOptions checkpoint_options() const {

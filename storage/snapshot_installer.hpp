@@ -33,9 +33,7 @@
 namespace zabd::storage {
 
 struct SnapshotInstallerOptions {
-    std::size_t segment_bytes = LogOptions{}.segment_bytes;
-    std::uint64_t retain_bytes = LogOptions{}.retain_bytes;
-    bool pacing = LogOptions{}.pacing;
+    LogOptions log{};  // without directory, identity and files, which come from the data directory
     CheckpointTriggers checkpoint{};
     std::uint64_t generation = 0;  // of the log and checkpoint in use
     FileWatch& watch;

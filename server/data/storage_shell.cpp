@@ -90,12 +90,12 @@ Result<void> StorageShell::open(const RecoveryCallbacks& callbacks, const storag
         if (loader) pass_state();
         callbacks.on_record({record.zxid, std::move(record.txn)});
     };
+    auto log_options = config_.log;
+    if (!config_.ensemble) log_options.retain_bytes = 0;
     auto opened = storage::open_storage(
         {.data_root = config_.data_dir,
          .log_root = config_.log_dir,
-         .segment_bytes = config_.log.segment_bytes,
-         .retain_bytes = config_.ensemble ? config_.log.retain_bytes : 0,
-         .pacing = config_.log.pacing,
+         .log = log_options,
          .checkpoint = triggers,
          .member = config_.ensemble.has_value()},
         {.state = loader->visitor(), .on_state = on_state, .on_record = on_record, .preloaded = preloaded});

@@ -40,7 +40,7 @@ class FileSystem;
 struct LogPrefix;
 
 struct LogOptions {
-    std::filesystem::path directory;
+    std::filesystem::path directory{};
     std::size_t segment_bytes = 16 << 20;  // a segment is closed when the next batch would exceed this
     std::uint64_t identity = 0;            // DataDir::identity(): distinguishes this log from that of another directory
     /// Segments that the checkpoint covers are kept for lagging learners: the newest ones, up to this many bytes.

@@ -15,7 +15,7 @@ TEST_CASE("recovery continues a preload only if the data begin with it", "[stora
     const TemporaryDirectory directory;
     const StorageOptions options{.data_root = directory.path(),
                                  .log_root = directory.path(),
-                                 .segment_bytes = 64 << 10,
+                                 .log = {.segment_bytes = 64 << 10},
                                  .checkpoint = {.transactions = 1, .bytes_max = 1 << 20}};
     make_server(options, 5, 2);
     auto old = std::make_unique<StoredServer>(options);

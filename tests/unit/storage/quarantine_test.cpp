@@ -16,7 +16,8 @@ namespace fs = std::filesystem;
 namespace {
 
 StorageOptions options_for(const fs::path& root, const fs::path& log_root = {}) {
-    return {.data_root = root, .log_root = log_root.empty() ? root : log_root, .retain_bytes = 0, .member = true};
+    return {
+        .data_root = root, .log_root = log_root.empty() ? root : log_root, .log = {.retain_bytes = 0}, .member = true};
 }
 
 /// What a member's start does about damage.

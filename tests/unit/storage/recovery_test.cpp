@@ -104,8 +104,7 @@ TEST_CASE("the log shrinks as the checkpoint advances, and both together stay wh
     const TemporaryDirectory directory;
     const StorageOptions options{.data_root = directory.path(),
                                  .log_root = {},
-                                 .segment_bytes = 64 << 10,
-                                 .retain_bytes = 0,
+                                 .log = {.segment_bytes = 64 << 10, .retain_bytes = 0},
                                  .checkpoint = {.transactions = 50}};
     Counter next = 1;
     for (int life = 0; life < 5; ++life) {
@@ -121,7 +120,7 @@ TEST_CASE("the log shrinks as the checkpoint advances, and both together stay wh
     Server server(options);
     CHECK(server.nodes.size() == next - 11);
     CHECK(server.records.size() == 10);
-    CHECK(server.storage.log->stats().size_bytes < 40 * options.segment_bytes);
+    CHECK(server.storage.log->stats().size_bytes < 40 * options.log.segment_bytes);
 }
 
 TEST_CASE("S-12: a log that has lost what the checkpoint holds is refused", "[storage][recovery]") {

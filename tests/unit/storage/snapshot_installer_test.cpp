@@ -22,7 +22,7 @@ constexpr auto kSnapshotZxid = Zxid::of(2, 50);
 constexpr std::uint64_t kSnapshotNodes = 20;
 
 StorageOptions installer_options(const fs::path& root) {
-    return {.data_root = root, .log_root = {}, .segment_bytes = 64 << 10, .retain_bytes = 0};
+    return {.data_root = root, .log_root = {}, .log = {.segment_bytes = 64 << 10, .retain_bytes = 0}};
 }
 
 void put_snapshot(SnapshotInstaller& installer, const std::string& data) {
