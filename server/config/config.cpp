@@ -3,14 +3,14 @@
 #include "base/properties.hpp"
 #include "base/text.hpp"
 #include "server/config/config_file.hpp"
+#include "server/config/ensemble_checks.hpp"
 #include "server/config/key_sources.hpp"
 #include "server/config/key_values.hpp"
 #include "server/config/keys.hpp"
-#include "server/config/keys_ensemble.hpp"
-#include "server/config/keys_monitoring.hpp"
-#include "server/config/keys_sasl.hpp"
-#include "server/config/keys_tls.hpp"
 #include "server/config/listeners.hpp"
+#include "server/config/monitoring_checks.hpp"
+#include "server/config/sasl_checks.hpp"
+#include "server/config/tls_checks.hpp"
 #include "znode/limit_rules.hpp"
 
 #include <fmt/format.h>

@@ -1,7 +1,7 @@
 #include "server/config/keys.hpp"
 
-#include "server/config/keys_tls.hpp"
 #include "server/config/special_values.hpp"
+#include "server/config/tls_checks.hpp"
 
 #include <string>
 #include <string_view>

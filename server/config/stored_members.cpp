@@ -1,6 +1,6 @@
 #include "server/config/stored_members.hpp"
 
-#include "server/config/keys_ensemble.hpp"
+#include "server/config/ensemble_checks.hpp"
 #include "zab/configuration_tracker.hpp"
 
 #include <fmt/format.h>

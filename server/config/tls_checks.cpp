@@ -1,4 +1,4 @@
-#include "server/config/keys_tls.hpp"
+#include "server/config/tls_checks.hpp"
 
 #include "base/properties.hpp"
 #include "net/sasl/jaas.hpp"

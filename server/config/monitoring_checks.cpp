@@ -1,4 +1,4 @@
-#include "server/config/keys_monitoring.hpp"
+#include "server/config/monitoring_checks.hpp"
 
 #include "base/host_port.hpp"
 #include "base/text.hpp"

@@ -1,4 +1,4 @@
-#include "server/config/keys_sasl.hpp"
+#include "server/config/sasl_checks.hpp"
 
 #include "base/text.hpp"
 #include "net/sasl/jaas.hpp"

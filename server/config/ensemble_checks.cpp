@@ -1,4 +1,4 @@
-#include "server/config/keys_ensemble.hpp"
+#include "server/config/ensemble_checks.hpp"
 
 #include "base/text.hpp"
 #include "server/config/dynamic_files.hpp"
