@@ -2,7 +2,8 @@
 //
 // Use       The first input after clear_batch() begins a batch, and the core gets the time before it. The owner
 //           executes outputs() and then calls clear_batch().
-// Time      The driver measures the core's time slices (core/work.hpp), the stages of sampled writes, and the longest turn.
+// Time      The driver measures the core's time slices (core/work.hpp), the stages of sampled writes, and the longest
+//           turn.
 // Threads   the core thread only.
 #pragma once
 
@@ -98,7 +99,8 @@ public:
 private:
     static constexpr std::size_t kBytesReservedMax = 8 << 20;  // capacity for replies that is kept between batches
     static constexpr std::uint64_t kWorkPerTimeSlice = 1200;   // about 32 small reads between two clock reads
-    /// In a longer time slice the thread may have been preempted, which is no client's fault. To find out takes a system call.
+    /// In a longer time slice the thread may have been preempted, which is no client's fault. To find out takes a
+    /// system call.
     static constexpr std::chrono::microseconds kTimeSliceTrustedMax{200};
 
     void begin_batch() {

@@ -68,8 +68,8 @@ void trust(SSL_CTX* context, const std::vector<Certificate>& authorities) {
     // As in Java, a certificate in the trust store is trusted by itself, without its issuers.
     ::X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
     ::X509_STORE_set_check_issued(store, is_issuer);
-    // OpenSSL completes our own chain from the store, and verifies it, in each handshake. A root is of no use to the peer,
-    // which would have to decode it.
+    // OpenSSL completes our own chain from the store, and verifies it, in each handshake. A root is of no use to the
+    // peer, which would have to decode it.
     if (std::ranges::all_of(authorities, is_root, &Certificate::get))
         ::SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
 }
@@ -182,7 +182,8 @@ Context::Context(Options options)
 Context::~Context() = default;
 
 Result<std::shared_ptr<const Context>> Context::open(const Options& options, Resumption resumption) {
-    // Otherwise exit() frees OpenSSL's state while threads and static objects use it. Only OpenSSL's first user decides.
+    // Otherwise exit() frees OpenSSL's state while threads and static objects use it. Only OpenSSL's first user
+    // decides.
     ::OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
     std::shared_ptr<Context> made(new Context(options));
     auto* context = made->context_.get();

@@ -301,7 +301,8 @@ Caller Access::user_of(const std::string& digest, AccessRole role) const {
     const auto identity = znode::digest_identity(digest, digest_algorithm_);
     const auto name = digest.substr(0, digest.find(':'));
     auto caller = named(role, "digest:" + name);
-    // If digest authentication is off for ZooKeeper clients, the name is only for the audit log: no ACL has this scheme.
+    // If digest authentication is off for ZooKeeper clients, the name is only for the audit log: no ACL has this
+    // scheme.
     if (!digest_identities_) {
         caller.identities.push_back({"user", name});
         return caller;

@@ -35,9 +35,9 @@ namespace zabd::admin {
 
 /// Finds the address of a caller behind reverse proxies.
 ///
-/// Each proxy appends its peer to X-Forwarded-For, and the caller can invent all earlier entries. So the list is read from
-/// its end, for as long as a trusted proxy has written it. Other headers, such as Forwarded, are ignored: a proxy that sets
-/// only one header passes on the others as the caller wrote them.
+/// Each proxy appends its peer to X-Forwarded-For, and the caller can invent all earlier entries. So the list is read
+/// from its end, for as long as a trusted proxy has written it. Other headers, such as Forwarded, are ignored: a proxy
+/// that sets only one header passes on the others as the caller wrote them.
 class TrustedProxies {
 public:
     /// `networks`: addresses and CIDR ranges, such as "10.0.0.7" and "fd00::/8".
@@ -72,8 +72,8 @@ public:
     /// Refuses cross-site requests and those with a foreign Host header; returns nullopt if the request is accepted.
     /// With `is_public`, any Origin is accepted, as for the scripts of the admin UI.
     [[nodiscard]] std::optional<Refused> check_site(const http::Request& request, bool is_public = false) const;
-    /// Call after check_site(). Returns the authenticated caller if it has the role `needs`. AccessRole::kNobody: everybody
-    /// is accepted, as an anonymous caller without a role. `accepts_file`: the body need not be JSON.
+    /// Call after check_site(). Returns the authenticated caller if it has the role `needs`. AccessRole::kNobody:
+    /// everybody is accepted, as an anonymous caller without a role. `accepts_file`: the body need not be JSON.
     [[nodiscard]] std::variant<Caller, Refused> caller_of(const http::Request& request, AccessRole needs, Instant now,
                                                           bool accepts_file = false);
 

@@ -23,7 +23,8 @@ boost::asio::awaitable<void> begin_on_core(server::Queries& queries, BeginQuery 
 boost::asio::awaitable<void> run_on_core(server::Queries& queries, server::Queries::Query query);
 
 /// Returns the result of `query(context)`.
-///     const auto status = co_await ask(queries, [](QueryContext& context) { return context.core().inspect().status(); });
+///     const auto status = co_await ask(queries, [](QueryContext& context) { return context.core().inspect().status();
+///     });
 template <class Query, class Answer = std::invoke_result_t<Query&, server::QueryContext&>>
 boost::asio::awaitable<Answer> ask(server::Queries& queries, Query query) {
     std::optional<Answer> answer;

@@ -1,5 +1,5 @@
-// The sessions in which HTTP callers write. Each connection is a socket pair with the core at its other end, which knows
-// the caller's address and identities. So ACLs, limits, flow control and the audit log treat it like any client.
+// The sessions in which HTTP callers write. Each connection is a socket pair with the core at its other end, which
+// knows the caller's address and identities. So ACLs, limits, flow control and the audit log treat it like any client.
 //
 // - Requests without X-Zabd-Session share one session per set of identities. It is closed after kIdleMax without use,
 //   or evicted for another caller.

@@ -45,8 +45,8 @@ struct Services {
     std::map<std::string, const tls::Endpoint*> https{};  // by the kind of port
 };
 
-// Each function adds the routes of one part; their answers are described in api/openapi.json. `services` must outlive the
-// router.
+// Each function adds the routes of one part; their answers are described in api/openapi.json. `services` must outlive
+// the router.
 void add_command_routes(Router& router, Services& services);       // commands.cpp: ZooKeeper's /commands
 void add_snapshot_routes(Router& router, Services& services);      // commands/snapshot.cpp
 void add_backup_routes(Router& router, Services& services);        // api/backup.cpp

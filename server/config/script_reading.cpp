@@ -204,7 +204,8 @@ private:
         if (!found) return false;
         line_ = word.line;
         const auto set = found->appends ? &ScriptVariables::append : &ScriptVariables::assign;
-        return (variables_.*set)(found->name, found->value, runs, place()), true;
+        (variables_.*set)(found->name, found->value, runs, place());
+        return true;
     }
 
     Result<void> declare(ShellCommand arguments, Runs runs) {

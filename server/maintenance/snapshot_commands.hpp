@@ -42,9 +42,9 @@ struct RestoredSnapshot {
     std::shared_ptr<void> pause{};  // the HTTP endpoint stays open for a moment while this lives, for the answer
 };
 
-/// Begins a new history with this snapshot (storage/backup/new_history.hpp). A member never loads a state while it takes part
-/// in its ensemble (hazard Z-52): the server closes its data, replaces them, and starts again. If the snapshot does not
-/// fit into memory beside the tree, it is loaded only after that tree is gone.
+/// Begins a new history with this snapshot (storage/backup/new_history.hpp). A member never loads a state while it
+/// takes part in its ensemble (hazard Z-52): the server closes its data, replaces them, and starts again. If the
+/// snapshot does not fit into memory beside the tree, it is loaded only after that tree is gone.
 RestoredSnapshot restore_snapshot(const Config& config, DataAccess& access, SnapshotUpload& upload);
 /// nullopt: this data directory was never restored.
 [[nodiscard]] std::optional<milliseconds> time_since_restore(const Config& config);

@@ -204,21 +204,45 @@ void check_namespace(const std::string& path, const std::string& text, Findings&
         findings.push_back(path + ": the namespace zabd" + name + " is not its folder's");
 }
 
-/// Depth first over the includes; a file met again while it is still open closes a cycle.
+void check_style(const std::string& path, const std::string& text, Findings& findings) {
+    static const std::set<std::string> kLabels{"Use",     "Why",     "Source", "Rules",  "Order",  "Format",
+                                               "Effects", "Threads", "Time",   "Errors", "Bounds", "Invariant"};
+    static const std::regex kLabel{R"(///? ([A-Z]\w*)  +\S)"};
+    std::istringstream lines{text};
+    std::smatch match;
+    std::size_t line_number = 0;
+    for (std::string line; std::getline(lines, line);) {
+        ++line_number;
+        if (line.contains("return void(")) findings.push_back(place(path, line_number) + "return hides an effect");
+        if (line.starts_with("//") && std::regex_search(line, match, kLabel, std::regex_constants::match_continuous) &&
+            !kLabels.contains(match[1]))
+            findings.push_back(place(path, line_number) + match.str(1) + " is none of the labels in CONTRIBUTING.md");
+    }
+}
+
+/// Depth first over the includes; a file met again while it is still open closes a cycle. In pure folders, a
+/// header also depends on what its .cpp file includes.
 void check_cycles(const Sources& sources, Findings& findings) {
     std::set<std::string> open;
     std::set<std::string> done;
     const std::function<void(const std::string&)> visit = [&](const std::string& path) {
         open.insert(path);
-        for_each_include(sources.at(path), [&](std::size_t line_number, char, const std::string& header) {
-            if (open.contains(header)) findings.push_back(place(path, line_number) + header + " closes a cycle");
-            if (sources.contains(header) && !open.contains(header) && !done.contains(header)) visit(header);
-        });
+        std::set files{path};
+        const auto body = path.substr(0, path.rfind('.')) + ".cpp";
+        const auto folder = kFolders.find(folder_of(path));
+        if (folder != kFolders.end() && folder->second.pure && sources.contains(body)) files.insert(body);
+        for (const auto& file : files) {
+            for_each_include(sources.at(file), [&](std::size_t line_number, char, const std::string& header) {
+                if (header == path && file != path) return;
+                if (open.contains(header)) findings.push_back(place(file, line_number) + header + " closes a cycle");
+                if (sources.contains(header) && !open.contains(header) && !done.contains(header)) visit(header);
+            });
+        }
         open.erase(path);
         done.insert(path);
     };
     for (const auto& [path, text] : sources) {
-        if (!done.contains(path)) visit(path);
+        if (path.ends_with(".hpp") && !done.contains(path)) visit(path);
     }
 }
 
@@ -232,6 +256,7 @@ Findings check(const Sources& sources) {
         check_includes(path, text, sources, findings);
         check_words(path, text, findings);
         check_namespace(path, text, findings);
+        check_style(path, text, findings);
     }
     check_cycles(sources, findings);
     return findings;
@@ -292,6 +317,9 @@ TEST_CASE("a breach of the layers is told with file and line", "[layering]") {
         {"net/http/a.hpp", "\n}  // namespace zabd::admin::http\n", ""},
         {"server/admin/a.hpp", "\n}  // namespace zabd::net\n",
          "server/admin/a.hpp: the namespace zabd::net is not its folder's"},
+        {"net/a.hpp", "// Errors    none", ""},
+        {"net/a.hpp", "// Leader    proposes", "net/a.hpp:1: Leader is none of the labels in CONTRIBUTING.md"},
+        {"net/a.cpp", "return void(a = 1);", "net/a.cpp:1: return hides an effect"},
         {"misc/a.hpp", "", "misc/a.hpp: its folder is not in the table of layers"},
     }));
     CAPTURE(c.path, c.text);
@@ -303,4 +331,11 @@ TEST_CASE("a breach of the layers is told with file and line", "[layering]") {
 TEST_CASE("files that include each other are told", "[layering]") {
     const Sources sources{{"wire/a.hpp", "#include \"wire/b.hpp\""}, {"wire/b.hpp", "#include \"wire/a.hpp\""}};
     CHECK(check(sources) == Findings{"wire/b.hpp:1: wire/a.hpp closes a cycle"});
+}
+
+TEST_CASE("in a pure folder, a cycle through a .cpp file is a cycle too", "[layering]") {
+    const Sources sources{{"zab/a.hpp", "#include \"zab/b.hpp\""},
+                          {"zab/b.hpp", ""},
+                          {"zab/b.cpp", "#include \"zab/b.hpp\"\n#include \"zab/a.hpp\""}};
+    CHECK(check(sources) == Findings{"zab/b.cpp:2: zab/a.hpp closes a cycle"});
 }

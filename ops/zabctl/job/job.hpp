@@ -29,8 +29,8 @@ public:
 
     /// May be called again after it was cancelled.
     boost::asio::awaitable<void> ended();
-    /// Call it once, after ended(). Returns the command's exit code, or nullopt if the lease ended first. Throws Failure
-    /// if the command did not start, or the supervisor was killed.
+    /// Call it once, after ended(). Returns the command's exit code, or nullopt if the lease ended first. Throws
+    /// Failure if the command did not start, or the supervisor was killed.
     [[nodiscard]] std::optional<int> result();
 
 private:

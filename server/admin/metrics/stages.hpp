@@ -67,9 +67,9 @@ struct StageAverage {
     std::int64_t avg_us = 0;
 };
 
-/// The stage and server that delay writes most; nullopt if `averages` is empty. A follower's write waits in `prepare` for
-/// the leader, and every write waits in `quorum` for other servers' disks. So if one of these stages is the longest, and
-/// some server's fsync explains half of it, the result is that fsync.
+/// The stage and server that delay writes most; nullopt if `averages` is empty. A follower's write waits in `prepare`
+/// for the leader, and every write waits in `quorum` for other servers' disks. So if one of these stages is the
+/// longest, and some server's fsync explains half of it, the result is that fsync.
 [[nodiscard]] inline std::optional<StageAverage> slowest_of(std::span<const StageAverage> averages) {
     if (averages.empty()) return std::nullopt;
     const auto longest = std::ranges::max(averages, {}, &StageAverage::avg_us);
