@@ -86,7 +86,7 @@ void Server::step_down() {
 
 Time Server::troubled_until() const {
     const auto now = stage_.queue.now();
-    if (disk_hold_ != DiskHold::kNone || full_disk_.full() || !inputs_.empty()) return now;
+    if (disk_hold_ != DiskHold::kNone || sequencer_.disk_full() || !inputs_.empty()) return now;
     return std::max({troubled_until_, paused_until_, slow_until_, stalled_until_, slow_syncs_until_});
 }
 
@@ -156,7 +156,8 @@ void Server::tick() {
     if (inputs_.empty())
         input([this] {
             begin_batch();
-            if (!progress_.report()) step(core::LogReportsDelayed{});
+            sequencer_.on_tick();
+            discard_log();
             step(core::Compact{.nodes = 4});
             if (buffers_full_ || (options_.slow_readers && stage_.random.per_mille(100)))
                 step(core::SendBuffersFull{buffers_full_ = !buffers_full_});
@@ -180,11 +181,11 @@ Start Server::start() {
     images_meanwhile_.clear();
     unbatched_.clear();
     hard_states_.clear();
-    cuts_.clear();
-    truncations_reported_ = cuts_asked_ = 0;
-    log_begin_reported_ = {};
+    cuts_asked_ = 0;
     install_.reset();
-    after_install_.clear();
+    sequencer_ = server::StorageSequencer([this](const core::Input& report) { submit_report(report); });
+    throttle_ = {};
+    throttle_.set_limit(options_.backlog_bytes_max);
     snapshots_wanted_.clear();
     ++storage_number_;
     if (auto recovered = recover(); !recovered) {
@@ -198,6 +199,7 @@ Start Server::start() {
     }
     note_trouble(Duration(0));
     mesh_.server_up(id());
+    after(Duration(0), [this] { input([this] { hear_of_log(); }); });
     tick();
     return Start::kServing;
 }
@@ -220,8 +222,8 @@ Result<void> Server::recover() {
         core_->step(core::LogRecovered{zxid, std::move(txn)}, outputs_);
     }
     learn_generation(stands_at);
-    progress_ = {store_.log().progress().zxid_durable, stands_at};
-    full_disk_ = {};
+    const auto found = store_.log().progress();
+    sequencer_.start({.log_begin = found.zxid_begin, .logged = found.zxid_durable, .checkpointed = stands_at});
     disk_facts_ = {.hard_state_asked = store_.hard_state()};
     learn_disk_facts();
 
@@ -351,7 +353,7 @@ Result<void> Server::write_last_words() {
     if (log.empty()) {
         if (auto written = log.write_end(); !written) return written;
     }
-    progress_.clear_checkpoint_behind();
+    sequencer_.stop_log();
     hear_of_log();
     for (; core_->has_work(); finish_batch()) step(core::RunDeferredWork{});
     step(core::FlushImages{});
@@ -465,14 +467,14 @@ void Server::execute(core::AppendToLog& output) {
     oracle_.tell([&](Checker& checker) {
         checker.on_appended(id(), output.zxid, store_.hard_state().timelines, disk_facts_.hard_state_asked.timelines);
     });
-    if (install_) {
-        after_install_.push_back(
-            [this, record = LogRecord{output.zxid, std::move(output.txn)}] { store_.log().add(record); });
-        return;
-    }
+    throttle_.note_record(output);
+    sequence(output);
+}
+
+void Server::write(core::AppendToLog& output) {
     if (tells_durable_early())
         after(Duration(0), [this, zxid = output.zxid] {
-            if (zxid > progress_.log().zxid_durable) input([this, zxid] { step(core::LogDurable{zxid}); });
+            if (zxid > sequencer_.progress().log().zxid_durable) input([this, zxid] { step(core::LogDurable{zxid}); });
         });
     unbatched_.push_back({output.zxid, std::move(output.txn)});
     if (options_.sync_bytes_max == 0) fill_batch();
@@ -480,11 +482,10 @@ void Server::execute(core::AppendToLog& output) {
 
 void Server::execute(core::PutCheckpoint& output) {
     if (recovering_) recovered_.add(output.images);
-    if (install_) {
-        after_install_.push_back(
-            [this, images = std::move(output.images)] { store_.checkpoint().add(images, now().monotonic); });
-        return;
-    }
+    sequence(output);
+}
+
+void Server::write(core::PutCheckpoint& output) {
     if (!recovering_ && output.images.zxid > disk_facts_.log_durable)
         violated("I-DUR", fmt::format("server {} checkpoints {:#x}, its log is durable up to {:#x}", number(id()),
                                       output.images.zxid.value, disk_facts_.log_durable.value));
@@ -493,6 +494,7 @@ void Server::execute(core::PutCheckpoint& output) {
         images_meanwhile_.push_back(std::move(output.images));
     } else {
         store_.checkpoint().add(std::move(output.images), now().monotonic);
+        if (store_.checkpoint().progress().behind) sequencer_.set_checkpoint_behind();
     }
 }
 

@@ -1,5 +1,5 @@
-// A simulated server. Core, log, hard state and checkpoint are the production code; time, disk and links are simulated.
-// It does the work of server/runtime.cpp and of the storage threads.
+// A simulated server. Core, log, hard state, checkpoint and the shells' decisions (server/policy) are the production
+// code; time, disk and links are simulated. It does the work of server/runtime.cpp and of the storage threads.
 //
 // Jobs      the work of a storage thread takes virtual time, and is executed when that time is over. If a crash
 //           comes first, the work is executed only up to some call in its middle.
@@ -11,8 +11,8 @@
 #pragma once
 
 #include "core/core.hpp"
-#include "server/policy/full_disk.hpp"
-#include "server/policy/storage_progress.hpp"
+#include "server/policy/leader_throttle.hpp"
+#include "server/policy/storage_sequencer.hpp"
 #include "tests/sim/mesh.hpp"
 #include "tests/sim/oracle.hpp"
 #include "tests/sim/packet_tap.hpp"
@@ -54,6 +54,7 @@ struct ServerOptions {
     /// A sync of the log covers the records that waited when it began, up to about so many bytes. 0: it covers all that
     /// wait when it ends.
     std::uint64_t sync_bytes_max = 0;
+    std::uint64_t backlog_bytes_max = UINT64_MAX;  // see server::LeaderThrottle
     bool slow_readers = false;  // clients take their output late, and the send buffers are full now and then
     std::uint64_t old_starts_per_mille = 0;  // run a release that keeps no timelines
 };
@@ -147,6 +148,8 @@ private:
         bool streaming = false;
         std::string behind;  // sent after the snapshot
         std::optional<Images> view;
+        bool held = false;
+        std::string unread;  // received while held
     };
     enum class Job : std::uint8_t { kBatch, kSegmentJob, kCommit, kHardState, kInstall };
     static constexpr std::size_t kJobs = static_cast<std::size_t>(Job::kInstall) + 1;
@@ -203,6 +206,17 @@ private:
     void send_to_peer(LinkId link, std::string bytes);
     void stream_slice(LinkId link, std::string rest);
     void open_waiting_snapshots();
+    void read_link(LinkId link);
+    void await_disk();
+
+    /// Executes the output if the sequencer admits it now.
+    void sequence(auto& output) {
+        if (sequencer_.admit(output)) write(output);
+    }
+    void write(core::AppendToLog& output);
+    void write(core::PutCheckpoint& output);
+    void write(core::TruncateLog& output);
+    void write(core::SaveHardState& output);
 
     void fill_batch(std::uint64_t bytes_max = UINT64_MAX);
     void begin_jobs();
@@ -227,9 +241,8 @@ private:
     }
     /// Planted bug: pretends that the leader has sent something.
     void hear_of_leader();
-    void report_progress();
-    void report_disk_space();
-    void note_wait(Job job, bool waits);
+    void submit_report(const core::Input& report);
+    void discard_log();
     void write_in_place();
 
     void go_down(bool power);
@@ -276,22 +289,18 @@ private:
     std::uint64_t connection_last_ = 0;
     std::map<LinkId, Peer> peers_;
     DiskFacts disk_facts_;
-    server::StorageProgress progress_;
-    server::FullDisk full_disk_;
+    server::StorageSequencer sequencer_{nullptr};
+    server::LeaderThrottle throttle_;
     std::array<bool, kJobs> busy_{};    // by Job
     std::uint64_t storage_number_ = 0;  // numbers log and checkpoint; results of jobs for older ones are ignored
     std::optional<storage::SegmentJob> segment_job_;
     std::vector<StateImages> images_meanwhile_;  // received while a batch is being committed
     std::deque<LogRecord> unbatched_;            // wait for a later sync; see sync_bytes_max
     std::deque<HardState> hard_states_;          // to be saved
-    std::deque<Zxid> cuts_;                      // truncations of the log under way
-    std::uint64_t cuts_asked_ = 0;
-    std::uint64_t truncations_reported_ = 0;
-    Zxid log_begin_reported_;
-    std::optional<Zxid> install_;                       // requested
-    std::vector<std::function<void()>> after_install_;  // actions that belong to the new log and checkpoint
-    std::vector<LinkId> snapshots_wanted_;              // requested before there is a checkpoint
-    std::deque<std::function<void()>> inputs_;          // wait for the process to be free
+    std::uint64_t cuts_asked_ = 0;               // for the checkers, which do not rely on the sequencer
+    std::optional<Zxid> install_;                // requested
+    std::vector<LinkId> snapshots_wanted_;       // requested before there is a checkpoint
+    std::deque<std::function<void()>> inputs_;   // wait for the process to be free
     bool wakes_ = false;
     Time busy_until_{0};    // because the processor is slow
     Time paused_until_{0};  // applies to all threads

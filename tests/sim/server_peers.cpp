@@ -22,7 +22,9 @@ constexpr Duration kSliceMax = milliseconds(5);
 void Server::on_peer_opened(LinkId link, bool dialled, ServerId peer) {
     peers_[link].server = peer;
     input([this, link, dialled] {
-        if (peers_.contains(link)) step(core::PeerOpened{link, dialled});
+        if (!peers_.contains(link)) return;
+        if (dialled) throttle_.on_dialled(link);
+        step(core::PeerOpened{link, dialled});
     });
 }
 
@@ -32,12 +34,41 @@ void Server::on_peer_unreachable() {
 
 void Server::on_peer_bytes(LinkId link, std::string bytes) {
     input([this, link, bytes = std::move(bytes)] {
-        if (peers_.contains(link)) step(core::PeerBytes{link, bytes});
+        const auto peer = peers_.find(link);
+        if (peer == peers_.end()) return;
+        peer->second.unread += bytes;
+        read_link(link);
+    });
+}
+
+void Server::read_link(LinkId link) {
+    const auto peer = peers_.find(link);
+    if (peer == peers_.end() || peer->second.held) return;
+    const auto bytes = std::exchange(peer->second.unread, {});
+    step(core::PeerBytes{link, bytes});
+    if (throttle_.reading() && throttle_.full({sequencer_.zxid_durable()})) await_disk();
+}
+
+void Server::await_disk() {
+    const bool held = throttle_.poll({sequencer_.zxid_durable()}, now().monotonic);
+    if (const auto link = throttle_.leader_link(); link != LinkId::kNone) {
+        auto& leader = peers_.at(link);
+        if (std::exchange(leader.held, held) != held)
+            stage_.trace.event("server {} {} link {}", number(id()), held ? "holds" : "resumes", number(link));
+        if (!leader.unread.empty()) read_link(link);
+    }
+    if (!held) return;
+    after(server::LeaderThrottle::kPollInterval, [this] {
+        input([this] {
+            if (const auto empty = throttle_.keep_alive(now().monotonic)) step(*empty);
+            await_disk();
+        });
     });
 }
 
 void Server::on_peer_closed(LinkId link) {
     input([this, link] {
+        throttle_.on_closed(link);
         if (peers_.erase(link) != 0) step(core::PeerClosed{link});
     });
 }
@@ -101,6 +132,7 @@ void Server::send_to_peer(LinkId link, std::string bytes) {
 
 void Server::execute(core::CloseLink& output) {
     stage_.trace.event("server {} closes link {}: {}", number(id()), number(output.link), Message{output.reason});
+    throttle_.on_closed(output.link);
     peers_.erase(output.link);
     mesh_.close(output.link);
 }

@@ -20,7 +20,10 @@ void Server::execute(core::TruncateLog& output) {
     stage_.trace.event("server {} cuts its log to {:#x}", number(id()), output.up_to.value);
     ZABD_ASSERT(!install_);
     oracle_.truncated(output.up_to);
-    cuts_.push_back(output.up_to);
+    sequence(output);
+}
+
+void Server::write(core::TruncateLog& output) {
     ++cuts_asked_;
     if (stage_.planted.is(Bug::kTruncIgnored)) {
         after(milliseconds(1),
@@ -32,6 +35,8 @@ void Server::execute(core::TruncateLog& output) {
 }
 
 void Server::execute(core::ReadLog& output) {
+    if (!sequencer_.log_open())
+        return after(Duration(0), [this, tag = output.tag] { input([this, tag] { step(core::LogRead{tag, {}}); }); });
     const auto wait = stage_.random.mostly_short(kReadMin, kReadMax);
     after(wait, [this, asked = output] {
         std::vector<LogRecord> records;
@@ -45,10 +50,10 @@ void Server::execute(core::ReadLog& output) {
 
 void Server::execute(core::SaveHardState& output) {
     disk_facts_.hard_state_asked = output.state;
-    if (install_) {
-        after_install_.push_back([this, state = output.state] { hard_states_.push_back(state); });
-        return;
-    }
+    sequence(output);
+}
+
+void Server::write(core::SaveHardState& output) {
     hard_states_.push_back(output.state);
     if (stage_.planted.is(Bug::kHardStateSavedLate))
         after(Duration(0), [this] { input([this] { step(core::HardStateSaved{}); }); });
@@ -58,7 +63,7 @@ void Server::execute(core::PutInstall& output) { store_.put_install(std::move(ou
 
 void Server::execute(core::FinishInstall& output) {
     stage_.trace.event("server {} installs a state of {:#x}", number(id()), output.zxid.value);
-    ZABD_ASSERT(!install_);
+    sequencer_.begin_install();
     fill_batch();
     oracle_.replaced(output.zxid);
     install_ = replacing_ = output.zxid;
@@ -89,14 +94,14 @@ void Server::begin_jobs() {
             begin(Job::kInstall);
         }
     }
-    if (install_) return;  // what the old ones say does not count any more
+    if (sequencer_.installing()) return;  // what the old ones say does not count any more
     if (store_.log().empty()) fill_batch(options_.sync_bytes_max);
-    if (core_->inspect().wants_log_segment()) store_.log().request_next_segment();
+    if (core_->inspect().wants_log_segment() && sequencer_.admit_segment_request()) store_.log().request_next_segment();
     if (!busy(Job::kSegmentJob)) {
         segment_job_ = store_.log().next_segment_job(now().monotonic);
         if (segment_job_) begin(Job::kSegmentJob);
         // It may have let go of segments, to be used again.
-        if (store_.log().progress().zxid_begin != log_begin_reported_)
+        if (store_.log().progress().zxid_begin != sequencer_.log_begin())
             after(Duration(0), [this] { input([this] { hear_of_log(); }); });
     }
     const auto due = store_.checkpoint().due();
@@ -128,7 +133,9 @@ void Server::finish(Job job, std::uint64_t storage) {
     auto done = execute(job);
     if (job == Job::kInstall || job == Job::kHardState) {
         const bool waits = !done && done.error().code == ErrorKind::kNoSpace;
-        note_wait(job, waits);
+        using Part = server::FullDisk::Part;
+        if (sequencer_.set_waits_for_space(job == Job::kInstall ? Part::kInstall : Part::kHardState, waits))
+            stage_.trace.event("server {} waits for space", number(id()));
         if (waits) return after(storage::LogWriter::kRetrySpace, [this, job, storage] { finish(job, storage); });
     }
     busy_[static_cast<std::size_t>(job)] = false;
@@ -151,23 +158,13 @@ void Server::finish(Job job, std::uint64_t storage) {
             ++storage_number_;
             segment_job_.reset();
             images_meanwhile_.clear();
-            cuts_.clear();
-            truncations_reported_ = cuts_asked_ = 0;
-            for (const auto& action : std::exchange(after_install_, {})) action();
+            cuts_asked_ = 0;
             hear_of_install(zxid);
             break;
         }
         default: after(hops, [this] { input([this] { hear_of_log(); }); });
     }
     if (up()) begin_jobs();
-}
-
-void Server::note_wait(Job job, bool waits) {
-    using Part = server::FullDisk::Part;
-    const bool before = full_disk_.full();
-    if (full_disk_.set(job == Job::kInstall ? Part::kInstall : Part::kHardState, waits))
-        stage_.trace.event("server {} waits for space", number(id()));
-    if (full_disk_.full() != before) after(Duration(0), [this] { input([this] { report_disk_space(); }); });
 }
 
 Result<void> Server::execute(Job job) {
@@ -200,45 +197,28 @@ void Server::interrupt_jobs() {
 // --- what the core hears ---------------------------------------------------------------------------------------------
 
 void Server::hear_of_log() {
-    const auto progress = store_.log().progress();
-    while (truncations_reported_ < progress.truncations) {
-        ++truncations_reported_;
-        const auto up_to = cuts_.front();
-        cuts_.pop_front();
-        learn_disk_facts();
-        // Figures of before are overtaken by a smaller one.
-        const auto checkpoint = progress_.checkpoint();
-        progress_ = {up_to, checkpoint.zxid_durable};
-        progress_.update(checkpoint);
-        step(core::LogTruncated{up_to});
-    }
-    progress_.update(store_.log().progress());
-    report_progress();
+    if (sequencer_.installing()) return;
+    learn_disk_facts();
+    sequencer_.update(store_.log().progress());
+    sequencer_.report_progress();
 }
 
 void Server::hear_of_checkpoint() {
-    const auto before = progress_.checkpoint().zxid_durable;
-    progress_.update(store_.checkpoint().progress());
-    const auto durable = progress_.checkpoint().zxid_durable;
-    if (durable != before) store_.log().release_through(std::min(durable, core_->inspect().log_needed()));
-    report_progress();
-}
-
-void Server::report_progress() {
+    if (sequencer_.installing()) return;
     learn_disk_facts();
-    if (const auto begin = store_.log().progress().zxid_begin; std::exchange(log_begin_reported_, begin) != begin)
-        step(core::LogBegins{begin});
-    report_disk_space();
-    const auto report = progress_.report();
-    if (!report) return step(core::LogReportsDelayed{});
-    oracle_.note_disk_full(report->space.bytes != core::kUnlimitedSpace);
-    step(report->space);
-    if (!answers_before_sync()) step(report->durable);
+    if (sequencer_.update(store_.checkpoint().progress())) discard_log();
+    sequencer_.report_progress();
 }
 
-void Server::report_disk_space() {
-    full_disk_.set(server::FullDisk::Part::kLogOrCheckpoint, progress_.out_of_space());
-    if (const auto full = full_disk_.take_change()) step(core::DiskFull{*full});
+void Server::discard_log() {
+    if (const auto zxid = sequencer_.advance_discard({.learners = core_->inspect().log_needed()}))
+        store_.log().release_through(*zxid);
+}
+
+void Server::submit_report(const core::Input& report) {
+    if (const auto* space = std::get_if<core::LogSpaceLeft>(&report))
+        oracle_.note_disk_full(space->bytes != core::kUnlimitedSpace);
+    if (!answers_before_sync() || !std::holds_alternative<core::LogDurable>(report)) step(report);
 }
 
 void Server::hear_of_hard_state(const HardState& state) {
@@ -248,12 +228,12 @@ void Server::hear_of_hard_state(const HardState& state) {
 }
 
 void Server::hear_of_install(Zxid zxid) {
-    progress_ = {zxid, zxid};
     learn_generation(zxid);
     learn_disk_facts();
     input([this, zxid] {
+        for (auto& output : sequencer_.end_install(zxid)) std::visit([this](auto& one) { sequence(one); }, output);
         step(core::SnapshotInstalled{zxid});
-        report_disk_space();
+        hear_of_log();
     });
 }
 

@@ -80,6 +80,7 @@ void crowd(Random& random, ServerOptions& options) {
     core.large_answer_bytes = static_cast<std::size_t>(drawn(random, {100, 2000}));
     core.two_states_bytes_max = 0;
     options.slow_readers = true;
+    options.backlog_bytes_max = 8000;
 }
 
 /// 1: no ensemble.
