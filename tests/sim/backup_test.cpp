@@ -128,7 +128,10 @@ struct ArchiveRun {
     void archive_with_faults() {
         std::optional<backup::Archiver> archiver;
         while (!server.at_end() || !archiver) {
-            if (!archiver) server.keep_log_after({}), archiver.emplace(disk, server, options, server.now());
+            if (!archiver) {
+                server.keep_log_after({});
+                archiver.emplace(disk, server, options, server.now());
+            }
             if (random.per_mille(300)) disk.cut_after(random.below(20));
             disk.capacity = random.per_mille(200) ? disk.used_bytes() + random.below(2000) : UINT64_MAX;
             const auto before = server.zxid();
@@ -137,7 +140,10 @@ struct ArchiveRun {
                 promised = logs ? before : archiver->position()->file.zxid;
                 if (!first) first = archiver->position()->file.zxid;
             }
-            if (disk.cut()) archiver.reset(), cut_power();
+            if (disk.cut()) {
+                archiver.reset();
+                cut_power();
+            }
             disk.do_not_cut();
         }
         faulty = false;

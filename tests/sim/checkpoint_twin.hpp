@@ -1,7 +1,7 @@
 // A checkpoint in memory that replaces LMDB. Batches are atomic, and durable once commit() has returned.
 //
-// Power     a power cut during commit() leaves the whole batch or nothing of it.
-// Space     the checkpoint takes as much space as its state. If the disk has less, commit() returns ErrorKind::kNoSpace
+// Errors    A power cut during commit() leaves the whole batch or nothing of it.
+// Bounds    The checkpoint takes as much space as its state. If the disk has less, commit() returns ErrorKind::kNoSpace
 //           and changes nothing.
 #pragma once
 

@@ -60,7 +60,10 @@ void ClientWatches::learn(const ClientRequest& asked, ErrorCode error) {
 
 void ClientWatches::spend(const wire::WatcherEvent& event) {
     const auto spent = [&](Kind kind) { watches_.erase({std::string(event.path), kind}); };
-    if (event.type == EventType::kNodeChildrenChanged) return void(spent(Kind::kChild));
+    if (event.type == EventType::kNodeChildrenChanged) {
+        spent(Kind::kChild);
+        return;
+    }
     spent(Kind::kData);
     spent(Kind::kExist);
     if (event.type == EventType::kNodeDeleted) spent(Kind::kChild);

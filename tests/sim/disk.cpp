@@ -119,7 +119,10 @@ public:
         const bool anew = disk_.overwriting == Overwriting::kAtSync;
         if (!verdict.error && anew && !disk_.fits(inode_->dirty.size() * kSectorBytes))
             verdict.error = error_of(ErrorKind::kNoSpace, path_);
-        if (!verdict.error) return inode_->sync(), Result<void>();
+        if (!verdict.error) {
+            inode_->sync();
+            return {};
+        }
         if (!disk_.cut_) inode_->fail_sync(disk_.coin);
         return std::unexpected(std::move(*verdict.error));
     }

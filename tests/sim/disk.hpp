@@ -1,14 +1,14 @@
 // A disk in memory. Over a power cut it keeps what a real disk must keep, and of everything else an arbitrary part.
 //
-// Contract  file content survives once the file was synced, a name once its directory was synced. Anything else
+// Rules     File content survives once the file was synced, a name once its directory was synced. Anything else
 //           survives or not, in any combination: each sector of 512 bytes and each change of a name for itself.
 //           unsynced() lists them, and crash() is told which survive. A sector is never torn within itself.
-// Power     cut_after(n): n more changing calls are executed, and the power goes during the next one. After that
+// Use       After cut_after(n), n more changing calls are executed, and the power goes during the next one. After that
 //           nothing works until restart().
-// Failures  `before_call` can make any call fail. After a failed sync each sector is on the disk or not, but in both
+// Errors    `before_call` can make any call fail. After a failed sync each sector is on the disk or not, but in both
 //           cases it is clean in memory, so a later sync does not write it again (Linux behaves like this). A failed
 //           write is half done.
-// Space     `capacity` bytes, shared by the files and by `reserved`, which is everything else on the disk.
+// Bounds    The disk has `capacity` bytes, shared by the files and by `reserved`, which is everything else on the disk.
 //           `overwriting` says whether existing content can be overwritten without free space.
 // Threads   one.
 #pragma once

@@ -170,7 +170,10 @@ TEST_CASE("S-14: where removing a file needs space, segments are removed later a
     const bool killed = GENERATE(false, true);
     Life life(Disk::Overwriting::kInPlace, 1);
     const auto write_batches = [&](int count) {
-        for (int batch = 0; batch < count; ++batch) life.add(1), life.work();
+        for (int batch = 0; batch < count; ++batch) {
+            life.add(1);
+            life.work();
+        }
     };
     write_batches(80);
     const auto files_before = life.disk.paths().size();

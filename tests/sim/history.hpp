@@ -1,9 +1,10 @@
 // The one history of a simulated world: what clients requested, which transactions were proposed for it, and which of
 // those were committed. Whatever a server applies must be a prefix of this history.
 //
-// Requests  are matched to their transactions by session and xid. So the model executes what the client requested,
-//           not what the servers made of it.
-// Commits   the first server that applies a transaction commits it. Nothing committed is ever taken back.
+// - Requests are matched to their transactions by session and xid. So the model executes what the client requested, not
+//   what the servers made of it.
+// - The first server that applies a transaction commits it. Nothing committed is ever taken back.
+//
 // Errors    throws Violation.
 #pragma once
 

@@ -1,9 +1,10 @@
 // A client's link to its server: one connection after the other. Each connection is two byte streams, which can delay,
 // stop, or go silent.
 //
-// Contract  that of TCP: bytes arrive in order and once, cut into pieces anywhere, until the stream ends.
-// Faults    delay (bytes come late), clog (nothing arrives for a while), half-open (nothing arrives any more, in one
-//           direction or both, and neither end is told), reset (both ends are told, in the middle of a frame).
+// Order     As in TCP, bytes arrive in order and once, cut into pieces anywhere, until the stream ends.
+// Errors    The faults are delay (bytes come late), clog (nothing arrives for a while), half-open (nothing arrives any
+//           more, in one direction or both, and neither end is told), reset (both ends are told, in the middle of a
+//           frame).
 #pragma once
 
 #include "tests/sim/checkers/checker.hpp"

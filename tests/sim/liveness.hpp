@@ -1,7 +1,8 @@
 // I-SOON: a member that can reach a quorum serves within 3 s, also while faults go on elsewhere (hazards Z-54, Z-82).
 //
-// Judged    are the members of a group that is a quorum, in which all are well, have a history and reach each other. Each
-//           other voter must be down, stopped, or cut off from all of them: one that is only half there may be elected.
+// Rules     The check covers the members of a group that is a quorum, in which all are well, have a history and reach
+//           each other. Each other voter must be down, stopped, or cut off from all of them: one that is only half
+//           there may be elected.
 // Time      counts from the last change of the group, or the last fault in it.
 #pragma once
 

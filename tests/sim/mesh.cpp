@@ -352,7 +352,10 @@ void Mesh::server_down(ServerId server, bool power) {
     for (const auto& [number, at] : lost) {
         auto& end = links_.at(number).ends[at];
         end.open = false;
-        if (power || stage_.random.coin()) end.sent.pieces.clear(), end.sent.bytes = 0;
+        if (power || stage_.random.coin()) {
+            end.sent.pieces.clear();
+            end.sent.bytes = 0;
+        }
         if (!power) push(number, at, {}, true);
         drop_if_over(number);
     }

@@ -1,13 +1,13 @@
 // The network between servers: quorum links and election messages, over paths that can delay, lose, stop and break.
 //
-// Paths     each is one direction between two servers. While a path is cut, what is sent waits, because TCP retransmits
-//           until it succeeds. For the same reason loss only causes delay. A machine without power answers nothing.
-// Quorum    links are byte streams: in order, once, split anywhere. If one end has forgotten its link, the other end
-//           gets a reset once its bytes reach that machine. A link that was silenced is never reset.
-// Election  one link per pair of servers. A message replaces one that still waits. The last message is sent again on a
-//           new link, so it may arrive twice.
-// Bandwidth is unlimited unless set. Then the links of a path take turns, one segment each, so a backlog on the quorum
-//           link does not delay the election link. An election message is one segment.
+// - A path is one direction between two servers. While a path is cut, what is sent waits, because TCP retransmits until
+//   it succeeds. For the same reason loss only causes delay. A machine without power answers nothing.
+// - Quorum links are byte streams: in order, once, split anywhere. If one end has forgotten its link, the other end
+//   gets a reset once its bytes reach that machine. A link that was silenced is never reset.
+// - There is one election link per pair of servers. A message replaces one that still waits. The last message is sent
+//   again on a new link, so it may arrive twice.
+// - Bandwidth is unlimited unless set. Then the links of a path take turns, one segment each, so a backlog on the
+//   quorum link does not delay the election link. An election message is one segment.
 #pragma once
 
 #include "base/ids.hpp"

@@ -1,11 +1,11 @@
 // The nemesis: injects faults at random times and ends them again. Which kinds, and how often, differs from seed to
 // seed, because rare faults meet states that frequent faults would never let arise.
 //
-// Lengths   half of the faults last about as long as one of the servers' timeouts, where a little more or less matters.
-// Disks     of an ensemble are lost or corrupted only for a minority of the voters. A disk is lost again only after a
-//           leader has restored its history; otherwise no server could promise anything. A disk is set back to an older
-//           image only while all other disks hold what it held. Then no new fault begins until that server has caught
-//           up. A standalone server never gets a lost or stale disk, because it cannot detect one.
+// Time      Half of the faults last about as long as one of the servers' timeouts, where a little more or less matters.
+// Rules     The disks of an ensemble are lost or corrupted only for a minority of the voters. A disk is lost again only
+//           after a leader has restored its history; otherwise no server could promise anything. A disk is set back to
+//           an older image only while all other disks hold what it held. Then no new fault begins until that server has
+//           caught up. A standalone server never gets a lost or stale disk, because it cannot detect one.
 #pragma once
 
 #include "tests/sim/server.hpp"

@@ -1,8 +1,8 @@
 // An operator who changes the members at random, through clients, while the faults go on.
 //
-// Changes   one server joins, leaves, or takes another role; or all get new roles at once, sometimes in groups. Two
-//           requests may race for one version. Servers that are not members keep running.
-// Files     are never brought up to date, except for a server whose disk is lost.
+// - In a change, one server joins, leaves, or takes another role; or all get new roles at once, sometimes in groups.
+//   Two requests may race for one version. Servers that are not members keep running.
+// - Configuration files are never brought up to date, except for a server whose disk is lost.
 #pragma once
 
 #include "tests/sim/server.hpp"

@@ -1,7 +1,7 @@
 // Observes one server's core. It sees every frame and every transaction, keeps a model at the zxid of what it sees, and
 // reports to the checkers.
 //
-// History   what the server applies must be what the history has at that position. The model follows the server. When
+// Rules     What the server applies must be what the history has at that position. The model follows the server. When
 //           the server restarts, the model is set to the state with which the server begins.
 #pragma once
 

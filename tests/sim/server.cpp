@@ -331,7 +331,10 @@ void Server::stop(std::function<void()> on_stopped) {
     stage_.trace.event("server {} is to stop", number(id()));
     draining_ = true;
     on_stopped_ = std::move(on_stopped);
-    after(kDrainMax, [this] { kill(), on_stopped_(); });
+    after(kDrainMax, [this] {
+        kill();
+        on_stopped_();
+    });
 }
 
 void Server::stop_if_drained() {

@@ -1,12 +1,12 @@
 // A simulated server. Core, log, hard state, checkpoint and the shells' decisions (server/policy) are the production
-// code; time, disk and links are simulated. It does the work of server/runtime.cpp and of the storage threads.
+// code; time, disk and links are simulated. It does the work of server/shells.cpp and of the storage threads.
 //
-// Jobs      the work of a storage thread takes virtual time, and is executed when that time is over. If a crash
-//           comes first, the work is executed only up to some call in its middle.
-// Death     kill() ends the process, cut_power() the machine. A failed call of the disk ends the process as well;
+// Order     The work of a storage thread takes virtual time, and is executed when that time is over. If a crash comes
+//           first, the work is executed only up to some call in its middle.
+// Errors    kill() ends the process, cut_power() the machine. A failed call of the disk ends the process as well;
 //           on_death reports that. A full disk does not: the work is repeated, and a start that finds no space is kDied
 //           without any effect, for the world to repeat.
-// Clocks    the monotonic clock can stand still, and the wall clock can be set. Both are separate from the world's
+// Time      The monotonic clock can stand still, and the wall clock can be set. Both are separate from the world's
 //           clock.
 #pragma once
 

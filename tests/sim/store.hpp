@@ -2,8 +2,8 @@
 // the log and the checkpoint (CheckpointTwin). It does the work of storage/recovery.cpp and storage/snapshot_installer.cpp.
 //
 // Time      does not pass in here. The server decides how long each call takes, and whether a crash interrupts it.
-// Damage    in the log of a standalone server makes its start fail. A member of an ensemble sets its log and checkpoint
-//           aside instead, and starts without a history.
+// Errors    Corruption in the log of a standalone server makes its start fail. A member of an ensemble sets its log and
+//           checkpoint aside instead, and starts without a history.
 #pragma once
 
 #include "core/core.hpp"

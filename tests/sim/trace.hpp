@@ -3,7 +3,7 @@
 // Use       event("client {} sends xid {}", 3, 17) adds the words and the values to the hash, and prints the line to
 //           standard output if `prints` is set. Values are integers and strings, never pointers. Use Message for text
 //           that the server has composed: it is printed, but the hash does not depend on it.
-// Contract  equal hashes mean equal runs. They are used to compare builds by different compilers.
+// Invariant Equal hashes mean equal runs. They are used to compare builds by different compilers.
 #pragma once
 
 #include "tests/sim/time.hpp"

@@ -261,7 +261,10 @@ void World::look_now_and_then() {
 void World::start(Server& server) {
     nemesis_->before_start(server);
     const auto started = server.start();
-    if (started == Start::kServing) return void(corrupt_ = nemesis_->corrupt());
+    if (started == Start::kServing) {
+        corrupt_ = nemesis_->corrupt();
+        return;
+    }
     if (started == Start::kDied) return restart(server, stage_.random.mostly_short(milliseconds(20), seconds(10)));
     const auto& reason = server.reason().where;
     if (!nemesis_->corrupt()) violated("I-DUR", "the server refuses to start: " + reason);

@@ -1,22 +1,24 @@
 // A simulated world: servers with disks, clients with links, a nemesis that injects faults, and checkers. One seed
 // determines everything.
 //
-// Servers   a standalone one, or an ensemble of 3, 5 or 7 voters and up to two observers.
-//           With an operator, 1 or 3 voters at first, and two or three servers that wait to become members.
-//           In one of four seeds some starts keep no timelines, as in a rolling upgrade from 0.3.0 or a downgrade.
-// Start     the servers of an ensemble start one after the other or all at once. Some voters may start late, so that
-//           the others have to form the ensemble without them.
-// Course    1. Faults for some time. 2. All faults end: an ensemble must agree on a leader, and every client must
+// - A world has a standalone server, or an ensemble of 3, 5 or 7 voters and up to two observers. With an operator, 1 or
+//   3 voters at first, and two or three servers that wait to become members. In one of four seeds some starts keep no
+//   timelines, as in a rolling upgrade from 0.3.0 or a downgrade.
+// - The servers of an ensemble start one after the other or all at once. Some voters may start late, so that the others
+//   have to form the ensemble without them.
+//
+// Order     1. Faults for some time. 2. All faults end: an ensemble must agree on a leader, and every client must
 //           complete a write within a limited time. 3. The clients stop: no watch may have an event outstanding, and
 //           all servers must have the same state. 4. All sessions end. 5. The power is cut once more, everywhere.
-// Checks    checkers/ has most invariants. These are checked by the world, its history and its servers:
-//           I-MODEL   each reply is the one that a small model of the tree gives at the reply's zxid.
-//           I-PREFIX  a server applies a prefix of one history.
-//           I-CONT    a server's log has no gap.
-//           I-LIVE    once all faults are healed, a leader is elected and requests are answered.
-//           I-STOP    a full disk does not end the process.
-//           I-JAVA    zabd sends no COMMIT that would end ZooKeeper's process or break its connection.
-// Outcome   run() throws Violation. A failed assertion in production code stops the process.
+// Errors    run() throws Violation. A failed assertion in production code stops the process.
+//
+// checkers/ has most invariants. These are checked by the world, its history and its servers:
+// - I-MODEL: each reply is the one that a small model of the tree gives at the reply's zxid.
+// - I-PREFIX: a server applies a prefix of one history.
+// - I-CONT: a server's log has no gap.
+// - I-LIVE: once all faults are healed, a leader is elected and requests are answered.
+// - I-STOP: a full disk does not end the process.
+// - I-JAVA: zabd sends no COMMIT that would end ZooKeeper's process or break its connection.
 #pragma once
 
 #include "tests/sim/client.hpp"

@@ -49,7 +49,10 @@ void BeliefChecker::judge(SessionId id, const Session& session) const {
 }
 
 void BeliefChecker::on_batch_end(const BatchEnd& end, const Model&) {
-    if (end.status.serving) return void(unserved_since_.erase(end.server));
+    if (end.status.serving) {
+        unserved_since_.erase(end.server);
+        return;
+    }
     const auto unserved =
         stage_.queue.now() - unserved_since_.try_emplace(end.server, stage_.queue.now()).first->second;
     for (const auto& [id, connection] : connections_) {

@@ -4,7 +4,7 @@
 //   2. A member that does not serve keeps no connection for more than half of the timeout, so that the client has time
 //      to find another member.
 //
-// Scope     sessions of 4 s or more. A run is judged only until a monotonic clock has stood still.
+// Bounds    The check covers sessions of 4 s or more. A run is judged only until a monotonic clock has stood still.
 #pragma once
 
 #include "tests/sim/checkers/checker.hpp"

@@ -1,12 +1,13 @@
 // The interface of the checkers. Each one overrides the functions that it needs, and throws Violation when its
 // invariant is broken.
 //
-// Places    at the core: between a server's core and its network, in the order in which the core works. At a server's
-//           disk and peers. At the clients: what they send and receive over links that delay and lose data.
-// Model     the model passed to a function stands at the zxid of the event: all transactions up to it have been
-//           applied, and none after it.
-// Scope     some checkers are made once for a world and get the events of all servers, others are made for each server
-//           and get only its events. No two servers use the same connection number.
+// - Events come from three places. At the core: between a server's core and its network, in the order in which the core
+//   works. At a server's disk and peers. At the clients: what they send and receive over links that delay and lose
+//   data.
+// - The model passed to a function stands at the zxid of the event: all transactions up to it have been applied, and
+//   none after it.
+// - Some checkers are made once for a world and get the events of all servers, others are made for each server and get
+//   only its events. No two servers use the same connection number.
 #pragma once
 
 #include "base/time.hpp"

@@ -15,8 +15,14 @@ public:
     void on_committed(const Committed& committed, const Model& model) override;
     void on_recovery(const Recovery& recovery, const Model& model) override;
     /// Nodes have new ids from here on.
-    void on_replaced(ServerId, Zxid) override { checkpoints_ = {}, began_elsewhere_ = true; }
-    void on_disk_lost(ServerId, bool) override { checkpoints_ = {}, began_elsewhere_ = false; }
+    void on_replaced(ServerId, Zxid) override {
+        checkpoints_ = {};
+        began_elsewhere_ = true;
+    }
+    void on_disk_lost(ServerId, bool) override {
+        checkpoints_ = {};
+        began_elsewhere_ = false;
+    }
 
 private:
     struct Record {

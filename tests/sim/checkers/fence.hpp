@@ -14,7 +14,10 @@ public:
     void on_greeting(const Greeting& greeting, const Model& model) override;
     void on_reply(const Reply& reply, const Model& model) override;
     void on_batch_end(const BatchEnd& end, const Model& model) override;
-    void on_down(ServerId) override { serves_ = false, told_.clear(); }
+    void on_down(ServerId) override {
+        serves_ = false;
+        told_.clear();
+    }
 
 private:
     bool serves_ = false;        // at the end of the last batch

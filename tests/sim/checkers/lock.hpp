@@ -1,8 +1,8 @@
 // I-LOCK: no two clients take themselves for the holder of the lock (locker.hpp) at one time, and what a holder writes
 // is executed while it holds the lock, or not at all.
 //
-// Holder    a client that was told that the lock is its own, has not asked to give it up, is connected, and still
-//           trusts its last answer (belief.hpp).
+// A holder is a client that was told that the lock is its own, has not asked to give it up, is connected, and still
+// trusts its last answer (belief.hpp).
 #pragma once
 
 #include "tests/sim/checkers/checker.hpp"

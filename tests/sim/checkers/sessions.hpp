@@ -2,11 +2,11 @@
 // While it is open its owner can reconnect to it; nobody else can, and nobody can afterwards. A server serves it on one
 // connection at a time.
 //
-// Expiry    is checked exactly if the client is connected to the leader. If it is connected to a learner, the leader
-//           learns of its activity only from the learner's answers to pings. Then the check allows for that delay, and
-//           applies only after all faults have ended and one server leads.
-// Elections may shorten a timeout only for a client that no server has heard. A request after the election counts once
-//           it is answered: its learner may be cut off from the leader, and then it must not answer (docs/zab.md#leases).
+// - Expiry is checked exactly if the client is connected to the leader. If it is connected to a learner, the leader
+//   learns of its activity only from the learner's answers to pings. Then the check allows for that delay, and applies
+//   only after all faults have ended and one server leads.
+// - Elections may shorten a timeout only for a client that no server has heard. A request after the election counts
+//   once it is answered: its learner may be cut off from the leader, and then it must not answer (docs/zab.md#leases).
 #pragma once
 
 #include "tests/sim/checkers/checker.hpp"

@@ -22,7 +22,10 @@ public:
     void on_down(ServerId) override { end_stall(); }
 
 private:
-    void end_stall() { stalled_ = Millis(0), last_stalled_batch_.reset(); }
+    void end_stall() {
+        stalled_ = Millis(0);
+        last_stalled_batch_.reset();
+    }
 
     const Millis sync_limit_;
     Zxid durable_;

@@ -1,11 +1,11 @@
 // I-WATCH: clients get exactly the events that the model causes, each once, in order, and before any reply that shows
 // the change.
 //
-// Core      checked exactly, for each server: the checker keeps its own table of the watches of each connection.
-// Clients   checked end to end, for the whole world: a reply never shows a change that a watch should have reported
-//           before, no event comes without a watch, and when everything is quiet no remaining watch has an event
-//           outstanding. Paths that were unreadable for a while are left out, because a watch there may have been used
-//           up without an event.
+// - The core is checked exactly, for each server: the checker keeps its own table of the watches of each connection.
+// - The clients are checked end to end, for the whole world: a reply never shows a change that a watch should have
+//   reported before, no event comes without a watch, and when everything is quiet no remaining watch has an event
+//   outstanding. Paths that were unreadable for a while are left out, because a watch there may have been used up
+//   without an event.
 #pragma once
 
 #include "tests/sim/checkers/checker.hpp"

@@ -21,7 +21,10 @@ public:
     void on_reply(const Reply& reply, const Model&) override { batch_.excused.insert(reply.connection); }
     void on_closed(ConnectionId connection) override { batch_.excused.insert(connection); }
     void on_batch_end(const BatchEnd& end, const Model& model) override;
-    void on_recovery(const Recovery&, const Model&) override { batch_ = {}, judged_ = false; }
+    void on_recovery(const Recovery&, const Model&) override {
+        batch_ = {};
+        judged_ = false;
+    }
 
 private:
     const std::uint64_t work_max_;

@@ -2,7 +2,7 @@
 // the number of elections.
 //
 // Time      counts only while the client's member and a leader both serve.
-// Doubt     a member that was stalled or cut off for about a tick cannot vouch for the session's age. That allows one
+// Rules     A member that was stalled or cut off for about a tick cannot vouch for the session's age. That allows one
 //           more timeout.
 #pragma once
 

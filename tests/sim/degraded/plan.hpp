@@ -1,8 +1,10 @@
 // The plan of a degraded run: what is slow, what the clients do, and the time limits that follow from both.
 //
-// Places    name the members by their first role: 0 is the leader, then come the followers, then the observer.
-// Times     count from the beginning of the faults.
-// Limits    assume a window of max(w, sqrt(2 * w * bytes per second)) for each member, where w is kWriteWindowBytes.
+// Places name the members by their first role: 0 is the leader, then come the followers, then the observer.
+//
+// Time      Times count from the beginning of the faults.
+// Bounds    The limits assume a window of max(w, sqrt(2 * w * bytes per second)) for each member, where w is
+//           kWriteWindowBytes.
 #pragma once
 
 #include "tests/sim/time.hpp"

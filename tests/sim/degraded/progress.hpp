@@ -1,9 +1,9 @@
 // A slow ensemble keeps working.
 //
-// I-STARVE  a client of a member that keeps up gets its next answer within Plan::wait_max(), counted from the recovery
-//           after the last incident. That limit depends on the quorum's disks, not on a straggler's.
-// I-FAIR    of equal clients at different members (Plan::equal_shares), none gets twice the answers of another.
-// I-STABLE  there is no new epoch where an election is of no use (Plan::keeps_epoch).
+// - I-STARVE: a client of a member that keeps up gets its next answer within Plan::wait_max(), counted from the
+//   recovery after the last incident. That limit depends on the quorum's disks, not on a straggler's.
+// - I-FAIR: of equal clients at different members (Plan::equal_shares), none gets twice the answers of another.
+// - I-STABLE: there is no new epoch where an election is of no use (Plan::keeps_epoch).
 #pragma once
 
 #include "tests/sim/degraded/course.hpp"

@@ -1,9 +1,9 @@
 // What a live client keeps, if its member keeps up. An incident counts with the ensemble's recovery time.
 //
-// I-ALIVE   its session does not expire, unless an incident took half of its timeout.
-// I-HELD    it stays connected, unless an incident took 30 % of its timeout, or syncLimit.
-// I-ADMIT   its request for a new session is not refused, except during an incident.
-// I-TTL     a TTL node that it refreshes at half of the TTL is not deleted.
+// - I-ALIVE: its session does not expire, unless an incident took half of its timeout.
+// - I-HELD: it stays connected, unless an incident took 30 % of its timeout, or syncLimit.
+// - I-ADMIT: its request for a new session is not refused, except during an incident.
+// - I-TTL: a TTL node that it refreshes at half of the TTL is not deleted.
 #pragma once
 
 #include "tests/sim/degraded/course.hpp"

@@ -1,10 +1,10 @@
 // A simulated world that is slow, but not dead. Its faults are mild and known in advance, so it can demand much more
 // than sim::World, whose checkers apply too. The seed and the case determine everything.
 //
-// Course    1. The ensemble forms, and the clients connect. 2. The plan's faults and load. 3. Both end: all members
+// Order     1. The ensemble forms, and the clients connect. 2. The plan's faults and load. 3. Both end: all members
 //           must serve the same state, and all requests must be answered.
-// Trace     the lines with "degraded:" show the plan, the incidents and the violations.
-// Outcome   run() throws Violation.
+// Use       The trace's lines with "degraded:" show the plan, the incidents and the violations.
+// Errors    run() throws Violation.
 #pragma once
 
 #include "tests/sim/degraded/course.hpp"

@@ -121,7 +121,10 @@ std::optional<Zxid> JavaLeader::queue_difference(Learner& learner) {
         queue(learner, PacketType::kCommit, record.zxid);
         covered = record.zxid;
     }
-    if (!opened && new_epoch) queue(learner, PacketType::kDiff, high), opened = true;
+    if (!opened && new_epoch) {
+        queue(learner, PacketType::kDiff, high);
+        opened = true;
+    }
     return opened ? std::optional(covered) : std::nullopt;
 }
 

@@ -1,12 +1,13 @@
 // ZooKeeper's leader: discovery of the epoch, synchronisation of its learners, broadcast, and sessions.
 //
+// - When the leader begins, everything in its log counts as committed. A transaction proposed since then is sent to a
+//   new learner as a bare PROPOSAL if it is not committed, and as PROPOSAL and COMMIT if it is committed but not yet
+//   applied.
+// - Snapshots are fuzzy: transactions are applied while the nodes are written one after the other.
+// - ACKs are counted one by one. A proposal can be committed only when an ACK for itself arrives, and only if the one
+//   before it is committed.
+//
 // Source    ZooKeeper's Leader and LearnerHandler, 3.8, with synchronisation from the log files turned off.
-// Tail      when it begins, everything in its log counts as committed. A transaction proposed since then is sent to a
-//           new learner as a bare PROPOSAL if it is not committed, and as PROPOSAL and COMMIT if it is committed but
-//           not yet applied.
-// Snapshots are fuzzy: transactions are applied while the nodes are written one after the other.
-// Acks      are counted one by one. A proposal can be committed only when an ACK for itself arrives, and only if the
-//           one before it is committed.
 #pragma once
 
 #include "base/ids.hpp"

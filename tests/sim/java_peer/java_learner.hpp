@@ -2,8 +2,8 @@
 //
 // Source    ZooKeeper's Learner and Follower, 3.8. Before 3.8.5 (`early_acks`) it acknowledges NEWLEADER while the
 //           history is still being written to the disk; later versions make the history durable first.
-// Known     bugs are included. A COMMIT between NEWLEADER and UPTODATE, for a proposal sent before NEWLEADER, breaks
-//           its connection. A COMMIT for any proposal but the oldest ends its process.
+// Errors    ZooKeeper's known bugs are included. A COMMIT between NEWLEADER and UPTODATE, for a proposal sent before
+//           NEWLEADER, breaks its connection. A COMMIT for any proposal but the oldest ends its process.
 #pragma once
 
 #include "base/ids.hpp"

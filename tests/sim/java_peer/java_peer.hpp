@@ -2,10 +2,10 @@
 // independent implementation of the protocol. It shares with zabd only the encoding of packets and the rules that turn
 // requests into transactions.
 //
-// Clients   it has none. All writes come from the clients of the zabd members.
-// Disk      what was written survives kill(), and what was synced survives cut_power(). A sync takes time, and does not
-//           begin while the disk is held. Epochs are durable as soon as they are set, because ZooKeeper's server waits
-//           for that.
+// - The peer has no clients. All writes come from the clients of the zabd members.
+// - What was written survives kill(), and what was synced survives cut_power(). A sync takes time, and does not begin
+//   while the disk is held. Epochs are durable as soon as they are set, because ZooKeeper's server waits for that.
+//
 // Errors    where ZooKeeper's process would end, or would close a connection because of an error of the other side,
 //           Violation is thrown.
 #pragma once

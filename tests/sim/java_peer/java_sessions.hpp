@@ -1,7 +1,7 @@
 // The sessions of a ZooKeeper leader: when they expire, and which learner owns them.
 //
-// Owner     the learner through which the session first sent a request, or which last had it validated. Requests
-//           through any other learner are refused. A learner that reconnects counts as a new owner.
+// Rules     A session's owner is the learner through which the session first sent a request, or which last had it
+//           validated. Requests through any other learner are refused. A learner that reconnects counts as a new owner.
 #pragma once
 
 #include "base/ids.hpp"

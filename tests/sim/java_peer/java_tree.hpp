@@ -1,9 +1,9 @@
 // The state that a ZooKeeper server has in memory: nodes by path, and sessions.
 //
 // Source    an independent implementation of ZooKeeper's rules. It applies transactions without any code of znode/.
-// Replay    may repeat transactions whose effect is already there in full or in part, because ZooKeeper takes snapshots
-//           while it applies transactions. Existing nodes are not created again, missing nodes are no error, and
-//           counters do not decrease.
+// Rules     A replay may repeat transactions whose effect is already there in full or in part, because ZooKeeper takes
+//           snapshots while it applies transactions. Existing nodes are not created again, missing nodes are no error,
+//           and counters do not decrease.
 #pragma once
 
 #include "base/bytes.hpp"

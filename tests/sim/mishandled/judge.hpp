@@ -1,12 +1,12 @@
 // The invariants of a world whose history may fork. Each write creates a node with a new name, so a server's tree shows
 // which history it has. The judge reads trees, and knows nothing of timelines.
 //
-// I-SPLIT     A learner serves the history of its leader.
-// I-KEEP      A server never drops a write that it knows to be committed: one that it served alone, found in its
-//             checkpoint, or applied since its start. Only the operator or a quarantine takes these away.
-// I-MAJORITY  Every later leader of the ensemble has a write that a majority has logged on disks that are never
-//             replaced. ZAB can promise no more, because a disk that is rolled back takes its acknowledgements back.
-// I-ARCHIVE   A member serves only with all that the archive had at its start, so no zxid up to there is used again.
+// - I-SPLIT: A learner serves the history of its leader.
+// - I-KEEP: A server never drops a write that it knows to be committed: one that it served alone, found in its
+//   checkpoint, or applied since its start. Only the operator or a quarantine takes these away.
+// - I-MAJORITY: Every later leader of the ensemble has a write that a majority has logged on disks that are never
+//   replaced. ZAB can promise no more, because a disk that is rolled back takes its acknowledgements back.
+// - I-ARCHIVE: A member serves only with all that the archive had at its start, so no zxid up to there is used again.
 #pragma once
 
 #include "tests/sim/server.hpp"

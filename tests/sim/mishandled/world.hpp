@@ -1,13 +1,14 @@
 // A simulated world whose operator mishandles data, amid crashes and partitions. Its history forks, so judge.hpp takes
 // the place of the oracle.
 //
-// Servers   three or five voters. Some ensembles have grown from server 1, whose zoo.cfg still lists only itself.
-// Operator  picks some members, and only ever touches those. He rolls their disks back, empties, swaps or overwrites
-//           them with a copy, and starts them standalone or as sole voters. No check of the shell stops him.
-// End       All start with their usual zoo.cfg. All that serve must have one leader (I-SPLIT). If a majority is
-//           untouched, a quorum must commit a write (I-LIVE), unless the others have drawn it onto two branches.
-// Trace     the lines with "operator:" show what he does.
-// Outcome   run() throws Violation. A failed assertion in production code stops the process.
+// - There are three or five voters. Some ensembles have grown from server 1, whose zoo.cfg still lists only itself.
+// - The operator picks some members, and only ever touches those. He rolls their disks back, empties, swaps or
+//   overwrites them with a copy, and starts them standalone or as sole voters. No check of the shell stops him.
+// - At the end, all start with their usual zoo.cfg. All that serve must have one leader (I-SPLIT). If a majority is
+//   untouched, a quorum must commit a write (I-LIVE), unless the others have drawn it onto two branches.
+// - The trace's lines with "operator:" show what the operator does.
+//
+// Errors    run() throws Violation. A failed assertion in production code stops the process.
 #pragma once
 
 #include "tests/sim/mishandled/judge.hpp"

@@ -159,11 +159,16 @@ std::optional<ServerId> Scene::run_until_leader() {
             if (!server->accepts()) continue;
             const auto status = server->status();
             const bool leads = status.serving && status.state == core::ServerState::kLeading;
-            if (leads && status.epoch > epoch_last_) leader = server->id(), epoch = status.epoch;
+            if (leads && status.epoch > epoch_last_) {
+                leader = server->id();
+                epoch = status.epoch;
+            }
         }
         for (const auto& java : javas_)
-            if (java->leading() && java->serving() && java->current_epoch() > epoch_last_)
-                leader = java->id(), epoch = java->current_epoch();
+            if (java->leading() && java->serving() && java->current_epoch() > epoch_last_) {
+                leader = java->id();
+                epoch = java->current_epoch();
+            }
         return leader.has_value();
     });
     if (leader) epoch_last_ = epoch;

@@ -1,6 +1,6 @@
 // A scenario's file: comments, commands, and below each command what it showed, indented.
 //
-// Form      a line that begins with '#' is a comment, an empty one separates, an indented one is output of the command
+// Format    A line that begins with '#' is a comment, an empty one separates, an indented one is output of the command
 //           above; any other is a command.
 #pragma once
 
