@@ -91,7 +91,7 @@ public:
     void finish_log();
     /// Closes the sockets that are left, and writes the last batch of the checkpoint.
     void finish_checkpoint();
-    /// Unlocks the data directory. Only the core remains usable.
+    /// Unlocks the data directory. Close queries() before. Only the core remains usable.
     void close();
 
     /// Whether a graceful shutdown still has requests to wait for.

@@ -12,7 +12,7 @@ void StorageSequencer::start(const Opened& opened) {
     truncations_pending_.clear();
     truncations_reported_ = 0;
     log_begin_ = opened.log_begin;
-    zxid_discarded_ = {};
+    retention_ = {};
 }
 
 bool StorageSequencer::admit(core::TruncateLog& write) {
@@ -21,14 +21,9 @@ bool StorageSequencer::admit(core::TruncateLog& write) {
     return true;
 }
 
-std::optional<Zxid> StorageSequencer::advance_discard(const Readers& readers) {
-    const auto checkpointed = progress_.checkpoint().zxid_durable;
-    ZABD_ASSERT(zxid_discarded_ <= checkpointed);
-    const bool backups_count = !disk_full() && !readers.log_too_large;
-    const auto zxid = std::min({checkpointed, readers.learners, backups_count ? readers.backups : kZxidUnknown});
-    if (!log_open() || zxid <= zxid_discarded_) return std::nullopt;
-    zxid_discarded_ = zxid;
-    return zxid;
+std::optional<Zxid> StorageSequencer::advance_discard(const LogRetention::Readers& readers) {
+    if (!log_open()) return std::nullopt;
+    return retention_.advance(progress_.checkpoint().zxid_durable, readers, disk_full());
 }
 
 void StorageSequencer::begin_install() {

@@ -1,15 +1,16 @@
-// Decides when the core's writes reach the storage, what the core learns of their progress, and how much of the log is
-// kept. StorageShell and the simulator execute these decisions.
+// Decides when the core's writes reach the storage, and what the core learns of their progress.
+// StorageShell and the simulator execute these decisions.
 //
 // Order     Writes keep their order. While a snapshot is being installed they wait, because they belong to the new log
 //           and checkpoint. The core learns of a truncation before the progress that follows it, and of the free space
 //           before the durable records.
 // Effects   none but calls of `submit`, which may pass the core's next writes to admit() at once.
-// Invariant Writes wait only during an installation. The log is never discarded beyond the durable checkpoint.
+// Invariant Writes wait only during an installation.
 #pragma once
 
 #include "core/core.hpp"
 #include "server/policy/full_disk.hpp"
+#include "server/policy/log_retention.hpp"
 #include "server/policy/storage_progress.hpp"
 
 #include <cstdint>
@@ -33,12 +34,6 @@ public:
         Zxid logged{};
         Zxid checkpointed{};
     };
-    /// The zxids after which readers need the log.
-    struct Readers {
-        Zxid learners = kZxidUnknown;
-        Zxid backups = kZxidUnknown;  // ignored while the disk is full or the log is too large
-        bool log_too_large = false;
-    };
     /// For the server's log.
     enum class SpaceChange : std::uint8_t { kNone, kLogOrCheckpointFull, kFreed };
 
@@ -52,8 +47,8 @@ public:
     [[nodiscard]] bool admit(core::SaveHardState& write) { return !defer(write); }
     /// True: ask the log for its next segment. That happens at most once between two of its reports.
     [[nodiscard]] bool admit_segment_request() { return log_open() && !std::exchange(segment_requested_, true); }
-    /// The zxid through which the log may remove its records, if that has advanced (hazard Z-22).
-    [[nodiscard]] std::optional<Zxid> advance_discard(const Readers& readers);
+    /// The zxid through which the log may remove its records now, if that has advanced.
+    [[nodiscard]] std::optional<Zxid> advance_discard(const LogRetention::Readers& readers);
 
     /// From now on, pass no progress of the old log and checkpoint.
     void begin_install();
@@ -102,7 +97,7 @@ private:
     std::deque<Zxid> truncations_pending_;  // admitted, but not yet reported as durable
     std::uint64_t truncations_reported_ = 0;
     Zxid log_begin_;
-    Zxid zxid_discarded_;
+    LogRetention retention_;
 };
 
 }  // namespace zabd::server
