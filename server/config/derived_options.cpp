@@ -17,8 +17,6 @@ void join_ensemble(const Ensemble& ensemble, core::Options& options) {
     options.zab.standalone_enabled = false;
     options.zab.membership = ensemble.membership;
     options.zab.config_text = ensemble.config_text;
-    options.zab.init_limit = ensemble.init_limit;
-    options.zab.sync_limit = ensemble.sync_limit;
 }
 
 }  // namespace

@@ -160,12 +160,12 @@ Result<void> form_ensemble(const std::string& name, ConfigDraft& draft) {
                                         ": clients cannot create ephemeral nodes, as in ZooKeeper. To let them, set "
                                         "localSessionsUpgradingEnabled=true");
     }
+    draft.config.core.zab.init_limit = draft.init_limit;  // a standalone server ignores these two
+    draft.config.core.zab.sync_limit = draft.sync_limit;
     draft.config.ensemble = Ensemble{.self = *self,
                                      .servers = draft.ensemble.servers,
                                      .membership = std::move(*membership),
                                      .config_text = config_text_of(draft.ensemble),
-                                     .init_limit = draft.init_limit,
-                                     .sync_limit = draft.sync_limit,
                                      .listen_on_all_ips = draft.listen_on_all_ips};
     return {};
 }

@@ -22,8 +22,6 @@ struct Ensemble {
     std::map<ServerId, EnsembleServer> servers;
     zab::Membership membership;
     std::string config_text;
-    int init_limit = 0;              // ticks
-    int sync_limit = 0;              // ticks
     bool listen_on_all_ips = false;  // for the quorum and election ports
     EnsembleServer own_former{};     // our last line, while this server is not a member
 

@@ -15,7 +15,7 @@ HotRestartReceiver::HotRestartReceiver(Predecessor predecessor, InheritedPort po
     : predecessor_(std::move(predecessor)),
       port_(std::move(port)),
       server_(&server),
-      timeout_(config.ensemble ? config.ensemble->init_limit * config.core.zab.tick : config.hot_restart_timeout),
+      timeout_(config.ensemble ? config.core.zab.init_limit * config.core.zab.tick : config.hot_restart_timeout),
       deadline_(std::chrono::steady_clock::now() + timeout_) {}
 
 Result<HotRestartReceiver> HotRestartReceiver::begin(Predecessor predecessor, Handover& handover, const Config& config,

@@ -95,8 +95,9 @@ std::string ports_text(const std::vector<Endpoint>& endpoints) {
     return text;
 }
 
-void add_ensemble(Text& text, const Ensemble& ensemble) {
-    text.add("initLimit={}\nsyncLimit={}\nelectionAlg=3\n", ensemble.init_limit, ensemble.sync_limit)
+void add_ensemble(Text& text, const Config& config) {
+    const auto& ensemble = *config.ensemble;
+    text.add("initLimit={}\nsyncLimit={}\nelectionAlg=3\n", config.core.zab.init_limit, config.core.zab.sync_limit)
         .add("electionPort={}\nquorumPort={}\n", ports_text(ensemble.own().election_endpoints()),
              ports_text(ensemble.own().quorum_endpoints()))
         .add("peerType={}\nmembership: \n{}", ensemble.own().observer ? 1 : 0, ensemble.config_text);
@@ -221,7 +222,7 @@ std::string conf_text(const Config& config, const ServerStats& stats) {
         .add("maxSessionTimeout={}\n", config.core.sessions.timeout_max.count())
         .add("clientPortListenBacklog={}\n", config.net.backlog)
         .add("serverId={}\n", config.ensemble ? static_cast<int>(config.ensemble->self) : 0);
-    if (config.ensemble) add_ensemble(text, *config.ensemble);
+    if (config.ensemble) add_ensemble(text, config);
     return text.release();
 }
 

@@ -23,9 +23,9 @@ TEST_CASE("a member's core knows the ensemble", "[server][core_options]") {
     config.ensemble = Ensemble{.self = ServerId{3},
                                .servers = {},
                                .membership = zab::Membership({ServerId{1}, ServerId{3}}),
-                               .config_text = "version=0",
-                               .init_limit = 7,
-                               .sync_limit = 4};
+                               .config_text = "version=0"};
+    config.core.zab.init_limit = 7;
+    config.core.zab.sync_limit = 4;
     const auto options = core_options(config, WallTime{});
     CHECK(options.zab.self == ServerId{3});
     CHECK(options.zab.membership.voters().size() == 2);

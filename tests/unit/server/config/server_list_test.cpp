@@ -66,8 +66,8 @@ TEST_CASE("a member of an ensemble knows itself, the others, and what a quorum i
     CHECK(ensemble.own().election_port == 3889);
     CHECK(ensemble.membership.voters() == ids({1, 2}));
     CHECK(ensemble.membership.observers() == ids({3}));
-    CHECK(ensemble.init_limit == 10);
-    CHECK(ensemble.sync_limit == 5);
+    CHECK(config->core.zab.init_limit == 10);
+    CHECK(config->core.zab.sync_limit == 5);
     CHECK(ensemble.listen_on_all_ips);
     CHECK(config->client_port == 2182);
     CHECK(config->client_address == "10.0.0.2");

@@ -315,9 +315,9 @@ TEST_CASE("conf tells of the ensemble", "[server][words]") {
     config.ensemble = Ensemble{.self = ServerId{2},
                                .servers = {{ServerId{2}, *wire::parse_server("b:2888:3888:observer")}},
                                .membership = zab::Membership({ServerId{1}}, {ServerId{2}}),
-                               .config_text = "server.1=a:1:2:participant\nversion=0",
-                               .init_limit = 10,
-                               .sync_limit = 5};
+                               .config_text = "server.1=a:1:2:participant\nversion=0"};
+    config.core.zab.init_limit = 10;
+    config.core.zab.sync_limit = 5;
     CHECK(conf_text(config, {})
               .ends_with("serverId=2\n"
                          "initLimit=10\n"
