@@ -268,7 +268,7 @@ TEST_CASE("mntr tells of the ensemble within the 4096 bytes that collectd reads"
                                          {.up_to_date = true, .votes = true},
                                          {.votes = true},
                                          {.up_to_date = true},
-                                         {.observer = true, .up_to_date = true}},
+                                         {.observes = true, .up_to_date = true}},
                             .proposals = {.last = 8, .min = 2, .max = 9},
                             .time_in_role = 90ms};
     CHECK(mntr_text(status, stats).substr(0, 4096).contains(member + leader));

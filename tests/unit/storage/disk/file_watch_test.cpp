@@ -42,7 +42,8 @@ TEST_CASE("each file that is removed, replaced or overwritten raises the alarm",
 
 TEST_CASE("the server's own work raises no alarm, whenever the watch looks", "[storage][watch]") {
     const TemporaryDirectory top;
-    StoredServer server({.data_root = top.path(), .log_root = {}, .segment_bytes = 64 << 10, .retain_bytes = 0});
+    StoredServer server(
+        {.data_root = top.path(), .log_root = {}, .log = {.segment_bytes = 64 << 10, .retain_bytes = 0}});
     server.start();
     auto& watch = *server.storage.watch;
     const std::jthread looking([&](const std::stop_token& stop) {
