@@ -11,14 +11,14 @@ from harness import run
 pytestmark = pytest.mark.full
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-FOLDERS = ("base", "wire", "client", "recipes", "testing")
+FOLDERS = ("base", "wire", "client", "recipes")
 PROJECT = f"""
 cmake_minimum_required(VERSION 3.25)
 project(parent LANGUAGES CXX)
 enable_testing()
 add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror)
 include_directories(${{PROJECT_SOURCE_DIR}})
-foreach(name {" ".join(FOLDERS)})
+foreach(name {" ".join(FOLDERS)} testing)
     add_library(${{name}} own.cpp)
 endforeach()
 get_directory_property(before VARIABLES)
@@ -44,7 +44,7 @@ def parent(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
     (parent / "CMakeLists.txt").write_text(PROJECT)
     (parent / "own.cpp").write_text("int own();\nint own() { return 0; }\n")
     (parent / "program.cpp").write_text(PROGRAM)
-    for folder in FOLDERS:      # found instead of ours, these end a compilation
+    for folder in (*FOLDERS, "client/testing"):      # found instead of ours, these end a compilation
         (parent / folder).mkdir()
         for header in (ROOT / folder).glob("*.hpp"):
             (parent / folder / header.name).write_text("#error of the parent\n")
