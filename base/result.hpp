@@ -36,3 +36,15 @@ inline std::unexpected<Error> failure(ErrorKind code, std::string where) {
 }
 
 }  // namespace zabd
+
+/// The value of a Result. If the Result has an error, the calling function returns that error at once. Use it as a
+/// whole statement or the whole right side of an `=`, and not in a coroutine:
+///
+///     const auto file = ZABD_TRY(open(path));
+///     ZABD_TRY(file->sync_all());
+#define ZABD_TRY(...)                                                           \
+    __extension__({                                                             \
+        auto zabd_tried = (__VA_ARGS__);                                        \
+        if (!zabd_tried) return std::unexpected(std::move(zabd_tried.error())); \
+        *std::move(zabd_tried);                                                 \
+    })

@@ -79,9 +79,8 @@ Result<ConnectionString> ConnectionString::parse(std::string_view text) {
         rest.remove_prefix(std::min(item.size() + 1, rest.size()));
         const auto text_of_host = trimmed(item, kBlanks);
         if (text_of_host.empty()) continue;
-        auto host = parse_host(text_of_host);
-        if (!host) return std::unexpected(host.error());
-        parsed.hosts.push_back(std::move(*host));
+        auto host = ZABD_TRY(parse_host(text_of_host));
+        parsed.hosts.push_back(std::move(host));
     }
     if (parsed.hosts.empty()) return failure(ErrorKind::kBadConfig, "connection string: it lists no server");
     return parsed;

@@ -74,9 +74,7 @@ Result<void> Channel::load(const Tls& options) {
         wanted.trusts_system = options.ca.empty();
         wanted.checks_server_host = options.check_server_name;
         if (auto state = tls::fingerprint_of_files(wanted); !context_ || state != files_state_) {
-            auto opened = tls::Context::open(wanted, {.as_client = true});
-            if (!opened) return std::unexpected(opened.error());
-            context_ = std::move(*opened);
+            context_ = ZABD_TRY(tls::Context::open(wanted, {.as_client = true}));
             files_state_ = std::move(state);
         }
         return {};
@@ -85,7 +83,7 @@ Result<void> Channel::load(const Tls& options) {
 }
 
 Result<void> Channel::begin_tls(const Tls& options, const std::string& host) {
-    if (auto loaded = load(options); !loaded) return loaded;
+    ZABD_TRY(load(options));
     if constexpr (kHasSecurity) {
         const std::vector names{options.server_name.empty() ? host : options.server_name};
         tls_ = std::make_shared<tls::Stream>(context_, socket_.native_handle(), tls::Stream::Side::kClient, names);
@@ -160,9 +158,8 @@ Result<void> check(const Sasl& options) {
 Result<Login> begin_login(const Sasl& options, const std::string& host) {
     if constexpr (kHasSecurity) {
         auto exchange = sasl::client_exchange(client_options(options), host);
-        auto first = exchange->step({});
-        if (!first) return std::unexpected(first.error());
-        return Login{std::move(exchange), std::move(first->token)};
+        auto first = ZABD_TRY(exchange->step({}));
+        return Login{std::move(exchange), std::move(first.token)};
     }
     return failure(ErrorKind::kUnsupported, kNotBuiltIn);
 }

@@ -260,12 +260,10 @@ Result<void> ClientServer::listen_secure(const std::string& address, std::uint16
 Result<void> ClientServer::replace_listener(const std::string& address, std::uint16_t port, bool secure) {
     auto& current = secure ? connections_->secure_listener : connections_->listener;
     if (current && current->port() == port) {  // the old listener must be closed first
-        if (auto trial = open_listener(address, 0, secure); !trial) return std::unexpected(trial.error());
+        ZABD_TRY(open_listener(address, 0, secure));
         current.reset();
     }
-    auto listener = open_listener(address, port, secure);
-    if (!listener) return std::unexpected(listener.error());
-    current = std::move(*listener);
+    current = ZABD_TRY(open_listener(address, port, secure));
     return {};
 }
 

@@ -167,9 +167,8 @@ Listener::~Listener() {
 
 Result<std::unique_ptr<Listener>> Listener::open(asio::io_context& io, const std::string& address, std::uint16_t port,
                                                  int backlog, OnAccept on_accept) {
-    auto listening = listen_on(address, port, backlog);
-    if (!listening) return std::unexpected(listening.error());
-    return adopt(io, std::move(*listening), backlog, std::move(on_accept));
+    auto listening = ZABD_TRY(listen_on(address, port, backlog));
+    return adopt(io, std::move(listening), backlog, std::move(on_accept));
 }
 
 Result<std::unique_ptr<Listener>> Listener::open_when_resolved(asio::io_context& io, const std::string& address,

@@ -104,9 +104,8 @@ Result<ListeningSockets> listen_on(const std::string& host, const dns::Answer& a
 
 Result<Descriptor> listen_like(const Descriptor& model, std::uint16_t port, int backlog) {
     const auto address = bound_endpoint(model).address();
-    auto sockets = listen_on(address.is_unspecified() ? "" : address.to_string(), port, backlog);
-    if (!sockets) return std::unexpected(sockets.error());
-    return std::move(sockets->front());
+    auto sockets = ZABD_TRY(listen_on(address.is_unspecified() ? "" : address.to_string(), port, backlog));
+    return std::move(sockets.front());
 }
 
 bool start_listening(const Descriptor& socket, int backlog) {

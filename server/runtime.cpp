@@ -121,7 +121,7 @@ Result<std::unique_ptr<Runtime>> Runtime::open(const Config& config, std::shared
         log_warning("dropped the preload, so clients wait for a full start: {}", runtime.error().where);
     }
     for (bool first = true;; first = false) {
-        if (auto repaired = repairs->execute(config, {}); !repaired) return std::unexpected(repaired.error());
+        ZABD_TRY(repairs->execute(config, {}));
         auto runtime = attempt();
         if (runtime || !first || !repairs->pending()) return runtime;
     }
@@ -134,9 +134,8 @@ Result<void> Runtime::Impl::listen(hot_restart::IncomingHandover taken) {
                          shells_.memory());
     const bool inherits = !taken.handover.listening.empty();
     if (inherits) {
-        auto adopted = hot_restart::adopt_clients(std::move(taken), config_, shells_.driver(), shells_.client_server());
-        if (!adopted) return std::unexpected(adopted.error());
-        receiver_ = std::move(*adopted);
+        receiver_ =
+            ZABD_TRY(hot_restart::adopt_clients(std::move(taken), config_, shells_.driver(), shells_.client_server()));
     }
     return shells_.listen(inherits);
 }

@@ -23,7 +23,7 @@ using std::chrono::steady_clock;
 // --- start -----------------------------------------------------------------------------------------------------------
 
 Result<void> Shells::recover(std::optional<HotStart> hot) {
-    if (auto opened = security_.open(); !opened) return opened;
+    ZABD_TRY(security_.open());
     std::uint64_t records = 0;
     const auto began = steady_clock::now();
     auto loaded = began;
@@ -61,9 +61,7 @@ Result<void> Shells::recover(std::optional<HotStart> hot) {
     recovery_ = {.checkpoint = std::chrono::duration_cast<milliseconds>(loaded - began),
                  .log = std::chrono::duration_cast<milliseconds>(steady_clock::now() - loaded),
                  .records = records};
-    if (archive)
-        if (auto newest = archive->check_sole_voter(hard_state, core_->inspect().status().zxid_proposed); !newest)
-            return newest;
+    if (archive) ZABD_TRY(archive->check_sole_voter(hard_state, core_->inspect().status().zxid_proposed));
     if (config_.ensemble) join_ensemble();
     maintenance_.emplace(io_, config_, data_, repairs_);
     storage_.set_spare_memory(memory_.spare_bytes());  // the changes of a preload may need it
@@ -106,7 +104,7 @@ void Shells::open_clients() {
 }
 
 Result<void> Shells::listen(bool inherits_plain) {
-    if (auto opened = client_ports_.open(clients_.server(), inherits_plain); !opened) return opened;
+    ZABD_TRY(client_ports_.open(clients_.server(), inherits_plain));
     return peers_ ? peers_->listen() : Result<void>();
 }
 

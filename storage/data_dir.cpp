@@ -79,7 +79,7 @@ Result<void> make_directories(const fs::path& path) {
     std::error_code error;
     if (fs::is_directory(path, error)) return {};
     const auto parent = path.has_parent_path() ? path.parent_path() : fs::path(".");
-    if (auto made = make_directories(parent); !made) return made;
+    ZABD_TRY(make_directories(parent));
     fs::create_directory(path, error);
     if (error) return std::unexpected(system_error(error.value(), path, "create the directory"));
     return real_file_system().sync_directory(parent);
@@ -88,15 +88,14 @@ Result<void> make_directories(const fs::path& path) {
 constexpr std::string_view kQuarantineMark = "keep";
 
 Result<void> move_directory(const fs::path& from, const fs::path& into) {
-    if (auto moved = real_file_system().rename(from, into / from.filename()); !moved) return moved;
-    if (auto synced = real_file_system().sync_directory(into); !synced) return synced;
+    ZABD_TRY(real_file_system().rename(from, into / from.filename()));
+    ZABD_TRY(real_file_system().sync_directory(into));
     return real_file_system().sync_directory(from.parent_path());
 }
 
 Result<std::string> read_file(const fs::path& path) {
-    const auto file = real_file_system().open_to_read(path);
-    if (!file) return std::unexpected(file.error());
-    return read_contents(**file);
+    const auto file = ZABD_TRY(real_file_system().open_to_read(path));
+    return read_contents(*file);
 }
 
 Result<void> check_place(const fs::path& root, const fs::path& data_root) {
@@ -155,16 +154,15 @@ Result<std::optional<Format>> read_format(const fs::path& root) {
     const auto path = root / "zabd" / "format";
     std::error_code error;
     if (!fs::exists(path, error)) return std::nullopt;
-    const auto text = read_file(path);
-    if (!text) return std::unexpected(text.error());
-    const auto version = value_of(*text, "version");
+    const auto text = ZABD_TRY(read_file(path));
+    const auto version = value_of(text, "version");
     if (version != kVersion && version.find_first_of("0123456789") == 0) {
         return failure(ErrorKind::kUnsupported, path.string() + ": version '" + version + "', but this zabd reads " +
                                                     std::string(kVersion) + ": use the version of zabd that wrote it");
     }
-    Format format{.holds = value_of(*text, "holds"),
-                  .identity = leading_number<std::uint64_t>(value_of(*text, "identity"), 16).value_or(0)};
-    if (written(format) != *text ||
+    Format format{.holds = value_of(text, "holds"),
+                  .identity = leading_number<std::uint64_t>(value_of(text, "identity"), 16).value_or(0)};
+    if (written(format) != text ||
         (format.holds != kHoldsAll && format.holds != kHoldsState && format.holds != kHoldsLog))
         return failure(ErrorKind::kCorrupt, path.string() + ": is corrupt");
     return format;
@@ -194,10 +192,9 @@ Result<void> check_formats(const fs::path& root, const fs::path& log_root, const
         return failure(ErrorKind::kBadConfig,
                        root.string() + ": its log is in another directory: set dataLogDir to it, as it was before");
     }
-    const auto log = read_format(log_root);
-    if (!log) return std::unexpected(log.error());
-    if (!*log) return failure(ErrorKind::kCorrupt, (log_root / "zabd" / "format").string() + ": is missing");
-    if ((*log)->holds == kHoldsLog && (*log)->identity == state.identity) return {};
+    const auto log = ZABD_TRY(read_format(log_root));
+    if (!log) return failure(ErrorKind::kCorrupt, (log_root / "zabd" / "format").string() + ": is missing");
+    if (log->holds == kHoldsLog && log->identity == state.identity) return {};
     return failure(ErrorKind::kBadConfig, log_root.string() + ": is not the log directory of " + root.string() +
                                               ", but belongs to another server: check dataLogDir");
 }
@@ -211,9 +208,8 @@ Result<void> check_root_unused(const fs::path& root) {
 /// Refuses a log directory with records of another data directory. It may have a format without records, if a crash
 /// came before its data directory was complete.
 Result<void> check_log_root_unused(const fs::path& root, const fs::path& log_root) {
-    const auto log = read_format(log_root);
-    if (!log) return std::unexpected(log.error());
-    if (*log && has_files(log_root)) {
+    const auto log = ZABD_TRY(read_format(log_root));
+    if (log && has_files(log_root)) {
         return failure(ErrorKind::kBadConfig, log_root.string() + ": holds the log of another directory than " +
                                                   root.string() + ", which is empty: check dataDir and dataLogDir");
     }
@@ -222,11 +218,10 @@ Result<void> check_log_root_unused(const fs::path& root, const fs::path& log_roo
 
 /// Checks that the two directories belong together, or are both unused.
 Result<void> check_pair(const fs::path& root, const fs::path& log_root) {
-    if (auto mounted = check_log_mounted(root, log_root); !mounted) return mounted;
-    const auto state = read_format(root);
-    if (!state) return std::unexpected(state.error());
-    if (*state) return check_formats(root, log_root, **state);
-    if (auto unused = check_root_unused(root); !unused) return unused;
+    ZABD_TRY(check_log_mounted(root, log_root));
+    const auto state = ZABD_TRY(read_format(root));
+    if (state) return check_formats(root, log_root, *state);
+    ZABD_TRY(check_root_unused(root));
     return check_log_root_unused(root, log_root);
 }
 
@@ -241,8 +236,8 @@ DataDir::DataDir(const fs::path& root, const fs::path& log_root)
 
 Result<void> DataDir::lock_roots() {
     for (const auto& root : roots()) {
-        if (auto made = make_directories(root / "zabd"); !made) return made;
-        if (auto locked = lock(root / "zabd" / "lock"); !locked) return locked;
+        ZABD_TRY(make_directories(root / "zabd"));
+        ZABD_TRY(lock(root / "zabd" / "lock"));
     }
     return {};
 }
@@ -251,7 +246,7 @@ Result<void> DataDir::lock(const fs::path& path) {
     const int descriptor = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0640);
     if (descriptor < 0) return std::unexpected(system_error(errno, path, "open"));
     lock_descriptors_.emplace_back(descriptor);
-    if (auto locked = try_lock(descriptor, path); !locked) return locked;
+    ZABD_TRY(try_lock(descriptor, path));
     const auto pid = std::to_string(::getpid()) + "\n";
     (void)!::ftruncate(descriptor, 0);  // its readers do without the note, so errors are ignored
     (void)!::pwrite(descriptor, pid.data(), pid.size(), 0);
@@ -261,25 +256,23 @@ Result<void> DataDir::lock(const fs::path& path) {
 /// Checks the formats of an existing data directory, or creates a new one. The root's format is written last: if it
 /// exists, the directory is complete.
 Result<void> DataDir::check_or_create() {
-    if (auto unreserved = check_unreserved(root_); !unreserved) return unreserved;
-    if (auto fitting = check_pair(root_, log_root_); !fitting) return fitting;  // now under the lock
-    const auto state = read_format(root_);
-    if (!state) return std::unexpected(state.error());
-    if (*state) {
-        identity_ = (*state)->identity;
+    ZABD_TRY(check_unreserved(root_));
+    ZABD_TRY(check_pair(root_, log_root_));  // now under the lock
+    const auto state = ZABD_TRY(read_format(root_));
+    if (state) {
+        identity_ = state->identity;
         return {};
     }
-    if (auto drawn = fill_random({reinterpret_cast<unsigned char*>(&identity_), 8}); !drawn) return drawn;
-    if (auto made = make_generation(0); !made) return made;
-    if (auto made = make_hard_state(); !made) return made;
+    ZABD_TRY(fill_random({reinterpret_cast<unsigned char*>(&identity_), 8}));
+    ZABD_TRY(make_generation(0));
+    ZABD_TRY(make_hard_state());
     return write_formats();
 }
 
 Result<void> DataDir::make_hard_state() const {
     StoredHardState initial;
-    if (auto drawn = fill_random(initial.secret); !drawn) return drawn;
-    const auto made = HardStateFile::open(real_file_system(), hard_state_path(), initial);
-    if (!made) return std::unexpected(made.error());
+    ZABD_TRY(fill_random(initial.secret));
+    ZABD_TRY(HardStateFile::open(real_file_system(), hard_state_path(), initial));
     return {};
 }
 
@@ -301,21 +294,20 @@ std::optional<pid_t> lock_holder(const fs::path& root) {
 }
 
 Result<std::optional<std::uint64_t>> identity_in_format(const fs::path& root) {
-    const auto format = read_format(root);
-    if (!format) return std::unexpected(format.error());
-    return *format ? std::optional((*format)->identity) : std::nullopt;
+    const auto format = ZABD_TRY(read_format(root));
+    return format ? std::optional(format->identity) : std::nullopt;
 }
 
 Result<void> check_data_dir(const fs::path& root, const fs::path& log_root) {
     const auto own = root.lexically_normal();
     const auto log = log_root.lexically_normal();
     for (const auto& place : {own, log}) {
-        if (auto checked = check_place(place, own); !checked) return checked;
-        if (auto usable = check_access(place / "zabd"); !usable) return usable;
+        ZABD_TRY(check_place(place, own));
+        ZABD_TRY(check_access(place / "zabd"));
     }
     // The locks come last, so that a check beside a running server finds everything else.
-    if (auto fitting = check_pair(own, log); !fitting) return fitting;
-    if (auto unlocked = check_unlocked(own); !unlocked) return unlocked;
+    ZABD_TRY(check_pair(own, log));
+    ZABD_TRY(check_unlocked(own));
     return check_unlocked(log);
 }
 
@@ -331,14 +323,12 @@ Result<void> check_log_mounted(const fs::path& root, const fs::path& log_root) {
 
 Result<std::unique_ptr<DataDir>> DataDir::open(const fs::path& root, const fs::path& log_root) {
     std::unique_ptr<DataDir> data(new DataDir(root, log_root));
-    if (auto unreserved = check_unreserved(data->root_); !unreserved) return std::unexpected(unreserved.error());
-    for (const auto& place : data->roots()) {
-        if (auto checked = check_place(place, data->root_); !checked) return std::unexpected(checked.error());
-    }
+    ZABD_TRY(check_unreserved(data->root_));
+    for (const auto& place : data->roots()) ZABD_TRY(check_place(place, data->root_));
     // Before anything is created, because a directory may be the mount point of a disk that comes later.
-    if (auto fitting = check_pair(data->root_, data->log_root_); !fitting) return std::unexpected(fitting.error());
-    if (auto locked = data->lock_roots(); !locked) return std::unexpected(locked.error());
-    if (auto checked = data->check_or_create(); !checked) return std::unexpected(checked.error());
+    ZABD_TRY(check_pair(data->root_, data->log_root_));
+    ZABD_TRY(data->lock_roots());
+    ZABD_TRY(data->check_or_create());
     return data;
 }
 
@@ -346,7 +336,7 @@ Result<std::unique_ptr<DataDir>> DataDir::reclaim(const fs::path& root, const fs
                                                   std::uint64_t identity) {
     std::unique_ptr<DataDir> data(new DataDir(root, log_root));
     data->identity_ = identity;
-    if (auto locked = data->lock_roots(); !locked) return std::unexpected(locked.error());
+    ZABD_TRY(data->lock_roots());
     return data;
 }
 
@@ -355,7 +345,7 @@ Result<void> DataDir::write_formats() const {
         return replace_file(real_file_system(), root / "zabd" / "format", written({std::string(holds), identity_}));
     };
     if (roots().size() == 1) return write(root_, kHoldsAll);
-    if (auto begun = write(log_root_, kHoldsLog); !begun) return begun;
+    ZABD_TRY(write(log_root_, kHoldsLog));
     return write(root_, kHoldsState);
 }
 
@@ -373,7 +363,7 @@ fs::path DataDir::checkpoint_directory(Generation generation) const {
 }
 
 Result<void> DataDir::make_generation(Generation generation) const {
-    if (auto made = make_directories(log_directory(generation)); !made) return made;
+    ZABD_TRY(make_directories(log_directory(generation)));
     return make_directories(checkpoint_directory(generation));
 }
 
@@ -385,13 +375,12 @@ Result<void> DataDir::remove_other_generations(Generation generation) const {
         for (const auto& directory : directories) {
             const auto other = generation_of(directory.filename());
             if (other == generation) continue;
-            if (other && *other < generation && is_marked_for_quarantine(*other))
-                if (auto moved = quarantine(*other); !moved) return std::unexpected(moved.error());
+            if (other && *other < generation && is_marked_for_quarantine(*other)) ZABD_TRY(quarantine(*other));
             std::error_code error;
             fs::remove_all(directory, error);
             if (error) return std::unexpected(system_error(error.value(), directory, "remove"));
         }
-        if (auto synced = real_file_system().sync_directory(root / "zabd"); !synced) return synced;
+        ZABD_TRY(real_file_system().sync_directory(root / "zabd"));
     }
     return {};
 }
@@ -426,11 +415,8 @@ Result<fs::path> DataDir::quarantine(Generation generation) const {
     std::vector directories{log, checkpoint};
     std::erase_if(directories, [&](const fs::path& directory) { return !fs::exists(directory, error); });
     // Everything that needs space comes first, so that a full disk does not separate the log from its checkpoint.
-    for (const auto& directory : directories)
-        if (auto made = make_directories(directory.parent_path() / name); !made) return std::unexpected(made.error());
-    for (const auto& directory : directories)
-        if (auto moved = move_directory(directory, directory.parent_path() / name); !moved)
-            return std::unexpected(moved.error());
+    for (const auto& directory : directories) ZABD_TRY(make_directories(directory.parent_path() / name));
+    for (const auto& directory : directories) ZABD_TRY(move_directory(directory, directory.parent_path() / name));
     fs::remove(quarantine_mark(generation), error);  // if it stays, it finds nothing to move
     return root_ / "zabd" / name;
 }

@@ -137,72 +137,59 @@ std::optional<HardStateSlot> decode_slot(std::string_view bytes) {
 }
 
 Result<HardStateFound> read_hard_state(FileSystem& files, const std::filesystem::path& path) {
-    const auto file = files.open_to_read(path);
-    if (!file) return std::unexpected(file.error());
-    const auto content = read_contents(**file);
-    if (!content) return std::unexpected(content.error());
-    return found_in(*content, path);
+    const auto file = ZABD_TRY(files.open_to_read(path));
+    const auto content = ZABD_TRY(read_contents(*file));
+    return found_in(content, path);
 }
 
 Result<void> write_hard_state(FileSystem& files, const std::filesystem::path& path, const StoredHardState& state) {
     const auto members = path.parent_path() / kMembersFile;
     if (!state.members.empty() || files.open_to_read(members))
-        if (auto saved = replace_file(files, members, members_heading(state.members) + state.members); !saved)
-            return saved;
+        ZABD_TRY(replace_file(files, members, members_heading(state.members) + state.members));
     return replace_file(files, path, file_content({.write = 2, .state = state}), true);
 }
 
 Result<std::unique_ptr<HardStateFile>> HardStateFile::open(FileSystem& files, const std::filesystem::path& path,
                                                            const std::optional<StoredHardState>& initial) {
-    const auto names = files.list(path.parent_path());
-    if (!names) return std::unexpected(names.error());
-    if (!std::ranges::binary_search(*names, path.filename().string())) {
+    const auto names = ZABD_TRY(files.list(path.parent_path()));
+    if (!std::ranges::binary_search(names, path.filename().string())) {
         if (!initial) return failure(ErrorKind::kCorrupt, path.string() + ": is missing");
         const auto content = file_content({.write = 2, .state = *initial});
-        if (auto made = replace_file(files, path, content, true); !made) return std::unexpected(made.error());
+        ZABD_TRY(replace_file(files, path, content, true));
     }
-    auto file = files.open(path);
-    if (!file) return std::unexpected(file.error());
-    std::unique_ptr<HardStateFile> hard_state(new HardStateFile(files, path, std::move(*file)));
-    if (auto read = hard_state->read(); !read) return std::unexpected(read.error());
-    if (std::ranges::binary_search(*names, std::string(kMembersFile)))
-        if (auto read = hard_state->read_members(); !read) return std::unexpected(read.error());
+    auto file = ZABD_TRY(files.open(path));
+    std::unique_ptr<HardStateFile> hard_state(new HardStateFile(files, path, std::move(file)));
+    ZABD_TRY(hard_state->read());
+    if (std::ranges::binary_search(names, std::string(kMembersFile))) ZABD_TRY(hard_state->read_members());
     return hard_state;
 }
 
 Result<std::string> read_stored_members(FileSystem& files, const std::filesystem::path& directory) {
     const auto path = directory / kMembersFile;
-    const auto file = files.open_to_read(path);
-    if (!file) return std::unexpected(file.error());
-    const auto content = read_contents(**file);
-    if (!content) return std::unexpected(content.error());
-    auto members = content->substr(content->find('\n') + 1);
-    if (!content->starts_with(members_heading(members)))
+    const auto file = ZABD_TRY(files.open_to_read(path));
+    const auto content = ZABD_TRY(read_contents(*file));
+    auto members = content.substr(content.find('\n') + 1);
+    if (!content.starts_with(members_heading(members)))
         return failure(ErrorKind::kCorrupt, path.string() + ": corrupt or edited: the membership is unknown");
     return members;
 }
 
 Result<void> HardStateFile::read_members() {
-    auto members = read_stored_members(files_, path_.parent_path());
-    if (!members) return std::unexpected(members.error());
-    current_.members = std::move(*members);
-    const auto file = files_.open(path_.parent_path() / kMembersFile);
-    if (!file) return std::unexpected(file.error());
-    (*file)->track(0, members_heading(current_.members) + current_.members);
+    current_.members = ZABD_TRY(read_stored_members(files_, path_.parent_path()));
+    const auto file = ZABD_TRY(files_.open(path_.parent_path() / kMembersFile));
+    file->track(0, members_heading(current_.members) + current_.members);
     return files_.sync_directory(path_.parent_path());  // its name may not be durable yet
 }
 
 Result<void> HardStateFile::read() {
     file_->drop_cache();
-    const auto content = read_contents(*file_);
-    if (!content) return std::unexpected(content.error());
-    const auto found = found_in(*content, path_);
-    if (!found) return std::unexpected(found.error());
-    file_->track(0, *content);
-    write_last_ = found->newest.write;
-    current_ = found->newest.state;
-    redundant_ = found->redundant;
-    may_be_outdated_ = found->may_be_outdated;
+    const auto content = ZABD_TRY(read_contents(*file_));
+    const auto found = ZABD_TRY(found_in(content, path_));
+    file_->track(0, content);
+    write_last_ = found.newest.write;
+    current_ = found.newest.state;
+    redundant_ = found.redundant;
+    may_be_outdated_ = found.may_be_outdated;
     return file_->sync_data();  // it may have been read from the page cache only
 }
 
@@ -213,7 +200,7 @@ Result<void> HardStateFile::save(const StoredHardState& state) {
     ZABD_ASSERT(state.timelines.size() <= kTimelinesMax);  // a longer chain would read back as corrupt
     if (state.members != current_.members) {
         const auto content = members_heading(state.members) + state.members;
-        if (auto saved = replace_file(files_, path_.parent_path() / kMembersFile, content); !saved) return saved;
+        ZABD_TRY(replace_file(files_, path_.parent_path() / kMembersFile, content));
         current_.members = state.members;
         if (state == current_) return {};
     }
@@ -230,31 +217,29 @@ Result<void> HardStateFile::save(const StoredHardState& state) {
 
 Result<void> HardStateFile::ensure_copy() {
     if (redundant_) return {};
-    if (auto saved = save(StoredHardState(current_)); !saved) return saved;
+    ZABD_TRY(save(StoredHardState(current_)));
     return file_->sync_data();
 }
 
 Result<void> HardStateFile::forget_members() {
     if (std::exchange(current_.members, {}).empty()) return {};
-    if (auto removed = files_.remove(path_.parent_path() / kMembersFile); !removed) return removed;
+    ZABD_TRY(files_.remove(path_.parent_path() / kMembersFile));
     return files_.sync_directory(path_.parent_path());
 }
 
 Result<void> HardStateFile::overwrite(const HardStateSlot& slot) {
-    if (auto written = file_->write_at(offset_of(slot), encode_slot(slot)); !written) return written;
-    if (auto synced = file_->sync_data(); !synced) return synced;
+    ZABD_TRY(file_->write_at(offset_of(slot), encode_slot(slot)));
+    ZABD_TRY(file_->sync_data());
     const auto copy = copy_of(slot);
-    if (auto written = file_->write_at(offset_of(copy), encode_slot(copy)); !written) return written;
+    ZABD_TRY(file_->write_at(offset_of(copy), encode_slot(copy)));
     file_->track(offset_of(slot), encode_slot(slot));
     // An election does not wait for the copy. But the former generation is deleted next, and nothing may point to it.
     return slot.state.generation == current_.generation ? Result<void>() : file_->sync_data();
 }
 
 Result<void> HardStateFile::replace(const HardStateSlot& slot) {
-    if (auto replaced = replace_file(files_, path_, file_content(slot), true); !replaced) return replaced;
-    auto file = files_.open(path_);
-    if (!file) return std::unexpected(file.error());
-    file_ = std::move(*file);
+    ZABD_TRY(replace_file(files_, path_, file_content(slot), true));
+    file_ = ZABD_TRY(files_.open(path_));
     return {};
 }
 

@@ -33,9 +33,8 @@ Result<void> prepare_empty_directory(const fs::path& root) {
     std::error_code error;
     fs::create_directories(root, error);
     if (error) return std::unexpected(system_error(error.value(), root, "create the directory"));
-    const auto names = real_file_system().list(root);
-    if (!names) return std::unexpected(names.error());
-    for (const auto& name : *names) {
+    const auto names = ZABD_TRY(real_file_system().list(root));
+    for (const auto& name : names) {
         // A member has its myid before there are data.
         if (name == kUnfinishedDirectory || name == "myid" || is_stray(root / name)) continue;
         return failure(ErrorKind::kBadConfig, root.string() + ": is not empty (" + name +
@@ -76,13 +75,12 @@ Result<std::unique_ptr<NewDirectory>> NewDirectory::begin(const fs::path& root, 
     std::error_code error;
     const bool two_roots = !log_root.empty() &&
                            fs::weakly_canonical(root / "zabd", error) != fs::weakly_canonical(log_root / "zabd", error);
-    if (two_roots)
-        if (auto taken = undo_log_rename(root, log_root); !taken) return std::unexpected(taken.error());
+    if (two_roots) ZABD_TRY(undo_log_rename(root, log_root));
     std::unique_ptr<NewDirectory> made(new NewDirectory({root, two_roots ? log_root : root}));
     const bool was_marked = fs::exists(root / kUnfinishedDirectory, error);
     made->keeps_marker_ = was_marked;
     for (const auto& place : two_roots ? std::vector{root, log_root} : std::vector{root}) {
-        if (auto cleared = prepare_empty_directory(place); !cleared) return std::unexpected(cleared.error());
+        ZABD_TRY(prepare_empty_directory(place));
         made->roots_.insert(made->roots_.begin(), place);
     }
     const auto opened = made->open(root / kUnfinishedDirectory, made->roots_.front() / kUnfinishedDirectory);
@@ -93,28 +91,22 @@ Result<std::unique_ptr<NewDirectory>> NewDirectory::begin(const fs::path& root, 
 
 Result<std::unique_ptr<NewDirectory>> NewDirectory::replace(const fs::path& root, const fs::path& log_root) {
     std::unique_ptr<NewDirectory> made(new NewDirectory({root, log_root}));
-    if (auto opened = made->open(root, log_root); !opened) return std::unexpected(opened.error());
+    ZABD_TRY(made->open(root, log_root));
     return made;
 }
 
 Result<void> NewDirectory::open(const fs::path& root, const fs::path& log_root) {
-    auto directory = DataDir::open(root, log_root);
-    if (!directory) return std::unexpected(directory.error());
-    directory_ = std::move(*directory);
-    auto hard_state = HardStateFile::open(real_file_system(), directory_->hard_state_path(), std::nullopt);
-    if (!hard_state) return std::unexpected(hard_state.error());
-    hard_state_ = std::move(*hard_state);
+    directory_ = ZABD_TRY(DataDir::open(root, log_root));
+    hard_state_ = ZABD_TRY(HardStateFile::open(real_file_system(), directory_->hard_state_path(), std::nullopt));
     if (roots_.empty()) {
         generation_ = hard_state_->current().generation + 1;
-        if (auto cleared = directory_->remove_other_generations(generation_ - 1); !cleared) return cleared;
-        if (auto made = directory_->make_generation(generation_); !made) return made;
+        ZABD_TRY(directory_->remove_other_generations(generation_ - 1));
+        ZABD_TRY(directory_->make_generation(generation_));
     }
     CheckpointSummary nothing;
-    auto store = LmdbStore::open(
+    store_ = ZABD_TRY(LmdbStore::open(
         {.directory = directory_->checkpoint_directory(generation_), .identity = directory_->identity(generation_)}, {},
-        nothing);
-    if (!store) return std::unexpected(store.error());
-    store_ = std::move(*store);
+        nothing));
     return owner_.apply();  // so that the service can remove this generation if the command is killed
 }
 
@@ -143,36 +135,32 @@ Result<void> NewDirectory::finish(Zxid zxid, const ImportedEpochs& imported) {
 }
 
 Result<void> NewDirectory::switch_to(Zxid zxid, HardState state) {
-    if (auto written = commit(); !written) return written;
+    ZABD_TRY(commit());
     store_.reset();
     const auto log_directory = directory_->log_directory(generation_);
-    auto log = Log::create({.directory = log_directory, .identity = directory_->identity(generation_)}, zxid);
-    if (!log) return std::unexpected(log.error());
-    log->reset();
-    if (auto synced = real_file_system().sync_directory(log_directory); !synced) return synced;
+    auto log = ZABD_TRY(Log::create({.directory = log_directory, .identity = directory_->identity(generation_)}, zxid));
+    log.reset();
+    ZABD_TRY(real_file_system().sync_directory(log_directory));
     const bool had_data = roots_.empty() && (hard_state_->current().has_history ||
                                              has_segment(directory_->log_directory(generation_ - 1)));
-    if (had_data)
-        if (auto marked = directory_->mark_for_quarantine(generation_ - 1); !marked) return marked;
-    if (auto owned = owner_.apply(); !owned) return owned;
+    if (had_data) ZABD_TRY(directory_->mark_for_quarantine(generation_ - 1));
+    ZABD_TRY(owner_.apply());
     state.has_history = true;
-    if (auto saved = hard_state_->save({std::move(state), generation_}); !saved) return saved;
+    ZABD_TRY(hard_state_->save({std::move(state), generation_}));
     if (!keeps_members_)  // only now: the old history must never run with a different membership
-        if (auto forgotten = hard_state_->forget_members(); !forgotten) return forgotten;
+        ZABD_TRY(hard_state_->forget_members());
     if (!had_data) return defers_rename_ ? Result<void>() : move_into_place();
-    auto moved = directory_->quarantine(generation_ - 1);
-    if (!moved) return std::unexpected(moved.error());
-    quarantine_ = std::move(*moved);
+    quarantine_ = ZABD_TRY(directory_->quarantine(generation_ - 1));
     return {};
 }
 
 Result<void> NewDirectory::move_into_place() {
     for (const auto& root : roots_) {
         const auto unfinished = root / kUnfinishedDirectory;
-        if (auto moved = real_file_system().rename(unfinished / "zabd", root / "zabd"); !moved) return moved;
+        ZABD_TRY(real_file_system().rename(unfinished / "zabd", root / "zabd"));
         std::error_code error;
         fs::remove(unfinished, error);
-        if (auto synced = real_file_system().sync_directory(root); !synced) return synced;
+        ZABD_TRY(real_file_system().sync_directory(root));
     }
     return {};
 }

@@ -19,11 +19,11 @@ public:
     Recovery(const StorageOptions& options, const RecoveryVisitor& visitor) : options_(options), visitor_(visitor) {}
 
     Result<Storage> run() {
-        if (auto opened = open_directory(); !opened) return std::unexpected(opened.error());
+        ZABD_TRY(open_directory());
         const auto opened = open_generation();
         // Other generations are removed only if this one has proved intact, or needs their disk space.
         if (!opened && opened.error().code != ErrorKind::kNoSpace) return std::unexpected(opened.error());
-        if (auto removed = remove_other_generations(); !removed) return std::unexpected(removed.error());
+        ZABD_TRY(remove_other_generations());
         if (!opened) return std::unexpected(opened.error());
         storage_.hard_state_found = hard_state_->current();
         storage_.hard_state = std::make_unique<HardStateWriter>(std::move(hard_state_));
@@ -41,15 +41,12 @@ private:
 
     Result<void> open_directory() {
         const auto& log_root = options_.log_root.empty() ? options_.data_root : options_.log_root;
-        auto directory = DataDir::open(options_.data_root, log_root);
-        if (!directory) return std::unexpected(directory.error());
-        storage_.directory = std::move(*directory);
+        storage_.directory = ZABD_TRY(DataDir::open(options_.data_root, log_root));
         storage_.watch = std::make_unique<FileWatch>();
         for (const auto& root : {options_.data_root, log_root})
             for (const auto* name : {"format", "lock"}) storage_.watch->track(root / "zabd" / name, 0);
-        auto hard_state = HardStateFile::open(*storage_.watch, storage_.directory->hard_state_path(), std::nullopt);
-        if (!hard_state) return std::unexpected(hard_state.error());
-        hard_state_ = std::move(*hard_state);
+        hard_state_ =
+            ZABD_TRY(HardStateFile::open(*storage_.watch, storage_.directory->hard_state_path(), std::nullopt));
         const auto newest = newest_with_log(storage_.directory->log_directory(0).parent_path());
         if (hard_state_->may_be_outdated() && newest > generation())
             return failure(ErrorKind::kCorrupt, storage_.directory->hard_state_path().string() +
@@ -76,19 +73,19 @@ private:
             if (options_.member && !state.has_history && state.current_epoch == 0) {
                 storage_.initialized = true;
                 wire::mark_as_new(state.secret);
-                if (auto saved = hard_state_->save(state); !saved) return saved;
+                ZABD_TRY(hard_state_->save(state));
             }
-            if (auto removed = real_file_system().remove(path); !removed) return removed;
-            if (auto synced = real_file_system().sync_directory(root); !synced) return synced;
+            ZABD_TRY(real_file_system().remove(path));
+            ZABD_TRY(real_file_system().sync_directory(root));
         }
         return {};
     }
 
     Result<void> open_generation() {
-        if (auto there = expect_log(); !there) return there;
-        if (auto same = check_preloaded_hard_state(); !same) return same;
-        if (auto made = storage_.directory->make_generation(generation()); !made) return made;
-        if (auto opened = open_checkpoint(); !opened) return opened;
+        ZABD_TRY(expect_log());
+        ZABD_TRY(check_preloaded_hard_state());
+        ZABD_TRY(storage_.directory->make_generation(generation()));
+        ZABD_TRY(open_checkpoint());
         return open_log();
     }
 
@@ -118,9 +115,7 @@ private:
                                         .watch = storage_.watch.get()};
         auto state = visitor_.state;
         if (visitor_.preloaded) state.preloaded = &visitor_.preloaded->checkpoint;
-        auto checkpoint = Checkpoint::open(options, state, storage_.checkpoint_found);
-        if (!checkpoint) return std::unexpected(checkpoint.error());
-        storage_.checkpoint = std::move(*checkpoint);
+        storage_.checkpoint = ZABD_TRY(Checkpoint::open(options, state, storage_.checkpoint_found));
         return {};
     }
 
@@ -144,14 +139,13 @@ private:
             if (!state_visited) state_visited = visit_state();
             if (*state_visited) visitor_.on_record(std::move(record));
         };
-        auto log = Log::open(options, storage_.checkpoint_found.zxid, on_record, storage_.log_found);
-        if (!log) return std::unexpected(log.error());
+        auto log = ZABD_TRY(Log::open(options, storage_.checkpoint_found.zxid, on_record, storage_.log_found));
         // Log::open() has returned an error for files that violate this.
         ZABD_ASSERT(storage_.log_found.zxid_begin <= storage_.checkpoint_found.zxid);
         ZABD_ASSERT(storage_.checkpoint_found.zxid <= storage_.log_found.zxid_last);
         if (!state_visited) state_visited = visit_state();
         if (!*state_visited) return *state_visited;
-        storage_.log = std::move(*log);
+        storage_.log = std::move(log);
         return {};
     }
 

@@ -16,12 +16,11 @@ namespace {
 
 Result<void> write_checkpoint_of(const IntactHistory& history, const LmdbStoreOptions& options) {
     CheckpointSummary nothing;
-    const auto store = LmdbStore::open(options, {}, nothing);
-    if (!store) return std::unexpected(store.error());
+    const auto store = ZABD_TRY(LmdbStore::open(options, {}, nothing));
     PendingImages pending(Zxid{});
     Result<void> written;
     const auto commit = [&] {
-        if (written && !pending.empty()) written = (*store)->commit(pending.split().batch());
+        if (written && !pending.empty()) written = store->commit(pending.split().batch());
     };
     history.for_each_images([&](StateImages images) {
         if (written) pending.add(std::move(images));
@@ -32,21 +31,18 @@ Result<void> write_checkpoint_of(const IntactHistory& history, const LmdbStoreOp
 }
 
 Result<void> write_generation(const IntactHistory& history, const DataDir& directory, DataDir::Generation generation) {
-    if (auto made = directory.make_generation(generation); !made) return made;
+    ZABD_TRY(directory.make_generation(generation));
     const auto identity = directory.identity(generation);
-    if (auto written = write_checkpoint_of(history, {directory.checkpoint_directory(generation), identity}); !written)
-        return written;
-    const auto log =
-        LogSegments::create({.directory = directory.log_directory(generation), .identity = identity}, history.zxid);
-    if (!log) return std::unexpected(log.error());
-    if ((*log)->rolls_for(history.tail)) {
-        auto plan = (*log)->next_plan();
+    ZABD_TRY(write_checkpoint_of(history, {directory.checkpoint_directory(generation), identity}));
+    const auto log = ZABD_TRY(
+        LogSegments::create({.directory = directory.log_directory(generation), .identity = identity}, history.zxid));
+    if (log->rolls_for(history.tail)) {
+        auto plan = log->next_plan();
         plan.bytes = kBlockBytes;  // the batch extends it
-        auto next = build_segment(real_file_system(), plan);
-        if (!next) return std::unexpected(next.error());
-        (*log)->adopt(std::move(*next));
+        auto next = ZABD_TRY(build_segment(real_file_system(), plan));
+        log->adopt(std::move(next));
     }
-    return history.tail.empty() ? Result<void>() : (*log)->append(history.tail);
+    return history.tail.empty() ? Result<void>() : log->append(history.tail);
 }
 
 void discard_generation(const DataDir& directory, DataDir::Generation generation) {
@@ -69,22 +65,19 @@ std::set<DataDir::Generation> generations_to_keep(const DataPlace& place, const 
 }  // namespace
 
 Result<std::optional<Metadata>> read_metadata(const DataPlace& place) {
-    if (auto usable = check_data_dir(place.root, place.log_root); !usable) return std::unexpected(usable.error());
+    ZABD_TRY(check_data_dir(place.root, place.log_root));
     const auto identity = identity_in_format(place.root).value_or(std::nullopt);
     if (!identity) return std::nullopt;
-    const auto salvaged = find_salvageable_files(place);
-    if (!salvaged) return std::unexpected(salvaged.error());
-    if (*salvaged && !(*salvaged)->hard_state) return std::unexpected((*salvaged)->hard_state.error());
-    const auto file = HardStateFile::open(real_file_system(), place.root / "zabd" / "hard-state", {});
-    if (!file) return std::unexpected(file.error());
-    return Metadata{*identity, (*file)->current()};
+    const auto salvaged = ZABD_TRY(find_salvageable_files(place));
+    if (salvaged && !salvaged->hard_state) return std::unexpected(salvaged->hard_state.error());
+    const auto file = ZABD_TRY(HardStateFile::open(real_file_system(), place.root / "zabd" / "hard-state", {}));
+    return Metadata{*identity, file->current()};
 }
 
 Result<fs::path> replace_generation(const DataPlace& place, Metadata metadata,
                                     const std::optional<IntactHistory>& history) {
-    const auto reclaimed = DataDir::reclaim(place.root, place.log_root, metadata.identity);
-    if (!reclaimed) return std::unexpected(reclaimed.error());
-    const auto& directory = **reclaimed;
+    const auto reclaimed = ZABD_TRY(DataDir::reclaim(place.root, place.log_root, metadata.identity));
+    const auto& directory = *reclaimed;
     auto& state = metadata.hard_state;
     const auto own = state.generation;
     const auto former = generations_to_keep(place, directory, own);
@@ -99,8 +92,7 @@ Result<fs::path> replace_generation(const DataPlace& place, Metadata metadata,
     if (written) written = directory.write_formats();
     if (!written) return std::unexpected(written.error());
     for (const auto generation : former)
-        if (generation != own)
-            if (auto moved = directory.quarantine(generation); !moved) return moved;
+        if (generation != own) ZABD_TRY(directory.quarantine(generation));
     return directory.quarantine(own);  // last, because zabd recover reads the newest
 }
 

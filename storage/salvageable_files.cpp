@@ -24,7 +24,7 @@ Result<std::optional<SalvageableFiles>> find_salvageable_files(const DataPlace& 
     const auto directories = generations_in(own);
     if (directories.empty() && generations_in(log).empty()) return std::nullopt;
     const auto root = own.filename() == "zabd" ? own.parent_path() : own;
-    if (auto unlocked = check_unlocked(root); !unlocked) return std::unexpected(unlocked.error());
+    ZABD_TRY(check_unlocked(root));
     const auto identity = identity_in_format(root);
     if (!identity && identity.error().code != ErrorKind::kCorrupt) return std::unexpected(identity.error());
 

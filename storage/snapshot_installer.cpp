@@ -80,8 +80,7 @@ public:
         ZABD_ASSERT(zxid == zxid_);
         auto log = retry_while_disk_full([&]() -> Result<std::unique_ptr<Log>> {
             const auto options = log_options();
-            if (auto cleared = drop_new_log(options_.watch, options.directory); !cleared)
-                return std::unexpected(cleared.error());
+            ZABD_TRY(drop_new_log(options_.watch, options.directory));
             return Log::create(options, zxid);
         });
         if (!log) return;

@@ -67,7 +67,7 @@ Result<EnsembleServer> parse_peer_part(std::string_view text) {
     do {
         const auto one = text.substr(0, text.find('|'));
         text.remove_prefix(std::min(one.size() + 1, text.size()));
-        if (auto parsed = parse_address(one, addresses, roles); !parsed) return std::unexpected(parsed.error());
+        ZABD_TRY(parse_address(one, addresses, roles));
     } while (!text.empty());
     if (roles.size() > 1) return bad_line("has addresses with different roles. Write the role once, at the end");
     if (addresses.size() > kAddressesMax)
@@ -166,14 +166,12 @@ Result<EnsembleServer> parse_server(std::string_view text) {
         text.remove_prefix(std::min(part.size() + 1, text.size()));
         return part;
     };
-    auto server = parse_peer_part(next_part());
-    if (!server) return server;
-    for (auto* endpoint : {&server->client, &server->secure_client}) {
+    auto server = ZABD_TRY(parse_peer_part(next_part()));
+    for (auto* endpoint : {&server.client, &server.secure_client}) {
         const auto part = next_part();
         if (part.empty()) continue;  // also accepts a ; at the end, which templates may leave
-        auto parsed = parse_client_part(part);
-        if (!parsed) return std::unexpected(parsed.error());
-        *endpoint = std::move(*parsed);
+        auto parsed = ZABD_TRY(parse_client_part(part));
+        *endpoint = std::move(parsed);
     }
     if (!text.empty()) return bad_line(kForm);
     return server;
@@ -213,9 +211,8 @@ Result<void> EnsembleLines::add(std::string_view key, std::string_view value) {
         weights[*id] = weight;
         return {};
     }
-    auto server = parse_server(value);
-    if (!server) return std::unexpected(server.error());
-    servers.insert_or_assign(*id, std::move(*server));
+    auto server = ZABD_TRY(parse_server(value));
+    servers.insert_or_assign(*id, std::move(server));
     return {};
 }
 

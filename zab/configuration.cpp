@@ -84,11 +84,10 @@ Result<EnsembleLines> with_increment(EnsembleLines lines, const wire::ReconfigRe
         if (!leaving) return failure(ErrorKind::kMalformed, printable(item) + " is not the number of a server");
         if (const auto id = server_id(*leaving)) lines.servers.erase(*id);
     }
-    auto joining = wire::parse_server_lines(request.joining.value_or(""));
-    if (!joining) return joining;
-    if (!joining->groups.empty() || !joining->weights.empty())
+    auto joining = ZABD_TRY(wire::parse_server_lines(request.joining.value_or("")));
+    if (!joining.groups.empty() || !joining.weights.empty())
         return invalid("a change of groups or weights must list all members");
-    for (const auto& [id, server] : joining->servers) {
+    for (const auto& [id, server] : joining.servers) {
         if (!server.client && !server.secure_client)
             return invalid(server_key(id) + " has no client port. Add it, such as ;2181, or ;;2281 for TLS");
         lines.servers.insert_or_assign(id, server);
@@ -107,7 +106,7 @@ Result<Membership> quorums_of(const EnsembleLines& lines) {
 
 Result<Membership> membership_of(const EnsembleLines& lines) {
     if (lines.voters().empty()) return quorums_of(lines);
-    if (auto checked = check_numbers(lines); !checked) return std::unexpected(checked.error());
+    ZABD_TRY(check_numbers(lines));
     for (const auto& [server, weight] : lines.weights)
         if (!lines.servers.contains(server))
             return invalid("weight." + digits_of(server) + " has no line " + server_key(server) +
@@ -128,25 +127,22 @@ Result<void> check_hosts(const EnsembleLines& lines) {
 }
 
 Result<Configuration> Configuration::of(const EnsembleLines& lines) {
-    auto membership = membership_of(lines);
-    if (!membership) return std::unexpected(membership.error());
-    return Configuration{.lines = lines, .membership = std::move(*membership), .text = config_text_of(lines)};
+    auto membership = ZABD_TRY(membership_of(lines));
+    return Configuration{.lines = lines, .membership = std::move(membership), .text = config_text_of(lines)};
 }
 
 Result<Configuration> Configuration::parse(std::string_view text) {
-    const auto lines = wire::parse_server_lines(text);
-    if (!lines) return std::unexpected(lines.error());
-    return of(*lines);
+    const auto lines = ZABD_TRY(wire::parse_server_lines(text));
+    return of(lines);
 }
 
 Result<Configuration> changed(const EnsembleLines& members, const wire::ReconfigRequest& request, Zxid version) {
-    auto lines =
-        request.new_members ? wire::parse_server_lines(*request.new_members) : with_increment(members, request);
-    if (!lines) return std::unexpected(lines.error());
-    if (auto checked = check_addresses(*lines); !checked) return std::unexpected(checked.error());
-    if (auto checked = check_hosts(*lines); !checked) return std::unexpected(checked.error());
-    lines->version = version;
-    return Configuration::of(*lines);
+    auto lines = ZABD_TRY(request.new_members ? wire::parse_server_lines(*request.new_members)
+                                              : with_increment(members, request));
+    ZABD_TRY(check_addresses(lines));
+    ZABD_TRY(check_hosts(lines));
+    lines.version = version;
+    return Configuration::of(lines);
 }
 
 std::optional<std::string_view> members_in_txn(std::string_view txn) {

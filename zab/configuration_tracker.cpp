@@ -84,12 +84,10 @@ void ConfigurationTracker::note_own_line(std::string_view config_text) {
 Result<void> ConfigurationTracker::log(Zxid zxid, std::string_view txn) {
     const auto text = fixed_ || zxid <= committed_.version() ? std::nullopt : members_in_txn(txn);
     if (!text) return {};
-    auto members = Configuration::parse(*text);
-    if (!members) return std::unexpected(members.error());
-    if (members->version() != zxid)
-        return failure(ErrorKind::kBadConfig, "their version is not the transaction's zxid");
+    auto members = ZABD_TRY(Configuration::parse(*text));
+    if (members.version() != zxid) return failure(ErrorKind::kBadConfig, "their version is not the transaction's zxid");
     commit(zxid);
-    propose(std::move(*members), true);
+    propose(std::move(members), true);
     return {};
 }
 

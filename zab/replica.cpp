@@ -65,7 +65,7 @@ void Replica::recover(const Logged& logged) {
 }
 
 Result<void> Replica::append(LogRecord record, Outputs& out) {
-    if (auto valid = members_.log(record.zxid, record.txn.view()); !valid) return valid;
+    ZABD_TRY(members_.log(record.zxid, record.txn.view()));
     save_members(out);
     if (settled()) disk_.note_progress(uptime_);
     save_timelines_for(record.zxid, out);

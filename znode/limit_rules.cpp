@@ -77,9 +77,8 @@ Result<std::pair<std::string, LimitRule>> parse_named_rule(std::string_view line
     const auto equals = line.find('=');
     const auto name = trimmed(line.substr(0, equals));
     if (equals == std::string_view::npos || !is_rule_name(name)) return bad_rule("it does not begin with NAME=");
-    auto rule = parse_limit_rule(line.substr(equals + 1));
-    if (!rule) return std::unexpected(rule.error());
-    return std::pair(std::string(name), std::move(*rule));
+    auto rule = ZABD_TRY(parse_limit_rule(line.substr(equals + 1)));
+    return std::pair(std::string(name), std::move(rule));
 }
 
 }  // namespace
@@ -94,8 +93,7 @@ bool is_rule_name(std::string_view name) {
 Result<LimitRule> parse_limit_rule(std::string_view text) {
     LimitRule rule;
     auto word = pop_word(text);
-    for (; !word.empty() && word != "for"; word = pop_word(text))
-        if (auto set = set_limit(rule, word); !set) return std::unexpected(set.error());
+    for (; !word.empty() && word != "for"; word = pop_word(text)) ZABD_TRY(set_limit(rule, word));
     if (rule == LimitRule{}) return bad_rule("a rule begins with a limit, such as requests=1000");
     const auto* kind = std::ranges::find(kTenantKinds, pop_word(text));
     if (kind == kTenantKinds.end())
@@ -104,7 +102,7 @@ Result<LimitRule> parse_limit_rule(std::string_view text) {
     rule.tenant = without_trailing_comment(text);
     if (check_tenant(rule)) return rule;
     rule.tenant = text;  // "/a/ #b" is a path only as a whole
-    if (auto valid = check_tenant(rule); !valid) return std::unexpected(valid.error());
+    ZABD_TRY(check_tenant(rule));
     return rule;
 }
 
@@ -174,9 +172,8 @@ Result<LimitChange> LimitChange::parse(std::string_view name, const std::optiona
         return failure(ErrorKind::kBadConfig,
                        "'" + printable(name) + "' is not a name for a rule: use 1 to 64 letters, digits, '-' and '_'");
     if (!rule) return LimitChange{std::string(name), std::nullopt};
-    auto parsed = parse_limit_rule(*rule);
-    if (!parsed) return std::unexpected(parsed.error());
-    return LimitChange{std::string(name), std::move(*parsed)};
+    auto parsed = ZABD_TRY(parse_limit_rule(*rule));
+    return LimitChange{std::string(name), std::move(parsed)};
 }
 
 std::expected<std::string, LimitChangeRefusal> changed_limit_lines(std::string_view lines, const LimitChange& change) {

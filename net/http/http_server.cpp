@@ -85,17 +85,14 @@ Server::~Server() { stop(); }
 Result<void> Server::listen(const std::string& address, std::uint16_t port) {
     const auto& options = impl_->shared->options;
     if (!impl_->tls && options.tls) {
-        auto endpoint = tls::Endpoint::open(*options.tls);
-        if (!endpoint) return std::unexpected(endpoint.error());
-        impl_->tls = std::move(*endpoint);
+        impl_->tls = ZABD_TRY(tls::Endpoint::open(*options.tls));
     }
     auto on_accept = [weak = impl_->weak_from_this()](const net::Accepted& accepted) {
         if (const auto self = weak.lock()) return self->handle_connection(accepted);
         ::close(accepted.descriptor);
     };
-    auto listener = net::Listener::open(impl_->io, address, port, kBacklog, std::move(on_accept));
-    if (!listener) return std::unexpected(listener.error());
-    impl_->listeners.push_back(std::move(*listener));
+    auto listener = ZABD_TRY(net::Listener::open(impl_->io, address, port, kBacklog, std::move(on_accept)));
+    impl_->listeners.push_back(std::move(listener));
     return {};
 }
 

@@ -45,8 +45,7 @@ std::unique_ptr<Exchange> server_exchange(const ServerOptions& options) {
 }
 
 Result<void> check(const ServerOptions& options) {
-    if (!options.passwords.empty())
-        if (auto challenge = digest_server(options)->step({}); !challenge) return std::unexpected(challenge.error());
+    if (!options.passwords.empty()) ZABD_TRY(digest_server(options)->step({}));
     return options.kerberos ? check_keytab(*options.kerberos) : Result<void>{};
 }
 

@@ -93,8 +93,7 @@ const std::string& replay_cache_in_memory() {
 Result<void> acquire(const std::string& principal, gss_cred_usage_t usage, CredentialStore store,
                      Credential& credential) {
     Name name;
-    if (!principal.empty())
-        if (auto named = import_name(principal, name); !named) return named;
+    if (!principal.empty()) ZABD_TRY(import_name(principal, name));
     std::erase_if(store, [](const auto& entry) { return *entry.value == '\0'; });
     const gss_key_value_set_desc entries{static_cast<OM_uint32>(store.size()), store.data()};
     OM_uint32 minor = 0;
@@ -135,7 +134,7 @@ public:
             if (!proof || !proof->token.empty()) return proof;  // the client has requested mutual authentication
         }
         if (!std::exchange(offered_, true)) return name_no_layer(context_, false);
-        if (auto chosen = expect_no_layer(context_, token); !chosen) return std::unexpected(chosen.error());
+        ZABD_TRY(expect_no_layer(context_, token));
         OM_uint32 minor = 0;
         Name client, server;
         const auto major = ::gss_inquire_context(&minor, context_.handle, &client.handle, &server.handle, nullptr,
@@ -194,11 +193,10 @@ public:
 
     Result<Step> step(std::string_view token) override {
         if (established_) {
-            if (auto offered = expect_no_layer(context_, token); !offered) return std::unexpected(offered.error());
+            ZABD_TRY(expect_no_layer(context_, token));
             return name_no_layer(context_, true);
         }
-        if (server_.handle == GSS_C_NO_NAME)
-            if (auto begun = begin(); !begun) return std::unexpected(begun.error());
+        if (server_.handle == GSS_C_NO_NAME) ZABD_TRY(begin());
         OM_uint32 minor = 0;
         auto in = buffer_of(token);
         Buffer out;
@@ -213,7 +211,7 @@ public:
 private:
     /// With a keytab, the library obtains tickets, caches them in memory and renews them automatically.
     Result<void> begin() {
-        if (auto named = import_name(server_principal_, server_); !named) return named;
+        ZABD_TRY(import_name(server_principal_, server_));
         const auto cache =
             own_.keytab.empty() ? own_.ticket_cache : "MEMORY:zabd " + own_.keytab + ' ' + own_.principal;
         return acquire(own_.principal, GSS_C_INITIATE,

@@ -193,9 +193,9 @@ Result<std::shared_ptr<const Context>> Context::open(const Options& options, Res
                        SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
     ::SSL_CTX_set_read_ahead(context, 1);
     ::SSL_CTX_set_default_read_buffer_len(context, kReadBufferBytes);
-    if (auto limited = limit_protocols(context, options.protocols); !limited) return std::unexpected(limited.error());
-    if (auto limited = limit_ciphers(context, options.cipher_suites); !limited) return std::unexpected(limited.error());
-    if (auto loaded = made->load_stores(); !loaded) return std::unexpected(loaded.error());
+    ZABD_TRY(limit_protocols(context, options.protocols));
+    ZABD_TRY(limit_ciphers(context, options.cipher_suites));
+    ZABD_TRY(made->load_stores());
     ::SSL_CTX_set_verify(context, verify_mode(options.client_certificate), nullptr);
     ::SSL_CTX_set_cert_verify_callback(context, verify_chain, made->revocation_.get());
     made->set_resumption(std::move(resumption));
@@ -239,24 +239,21 @@ std::chrono::sys_seconds Context::expires() const { return chain_expiry().time; 
 
 Result<void> Context::load_stores() {
     if (!options_.key_store.location.empty()) {
-        auto identities = load_identities(options_.key_store);
-        if (!identities) return std::unexpected(identities.error());
-        identities_ = std::move(*identities);
+        identities_ = ZABD_TRY(load_identities(options_.key_store));
         const Owned<SSL, SSL_free> trial(::SSL_new(get()));
         if (!install_identities(trial.get(), identities_, Use::kAsServer))
             return refused("the certificate cannot be used: " + openssl_error());
         ::SSL_CTX_set_cert_cb(get(), choose_identity, &identities_);
     }
     if (options_.trusts_system) ::SSL_CTX_set_default_verify_paths(get());
-    auto trusted = options_.trust_store.location.empty() ? Result<Trusted>() : load_trusted(options_.trust_store);
-    if (!trusted) return std::unexpected(trusted.error());
-    for (const auto& identity : identities_)
-        chain_expiries_.push_back(expiry_of_chain(identity, trusted->certificates));
-    if (trusted->certificates.empty()) return {};
-    trust(get(), trusted->certificates);
-    for (const auto& authority : trusted->left_out) untrusted_.push_back(subject_of(authority.get()));
+    auto trusted =
+        ZABD_TRY(options_.trust_store.location.empty() ? Result<Trusted>() : load_trusted(options_.trust_store));
+    for (const auto& identity : identities_) chain_expiries_.push_back(expiry_of_chain(identity, trusted.certificates));
+    if (trusted.certificates.empty()) return {};
+    trust(get(), trusted.certificates);
+    for (const auto& authority : trusted.left_out) untrusted_.push_back(subject_of(authority.get()));
     if (options_.crl || options_.ocsp)
-        revocation_ = std::make_unique<Revocation>(options_, std::move(trusted->revocations));
+        revocation_ = std::make_unique<Revocation>(options_, std::move(trusted.revocations));
     return {};
 }
 

@@ -200,9 +200,8 @@ private:
     }
 
     [[nodiscard]] Result<std::shared_ptr<const Context>> open_tested() const {
-        auto context = Context::open(options_.tls, {.keys = ticket_keys_});
-        if (!context) return context;
-        const auto flaw = new_flaw(self_test(*context_, purpose_), self_test(**context, purpose_));
+        auto context = ZABD_TRY(Context::open(options_.tls, {.keys = ticket_keys_}));
+        const auto flaw = new_flaw(self_test(*context_, purpose_), self_test(*context, purpose_));
         if (flaw) return failure(ErrorKind::kBadConfig, flaw->text);
         return context;
     }
@@ -268,10 +267,9 @@ Result<std::unique_ptr<Endpoint>> Endpoint::open(EndpointOptions options) {
     ZABD_ASSERT(options.threads > 0);
     auto fingerprint = fingerprint_of_files(options.tls);
     auto keys = options.ticket_lifetime.count() == 0 ? nullptr : std::make_shared<TicketKeys>(options.ticket_lifetime);
-    auto context = Context::open(options.tls, {.keys = keys});
-    if (!context) return std::unexpected(context.error());
+    auto context = ZABD_TRY(Context::open(options.tls, {.keys = keys}));
     return std::unique_ptr<Endpoint>(new Endpoint(
-        std::make_unique<Impl>(std::move(options), std::move(keys), std::move(*context), std::move(fingerprint))));
+        std::make_unique<Impl>(std::move(options), std::move(keys), std::move(context), std::move(fingerprint))));
 }
 
 void Endpoint::accept(int socket, HandshakeOptions options, OnDone done) {

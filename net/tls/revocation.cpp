@@ -128,10 +128,9 @@ std::string resolved(const std::string& url, const std::string& redirect) {
 Result<std::string> download(std::string url, const std::string& ocsp_request) {
     const auto deadline = std::time(nullptr) + kDownloadSeconds;
     for (int redirects = 0; redirects <= kRedirectsMax && std::time(nullptr) <= deadline; ++redirects) {
-        auto answer = request_once(url, ocsp_request, deadline);
-        if (!answer) return std::unexpected(answer.error());
-        if (answer->redirect.empty()) return std::move(answer->body);
-        url = resolved(url, answer->redirect);
+        auto answer = ZABD_TRY(request_once(url, ocsp_request, deadline));
+        if (answer.redirect.empty()) return std::move(answer.body);
+        url = resolved(url, answer.redirect);
     }
     return failure(ErrorKind::kIo, url + " cannot be fetched: too many redirects, or they timed out");
 }
@@ -257,9 +256,8 @@ Result<bool> Revocation::check_ocsp(X509* certificate, X509* issuer) {
     const Owned<STACK_OF(OPENSSL_STRING), X509_email_free> urls(::X509_get1_ocsp(certificate));
     if (sk_OPENSSL_STRING_num(urls.get()) <= 0) return unknown("it names no OCSP responder");
     const Owned<OCSP_CERTID, OCSP_CERTID_free> id(::OCSP_cert_to_id(nullptr, certificate, issuer));
-    const auto answer = fetch(sk_OPENSSL_STRING_value(urls.get(), 0), request_about(id.get()));
-    if (!answer) return std::unexpected(answer.error());
-    return says_revoked(*answer, id.get(), issuer);
+    const auto answer = ZABD_TRY(fetch(sk_OPENSSL_STRING_value(urls.get(), 0), request_about(id.get())));
+    return says_revoked(answer, id.get(), issuer);
 }
 
 Result<bool> Revocation::check_crls(X509* certificate, X509* issuer) {
@@ -270,10 +268,9 @@ Result<bool> Revocation::check_crls(X509* certificate, X509* issuer) {
 }
 
 Result<bool> Revocation::check_distribution_point(const std::string& url, X509* certificate, X509* issuer) {
-    const auto bytes = fetch(url, {});
-    if (!bytes) return std::unexpected(bytes.error());
+    const auto bytes = ZABD_TRY(fetch(url, {}));
     std::vector<RevocationList> fetched;
-    if (!fetched.emplace_back(list_in(*bytes))) return unknown(url + " is not a CRL");
+    if (!fetched.emplace_back(list_in(bytes))) return unknown(url + " is not a CRL");
     return is_listed(certificate, issuer, fetched);
 }
 

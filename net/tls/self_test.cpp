@@ -147,9 +147,8 @@ private:
 std::vector<Flaw> self_test(const Context& context, const Purpose& purpose) { return SelfTest(context, purpose).run(); }
 
 Result<std::vector<Flaw>> self_test(const Options& options, const Purpose& purpose) {
-    const auto context = Context::open(options);
-    if (!context) return std::unexpected(context.error());
-    return self_test(**context, purpose);
+    const auto context = ZABD_TRY(Context::open(options));
+    return self_test(*context, purpose);
 }
 
 std::optional<Flaw> new_flaw(const std::vector<Flaw>& before, const std::vector<Flaw>& after) {

@@ -36,11 +36,9 @@ Result<std::string> read(const fs::path& file) {
 }
 
 Result<StoreContents> read_contents(const fs::path& file, const Store& store) {
-    const auto bytes = read(file);
-    if (!bytes) return std::unexpected(bytes.error());
-    const auto password = password_of(store);
-    if (!password) return std::unexpected(password.error());
-    auto contents = parse_store(*bytes, *password);
+    const auto bytes = ZABD_TRY(read(file));
+    const auto password = ZABD_TRY(password_of(store));
+    auto contents = parse_store(bytes, password);
     if (!contents) return refused(file, contents.error().where);
     return contents;
 }
@@ -99,26 +97,24 @@ Result<std::string> password_of(const Store& store) {
 
 Result<std::vector<Identity>> load_identities(const Store& store) {
     const bool directory = is_directory_store(store);
-    auto contents = read_contents(directory ? store.location / "tls.crt" : store.location, store);
-    if (!contents) return std::unexpected(contents.error());
+    auto contents = ZABD_TRY(read_contents(directory ? store.location / "tls.crt" : store.location, store));
     const auto key_path = directory ? store.location / "tls.key" : store.key.empty() ? store.location : store.key;
     if (key_path != store.location) {
-        auto key_file = read_contents(key_path, store);
-        if (!key_file) return std::unexpected(key_file.error());
-        contents->keys = std::move(key_file->keys);
+        auto key_file = ZABD_TRY(read_contents(key_path, store));
+        contents.keys = std::move(key_file.keys);
     }
-    if (contents->keys.empty()) return refused(key_path, "has no private key, or its password is wrong");
-    auto identities = identities_in(*contents);
+    if (contents.keys.empty()) return refused(key_path, "has no private key, or its password is wrong");
+    auto identities = identities_in(contents);
     if (identities.empty())
         return refused(store.location, "has no certificate that belongs to the private key in " + key_path.string());
     return identities;
 }
 
 Result<Trusted> load_trusted(const Store& store) {
-    auto contents = read_contents(is_directory_store(store) ? store.location / "ca.crt" : store.location, store);
-    if (!contents) return std::unexpected(contents.error());
-    Trusted trusted{std::move(contents->trusted), std::move(contents->revocations)};
-    auto& others = contents->certificates;
+    auto contents =
+        ZABD_TRY(read_contents(is_directory_store(store) ? store.location / "ca.crt" : store.location, store));
+    Trusted trusted{std::move(contents.trusted), std::move(contents.revocations)};
+    auto& others = contents.certificates;
     if (trusted.certificates.empty() && store.needs_no_trusted_entries) trusted.certificates.swap(others);
     if (trusted.certificates.empty() && others.empty()) return refused(store.location, "has no certificate to trust");
     if (trusted.certificates.empty()) {

@@ -62,23 +62,21 @@ public:
     Result<void> read_archive(const backup::HistoryChain& archive) {
         const auto end = archive.names().back().zxid;
         const auto zxid = server_ != nullptr ? std::min(target_, end) : target_;
-        if (auto read = replay_.read_to(archive, zxid); !read) return read;
+        ZABD_TRY(replay_.read_to(archive, zxid));
         past_.history = archive.history_of(zxid)->id();
         if (target_ <= end) capture_target_state();
         return done() ? Result<void>() : replay_.read_to_end(archive);
     }
 
     Result<void> read_server() {
-        const auto present = server_->present();
-        if (!present) return std::unexpected(present.error());
-        if (!passed_) past_.history = present->lineage.id;
-        if (replay_.zxid_seen() < present->log_begin)
+        const auto present = ZABD_TRY(server_->present());
+        if (!passed_) past_.history = present.lineage.id;
+        if (replay_.zxid_seen() < present.log_begin)
             return passed_ || target_ == replay_.zxid_seen() ? Result<void>()
-                                                             : backup::log_begins_later(present->log_begin);
-        return backup::read_server_log(*server_, replay_.zxid_seen(), present->point.zxid,
+                                                             : backup::log_begins_later(present.log_begin);
+        return backup::read_server_log(*server_, replay_.zxid_seen(), present.point.zxid,
                                        [this](const backup::Transaction& transaction) -> Result<bool> {
-                                           if (auto applied = replay_.apply(transaction); !applied)
-                                               return std::unexpected(applied.error());
+                                           ZABD_TRY(replay_.apply(transaction));
                                            return !done();
                                        });
     }
@@ -123,15 +121,14 @@ private:
     Result<bool> wants(const wire::SnapshotNode& node) {
         const bool needed = is_needed(node.path);
         if (needed) base_bytes_ += kPastNodeBytes + node.path.size() + node.data.size();
-        if (auto fits = check_size(base_bytes_); !fits) return std::unexpected(fits.error());
+        ZABD_TRY(check_size(base_bytes_));
         return needed;
     }
 
     Result<bool> wants(const backup::Transaction& transaction) {
         const auto& header = transaction.header;
         const auto& tree = replay_.state().state().tree;
-        if (auto fits = check_size(tree.node_count() * kPastNodeBytes + tree.approximate_bytes()); !fits)
-            return std::unexpected(fits.error());
+        ZABD_TRY(check_size(tree.node_count() * kPastNodeBytes + tree.approximate_bytes()));
         if (!passed_ && header.zxid > target_) capture_target_state();
         std::vector<Touch> touches;
         if (done() || !add_touches(header.type, transaction.body, touches)) return false;
@@ -221,9 +218,8 @@ Result<Past> read_past_subtree(const PastQuery& query, const backup::HistoryChai
     if (!znode::valid_path(query.path))
         return failure(ErrorKind::kBadConfig, printable(query.path) + ": not a valid path");
     const auto& [zxid, time_ms] = query.target;
-    const auto target = zxid ? *zxid : backup::zxid_at(time_ms.value_or(INT64_MAX / 2), archive, server);
-    if (!target) return std::unexpected(target.error());
-    PastSubtreeReader look(query, *target, server);
+    const auto target = ZABD_TRY(zxid ? *zxid : backup::zxid_at(time_ms.value_or(INT64_MAX / 2), archive, server));
+    PastSubtreeReader look(query, target, server);
     auto read = archive != nullptr ? look.read_archive(*archive) : Result<void>();
     if (read && server != nullptr) read = look.read_server();
     if (!read) return std::unexpected(read.error());

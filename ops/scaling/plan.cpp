@@ -62,18 +62,18 @@ Result<std::vector<Step>> plan(const wire::EnsembleLines& members, const MemberC
     const auto append = [&](std::string text, std::string joining, std::string leaving,
                             bool needs_joiner) -> Result<void> {
         const bool lists_all = !joining.empty() && !client_host(change.add->server, true);
-        auto after = lists_all ? changed_by_list(lines, joining, leaving)
+        auto after =
+            ZABD_TRY(lists_all ? changed_by_list(lines, joining, leaving)
                                : zab::changed(lines, {.joining = joining, .leaving = leaving, .new_members = {}},
-                                              members.version);
-        if (!after) return std::unexpected(after.error());
-        if (std::exchange(lines, after->lines) != after->lines)
+                                              members.version));
+        if (std::exchange(lines, after.lines) != after.lines)
             steps.push_back(
-                {std::move(text), std::move(joining), std::move(leaving), needs_joiner, std::move(*after), lists_all});
+                {std::move(text), std::move(joining), std::move(leaving), needs_joiner, std::move(after), lists_all});
         return {};
     };
     if (add && !is_there) {
         const auto line = wire::server_line(add->id, as_observer(add->server));
-        if (auto added = append("add " + line, line, "", false); !added) return std::unexpected(added.error());
+        ZABD_TRY(append("add " + line, line, "", false));
     }
     std::string text, joining, leaving;
     if (add && lines.servers.at(add->id) != add->server) {
@@ -84,7 +84,7 @@ Result<std::vector<Step>> plan(const wire::EnsembleLines& members, const MemberC
         text += (text.empty() ? "remove " : " and remove ") + wire::server_key(*remove);
         leaving = without_prefix(wire::server_key(*remove));
     }
-    if (auto last = append(text, joining, leaving, add.has_value()); !last) return std::unexpected(last.error());
+    ZABD_TRY(append(text, joining, leaving, add.has_value()));
     return steps;
 }
 

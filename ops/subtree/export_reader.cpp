@@ -179,11 +179,10 @@ Result<std::vector<ExportedNode>> read_export(std::string_view text) {
     while (!text.empty()) {
         const auto line = text.substr(0, text.find('\n'));
         text.remove_prefix(std::min(line.size() + 1, text.size()));
-        auto node = reader.read_line(line);
-        if (!node) return std::unexpected(node.error());
-        if (*node) nodes.push_back(std::move(**node));
+        auto node = ZABD_TRY(reader.read_line(line));
+        if (node) nodes.push_back(std::move(*node));
     }
-    if (const auto whole = reader.finish(); !whole) return std::unexpected(whole.error());
+    ZABD_TRY(reader.finish());
     return nodes;
 }
 

@@ -143,8 +143,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
             }
         }
         if (endpoint && endpoint->tls() != nullptr) services.https["admin"] = endpoint->tls();
-        if (auto opened = open_provider(secure_provider, server::Listener::Kind::kSecureMetrics); !opened)
-            return opened;
+        ZABD_TRY(open_provider(secure_provider, server::Listener::Kind::kSecureMetrics));
         return open_provider(provider, server::Listener::Kind::kMetrics);
     }
 
@@ -277,10 +276,9 @@ Admin::~Admin() { stop(); }
 
 Result<std::unique_ptr<Admin>> Admin::open(const server::Config& config, server::Queries& queries,
                                            server::DataAccess& data) {
-    auto audit = AuditLog::open(config);
-    if (!audit) return std::unexpected(audit.error());
-    auto impl = std::make_unique<Impl>(with_local_token(config), queries, data, std::move(*audit));
-    if (auto listening = impl->listen(); !listening) return std::unexpected(listening.error());
+    auto audit = ZABD_TRY(AuditLog::open(config));
+    auto impl = std::make_unique<Impl>(with_local_token(config), queries, data, std::move(audit));
+    ZABD_TRY(impl->listen());
     return std::unique_ptr<Admin>(new Admin(std::move(impl)));
 }
 

@@ -37,8 +37,7 @@ Result<std::string> create_private_token(const std::filesystem::path& file) {
     if (::getentropy(random.data(), random.size()) != 0)
         return std::unexpected(storage::system_error(errno, file, "generate random bytes"));
     const auto line = fmt::format("{:02x}\n", fmt::join(random, ""));
-    const auto written = storage::replace_file(storage::real_file_system(), file, line, true);
-    if (!written) return std::unexpected(written.error());
+    ZABD_TRY(storage::replace_file(storage::real_file_system(), file, line, true));
     return read_private_token(file);  // some file systems ignore modes
 }
 

@@ -12,17 +12,14 @@ namespace zabd::server {
 namespace {
 
 Result<void> open_endpoint(std::unique_ptr<tls::Endpoint>& endpoint, tls::EndpointOptions options) {
-    auto opened = tls::Endpoint::open(std::move(options));
-    if (!opened) return std::unexpected(opened.error());
-    endpoint = std::move(*opened);
+    endpoint = ZABD_TRY(tls::Endpoint::open(std::move(options)));
     return {};
 }
 
 }  // namespace
 
 Result<void> check_sasl(const SaslConfig& sasl) {
-    if (sasl.clients)
-        if (auto usable = sasl::check(*sasl.clients); !usable) return usable;
+    if (sasl.clients) ZABD_TRY(sasl::check(*sasl.clients));
     return sasl.members ? sasl::check(*sasl.members) : Result<void>{};
 }
 
@@ -33,10 +30,9 @@ Result<void> SecurityShell::open() {
     const auto budget = descriptor_budget(config_, descriptor_limit());
     if (config_.serves_tls()) {
         auto options = client_tls_options(config_, budget, cpu_limit());
-        if (auto opened = open_endpoint(client_tls_, std::move(options)); !opened) return opened;
+        ZABD_TRY(open_endpoint(client_tls_, std::move(options)));
     }
-    if (config_.has_quorum_tls())
-        if (auto opened = open_endpoint(quorum_tls_, endpoint_options(config_.quorum_tls)); !opened) return opened;
+    if (config_.has_quorum_tls()) ZABD_TRY(open_endpoint(quorum_tls_, endpoint_options(config_.quorum_tls)));
     return check_sasl(config_.sasl);
 }
 

@@ -170,7 +170,7 @@ Result<void> finish(const std::string& name, ConfigDraft& draft, const Overrides
         config.log_dir = config.data_dir;
     }
     fill_in_derived(draft);
-    if (auto servers = complete_ensemble(name, draft); !servers) return servers;
+    ZABD_TRY(complete_ensemble(name, draft));
     if (draft.port || overrides.client_port) {
         close_unusable_secure_port(name, draft);
     } else if (!config.secure_port) {
@@ -180,12 +180,12 @@ Result<void> finish(const std::string& name, ConfigDraft& draft, const Overrides
     config.has_plain_port = overrides.client_port || !config.secure_port || draft.port.value_or(0) != 0;
     config.client_port = overrides.client_port ? *overrides.client_port : draft.port.value_or(0);
     if (overrides.client_address) config.client_address = *overrides.client_address;
-    if (auto timeouts = fill_in_timeouts(name, draft); !timeouts) return timeouts;
-    if (auto schemes = complete_enforced_schemes(name, draft); !schemes) return schemes;
-    if (auto tls = complete_tls(name, draft); !tls) return tls;
-    if (auto sasl = complete_sasl(name, draft); !sasl) return sasl;
+    ZABD_TRY(fill_in_timeouts(name, draft));
+    ZABD_TRY(complete_enforced_schemes(name, draft));
+    ZABD_TRY(complete_tls(name, draft));
+    ZABD_TRY(complete_sasl(name, draft));
     complete_metrics(name, draft);
-    if (auto admin = complete_admin(name, draft); !admin) return admin;
+    ZABD_TRY(complete_admin(name, draft));
     config.settings = settings_of(config, draft.given, overrides);
     return {};
 }
@@ -193,12 +193,11 @@ Result<void> finish(const std::string& name, ConfigDraft& draft, const Overrides
 /// Returns the first error. The warnings are in draft.config.warnings, also after an error.
 Result<void> read_into(ConfigDraft& draft, std::string_view text, const std::string& name, const Overrides& overrides,
                        std::span<const JvmFlag> flags) {
-    const auto properties = parse_properties(text, name);
-    if (!properties) return std::unexpected(properties.error());
-    draft.java_properties = java_properties(*properties, flags);
+    const auto properties = ZABD_TRY(parse_properties(text, name));
+    draft.java_properties = java_properties(properties, flags);
     const auto keys = keys_of(draft);
     Result<void> outcome;
-    for (const auto& line : effective_lines(*properties, name, flags, draft.config.warnings)) {
+    for (const auto& line : effective_lines(properties, name, flags, draft.config.warnings)) {
         auto applied = apply(line, keys, draft);
         if (!applied && outcome) outcome = std::move(applied);  // later lines may give warnings that explain it
     }

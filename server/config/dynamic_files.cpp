@@ -33,8 +33,7 @@ Result<std::string> text_in(const fs::path& file) {
 Result<void> replace_like(const fs::path& file, std::string_view text, const fs::path& like) {
     struct stat model{};
     if (::stat(like.c_str(), &model) != 0) return std::unexpected(storage::system_error(errno, like, "read"));
-    if (auto replaced = storage::replace_file(storage::real_file_system(), file, text, true); !replaced)
-        return replaced;
+    ZABD_TRY(storage::replace_file(storage::real_file_system(), file, text, true));
     const bool same_group =
         ::chown(file.c_str(), model.st_uid, model.st_gid) == 0 || ::chown(file.c_str(), ::geteuid(), model.st_gid) == 0;
     ::chmod(file.c_str(), model.st_mode & (same_group ? 0777 : 0707));
@@ -95,13 +94,11 @@ std::string property_value(std::string_view text) {
 }  // namespace
 
 Result<EnsembleLines> read_dynamic_file(const fs::path& file) {
-    const auto text = text_in(file);
-    if (!text) return std::unexpected(text.error());
+    const auto text = ZABD_TRY(text_in(file));
     const auto name = file.filename().string();
-    const auto properties = parse_properties(*text, name);
-    if (!properties) return std::unexpected(properties.error());
+    const auto properties = ZABD_TRY(parse_properties(text, name));
     EnsembleLines lines;
-    for (const auto& [key, value, line] : *properties)
+    for (const auto& [key, value, line] : properties)
         if (const auto added = lines.add(key, value); !added)
             return failure(ErrorKind::kBadConfig, fmt::format("{}:{}: {}={} {}", name, line, printable(key),
                                                               printable(value), added.error().where));
@@ -116,8 +113,7 @@ Result<fs::path> write_dynamic_file(const fs::path& static_file, const EnsembleL
     fs::path file = fs::absolute(static_file, ignored).string() + ".dynamic." +
                     (lines.version == Zxid{} ? "joining" : wire::version_text(lines.version));
     if (read_dynamic_file(file) == lines) return file;
-    if (auto written = storage::replace_file(storage::real_file_system(), file, lines_text_of(lines)); !written)
-        return std::unexpected(written.error());
+    ZABD_TRY(storage::replace_file(storage::real_file_system(), file, lines_text_of(lines)));
     return file;
 }
 
@@ -127,29 +123,26 @@ Result<void> write_config_files(const Config& config, const EnsembleLines& lines
     const auto target = fs::canonical(static_file, error);  // a link stays a link
     if (error || ::access(target.c_str(), W_OK) != 0)
         return std::unexpected(storage::system_error(error ? error.value() : errno, static_file, "write"));
-    const auto dynamic_file = write_dynamic_file(static_file, lines);
-    if (!dynamic_file) return std::unexpected(dynamic_file.error());
-    const auto text = text_in(target);
-    if (!text) return std::unexpected(text.error());
-    const auto properties = parse_properties(*text, static_file.string());
-    if (!properties) return std::unexpected(properties.error());
+    const auto dynamic_file = ZABD_TRY(write_dynamic_file(static_file, lines));
+    const auto text = ZABD_TRY(text_in(target));
+    const auto properties = ZABD_TRY(parse_properties(text, static_file.string()));
 
     std::set<std::size_t> dropped;
-    for (const auto& property : *properties) {
-        if (property.key == "dynamicConfigFile" && property.value == dynamic_file->string()) return {};
+    for (const auto& property : properties) {
+        if (property.key == "dynamicConfigFile" && property.value == dynamic_file.string()) return {};
         if (is_about_members(property.key, config)) dropped.insert(property.line);
     }
-    const auto has = [&](const std::string& key) { return std::ranges::count(*properties, key, &Property::key) != 0; };
-    if (const fs::path backup = fs::path(*dynamic_file).replace_extension().replace_extension("bak");
+    const auto has = [&](const std::string& key) { return std::ranges::count(properties, key, &Property::key) != 0; };
+    if (const fs::path backup = fs::path(dynamic_file).replace_extension().replace_extension("bak");
         !fs::exists(backup, error))
-        if (auto saved = replace_like(backup, *text, target); !saved) return saved;
-    auto rewritten = without_lines(*text, dropped);
+        ZABD_TRY(replace_like(backup, text, target));
+    auto rewritten = without_lines(text, dropped);
     for (const auto& [key, in_line, port, address] : port_keys_of(config)) {
         if (in_line || has(key) || port == 0) continue;
         rewritten += fmt::format("{}={}\n", key, port);  // our line has lost it
         if (!address.empty() && !has(key + "Address")) rewritten += fmt::format("{}Address={}\n", key, address);
     }
-    return replace_like(target, rewritten + "dynamicConfigFile=" + property_value(dynamic_file->string()) + "\n",
+    return replace_like(target, rewritten + "dynamicConfigFile=" + property_value(dynamic_file.string()) + "\n",
                         target);
 }
 

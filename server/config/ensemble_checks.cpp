@@ -138,23 +138,22 @@ Result<void> set_client_endpoints(const std::string& name, const ServerLine& lin
 }
 
 Result<void> form_ensemble(const std::string& name, ConfigDraft& draft) {
-    const auto self = read_myid(draft.config.data_dir);
-    if (!self) return std::unexpected(self.error());
-    const auto own = draft.ensemble.servers.find(*self);
+    const auto self = ZABD_TRY(read_myid(draft.config.data_dir));
+    const auto own = draft.ensemble.servers.find(self);
     if (own == draft.ensemble.servers.end()) {
         return failure(
             ErrorKind::kBadConfig,
             fmt::format("{0}: contains {1}, but {2} has no line server.{1}. Correct the number or add the line",
-                        (draft.config.data_dir / "myid").string(), number_of(*self), name));
+                        (draft.config.data_dir / "myid").string(), number_of(self), name));
     }
     auto membership = zab::membership_of(draft.ensemble);
     if (!membership) return failure(ErrorKind::kBadConfig, name + ": " + membership.error().where);
     if (draft.peer_type_observer && *draft.peer_type_observer != own->second.observer) {
         draft.config.warnings.push_back(
             fmt::format("{}: peerType has no effect: the line server.{} sets another role for this server",
-                        draft.place("peerType", name), number_of(*self)));
+                        draft.place("peerType", name), number_of(self)));
     }
-    if (auto set = set_client_endpoints(name, *own, draft); !set) return set;
+    ZABD_TRY(set_client_endpoints(name, *own, draft));
     if (draft.config.local_sessions && !draft.config.local_sessions_upgrade) {
         draft.config.warnings.push_back(draft.place("localSessionsEnabled", name) +
                                         ": clients cannot create ephemeral nodes, as in ZooKeeper. To let them, set "
@@ -162,7 +161,7 @@ Result<void> form_ensemble(const std::string& name, ConfigDraft& draft) {
     }
     draft.config.core.zab.init_limit = draft.init_limit;  // a standalone server ignores these two
     draft.config.core.zab.sync_limit = draft.sync_limit;
-    draft.config.ensemble = Ensemble{.self = *self,
+    draft.config.ensemble = Ensemble{.self = self,
                                      .servers = draft.ensemble.servers,
                                      .membership = std::move(*membership),
                                      .config_text = config_text_of(draft.ensemble),
@@ -173,7 +172,7 @@ Result<void> form_ensemble(const std::string& name, ConfigDraft& draft) {
 }  // namespace
 
 Result<void> complete_ensemble(const std::string& name, ConfigDraft& draft) {
-    if (auto added = add_dynamic_file(name, draft); !added) return added;
+    ZABD_TRY(add_dynamic_file(name, draft));
     if (draft.ensemble.servers.empty()) {
         const bool unused = !draft.ensemble.groups.empty() || !draft.ensemble.weights.empty();
         if (unused)
@@ -185,7 +184,7 @@ Result<void> complete_ensemble(const std::string& name, ConfigDraft& draft) {
                        draft.place("peerType", name) +
                            ": peerType=observer needs an ensemble. Add the server lines, or remove this line");
     }
-    if (auto checked = check_servers(name, draft); !checked) return checked;
+    ZABD_TRY(check_servers(name, draft));
     if (is_ensemble(draft)) return form_ensemble(name, draft);
     return set_client_endpoints(name, *draft.ensemble.servers.begin(), draft);
 }

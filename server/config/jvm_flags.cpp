@@ -50,17 +50,15 @@ Result<std::vector<std::filesystem::path>> scripts_in(const std::filesystem::pat
 Result<Flags> flags_of(const ScriptVariables& variables) {
     Flags all;
     for (const auto* name : kFlagVariables) {
-        const auto flags = variables.flags_in(name);
-        if (!flags) return flags;
-        all.insert(all.end(), flags->begin(), flags->end());
+        const auto flags = ZABD_TRY(variables.flags_in(name));
+        all.insert(all.end(), flags.begin(), flags.end());
     }
     return all;
 }
 
 Result<Flags> flags_by_running(std::span<const std::filesystem::path> scripts, const std::filesystem::path& file) {
-    const auto values = run_scripts({.configuration = file, .scripts = scripts, .variables = kFlagVariables});
-    if (!values) return std::unexpected(values.error());
-    return flags_of(ScriptVariables([&](const char* name) { return values->at(name).c_str(); }));
+    const auto values = ZABD_TRY(run_scripts({.configuration = file, .scripts = scripts, .variables = kFlagVariables}));
+    return flags_of(ScriptVariables([&](const char* name) { return values.at(name).c_str(); }));
 }
 
 Result<Flags> flags_by_reading(std::span<const std::filesystem::path> scripts, const std::filesystem::path& file,
@@ -131,15 +129,13 @@ Result<Flags> read_jvm_flags(const std::filesystem::path& configuration, const G
                              Scripts scripts) {
     std::error_code ignored;
     const auto file = std::filesystem::absolute(configuration, ignored);
-    if (const auto checked = check_no_script_is_left_behind(file); !checked) return std::unexpected(checked.error());
-    const auto found = scripts_in(file.parent_path(), environment("ZABD_SCRIPTS_ARE_SOURCED") != nullptr);
-    if (!found) return std::unexpected(found.error());
+    ZABD_TRY(check_no_script_is_left_behind(file));
+    const auto found = ZABD_TRY(scripts_in(file.parent_path(), environment("ZABD_SCRIPTS_ARE_SOURCED") != nullptr));
     const bool runs = !scripts_to_run(file, scripts).empty();
-    auto flags = runs && !found->empty() ? flags_by_running(*found, file) : flags_by_reading(*found, file, environment);
-    if (!flags) return flags;
-    for (const auto& flag : *flags)
-        if (const auto plain = check_plain(flag); !plain) return std::unexpected(plain.error());
-    std::erase_if(*flags, [](const JvmFlag& flag) { return !flag.text.starts_with('-'); });
+    auto flags =
+        ZABD_TRY(runs && !found.empty() ? flags_by_running(found, file) : flags_by_reading(found, file, environment));
+    for (const auto& flag : flags) ZABD_TRY(check_plain(flag));
+    std::erase_if(flags, [](const JvmFlag& flag) { return !flag.text.starts_with('-'); });
     return flags;
 }
 

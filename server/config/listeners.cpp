@@ -152,8 +152,7 @@ Result<std::vector<PortProblem>> check_listeners(const Config& config) {
     auto problems = config.closed_ports;
     for (const auto& listener : listeners_of(config)) {
         if (listener.why_closed.empty()) {
-            if (auto usable = add_tls_problems(config, listener, problems); !usable)
-                return std::unexpected(usable.error());
+            ZABD_TRY(add_tls_problems(config, listener, problems));
         } else if (listener.required && !listener.imposed) {
             return failure(ErrorKind::kBadConfig, listener.why_closed);
         } else {
@@ -161,20 +160,18 @@ Result<std::vector<PortProblem>> check_listeners(const Config& config) {
         }
     }
     if (config.client_tls_ready == true)  // a start opens these stores even without a secure port
-        if (auto usable = tls::check(config.client_tls); !usable) return std::unexpected(usable.error());
+        ZABD_TRY(tls::check(config.client_tls));
     return problems;
 }
 
 Result<void> check_move(const Config& running, const Config& next) {
     const auto before = listening_addresses(running).all(), after = listening_addresses(next).all();
     const auto known = check_listeners(running).value_or(std::vector<PortProblem>());
-    const auto problems = check_listeners(next);
-    if (!problems) return std::unexpected(problems.error());
-    for (const auto& problem : *problems)
+    const auto problems = ZABD_TRY(check_listeners(next));
+    for (const auto& problem : problems)
         if (std::ranges::count(known, problem.text, &PortProblem::text) == 0)
             return failure(ErrorKind::kBadConfig, problem.text);
-    for (const auto& listener : after)
-        if (auto bound = check_binding(listener.kind, before, after); !bound) return bound;
+    for (const auto& listener : after) ZABD_TRY(check_binding(listener.kind, before, after));
     return {};
 }
 

@@ -125,9 +125,8 @@ Result<sasl::ShortName> parse_name_rules(std::string_view text) {
     text = trimmed(text, " \t\r\n");
     std::vector<NameRule> rules;
     for (re2::StringPiece rest(text.data(), text.size()); !rest.empty();) {
-        auto rule = consume_name_rule(rest);
-        if (!rule) return std::unexpected(rule.error());
-        rules.push_back(std::move(*rule));
+        auto rule = ZABD_TRY(consume_name_rule(rest));
+        rules.push_back(std::move(rule));
     }
     return [rules = std::move(rules)](const sasl::Principal& principal, bool in_default_realm) {
         std::optional<std::string> name;

@@ -21,9 +21,8 @@ public:
         : name_(name), draft_(draft), sasl_(draft.config.sasl), jaas_(std::move(jaas)) {}
 
     Result<void> complete_clients() {
-        auto found = server_in(draft_.sasl.client_section);
-        if (!found) return std::unexpected(found.error());
-        auto& clients = *found;
+        auto found = ZABD_TRY(server_in(draft_.sasl.client_section));
+        auto& clients = found;
         for (const auto& [user, password] : draft_.sasl.passwords) clients.passwords[user] = password;
         if (!draft_.sasl.super_password.empty() && !clients.passwords.empty())
             clients.passwords["super"] = draft_.sasl.super_password;
@@ -58,16 +57,13 @@ public:
             return refuse(kLogsIn, fmt::format("needs {}=true", kEnabled));
         if (!draft_.sasl.between_members) return {};
         const auto& server = draft_.sasl.server_section;
-        auto members = server_in(server);
-        if (!members) return std::unexpected(members.error());
-        sasl_.members = std::move(*members);
+        sasl_.members = ZABD_TRY(server_in(server));
         sasl_.members->port = sasl::Port::kQuorum;
         if (!has_users(*sasl_.members)) return needs_section(kEnabled, server);
         if (!draft_.sasl.logs_in) return {};
         const auto& learner = draft_.sasl.learner_section;
-        const auto section = jaas_[learner].expanded(draft_.java_properties);
-        if (!section) return std::unexpected(section.error());
-        auto& login = sasl_.own_login.emplace(section->for_client());
+        const auto section = ZABD_TRY(jaas_[learner].expanded(draft_.java_properties));
+        auto& login = sasl_.own_login.emplace(section.for_client());
         login.port = sasl::Port::kQuorum;
         login.server_principal = draft_.sasl.member_principal;
         return login.kerberos || !login.user.empty() ? Result<void>{} : needs_section(kLogsIn, learner);
@@ -77,9 +73,8 @@ private:
     static bool has_users(const sasl::ServerOptions& server) { return server.kerberos || !server.passwords.empty(); }
 
     Result<sasl::ServerOptions> server_in(const std::string& name) {
-        const auto section = jaas_[name].expanded(draft_.java_properties);
-        if (!section) return std::unexpected(section.error());
-        auto server = section->for_server();
+        const auto section = ZABD_TRY(jaas_[name].expanded(draft_.java_properties));
+        auto server = section.for_server();
         server.replay_cache = draft_.config.data_dir / "kerberos-replays";  // /var/tmp may be read-only
         return server;
     }

@@ -105,7 +105,7 @@ public:
         for (auto token = first; token != tokens->end(); ++token) {
             if (token->op.empty()) continue;
             line_ = first->line;
-            if (auto analyzed = end_command({first, token}, token->op); !analyzed) return analyzed;
+            ZABD_TRY(end_command({first, token}, token->op));
             first = std::next(token);
         }
         return nesting_.is_closed() ? Result<void>() : refuse("a compound command is not closed");
@@ -131,7 +131,7 @@ private:
                 nesting_.expect_function();
             }
         }
-        if (auto done = run(words, runs); !done) return done;
+        ZABD_TRY(run(words, runs));
         if (op == "(") nesting_.open(")", Runs::kConditionally);
         if (op == ")" && !nesting_.close(")")) return refuse("it closes a compound command that is not open");
         if (!empty || op != ";") nesting_.set_chained(op == "&&" || op == "||" || op == "|");
@@ -265,11 +265,9 @@ Result<std::optional<std::string>> read_script_file(const std::filesystem::path&
 }
 
 Result<void> analyze_script(const std::filesystem::path& file, ScriptVariables& variables, const ReadScript& read) {
-    const auto script = read(file);
-    if (!script) return std::unexpected(script.error());
+    const auto script = ZABD_TRY(read(file));
     int files_sourced = 0;
-    return *script ? ScriptAnalyzer(variables, read, files_sourced, file, Runs::kOnce).analyze(**script)
-                   : Result<void>();
+    return script ? ScriptAnalyzer(variables, read, files_sourced, file, Runs::kOnce).analyze(*script) : Result<void>();
 }
 
 }  // namespace zabd::server

@@ -63,7 +63,7 @@ private:
     }
 
     Result<void> begin() {
-        if (auto cleared = storage::prepare_empty_directory(options_.to); !cleared) return cleared;
+        ZABD_TRY(storage::prepare_empty_directory(options_.to));
         unfinished_ = options_.to / storage::kUnfinishedDirectory;
         return {};
     }
@@ -129,22 +129,18 @@ private:
     }
 
     Result<void> write_state() {
-        auto file = create_snapshot();
-        if (!file) return std::unexpected(file.error());
-        if (auto added = (*file)->add(stream_of(state_->state(), state_->sessions())); !added) return added;
-        return (*file)->finish({report_.snapshot, state_->state().tree.digest()});
+        auto file = ZABD_TRY(create_snapshot());
+        ZABD_TRY(file->add(stream_of(state_->state(), state_->sessions())));
+        return file->finish({report_.snapshot, state_->state().tree.digest()});
     }
 
     Result<void> write_snapshot() {
-        auto file = create_snapshot();
-        if (!file) return std::unexpected(file.error());
+        auto file = ZABD_TRY(create_snapshot());
         const auto& checkpoint = storage_.checkpoint_found;
-        const auto written = checkpoint.present ? write_checkpoint(**file) : write_empty_tree(**file);
-        if (!written) return written;
+        ZABD_TRY(checkpoint.present ? write_checkpoint(*file) : write_empty_tree(*file));
         // A checkpoint made from a ZooKeeper snapshot matches its digest only after the log up to fuzzy_until_.
         const bool known = report_.snapshot != Zxid{} && report_.snapshot >= fuzzy_until_;
-        return (*file)->finish(known ? storage::TreeDigest{report_.snapshot, checkpoint.digest}
-                                     : storage::TreeDigest{});
+        return file->finish(known ? storage::TreeDigest{report_.snapshot, checkpoint.digest} : storage::TreeDigest{});
     }
 
     Result<void> write_empty_tree(storage::ZookeeperSnapshotWriter& file) {
@@ -172,7 +168,7 @@ private:
         auto& files = storage::real_file_system();
         for (const auto& [name, epoch] : {std::pair(storage::kAcceptedEpoch, report_.accepted_epoch),
                                           std::pair(storage::kCurrentEpoch, report_.current_epoch)}) {
-            if (auto put = storage::replace_file(files, unfinished_ / name, std::to_string(epoch)); !put) return put;
+            ZABD_TRY(storage::replace_file(files, unfinished_ / name, std::to_string(epoch)));
         }
         return {};
     }
@@ -186,8 +182,8 @@ private:
             fs::copy_file(number, target, error);
             if (error) return std::unexpected(storage::system_error(error.value(), number, "copy"));
         }
-        if (auto synced = files.sync_directory(unfinished_); !synced) return synced;
-        if (auto moved = files.rename(unfinished_, options_.to / storage::kZookeeperVersion); !moved) return moved;
+        ZABD_TRY(files.sync_directory(unfinished_));
+        ZABD_TRY(files.rename(unfinished_, options_.to / storage::kZookeeperVersion));
         return files.sync_directory(options_.to);
     }
 

@@ -33,16 +33,13 @@ public:
     explicit Import(const ImportOptions& options) : options_(options) {}
 
     Result<ImportReport> run(const OpenTarget& open_target) {
-        auto found = storage::list_zookeeper_directory(options_.from, options_.log_from);
-        if (!found) return std::unexpected(found.error());
-        found_ = std::move(*found);
+        found_ = ZABD_TRY(storage::list_zookeeper_directory(options_.from, options_.log_from));
         for (const auto step :
              {&Import::load_snapshot, &Import::replay_logs, &Import::check_end, &Import::find_epochs}) {
-            if (auto done = (this->*step)(); !done) return std::unexpected(done.error());
+            ZABD_TRY((this->*step)());
         }
-        const auto target = open_target();
-        if (!target) return std::unexpected(target.error());
-        if (auto written = write(**target); !written) return std::unexpected(written.error());
+        const auto target = ZABD_TRY(open_target());
+        ZABD_TRY(write(*target));
         return std::move(report_);
     }
 
@@ -53,9 +50,8 @@ private:
 
     Result<void> load_snapshot() {
         for (const auto& snapshot : found_.snapshots) {
-            const auto complete = storage::looks_complete(snapshot.path);
-            if (!complete) return std::unexpected(complete.error());
-            if (!*complete) {
+            const auto complete = ZABD_TRY(storage::looks_complete(snapshot.path));
+            if (!complete) {
                 note(snapshot.path.string() + ": skipped, because this snapshot is incomplete");
                 continue;
             }
@@ -165,7 +161,7 @@ private:
     /// without a digest does not say which these are: then only the end of the log is compared, in check_end().
     Result<void> compare_after(const wire::ZookeeperTxn& txn) {
         const auto zxid = txn.header.zxid;
-        if (auto compared = compare(digest_of_snapshot_); !compared) return compared;
+        ZABD_TRY(compare(digest_of_snapshot_));
         // From the end of a sequence counter on, the digests in ZooKeeper's log are not those of its own tree.
         const auto fullest = state_->state().tree.inventory().fullest_sequence();
         if (fullest.percent == znode::kSequenceExhaustedPercent && !std::exchange(sequence_exhausted_, true))
@@ -183,7 +179,7 @@ private:
 
     Result<void> check_end() {
         if (report_.snapshot.empty() && !log_alone_is_complete()) return lacks_snapshot();
-        if (auto compared = compare(digest_last_); !compared) return compared;
+        ZABD_TRY(compare(digest_last_));
         const auto last = state_->zxid();
         if (corruption_ && last < corruption_->first) {
             auto error = corruption_->second;

@@ -83,13 +83,11 @@ bool is_there(const fs::path& path) {
 }
 
 Result<std::uint32_t> checksum_of_file(const fs::path& path) {
-    const auto content = storage::ZookeeperContent::open(path);
-    if (!content) return std::unexpected(content.error());
+    const auto content = ZABD_TRY(storage::ZookeeperContent::open(path));
     for (std::uint32_t checksum = 0;;) {
-        const auto piece = (*content)->next();
-        if (!piece) return std::unexpected(piece.error());
-        if (piece->empty()) return checksum;
-        checksum = storage::crc32c(*piece, checksum);
+        const auto piece = ZABD_TRY(content->next());
+        if (piece.empty()) return checksum;
+        checksum = storage::crc32c(piece, checksum);
     }
 }
 
@@ -99,22 +97,19 @@ Result<std::vector<std::string>> zookeeper_files(const MigrationOptions& options
     std::vector<std::string> lines;
     for (const auto& root : std::set{options.data_dir, options.log_dir}) {
         if (!storage::holds_data(root / storage::kZookeeperVersion)) continue;
-        const auto found = storage::list_zookeeper_directory(root, {});
-        if (!found) return std::unexpected(found.error());
-        for (const auto& files : {found->snapshots, found->logs})
+        const auto found = ZABD_TRY(storage::list_zookeeper_directory(root, {}));
+        for (const auto& files : {found.snapshots, found.logs})
             for (const auto& file : files) lines.push_back(file.path.filename());
-        if (found->logs.empty()) continue;
-        const auto checksum = checksum_of_file(found->logs.back().path);
-        if (!checksum) return std::unexpected(checksum.error());
-        lines.push_back(fmt::format("{} crc32c={:08x}", lines.back(), *checksum));
+        if (found.logs.empty()) continue;
+        const auto checksum = ZABD_TRY(checksum_of_file(found.logs.back().path));
+        lines.push_back(fmt::format("{} crc32c={:08x}", lines.back(), checksum));
     }
     return lines;
 }
 
 Result<std::string> read_migration_record(const fs::path& path) {
-    const auto file = storage::real_file_system().open_to_read(path);
-    if (!file) return std::unexpected(file.error());
-    return storage::read_contents(**file);
+    const auto file = ZABD_TRY(storage::real_file_system().open_to_read(path));
+    return storage::read_contents(*file);
 }
 
 std::unexpected<Error> two_states(const MigrationOptions& options, std::string_view why) {
@@ -147,13 +142,11 @@ Result<Migration> check_migration(const MigrationOptions& options) {
         if (has_own) return two_states(options, "it is not known which are newer");
         return Migration::kDue;
     }
-    const auto record = read_migration_record(options.data_dir / storage::kMigrationMarkerFile);
-    if (!record) return std::unexpected(record.error());
-    if (record->empty()) return Migration::kDue;
-    const auto files = zookeeper_files(options);
-    if (!files) return std::unexpected(files.error());
-    for (const auto& line : *files) {
-        if (record->contains("\n" + line + "\n")) continue;
+    const auto record = ZABD_TRY(read_migration_record(options.data_dir / storage::kMigrationMarkerFile));
+    if (record.empty()) return Migration::kDue;
+    const auto files = ZABD_TRY(zookeeper_files(options));
+    for (const auto& line : files) {
+        if (record.contains("\n" + line + "\n")) continue;
         if (!has_own) return Migration::kDue;
         return two_states(options, "ZooKeeper has written " + line.substr(0, line.find(' ')) + " since the migration");
     }
@@ -166,29 +159,25 @@ Result<Migration> check_migration(const MigrationOptions& options) {
 }
 
 Result<std::optional<ImportReport>> migrate_in_place(const MigrationOptions& options) {
-    const auto files = zookeeper_files(options);
-    if (!files) return std::unexpected(files.error());
+    const auto files = ZABD_TRY(zookeeper_files(options));
     const auto record = [&](std::string_view text) {
         return storage::replace_file(storage::real_file_system(), options.data_dir / storage::kMigrationMarkerFile,
                                      text);
     };
     const auto open_target = [&]() -> Result<std::unique_ptr<storage::NewDirectory>> {
-        if (auto begun = record(""); !begun) return std::unexpected(begun.error());
+        ZABD_TRY(record(""));
         return storage::NewDirectory::replace(options.data_dir, options.log_dir);
     };
     std::optional<ImportReport> report;
-    if (!files->empty()) {
-        auto imported = import_zookeeper(
-            {.from = options.data_dir, .log_from = options.log_dir, .to = options.data_dir}, open_target);
-        if (!imported) return std::unexpected(imported.error());
-        report = std::move(*imported);
+    if (!files.empty()) {
+        report = ZABD_TRY(import_zookeeper(
+            {.from = options.data_dir, .log_from = options.log_dir, .to = options.data_dir}, open_target));
     }
-    if (const auto now = zookeeper_files(options); !now || *now != *files)
+    if (const auto now = zookeeper_files(options); !now || *now != files)
         return failure(
             ErrorKind::kInUse,
             options.data_dir.string() + ": ZooKeeper still runs on this directory: its files change. Stop it first");
-    if (auto done = record(fmt::format("{}{}\n", kMigrationTitle, fmt::join(*files, "\n"))); !done)
-        return std::unexpected(done.error());
+    ZABD_TRY(record(fmt::format("{}{}\n", kMigrationTitle, fmt::join(files, "\n"))));
     return report;
 }
 

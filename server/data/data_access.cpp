@@ -29,7 +29,7 @@ public:
             if (now->zxid_logged >= *seen || (!now->serving && !now->partitioned)) break;
             if (std::chrono::steady_clock::now() > overdue_at && disk_is_full())
                 return failure(ErrorKind::kInUse, blocked_by_full_disk("log lacks the last writes"));
-            if (auto slept = access_.sleep(kPollInterval); !slept) return std::unexpected(slept.error());
+            ZABD_TRY(access_.sleep(kPollInterval));
         }
         const auto server = static_cast<std::int32_t>(access_.self_);
         return access_.ask([server](QueryContext& context, StorageShell& storage) {
@@ -51,7 +51,7 @@ public:
     }
 
     Result<std::unique_ptr<storage::SnapshotSource>> checkpoint() override {
-        if (auto serves = present(); !serves) return std::unexpected(serves.error());
+        ZABD_TRY(present());
         auto opened = access_.await<std::unique_ptr<storage::SnapshotSource>>(
             [&storage = access_.storage_](QueryContext&, const auto& answer) { storage.open_snapshot(answer); });
         if (!opened || *opened) return opened;
@@ -106,8 +106,7 @@ std::unique_ptr<backup::Source> DataAccess::source(std::uint64_t mebibytes_per_s
 Result<void> DataAccess::await_checkpoint() {
     constexpr milliseconds kPollInterval{20};
     const auto reader = source(0);
-    const auto present = reader->present();
-    if (!present) return std::unexpected(present.error());
+    const auto present = ZABD_TRY(reader->present());
     for (bool first = true;; first = false) {
         const auto stats = ask([first](QueryContext& context, StorageShell& storage) {
             if (first) {
@@ -117,9 +116,9 @@ Result<void> DataAccess::await_checkpoint() {
             return context.stats();
         });
         if (!stats) return std::unexpected(stats.error());
-        if (stats->zxid_checkpointed >= present->point.zxid) return {};
+        if (stats->zxid_checkpointed >= present.point.zxid) return {};
         if (stats->disk_full) return failure(ErrorKind::kNoSpace, "the disk is full: use zabctl backup instead");
-        if (auto slept = sleep(kPollInterval); !slept) return slept;
+        ZABD_TRY(sleep(kPollInterval));
     }
 }
 

@@ -41,9 +41,7 @@ storage::CheckpointVisitor StateLoader::visitor() {
 }
 
 Result<void> StateLoader::end_checkpoint(const storage::CheckpointSummary& summary, const HardState& hard_state) {
-    auto restored = restorer_.finish(summary);
-    if (!restored) return std::unexpected(restored.error());
-    recovered_ = std::move(*restored);
+    recovered_ = ZABD_TRY(restorer_.finish(summary));
     recovered_.hard_state = hard_state;
     return {};
 }

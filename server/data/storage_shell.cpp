@@ -66,15 +66,15 @@ StorageShell::StorageShell(asio::io_context& io, const Config& config, CoreFeed&
 
 Result<void> StorageShell::open(const RecoveryCallbacks& callbacks, const storage::CheckpointTriggers& triggers,
                                 HotStart hot) {
-    if (auto usable = check_directories(config_); !usable) return usable;
+    ZABD_TRY(check_directories(config_));
     const auto* preloaded = hot.preloaded ? &hot.preloaded->files : nullptr;
     auto loader =
         preloaded ? std::move(hot.preloaded->loader) : std::make_unique<StateLoader>(config_.net.frame_bytes_max);
     if (loader->zxid() > hot.committed)
         return failure(ErrorKind::kIo, "zxid=" + hex(loader->zxid()) + " is not known to be committed");
     storage::RecoveredState found;
-    const auto on_state = [&](const storage::RecoveredState& state, storage::Checkpoint& into) {
-        if (auto fitting = check_stored_members(config_, state.hard_state.members); !fitting) return fitting;
+    const auto on_state = [&](const storage::RecoveredState& state, storage::Checkpoint& into) -> Result<void> {
+        ZABD_TRY(check_stored_members(config_, state.hard_state.members));
         found = state;
         loading_ = &into;
         return preloaded ? Result<void>() : loader->end_checkpoint(found.checkpoint, found.hard_state);
@@ -92,16 +92,15 @@ Result<void> StorageShell::open(const RecoveryCallbacks& callbacks, const storag
     };
     auto log_options = config_.log;
     if (!config_.ensemble) log_options.retain_bytes = 0;
-    auto opened = storage::open_storage(
+    auto opened = ZABD_TRY(storage::open_storage(
         {.data_root = config_.data_dir,
          .log_root = config_.log_dir,
          .log = log_options,
          .checkpoint = triggers,
          .member = config_.ensemble.has_value()},
-        {.state = loader->visitor(), .on_state = on_state, .on_record = on_record, .preloaded = preloaded});
-    if (!opened) return std::unexpected(opened.error());
+        {.state = loader->visitor(), .on_state = on_state, .on_record = on_record, .preloaded = preloaded}));
     if (loader) pass_state();
-    storage_ = std::move(*opened);
+    storage_ = std::move(opened);
     loading_ = storage_.checkpoint.get();
     if (storage_.initialized) log_info("found the file initialize: this empty server belongs to a new ensemble");
     return {};

@@ -19,12 +19,11 @@ Result<InheritedPort> InheritedPort::open(const Config& config, net::ListeningSo
             for (const auto& socket : inherited) ::shutdown(socket.get(), SHUT_RD);
         return port;
     }
-    auto trial = net::listen_on(config.client_address, 0, config.net.backlog);  // on the addresses of a start
-    if (!trial) return std::unexpected(trial.error());
-    const auto had = net::local_end_of(inherited.front()).port, free = net::local_end_of(trial->front()).port;
+    auto trial = ZABD_TRY(net::listen_on(config.client_address, 0, config.net.backlog));  // on the addresses of a start
+    const auto had = net::local_end_of(inherited.front()).port, free = net::local_end_of(trial.front()).port;
 
     port.number_ = config.client_port != 0 ? config.client_port : had == 0 ? free : had;
-    port.listening_ = std::move(*trial);
+    port.listening_ = std::move(trial);
     for (const auto& socket : port.listening_) port.addresses_.push_back(net::local_end_of(socket).address);
     if (port.number_ != had) inherited.clear();
     for (auto& socket : inherited) {
@@ -35,17 +34,14 @@ Result<InheritedPort> InheritedPort::open(const Config& config, net::ListeningSo
             port.listening_[same - port.addresses_.begin()] = std::move(socket);
         }
     }
-    if (port.conflicting_.empty())
-        if (auto opened = port.open_missing(); !opened) return std::unexpected(opened.error());
+    if (port.conflicting_.empty()) ZABD_TRY(port.open_missing());
     return port;
 }
 
 Result<void> InheritedPort::open_missing() {
     for (auto& socket : listening_) {
         if (net::local_end_of(socket).port == number_) continue;
-        auto opened = net::listen_like(socket, number_, config_->net.backlog);
-        if (!opened) return std::unexpected(opened.error());
-        socket = std::move(*opened);
+        socket = ZABD_TRY(net::listen_like(socket, number_, config_->net.backlog));
     }
     return {};
 }

@@ -41,22 +41,18 @@ struct Message {
 
 std::expected<Message, LocalLink::Failure> receive_message(LocalLink& link) {
     Message message;
-    if (const auto begun = link.receive({&message.kind, 1}); !begun) return std::unexpected(begun.error());
-    auto text = link.receive_text();
-    if (!text) return std::unexpected(text.error());
-    message.text = std::move(*text);
-    auto descriptors = link.receive_descriptors(message.kind == kHandover ? handed_descriptors(message.text) : 0);
-    if (!descriptors) return std::unexpected(descriptors.error());
-    message.descriptors = std::move(*descriptors);
+    ZABD_TRY(link.receive({&message.kind, 1}));
+    message.text = ZABD_TRY(link.receive_text());
+    message.descriptors =
+        ZABD_TRY(link.receive_descriptors(message.kind == kHandover ? handed_descriptors(message.text) : 0));
     return message;
 }
 
 LocalLink::Outcome fetch_more_sockets(LocalLink& link, net::ListeningSockets& listening) {
     if (listening.size() == 1) return {};
-    if (auto asked = link.send({&kMoreSockets, 1}); !asked) return asked;
-    auto more = link.receive_descriptors(listening.size() - 1);
-    if (!more) return std::unexpected(more.error());
-    for (std::size_t i = 1; i < listening.size(); ++i) listening[i] = std::move((*more)[i - 1]);
+    ZABD_TRY(link.send({&kMoreSockets, 1}));
+    auto more = ZABD_TRY(link.receive_descriptors(listening.size() - 1));
+    for (std::size_t i = 1; i < listening.size(); ++i) listening[i] = std::move(more[i - 1]);
     return {};
 }
 
@@ -91,7 +87,7 @@ public:
 
 private:
     Result<PreloadedState> load() {
-        if (auto granted = receive_grant(); !granted) return std::unexpected(granted.error());
+        ZABD_TRY(receive_grant());
         const auto began = std::chrono::steady_clock::now();
         auto loader = std::make_unique<StateLoader>(config_.net.frame_bytes_max);
         auto files = storage::preload({config_.data_dir, config_.log_dir},
@@ -152,17 +148,16 @@ Result<std::optional<IncomingHandover>> Predecessor::ask_for_clients(const Confi
         return std::nullopt;
     }
     const auto peer = link->peer();
-    if (auto trusted = check_peer(peer, *holder); !trusted) return std::unexpected(trusted.error());
+    ZABD_TRY(check_peer(peer, *holder));
 
     const auto timeout = kSteps * step_timeout(config);
     link->set_timeout(timeout, stops);
     auto message = receive_message(*link);
     if (message && message->kind != kHandover) return refuses(message->text);
     if (message) {
-        auto handover = decode_handover(message->text, std::move(message->descriptors));
-        if (!handover) return std::unexpected(handover.error());
-        const auto fetched = fetch_more_sockets(*link, handover->listening);
-        if (fetched) return IncomingHandover{std::move(*handover), Predecessor(std::move(*link))};
+        auto handover = ZABD_TRY(decode_handover(message->text, std::move(message->descriptors)));
+        const auto fetched = fetch_more_sockets(*link, handover.listening);
+        if (fetched) return IncomingHandover{std::move(handover), Predecessor(std::move(*link))};
         message = std::unexpected(fetched.error());
     }
     switch (message.error()) {

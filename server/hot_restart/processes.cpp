@@ -153,7 +153,7 @@ Result<void> become_script_user(const fs::path& file, const Overrides& overrides
     if (::geteuid() != 0 || paths.empty()) return {};
     const auto data_dir = overrides.data_dir ? fs::path(*overrides.data_dir) : data_dir_in(file);
     const auto server = storage::lock_holder(data_dir).value_or(0);
-    if (auto become = become_user_of(server); !become) return become;
+    ZABD_TRY(become_user_of(server));
     // The server's user can write any process id into the lock, also one of another user.
     if (struct stat lock{}; ::geteuid() != 0 && (::lstat((data_dir / "zabd/lock").c_str(), &lock) != 0 ||
                                                  (lock.st_uid != 0 && lock.st_uid != ::geteuid())))

@@ -20,11 +20,10 @@ HotRestartReceiver::HotRestartReceiver(Predecessor predecessor, InheritedPort po
 
 Result<HotRestartReceiver> HotRestartReceiver::begin(Predecessor predecessor, Handover& handover, const Config& config,
                                                      net::ClientServer& server) {
-    auto port = InheritedPort::open(config, std::move(handover.listening));
-    if (!port) return std::unexpected(port.error());
-    std::erase_if(handover.clients, [&](const HandedClient& one) { return !port->admits(one.connection.socket); });
+    auto port = ZABD_TRY(InheritedPort::open(config, std::move(handover.listening)));
+    std::erase_if(handover.clients, [&](const HandedClient& one) { return !port.admits(one.connection.socket); });
     server.hold();
-    return HotRestartReceiver(std::move(predecessor), std::move(*port), config, server);
+    return HotRestartReceiver(std::move(predecessor), std::move(port), config, server);
 }
 
 Result<bool> HotRestartReceiver::advance(bool serves, const std::function<void()>& on_ready) {
@@ -34,11 +33,10 @@ Result<bool> HotRestartReceiver::advance(bool serves, const std::function<void()
                        fmt::format("the running server goes on: this process did not start serving within {} ms",
                                    timeout_.count()));
     }
-    auto listening = port_.claim();
-    if (!listening) return std::unexpected(listening.error());
+    auto listening = ZABD_TRY(port_.claim());
     on_ready();  // first, so that the service survives the predecessor's exit
     predecessor_.confirm();
-    server_->resume(std::move(*listening));
+    server_->resume(std::move(listening));
     return true;
 }
 
@@ -49,9 +47,7 @@ Result<std::optional<HotRestartReceiver>> adopt_clients(IncomingHandover taken, 
     const auto handed = handover.clients.size();
     std::optional<HotRestartReceiver> receiver;
     if (taken.predecessor) {
-        auto begun = HotRestartReceiver::begin(std::move(*taken.predecessor), handover, config, server);
-        if (!begun) return std::unexpected(begun.error());
-        receiver = std::move(*begun);
+        receiver = ZABD_TRY(HotRestartReceiver::begin(std::move(*taken.predecessor), handover, config, server));
     }
     if (handover.zxid == driver->inspect().zxid_applied()) {
         driver.restore(core::Inherited{handover.recorded});

@@ -53,11 +53,11 @@ LocalLink::Outcome Successor::send(const Handover& handover) {
 LocalLink::Outcome Successor::await_confirmation(const Handover& handover) {
     char answer = 0;
     while (answer != kConfirmed) {
-        if (auto received = link_.receive({&answer, 1}); !received) return received;
+        ZABD_TRY(link_.receive({&answer, 1}));
         if (answer != kMoreSockets) continue;
         std::vector<int> more;
         for (const auto& socket : std::span(handover.listening).subspan(1)) more.push_back(socket.get());
-        if (auto sent = link_.send_descriptors(more); !sent) return sent;
+        ZABD_TRY(link_.send_descriptors(more));
     }
     return {};
 }

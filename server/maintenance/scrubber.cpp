@@ -95,13 +95,11 @@ void drop_cached_pages(const std::filesystem::path& root) {
 }
 
 Result<void> scrub_checkpoint(backup::Source& source) {
-    const auto checkpoint = source.checkpoint();
-    if (!checkpoint) return std::unexpected(checkpoint.error());
+    const auto checkpoint = ZABD_TRY(source.checkpoint());
     for (;;) {
         std::string bytes;
-        const auto more = (*checkpoint)->next(bytes, backup::FileStream::kPieceBytes);
-        if (!more) return std::unexpected(more.error());
-        if (auto paced = source.pace(bytes.size()); !paced || !*more) return paced;
+        const auto more = ZABD_TRY(checkpoint->next(bytes, backup::FileStream::kPieceBytes));
+        if (auto paced = source.pace(bytes.size()); !paced || !more) return paced;
     }
 }
 
@@ -154,29 +152,25 @@ Result<void> Scrubber::read_all() {
     const auto source = access_.source(config_.backup.scrub_mebibytes_per_second);
     source->keep_log_after(kZxidUnknown);  // what is discarded need not be checked
     for (const auto& root : {config_.data_dir, config_.log_dir}) drop_cached_pages(root);
-    if (auto read = scrub_checkpoint(*source); !read) return read;
+    ZABD_TRY(scrub_checkpoint(*source));
     return read_log(*source);
 }
 
 Result<void> Scrubber::read_log(backup::Source& source) {
     const auto stats = [](QueryContext&, StorageShell& storage) { return storage.log_stats(); };
-    const auto before = access_.ask(stats);
-    if (!before) return std::unexpected(before.error());
-    const auto present = source.present();
-    if (!present) return std::unexpected(present.error());
-    for (auto zxid = present->log_begin; zxid < present->point.zxid;) {
+    const auto before = ZABD_TRY(access_.ask(stats));
+    const auto present = ZABD_TRY(source.present());
+    for (auto zxid = present.log_begin; zxid < present.point.zxid;) {
         const auto records = source.read_log(zxid);
         if (!records) break;  // corrupt, or the log is written and discarded faster than it is read here
         zxid = records->back().zxid;
         std::size_t bytes = 0;
         for (const auto& record : *records) bytes += record.txn.size();
-        if (auto paced = source.pace(bytes); !paced) return paced;
+        ZABD_TRY(source.pace(bytes));
     }
-    const auto after = access_.ask(stats);
-    if (!after) return std::unexpected(after.error());
-    if (after->reads_failed == before->reads_failed) return {};
-    return failure(after->reads_corrupt > before->reads_corrupt ? ErrorKind::kCorrupt : ErrorKind::kIo,
-                   after->read_error);
+    const auto after = ZABD_TRY(access_.ask(stats));
+    if (after.reads_failed == before.reads_failed) return {};
+    return failure(after.reads_corrupt > before.reads_corrupt ? ErrorKind::kCorrupt : ErrorKind::kIo, after.read_error);
 }
 
 }  // namespace zabd::server

@@ -42,7 +42,7 @@ Result<bool> note_restore(const Config& config, std::uint64_t ensemble) {
     const auto path = restore_note(config);
     const auto file = files.open_to_read(path);
     if (file && storage::read_contents(**file).value_or("") == hex(ensemble)) return false;
-    if (auto noted = storage::replace_file(files, path, hex(ensemble)); !noted) return std::unexpected(noted.error());
+    ZABD_TRY(storage::replace_file(files, path, hex(ensemble)));
     return true;
 }
 
@@ -56,17 +56,16 @@ Result<bool> has_joined_restored(const Config& config, const HardState& own, con
 }
 
 Result<void> replace_data(const Config& config, const backup::NewHistory& history) {
-    const auto directory = storage::NewDirectory::replace(config.data_dir, config.log_dir);
-    if (!directory) return std::unexpected(directory.error());
-    (*directory)->keep_members();
+    const auto directory = ZABD_TRY(storage::NewDirectory::replace(config.data_dir, config.log_dir));
+    directory->keep_members();
     const auto ensemble = history.marks().ensemble;
-    const bool joined_meanwhile = (*directory)->ensemble() == ensemble;
-    if (auto written = joined_meanwhile ? Result<void>() : history.write(**directory); !written) return written;
+    const bool joined_meanwhile = directory->ensemble() == ensemble;
+    ZABD_TRY(joined_meanwhile ? Result<void>() : history.write(*directory));
     log_warning("restored a snapshot, and {}", history.text());
     if (const auto warning = history.warning(); !warning.empty()) log_warning("{}", warning);
-    if (const auto& aside = (*directory)->quarantine(); !aside.empty())
+    if (const auto& aside = directory->quarantine(); !aside.empty())
         log_info("the former data are in {}", aside.string());
-    if (auto noted = note_restore(config, ensemble.value_or(0)); !noted) return std::unexpected(noted.error());
+    (void)ZABD_TRY(note_restore(config, ensemble.value_or(0)));
     return {};
 }
 
@@ -89,9 +88,8 @@ Result<void> close_and_do(DataAccess& access, const std::function<Result<void>()
 
 Result<void> restore_state(const Config& config, const HardState& own, core::ImportedState& state,
                            const WhenClosed& when_closed) {
-    const auto joined = has_joined_restored(config, own, state);
-    if (!joined) return std::unexpected(joined.error());
-    if (*joined) {
+    const auto joined = ZABD_TRY(has_joined_restored(config, own, state));
+    if (joined) {
         log_info("this member has the snapshot already, from its leader");
         return {};
     }
@@ -99,31 +97,25 @@ Result<void> restore_state(const Config& config, const HardState& own, core::Imp
     auto wishes = backup::default_history_options();
     wishes.epoch_replaced = own.current_epoch;
     wishes.replaced_differs = config.ensemble.has_value();
-    const auto history = backup::NewHistory::begin(state, wishes);
-    if (!history) return std::unexpected(history.error());
-    return when_closed([&] { return replace_data(config, *history); });
+    const auto history = ZABD_TRY(backup::NewHistory::begin(state, wishes));
+    return when_closed([&] { return replace_data(config, history); });
 }
 
 }  // namespace
 
 Result<TakenSnapshot> take_snapshot(const Config& config, DataAccess& access) {
-    if (auto written = access.await_checkpoint(); !written) return std::unexpected(written.error());
+    ZABD_TRY(access.await_checkpoint());
     const TemporarySnapshot temporary(config);
     const auto zxid =
-        backup::write_zookeeper_snapshot(*access.source(config.backup.mebibytes_per_second), temporary.path);
-    if (!zxid) return std::unexpected(zxid.error());
-    auto file = storage::real_file_system().open_to_read(temporary.path);
-    if (!file) return std::unexpected(file.error());
-    const auto bytes = (*file)->size();
-    if (!bytes) return std::unexpected(bytes.error());
-    return TakenSnapshot{*zxid, *bytes, std::move(*file)};
+        ZABD_TRY(backup::write_zookeeper_snapshot(*access.source(config.backup.mebibytes_per_second), temporary.path));
+    auto file = ZABD_TRY(storage::real_file_system().open_to_read(temporary.path));
+    const auto bytes = ZABD_TRY(file->size());
+    return TakenSnapshot{zxid, bytes, std::move(file)};
 }
 
 Result<void> SnapshotUpload::append(std::string_view bytes) {
     if (!file_) {
-        auto file = storage::real_file_system().create(path_, true);
-        if (!file) return std::unexpected(file.error());
-        file_ = std::move(*file);
+        file_ = ZABD_TRY(storage::real_file_system().create(path_, true));
     }
     return file_->write_at(std::exchange(size_, size_ + bytes.size()), bytes);
 }

@@ -28,9 +28,7 @@ public:
             }
             return {};
         };
-        auto remains = storage::salvage_checkpoint(directory, visitor);
-        if (!remains) return std::unexpected(remains.error());
-        remains_ = std::move(*remains);
+        remains_ = ZABD_TRY(storage::salvage_checkpoint(directory, visitor));
         if (intact() || restorer_.tree().find("/zookeeper/config") != nullptr) return {};
         return failure(ErrorKind::kCorrupt, directory.string() + ": the checkpoint has lost the top of its tree");
     }
@@ -103,35 +101,32 @@ bool StoredState::has_history() const {
 }
 
 Result<StoredState> read_stored_state(const storage::DataPlace& place) {
-    const auto found = storage::find_salvageable_files(place);
-    if (!found) return std::unexpected(found.error());
-    if (!*found) return StoredState{};
-    const auto& remains = **found;
+    const auto found = ZABD_TRY(storage::find_salvageable_files(place));
+    if (!found) return StoredState{};
+    const auto& remains = *found;
     auto checkpoint = std::make_unique<SalvagedCheckpoint>();
     const auto read = checkpoint->read(remains.checkpoint);
     if (!read && read.error().code != ErrorKind::kCorrupt) return std::unexpected(read.error());
     const auto stated = checkpoint->meta() ? std::optional(checkpoint->meta()->identity) : std::nullopt;
-    const auto log = storage::SalvagedLog::read(storage::real_file_system(), remains.log, stated);
-    if (!log) return std::unexpected(log.error());
+    const auto log = ZABD_TRY(storage::SalvagedLog::read(storage::real_file_system(), remains.log, stated));
 
     if (!read || !checkpoint->intact()) {
-        const auto from_zero = log->intact_until({});
-        const bool log_has_all = from_zero != Zxid{} && (!read || from_zero >= log->intact_until(checkpoint->zxid()));
+        const auto from_zero = log.intact_until({});
+        const bool log_has_all = from_zero != Zxid{} && (!read || from_zero >= log.intact_until(checkpoint->zxid()));
         if (log_has_all) checkpoint = std::make_unique<SalvagedCheckpoint>();
         if (!log_has_all && !read) return std::unexpected(read.error());
     }
     StoredState stored{.state = std::make_unique<core::ImportedState>(),
                        .hard_state = remains.hard_state,
                        .checkpointed = checkpoint->zxid(),
-                       .fits_format = remains.identity && remains.identity == log->identity(),
+                       .fits_format = remains.identity && remains.identity == log.identity(),
                        .tree_intact = checkpoint->intact(),
                        .losses = checkpoint->losses()};
-    auto recovered = checkpoint->finish();
-    if (!recovered) return std::unexpected(recovered.error());
-    stored.state->load(std::move(recovered->state), std::move(recovered->sessions), recovered->zxid);
+    auto recovered = ZABD_TRY(checkpoint->finish());
+    stored.state->load(std::move(recovered.state), std::move(recovered.sessions), recovered.zxid);
     stored.state->limit_zookeeper_passwords(remains.hard_state.value_or(HardState{}).mixed_until);
-    if (auto replayed = replay(*log, *stored.state); !replayed) return std::unexpected(replayed.error());
-    if (auto loss = loss_of_log(*log, stored.state->zxid()); !loss.empty()) stored.losses.push_back(std::move(loss));
+    ZABD_TRY(replay(log, *stored.state));
+    if (auto loss = loss_of_log(log, stored.state->zxid()); !loss.empty()) stored.losses.push_back(std::move(loss));
     return stored;
 }
 

@@ -20,9 +20,8 @@ namespace fs = std::filesystem;
 
 Result<storage::DataPlace> place_of(const std::string& member) {
     if (std::error_code ignored; !fs::is_regular_file(member, ignored)) return storage::DataPlace{member, member};
-    const auto config = server::read_config(member);
-    if (!config) return std::unexpected(config.error());
-    return storage::DataPlace{config->data_dir, config->log_dir};
+    const auto config = ZABD_TRY(server::read_config(member));
+    return storage::DataPlace{config.data_dir, config.log_dir};
 }
 
 bool is_present(const fs::path& path) {
@@ -56,18 +55,16 @@ Result<RecoveryCandidates> RecoveryCandidates::find(const std::vector<std::strin
     RecoveryCandidates candidates;
     for (const auto& member : members) {
         const auto place = place_of(member);
-        if (auto added = place ? candidates.add(*place) : std::unexpected(place.error()); !added)
-            return std::unexpected(added.error());
+        ZABD_TRY(place ? candidates.add(*place) : std::unexpected(place.error()));
     }
     if (!candidates.best_.state)
         return failure(ErrorKind::kBadConfig,
                        "none of these directories has a history, so restore a backup instead\n" + candidates.findings_);
     for (const auto& target : more_targets) {
-        const auto place = place_of(target);
-        if (!place) return std::unexpected(place.error());
-        if (is_present(place->root / "zabd"))
-            return failure(ErrorKind::kBadConfig, place->root.string() + ": has data. Give it to --members instead");
-        candidates.targets_.push_back(*place);
+        const auto place = ZABD_TRY(place_of(target));
+        if (is_present(place.root / "zabd"))
+            return failure(ErrorKind::kBadConfig, place.root.string() + ": has data. Give it to --members instead");
+        candidates.targets_.push_back(place);
     }
     if (!more_targets.empty() || (!candidates.targets_.empty() && !candidates.irreplaceable_)) return candidates;
     const auto why =
@@ -92,9 +89,8 @@ Result<void> RecoveryCandidates::add(const storage::DataPlace& place) {
         note(place, "not reachable: " + error.message());
         return {};
     }
-    const auto migration = server::check_migration({place.root, place.log_root, true});
-    if (!migration) return std::unexpected(migration.error());
-    if (*migration == server::Migration::kDue)
+    const auto migration = ZABD_TRY(server::check_migration({place.root, place.log_root, true}));
+    if (migration == server::Migration::kDue)
         return failure(ErrorKind::kBadConfig,
                        place.root.string() +
                            ": has data of ZooKeeper. Start zabd on it, which migrates them, stop it, and try again");
@@ -187,14 +183,13 @@ Result<std::string> RecoveryCandidates::recover() {
     auto wishes = backup::default_history_options();
     wishes.parent = zab::lineage_of(hard_state_of(best_), best_.state->zxid()).id;
     wishes.epoch_replaced = epoch_highest_;
-    const auto history = backup::NewHistory::begin(*best_.state, wishes);
-    if (!history) return std::unexpected(history.error());
-    auto report = history->text() + "\n";
+    const auto history = ZABD_TRY(backup::NewHistory::begin(*best_.state, wishes));
+    auto report = history.text() + "\n";
     for (const auto& target : targets) {
-        if (auto written = history->write(*target); !written) return std::unexpected(written.error());
+        ZABD_TRY(history.write(*target));
         if (!target->quarantine().empty()) report += "the former data are in " + target->quarantine().string() + "\n";
     }
-    if (const auto warning = history->warning(); !warning.empty()) report += "note: " + warning + "\n";
+    if (const auto warning = history.warning(); !warning.empty()) report += "note: " + warning + "\n";
     if (alone) return report + "Start the server with " + targets_.front().root.string() + " as its dataDir.\n";
     return report +
            "List the members that you have now in every zoo.cfg, as server.N lines without dynamicConfigFile.\n"

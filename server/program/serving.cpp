@@ -33,24 +33,22 @@ namespace {
 Result<void> migrate_zookeeper_data(const server::Config& config, const server::ServiceManager& service_manager) {
     const server::ServiceManager::TimeoutExtension extension(service_manager);
     const server::MigrationOptions options{config.data_dir, config.log_dir, !server::votes_alone(config)};
-    const auto migration = server::check_migration(options);
-    if (!migration) return std::unexpected(migration.error());
-    if (*migration == server::Migration::kEmptied) {
+    const auto migration = ZABD_TRY(server::check_migration(options));
+    if (migration == server::Migration::kEmptied) {
         server::log_warning(
             "this member starts empty: ZooKeeper's files were migrated before, and are stale. To migrate them again, "
             "remove zabd/ and {}",
             storage::kMigrationMarkerFile);
     }
-    if (*migration != server::Migration::kDue) return {};
+    if (migration != server::Migration::kDue) return {};
     if (client_port_is_used(config))
         return failure(ErrorKind::kInUse,
                        config.data_dir.string() +
                            ": ZooKeeper may still run on this directory, as the client port is in use. Stop it first");
 
-    const auto migrated = server::migrate_in_place(options);
-    if (!migrated) return std::unexpected(migrated.error());
-    if (!*migrated) return {};
-    const auto& report = **migrated;
+    const auto migrated = ZABD_TRY(server::migrate_in_place(options));
+    if (!migrated) return {};
+    const auto& report = *migrated;
     for (const auto& note : report.notes) server::log_warning("{}", note);
     server::log_info(
         "migrated the data of ZooKeeper: zxid={} nodes={} sessions={}. Its files in version-2 stay as they are",
@@ -63,10 +61,9 @@ Result<void> migrate_zookeeper_data(const server::Config& config, const server::
 
 /// As `zabd --check`, beside the running server.
 Result<void> check_restart(const server::Config& running, const server::Reread& reread) try {
-    const auto config = reread ? reread() : running;
-    if (!config) return std::unexpected(config.error());
-    if (auto mounted = check_mounts(*config); !mounted) return mounted;
-    const auto check = check_start(*config);
+    const auto config = ZABD_TRY(reread ? reread() : running);
+    ZABD_TRY(check_mounts(config));
+    const auto check = check_start(config);
     if (!check.data) return check.data;
     return check.problems.empty() || !check.listening ? check.listening
                                                       : failure(ErrorKind::kBadConfig, check.problems.front());

@@ -54,16 +54,15 @@ Result<void> check_audit_file(const server::AuditConfig& audit) {
 }
 
 Result<void> check_listening(const server::Config& config, bool is_hot_restart, StartCheck& check) {
-    const auto problems = check_ports(config);
-    if (!problems) return std::unexpected(problems.error());
-    for (const auto& problem : *problems) check.problems.push_back(problem.text);
-    if (const auto problem = is_hot_restart ? server::first_new_problem(config.data_dir, *problems) : std::nullopt)
+    const auto problems = ZABD_TRY(check_ports(config));
+    for (const auto& problem : problems) check.problems.push_back(problem.text);
+    if (const auto problem = is_hot_restart ? server::first_new_problem(config.data_dir, problems) : std::nullopt)
         return failure(ErrorKind::kBadConfig, "the running server goes on: " + problem->text);
     return check_addresses(config, is_hot_restart, check);
 }
 
 Result<void> check_data(const server::Config& config, std::vector<std::string>& obstacles) {
-    if (auto there = server::check_directories(config); !there) return there;
+    ZABD_TRY(server::check_directories(config));
     const auto migration = server::check_migration({config.data_dir, config.log_dir, !server::votes_alone(config)});
     if (migration == server::Migration::kDue) {
         obstacles.push_back(config.data_dir.string() +
@@ -82,7 +81,7 @@ Result<void> check_data(const server::Config& config, std::vector<std::string>& 
 }  // namespace
 
 Result<std::vector<server::PortProblem>> check_ports(const server::Config& config) {
-    if (auto usable = server::check_sasl(config.sasl); !usable) return std::unexpected(usable.error());
+    ZABD_TRY(server::check_sasl(config.sasl));
     return server::check_listeners(config);
 }
 

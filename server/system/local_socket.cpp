@@ -141,11 +141,11 @@ LocalLink::Outcome LocalLink::send_text(std::string_view text) {
 
 std::expected<std::string, LocalLink::Failure> LocalLink::receive_text() {
     std::array<char, sizeof(std::uint64_t)> size{};
-    if (const auto received = receive(size); !received) return std::unexpected(received.error());
+    ZABD_TRY(receive(size));
     const auto bytes = load_big_endian<std::uint64_t>(size.data());
     if (bytes > kTextBytesMax) return std::unexpected(Failure::kClosed);
     std::string text(bytes, '\0');
-    if (const auto received = receive(text); !received) return std::unexpected(received.error());
+    ZABD_TRY(receive(text));
     return text;
 }
 

@@ -95,24 +95,22 @@ Result<void> Archiver::finish_step(Result<void> outcome, Instant now) {
 }
 
 Result<void> Archiver::write_due_log(Instant now) {
-    if (auto delivered = deliver(now); !delivered) return delivered;
-    const auto present = source_.applied();
-    if (!present) return std::unexpected(present.error());
-    const auto log = present->header(Kind::kLog, {});
-    if (!present->serving) {
-        const bool has_more = position_ && continues_position(*present) && includes_position(*present) &&
+    ZABD_TRY(deliver(now));
+    const auto present = ZABD_TRY(source_.applied());
+    const auto log = present.header(Kind::kLog, {});
+    if (!present.serving) {
+        const bool has_more = position_ && continues_position(present) && includes_position(present) &&
                               log.to.zxid > position_->file.zxid;
-        if (auto written = has_more && present->confirmed ? write_log(log, now) : Result<void>(); !written)
-            return written;
+        ZABD_TRY(has_more && present.confirmed ? write_log(log, now) : Result<void>());
         return Source::not_serving();
     }
-    if (!own_) remove_unfinished(*present);
-    own_ = *present;
-    if (auto checked = check_position(*present); !checked) return checked;
+    if (!own_) remove_unfinished(present);
+    own_ = present;
+    ZABD_TRY(check_position(present));
     // A log under the history's new id also shows that the files before it belong to this history.
     if (position_ && (position_->file.zxid != log.to.zxid || position_->history != log.lineage.id ||
                       now - log_at_ >= options_.idle_interval)) {
-        if (auto written = write_log(log, now); !written) return written;
+        ZABD_TRY(write_log(log, now));
     }
     const auto interval = options_.bases.base_interval;
     if (position_ && !base_at_)
@@ -124,20 +122,17 @@ Result<void> Archiver::write_due_log(Instant now) {
 Result<void> Archiver::write_base_piece(Instant now, Pace pace) {
     if (auto delivered = deliver(now); !delivered || !base_due_) return delivered;
     if (!base_) {
-        auto stream = FileStream::base(source_, true);
-        if (!stream) return std::unexpected(stream.error());
-        base_.emplace(files_, options_.directory, std::move(*stream));
+        auto stream = ZABD_TRY(FileStream::base(source_, true));
+        base_.emplace(files_, options_.directory, std::move(stream));
         const auto& header = base_->stream.header();
         own_->point = header.to;  // retention counts no file beyond it
         own_->timelines = header.timelines;
         // A log leads exactly to the base, even an empty one: 0.2.0 finds the base by the next log's beginning.
-        if (position_ && position_->point() != header.to)
-            if (auto written = write_log(header, now); !written) return written;
+        if (position_ && position_->point() != header.to) ZABD_TRY(write_log(header, now));
     }
     if (pace == Pace::kUnthrottled) base_->stream.disable_throttling();
-    const auto more = write_piece(*base_);
-    if (!more) return std::unexpected(more.error());
-    if (*more) return {};
+    const auto more = ZABD_TRY(write_piece(*base_));
+    if (more) return {};
     base_.reset();
     return deliver(now);
 }
@@ -162,9 +157,8 @@ Result<void> Archiver::check_position(const SourceState& present) {
     } else if (!includes_position(present)) {
         begin_timeline("this server is behind the archive, or on another branch");
     } else if (options_.keeps_files && !files_.open_to_read(options_.directory / last.text())) {
-        const auto names = files_.list(options_.directory);  // a temporarily unmounted volume is not a gap
-        if (!names) return std::unexpected(names.error());
-        if (!std::ranges::binary_search(*names, last.text())) begin_timeline(last.text() + " is missing");
+        const auto names = ZABD_TRY(files_.list(options_.directory));  // a temporarily unmounted volume is not a gap
+        if (!std::ranges::binary_search(names, last.text())) begin_timeline(last.text() + " is missing");
     }
     return {};
 }
@@ -187,18 +181,15 @@ Result<void> Archiver::write_log(Header header, Instant now) {
 
 Result<bool> Archiver::write_piece(Writing& writing) {
     ZABD_ASSERT(!undelivered_);
-    const auto piece = writing.stream.next();
-    if (!piece) return std::unexpected(piece.error());
-    if (!piece->empty()) {
-        if (auto added = writing.file.add(*piece); !added) return std::unexpected(added.error());
+    const auto piece = ZABD_TRY(writing.stream.next());
+    if (!piece.empty()) {
+        ZABD_TRY(writing.file.add(piece));
         return true;
     }
     // Without the note the file is still delivered, unless the server also stops meanwhile.
     if (options_.deliver)
         (void)storage::replace_file(files_, delivery_note(), Name::of(writing.stream.header()).text());
-    auto header = writing.file.finish();
-    if (!header) return std::unexpected(header.error());
-    undelivered_ = std::move(*header);
+    undelivered_ = ZABD_TRY(writing.file.finish());
     return false;
 }
 

@@ -137,9 +137,8 @@ private:
 Result<Catalog> Catalog::open(storage::FileSystem& files, const std::filesystem::path& place, CatalogOptions options) {
     Catalog catalog(files, place, options);
     if (std::error_code error; std::filesystem::is_regular_file(place, error)) {
-        const auto reader = FileReader::open(files, place);
-        if (!reader) return std::unexpected(reader.error());
-        catalog.paths_[Name::of(reader->header())] = place;
+        const auto reader = ZABD_TRY(FileReader::open(files, place));
+        catalog.paths_[Name::of(reader.header())] = place;
     } else {
         const auto names = files.list(place);
         if (!names) return failure(ErrorKind::kBadConfig, names.error().where);
@@ -172,11 +171,10 @@ void Catalog::add_branches(HistoryFiles history) {
 Result<FileReader> Catalog::reader(const Name& name) const {
     const auto& path = paths_.at(name);
     if (options_.awaits_copies) await_copy(*files_, path);
-    auto reader = FileReader::open(*files_, path);
-    if (!reader) return reader;
-    if (const auto content = Name::of(reader->header()); content != name)
+    auto reader = ZABD_TRY(FileReader::open(*files_, path));
+    if (const auto content = Name::of(reader.header()); content != name)
         return failure(ErrorKind::kCorrupt, path.string() + ": has the content of " + content.text());
-    headers_read_.try_emplace(name, reader->header().timelines);
+    headers_read_.try_emplace(name, reader.header().timelines);
     return reader;
 }
 
@@ -279,16 +277,15 @@ Result<void> LiveArchive::attempt(const std::function<bool(const Catalog&)>& wor
     constexpr int kFailuresMax = 5;
     auto reading = options;
     for (int failures = 0;;) {
-        const auto catalog = Catalog::open(files, place, reading);
-        if (!catalog) return std::unexpected(catalog.error());
+        const auto catalog = ZABD_TRY(Catalog::open(files, place, reading));
         const auto needs_all_headers = [&] {
             return !reading.all_headers &&
-                   (catalog->has_seen_fork() || (wanted && catalog->branches_of(*wanted).empty()));
+                   (catalog.has_seen_fork() || (wanted && catalog.branches_of(*wanted).empty()));
         };
-        const bool succeeded = !needs_all_headers() && work(*catalog);
+        const bool succeeded = !needs_all_headers() && work(catalog);
         if (needs_all_headers()) {
             reading.all_headers = true;
-        } else if (succeeded || ++failures == kFailuresMax || !catalog->is_outdated()) {
+        } else if (succeeded || ++failures == kFailuresMax || !catalog.is_outdated()) {
             return {};
         }
     }

@@ -44,43 +44,36 @@ std::optional<Transaction> Transaction::of(std::string_view bytes) {
 }
 
 Result<FileReader> FileReader::open(storage::FileSystem& files, const std::filesystem::path& path) {
-    auto file = files.open_to_read(path);
-    if (!file) return std::unexpected(file.error());
-    const auto size = (*file)->size();
-    if (!size) return std::unexpected(size.error());
+    auto file = ZABD_TRY(files.open_to_read(path));
+    const auto size = ZABD_TRY(file->size());
     FileReader reader;
     reader.path_ = path;
-    reader.file_ = std::move(*file);
-    reader.size_ = *size;
-    if (auto read = reader.read_header(); !read) return std::unexpected(read.error());
+    reader.file_ = std::move(file);
+    reader.size_ = size;
+    ZABD_TRY(reader.read_header());
     return reader;
 }
 
 Result<void> FileReader::read_header() {
-    if (auto read = read_bytes(kMagic.size() + sizeof kFormatVersion); !read) return read;
+    ZABD_TRY(read_bytes(kMagic.size() + sizeof kFormatVersion));
     if (!bytes_.starts_with(kMagic)) return corruption("no header of a backup of zabd");
     if (const auto version = load_big_endian<std::uint32_t>(bytes_.data() + kMagic.size()); version != kFormatVersion) {
         return failure(ErrorKind::kUnsupported,
                        fmt::format("{}: has format {}, but this version reads {}: use the version that wrote it",
                                    path_.string(), version, kFormatVersion));
     }
-    const auto type = read_frame();
-    if (!type) return std::unexpected(type.error());
-    auto header = *type == Frame::kHeader ? Header::parse(content()) : std::nullopt;
+    const auto type = ZABD_TRY(read_frame());
+    auto header = type == Frame::kHeader ? Header::parse(content()) : std::nullopt;
     if (!header) return corruption("an invalid header");
     header_ = std::move(*header);
     return {};
 }
 
 Result<void> FileReader::read(const FileVisitor& visitor) {
-    if (header_.kind == Kind::kBase) {
-        if (auto read = read_state(visitor); !read) return read;
-    }
+    if (header_.kind == Kind::kBase) ZABD_TRY(read_state(visitor));
     auto last = header_.from.zxid;
     auto type = read_frame();
-    for (; type && *type == Frame::kTransactions; type = read_frame()) {
-        if (auto visited = visit_transactions(visitor, last); !visited) return visited;
-    }
+    for (; type && *type == Frame::kTransactions; type = read_frame()) ZABD_TRY(visit_transactions(visitor, last));
     if (!type) return std::unexpected(type.error());
     if (*type != Frame::kEnd || position_ != size_) return corruption("unexpected bytes after the transactions");
     if (last != header_.to.zxid) return corruption("the transactions do not end with " + hex(header_.to.zxid));
@@ -90,16 +83,13 @@ Result<void> FileReader::read(const FileVisitor& visitor) {
 Result<void> FileReader::read_state(const FileVisitor& visitor) {
     wire::SnapshotDecoder decoder(size_);
     while (!decoder.finished()) {
-        const auto type = read_frame();
-        if (!type) return std::unexpected(type.error());
-        if (*type != Frame::kState) return corruption("the state is incomplete");
+        const auto type = ZABD_TRY(read_frame());
+        if (type != Frame::kState) return corruption("the state is incomplete");
         std::vector<wire::SnapshotElement> elements;
         decoder.feed(content(), elements);
         if (decoder.failed()) return corruption("an invalid session, ACL list or node");
         if (!visitor.on_element) continue;
-        for (auto& element : elements) {
-            if (auto visited = visitor.on_element(std::move(element)); !visited) return visited;
-        }
+        for (auto& element : elements) ZABD_TRY(visitor.on_element(std::move(element)));
     }
     return visitor.on_state ? visitor.on_state() : Result<void>();
 }
@@ -111,17 +101,17 @@ Result<void> FileReader::visit_transactions(const FileVisitor& visitor, Zxid& la
             return corruption("the transaction after " + hex(last) + " is missing");
         last = transaction->header.zxid;
         if (!visitor.on_transaction) continue;
-        if (auto visited = visitor.on_transaction(*transaction); !visited) return visited;
+        ZABD_TRY(visitor.on_transaction(*transaction));
     }
     return {};
 }
 
 Result<Frame> FileReader::read_frame() {
     frame_at_ = position_;
-    if (auto read = read_bytes(kFrameHeadBytes); !read) return std::unexpected(read.error());
+    ZABD_TRY(read_bytes(kFrameHeadBytes));
     const auto length = load_big_endian<std::uint32_t>(bytes_.data());
     const auto stored = load_big_endian<std::uint32_t>(bytes_.data() + 4);
-    if (auto read = read_bytes(length); !read) return std::unexpected(read.error());
+    ZABD_TRY(read_bytes(length));
     checksum_ = storage::crc32c(bytes_, checksum_);
     if (length == 0 || checksum_ != stored) return corruption("a wrong checksum in the frame");
     return static_cast<Frame>(bytes_.front());
@@ -129,9 +119,8 @@ Result<Frame> FileReader::read_frame() {
 
 Result<void> FileReader::read_bytes(std::size_t count) {
     bytes_.resize(count <= size_ - position_ ? count : 0);
-    const auto read = file_->read_at(position_, bytes_);
-    if (!read) return std::unexpected(read.error());
-    if (*read != count) return corruption("the file ends within the frame");
+    const auto read = ZABD_TRY(file_->read_at(position_, bytes_));
+    if (read != count) return corruption("the file ends within the frame");
     position_ += count;
     return {};
 }

@@ -9,14 +9,12 @@ namespace zabd::backup {
 
 Result<FileStream> FileStream::base(Source& source, bool of_archive) {
     source.keep_log_after({});
-    auto checkpoint = source.checkpoint();
-    if (!checkpoint) return std::unexpected(checkpoint.error());
-    const auto present = source.present();  // after the checkpoint, so that it is not older
-    if (!present) return std::unexpected(present.error());
-    FileStream stream(source, present->header(Kind::kBase, {.zxid = (*checkpoint)->zxid()}));
+    auto checkpoint = ZABD_TRY(source.checkpoint());
+    const auto present = ZABD_TRY(source.present());  // after the checkpoint, so that it is not older
+    FileStream stream(source, present.header(Kind::kBase, {.zxid = checkpoint->zxid()}));
     stream.header_.of_archive = of_archive;
     stream.paced_ = true;
-    stream.checkpoint_ = std::move(*checkpoint);
+    stream.checkpoint_ = std::move(checkpoint);
     return stream;
 }
 
@@ -26,23 +24,21 @@ Result<std::string> FileStream::next() {
         return std::exchange(ended_, true) ? std::string() : encoder_.frame(Frame::kEnd, {});
     auto piece = checkpoint_ ? next_state() : next_transactions();
     if (!piece || !paced_) return piece;
-    if (auto paced = source_->pace(piece->size()); !paced) return std::unexpected(paced.error());
+    ZABD_TRY(source_->pace(piece->size()));
     return piece;
 }
 
 Result<std::string> FileStream::next_state() {
     std::string bytes;
-    const auto more = checkpoint_->next(bytes, kPieceBytes);
-    if (!more) return std::unexpected(more.error());
-    if (!*more) checkpoint_.reset();
+    const auto more = ZABD_TRY(checkpoint_->next(bytes, kPieceBytes));
+    if (!more) checkpoint_.reset();
     return encoder_.frame(Frame::kState, bytes);
 }
 
 Result<std::string> FileStream::next_transactions() {
-    const auto records = source_->read_log(sent_);
-    if (!records) return std::unexpected(records.error());
+    const auto records = ZABD_TRY(source_->read_log(sent_));
     std::string bytes;
-    for (const auto& record : *records) {
+    for (const auto& record : records) {
         if (record.zxid > header_.to.zxid) break;
         wire::Encoder(bytes).put_counted(record.txn.view());
         sent_ = record.zxid;

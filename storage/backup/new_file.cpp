@@ -16,11 +16,9 @@ NewFile::~NewFile() {
 
 Result<void> NewFile::add(std::string_view bytes) {
     if (!file_) {
-        auto created = files_.create(temporary_, true);
-        if (!created) return std::unexpected(created.error());
-        file_ = std::move(*created);
+        file_ = ZABD_TRY(files_.create(temporary_, true));
     }
-    if (auto written = file_->write_at(size_, bytes); !written) return written;
+    ZABD_TRY(file_->write_at(size_, bytes));
     size_ += bytes.size();
     if (size_ - size_synced_ < kUnsyncedBytesMax) return {};
     size_synced_ = size_;
@@ -29,19 +27,17 @@ Result<void> NewFile::add(std::string_view bytes) {
 
 Result<Header> NewFile::finish() {
     if (!file_) return failure(ErrorKind::kCorrupt, "the backup is empty");
-    if (auto synced = file_->sync_all(); !synced) return std::unexpected(synced.error());
+    ZABD_TRY(file_->sync_all());
     file_->drop_cache();
-    auto reader = FileReader::open(files_, temporary_);
-    if (!reader) return std::unexpected(reader.error());
-    if (auto checked = reader->read({}); !checked) return std::unexpected(checked.error());
+    auto reader = ZABD_TRY(FileReader::open(files_, temporary_));
+    ZABD_TRY(reader.read({}));
     file_->drop_cache();
 
     const auto directory = temporary_.parent_path();
-    if (auto named = files_.rename(temporary_, directory / Name::of(reader->header()).text()); !named)
-        return std::unexpected(named.error());
+    ZABD_TRY(files_.rename(temporary_, directory / Name::of(reader.header()).text()));
     file_.reset();
-    if (auto synced = files_.sync_directory(directory); !synced) return std::unexpected(synced.error());
-    return reader->header();
+    ZABD_TRY(files_.sync_directory(directory));
+    return reader.header();
 }
 
 }  // namespace zabd::backup

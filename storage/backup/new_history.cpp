@@ -86,7 +86,7 @@ Result<NewHistory> NewHistory::begin(core::ImportedState& state, const NewHistor
 }
 
 Result<void> NewHistory::write(storage::NewDirectory& target) const {
-    if (auto written = put_state(*state_, target); !written) return written;
+    ZABD_TRY(put_state(*state_, target));
     return target.finish(state_->zxid(), marks_);
 }
 

@@ -13,14 +13,13 @@ Replay::Replay(Filter filter) : filter_(std::move(filter)), state_(std::make_uni
 }
 
 Result<void> Replay::read(const Catalog& catalog, const Name& name, Zxid up_to) {
-    auto reader = catalog.reader(name);
-    if (!reader) return std::unexpected(reader.error());
-    header_ = reader->header();
+    auto reader = ZABD_TRY(catalog.reader(name));
+    header_ = reader.header();
     const auto on_transaction = [&](const Transaction& transaction) {
         ended_ = transaction.header.zxid > up_to;
         return ended_ ? Result<void>() : apply(transaction);
     };
-    auto read = name.kind == Kind::kBase ? read_base(*reader) : reader->read({.on_transaction = on_transaction});
+    auto read = name.kind == Kind::kBase ? read_base(reader) : reader.read({.on_transaction = on_transaction});
     if (!read || !unfiltered_ || zxid_seen_ != name.zxid) return read;
 
     const auto digest = state_->state().tree.digest();
@@ -74,15 +73,13 @@ Result<void> Replay::read_base(FileReader& reader) {
     };
     const auto on_element = [&](wire::SnapshotElement&& element) -> Result<void> {
         const auto* node = std::get_if<wire::SnapshotNode>(&element);
-        const auto wanted = node != nullptr && filter_.node ? filter_.node(*node) : true;
-        if (!wanted) return std::unexpected(wanted.error());
-        return expect(!*wanted || state_->add(std::move(element)));
+        const auto wanted = ZABD_TRY(node != nullptr && filter_.node ? filter_.node(*node) : true);
+        return expect(!wanted || state_->add(std::move(element)));
     };
     // A checkpoint may lag far behind, so most of a base may be transactions.
     const auto on_transaction = [this](const Transaction& transaction) -> Result<void> {
-        const auto wanted = filter_.node && filter_.transaction ? filter_.transaction(transaction) : true;
-        if (!wanted) return std::unexpected(wanted.error());
-        return *wanted ? replay(transaction) : Result<void>();
+        const auto wanted = ZABD_TRY(filter_.node && filter_.transaction ? filter_.transaction(transaction) : true);
+        return wanted ? replay(transaction) : Result<void>();
     };
     return reader.read({.on_element = on_element,
                         .on_state = [&] { return expect(state_->load(header_.from.zxid)); },
@@ -91,12 +88,11 @@ Result<void> Replay::read_base(FileReader& reader) {
 
 Result<void> Replay::apply(const Transaction& transaction) {
     if (transaction.header.zxid <= zxid_seen_) return {};
-    const auto wanted = filter_.transaction ? filter_.transaction(transaction) : true;
-    if (!wanted) return std::unexpected(wanted.error());
+    const auto wanted = ZABD_TRY(filter_.transaction ? filter_.transaction(transaction) : true);
     zxid_seen_ = transaction.header.zxid;
     time_ms_ = transaction.header.time_ms;
-    unfiltered_ = unfiltered_ && *wanted;
-    return *wanted ? replay(transaction) : Result<void>();
+    unfiltered_ = unfiltered_ && wanted;
+    return wanted ? replay(transaction) : Result<void>();
 }
 
 Result<void> Replay::replay(const Transaction& transaction) {

@@ -31,9 +31,8 @@ Result<void> begin_directories(const RestoreOptions& options, NewDirectories& di
             if (members.emplace(real, member).first->second != member)
                 return failure(ErrorKind::kBadConfig, place.string() + ": is given for two members");
         }
-        auto directory = storage::NewDirectory::begin(root, log_root);
-        if (!directory) return std::unexpected(directory.error());
-        directories.push_back(std::move(*directory));
+        auto directory = ZABD_TRY(storage::NewDirectory::begin(root, log_root));
+        directories.push_back(std::move(directory));
     }
     return {};
 }
@@ -64,13 +63,12 @@ struct ArchivedState {
 };
 
 Result<ArchivedState> read_archived_state(const HistoryChain& chain, const RestoreOptions& options) {
-    const auto target = zxid_of(options.target, chain);
-    if (!target) return std::unexpected(target.error());
+    const auto target = ZABD_TRY(zxid_of(options.target, chain));
     Replay replay({});
-    if (auto read = replay.read_to(chain, *target); !read) return std::unexpected(read.error());
+    ZABD_TRY(replay.read_to(chain, target));
     auto notes = notes_of(replay, chain, options.target);
     return ArchivedState{.replay = std::move(replay),
-                         .history = *chain.history_of(*target),
+                         .history = *chain.history_of(target),
                          .notes = std::move(notes),
                          .epoch_highest = chain.catalog().files().rbegin()->first.zxid.epoch(),
                          .id_has_served = options.id && !chain.catalog().branches_of(*options.id).empty()};
@@ -90,10 +88,9 @@ std::string notes_of(const NewHistory& history, const ArchivedState& archived) {
 Result<void> write_all(const NewHistory& history, const NewDirectories& directories) {
     for (const auto& directory : directories) {
         directory->defer_rename();
-        if (auto written = history.write(*directory); !written) return written;
+        ZABD_TRY(history.write(*directory));
     }
-    for (const auto& directory : directories)
-        if (auto moved = directory->move_into_place(); !moved) return moved;
+    for (const auto& directory : directories) ZABD_TRY(directory->move_into_place());
     return {};
 }
 
@@ -102,11 +99,10 @@ Result<std::string> restore_into(NewDirectories& directories, const RestoreOptio
     const LiveArchive archive{storage::real_file_system(), options.from, {.awaits_copies = true}, options.history};
     std::optional<Result<void>> begun;
     auto archived = archive.read([&](const Catalog& catalog) -> Result<ArchivedState> {
-        const auto chain = HistoryChain::choose(catalog, options.history, options.target);
-        if (!chain) return std::unexpected(chain.error());
+        const auto chain = ZABD_TRY(HistoryChain::choose(catalog, options.history, options.target));
         if (!begun) begun = begin_directories(options, directories);
         if (!*begun) return std::unexpected(begun->error());
-        return read_archived_state(*chain, options);
+        return read_archived_state(chain, options);
     });
     if (!archived) return std::unexpected(archived.error());
 
@@ -119,20 +115,19 @@ Result<std::string> restore_into(NewDirectories& directories, const RestoreOptio
     history_options.epoch = options.epoch;
     history_options.id = options.id;
     const auto state = replay.release();
-    const auto history = NewHistory::begin(*state, history_options);
-    if (!history) return std::unexpected(history.error());
-    if (auto written = write_all(*history, directories); !written) return std::unexpected(written.error());
-    history->await_floor();
+    const auto history = ZABD_TRY(NewHistory::begin(*state, history_options));
+    ZABD_TRY(write_all(history, directories));
+    history.await_floor();
 
     auto report = fmt::format("restored {} of {}\n{}\n", recovery_point_text(zxid, replay.time_ms()), parent.text(),
-                              history->text());
-    report += archived->notes + notes_of(*history, *archived);
+                              history.text());
+    report += archived->notes + notes_of(history, *archived);
     if (replay.header().members.empty()) return report;
     report += "if you start over, do not reuse the options below: each attempt needs an id of its own\n";
     return report +
            fmt::format(
                "further members get the same with --zxid {} --epoch {} --id {} --history {}. The members were:\n{}",
-               hex(zxid), options.epoch.value_or(history->epoch()), history_text(history->marks().lineage.id),
+               hex(zxid), options.epoch.value_or(history.epoch()), history_text(history.marks().lineage.id),
                history_text(parent.id()), members_text(replay.header().members));
 }
 

@@ -62,8 +62,8 @@ Result<void> Retention::apply(storage::FileSystem& files, const std::filesystem:
         [&](const Catalog& catalog) -> Result<std::vector<Name>> { return expired(catalog, own, newest, now); });
     if (!old) return {};
     for (const auto& name : *old) {  // the oldest first, so that a crash leaves no gap
-        if (auto removed = files.remove(directory / name.text()); !removed) return removed;
-        if (auto synced = files.sync_directory(directory); !synced) return synced;
+        ZABD_TRY(files.remove(directory / name.text()));
+        ZABD_TRY(files.sync_directory(directory));
         written_.erase(name);
     }
     return {};

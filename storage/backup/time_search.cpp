@@ -54,20 +54,17 @@ public:
 
     Result<Zxid> run() {
         if (server_ != nullptr) {
-            auto present = server_->present();
-            if (!present) return std::unexpected(present.error());
-            present_ = std::move(*present);
+            present_ = ZABD_TRY(server_->present());
         }
-        const auto found = chain_ != nullptr ? search_chain() : read_from(std::nullopt);
-        if (!found) return std::unexpected(found.error());
-        if (found->size() > 1) return ambiguous_time("a clock was set back, so it may be", *found);
-        if (!found->front()) return std::unexpected(chain_->not_covered({.time_ms = time_ms_}));
-        if (chain_ == nullptr || !names_contradict(*chain_, *found->front(), time_ms_)) return *found->front();
+        const auto found = ZABD_TRY(chain_ != nullptr ? search_chain() : read_from(std::nullopt));
+        if (found.size() > 1) return ambiguous_time("a clock was set back, so it may be", found);
+        if (!found.front()) return std::unexpected(chain_->not_covered({.time_ms = time_ms_}));
+        if (chain_ == nullptr || !names_contradict(*chain_, *found.front(), time_ms_)) return *found.front();
         std::optional<Zxid> by_names;
         for (const auto& name : chain_->names())
             if (name.time_ms <= time_ms_) by_names = name.zxid;
         return ambiguous_time("the clocks of the leader and of the archiving members differed, so it may be",
-                              {found->front(), by_names});
+                              {found.front(), by_names});
     }
 
 private:
@@ -101,8 +98,7 @@ private:
                 add(transaction.header);
                 return true;
             };
-            if (auto read = read_server_log(*server_, at_, present_->point.zxid, visit); !read)
-                return std::unexpected(read.error());
+            ZABD_TRY(read_server_log(*server_, at_, present_->point.zxid, visit));
             crossings_.add_upper_bound(present_->point.time_ms);
             crossings_.add_idle_until(present_->point.time_ms);
         } else {
@@ -127,9 +123,8 @@ private:
     }
 
     Result<void> read_log(const Name& log, Zxid up_to) {
-        auto reader = chain_->catalog().reader(log);
-        if (!reader) return std::unexpected(reader.error());
-        auto read = reader->read({.on_transaction = [&](const Transaction& transaction) -> Result<void> {
+        auto reader = ZABD_TRY(chain_->catalog().reader(log));
+        auto read = reader.read({.on_transaction = [&](const Transaction& transaction) -> Result<void> {
             if (transaction.header.zxid > at_ && transaction.header.zxid <= up_to) add(transaction.header);
             return {};
         }});
@@ -169,13 +164,11 @@ Result<Zxid> zxid_at(std::int64_t time_ms, const HistoryChain* chain, Source* se
 Result<void> read_server_log(Source& server, Zxid after, Zxid end,
                              const std::function<Result<bool>(const Transaction&)>& visit) {
     while (after < end) {
-        const auto records = server.read_log(after);
-        if (!records) return std::unexpected(records.error());
-        for (const auto& record : *records) {
+        const auto records = ZABD_TRY(server.read_log(after));
+        for (const auto& record : records) {
             if (record.zxid > end) return {};
-            const auto continues = visit(Transaction::of(record.txn.view()).value());
-            if (!continues) return std::unexpected(continues.error());
-            if (!*continues) return {};
+            const auto continues = ZABD_TRY(visit(Transaction::of(record.txn.view()).value()));
+            if (!continues) return {};
             after = record.zxid;
         }
     }

@@ -79,7 +79,7 @@ private:
             report_.problems.push_back(std::move(intact.error().where));
             return {};
         }
-        if (auto read = replay_.read(catalog_, name); !read) return read;
+        ZABD_TRY(replay_.read(catalog_, name));
         if (at_ != name.zxid) spans_.push_back({.first = name});
         ++spans_.back().bases;
         extend_span(name);
@@ -87,9 +87,8 @@ private:
     }
 
     Result<void> add_log(const Name& name) {
-        const auto reader = catalog_.reader(name);
-        if (!reader) return std::unexpected(reader.error());
-        const auto from = reader->header().from;
+        const auto reader = ZABD_TRY(catalog_.reader(name));
+        const auto from = reader.header().from;
         if (at_ && from.zxid > *at_) {
             if (from.zxid == name.zxid) return read_only(name);  // its base follows, after a gap
             return failure(ErrorKind::kCorrupt, fmt::format("{}: the file before it is missing, which ends with {}",
@@ -97,7 +96,7 @@ private:
                                                             recovery_point_text(from.zxid, from.time_ms)));
         }
         if (!at_) return read_only(name);
-        if (auto read = replay_.read(catalog_, name); !read) return read;
+        ZABD_TRY(replay_.read(catalog_, name));
         ++spans_.back().logs;
         extend_span(name);
         return {};

@@ -8,17 +8,15 @@
 namespace zabd::backup {
 
 Result<Zxid> write_zookeeper_snapshot(Source& source, const std::filesystem::path& path) {
-    const auto checkpoint = source.checkpoint();
-    if (!checkpoint) return std::unexpected(checkpoint.error());
-    const auto file = storage::ZookeeperSnapshotWriter::create(path);
-    if (!file) return std::unexpected(file.error());
+    const auto checkpoint = ZABD_TRY(source.checkpoint());
+    const auto file = ZABD_TRY(storage::ZookeeperSnapshotWriter::create(path));
     const auto next = [&](std::string& bytes) -> Result<bool> {
-        if (auto paced = source.pace(FileStream::kPieceBytes); !paced) return std::unexpected(paced.error());
-        return (*checkpoint)->next(bytes, FileStream::kPieceBytes);
+        ZABD_TRY(source.pace(FileStream::kPieceBytes));
+        return checkpoint->next(bytes, FileStream::kPieceBytes);
     };
-    if (auto added = (*file)->add_stream(next); !added) return std::unexpected(added.error());
-    if (auto finished = (*file)->finish({}, (*checkpoint)->zxid()); !finished) return std::unexpected(finished.error());
-    return (*checkpoint)->zxid();
+    ZABD_TRY(file->add_stream(next));
+    ZABD_TRY(file->finish({}, checkpoint->zxid()));
+    return checkpoint->zxid();
 }
 
 Result<std::unique_ptr<core::ImportedState>> load_zookeeper_snapshot(const std::filesystem::path& path,
@@ -34,7 +32,7 @@ Result<std::unique_ptr<core::ImportedState>> load_zookeeper_snapshot(const std::
         if (!state || state->add(std::move(element))) return {};
         return failure(ErrorKind::kCorrupt, "a session, ACL list or node contradicts earlier ones");
     };
-    if (auto read = storage::read_zookeeper_snapshot(path, visit, &stated); !read) return std::unexpected(read.error());
+    ZABD_TRY(storage::read_zookeeper_snapshot(path, visit, &stated));
     if (state && !state->load(std::max(highest, stated)))
         return failure(ErrorKind::kCorrupt, "the snapshot has no root node");
     return state;

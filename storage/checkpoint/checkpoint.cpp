@@ -344,9 +344,8 @@ Result<std::unique_ptr<Checkpoint>> Checkpoint::open(const CheckpointOptions& op
                                                      CheckpointSummary& summary) {
     remove_spare_if_space_is_short(options.directory, options.rewrite.reserve_bytes);
     const LmdbStoreOptions store_options{.directory = options.directory, .identity = options.identity};
-    auto store = LmdbStore::open(store_options, visitor, summary);
-    if (!store) return std::unexpected(store.error());
-    return with_store(options, std::move(*store), summary.zxid);
+    auto store = ZABD_TRY(LmdbStore::open(store_options, visitor, summary));
+    return with_store(options, std::move(store), summary.zxid);
 }
 
 std::unique_ptr<Checkpoint> Checkpoint::with_store(const CheckpointOptions& options, std::unique_ptr<LmdbStore> store,

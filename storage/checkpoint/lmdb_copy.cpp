@@ -31,7 +31,7 @@ public:
     Result<void> fill() {
         for (const auto copy_records : {&Slice::append_new, &Slice::refresh_stale}) {
             for (std::size_t n = 0; n < done_.size() && has_capacity(); ++n)
-                if (auto copied = (this->*copy_records)(copy_.tables_[n], done_[n]); !copied) return copied;
+                ZABD_TRY((this->*copy_records)(copy_.tables_[n], done_[n]));
         }
         return {};
     }
@@ -73,11 +73,10 @@ private:
     Result<void> refresh_stale(const Table& table, Done& done) {
         for (; done.refreshed < std::ssize(table.stale_ids) && has_capacity(); ++done.refreshed) {
             const auto id = table.stale_ids[done.refreshed];
-            const auto content = read_record(source_, reading_, table.database, id);
-            if (!content) return std::unexpected(content.error());
+            const auto content = ZABD_TRY(read_record(source_, reading_, table.database, id));
             const bool copied_before = subtract_copied(table.database, id);
-            if (*content) put(table.database, id, **content, 0);
-            if (!*content && copied_before) erase(table.database, id);
+            if (content) put(table.database, id, *content, 0);
+            if (!content && copied_before) erase(table.database, id);
             bytes_ += kStaleRecordBytes;
         }
         return {};
@@ -130,9 +129,8 @@ private:
 };
 
 Result<LmdbCopy> LmdbCopy::open(const std::filesystem::path& directory) {
-    auto target = LmdbEnvironment::open(directory, kCopyGrowthMin);
-    if (!target) return std::unexpected(target.error());
-    return LmdbCopy(std::move(*target));
+    auto target = ZABD_TRY(LmdbEnvironment::open(directory, kCopyGrowthMin));
+    return LmdbCopy(std::move(target));
 }
 
 void LmdbCopy::note_batch(const CheckpointBatch& batch) {
@@ -159,12 +157,10 @@ void LmdbCopy::note_changes(Database database, const std::vector<std::uint64_t>&
 }
 
 Result<bool> LmdbCopy::copy_slice(LmdbEnvironment& source) {
-    const auto reading = source.begin(LmdbEnvironment::Access::kRead);
-    if (!reading) return std::unexpected(reading.error());
-    auto writing = target_->begin(LmdbEnvironment::Access::kWrite);
-    if (!writing) return std::unexpected(writing.error());
-    Slice slice(*this, source, reading->get(), std::move(*writing));
-    if (auto filled = slice.fill(); !filled) return std::unexpected(filled.error());
+    const auto reading = ZABD_TRY(source.begin(LmdbEnvironment::Access::kRead));
+    auto writing = ZABD_TRY(target_->begin(LmdbEnvironment::Access::kWrite));
+    Slice slice(*this, source, reading.get(), std::move(writing));
+    ZABD_TRY(slice.fill());
     const int code = slice.commit();
     source.release_pages();
     target_->release_pages();
@@ -175,29 +171,26 @@ Result<bool> LmdbCopy::copy_slice(LmdbEnvironment& source) {
 }
 
 Result<std::unique_ptr<LmdbEnvironment>> LmdbCopy::finish(const CheckpointMeta& meta) && {
-    if (auto same = check_against(meta); !same) return std::unexpected(same.error());
+    ZABD_TRY(check_against(meta));
     for (;;) {
-        const auto written = write_meta(meta);
-        if (!written) return std::unexpected(written.error());
-        if (*written) break;
-        if (auto grown = grow(); !grown) return std::unexpected(grown.error());
+        const auto written = ZABD_TRY(write_meta(meta));
+        if (written) break;
+        ZABD_TRY(grow());
     }
-    if (auto synced = target_->sync(); !synced) return std::unexpected(synced.error());
-    if (auto published = target_->publish(); !published) return std::unexpected(published.error());
+    ZABD_TRY(target_->sync());
+    ZABD_TRY(target_->publish());
     return std::move(target_);
 }
 
 Result<void> LmdbCopy::check_against(const CheckpointMeta& meta) {
-    const auto transaction = target_->begin(LmdbEnvironment::Access::kRead);
-    if (!transaction) return std::unexpected(transaction.error());
+    const auto transaction = ZABD_TRY(target_->begin(LmdbEnvironment::Access::kRead));
     bool same = content_sum_ == meta.content_sum;
     for (const auto& [database, count] : {std::pair(Database::kNodes, meta.node_count),
                                           {Database::kData, meta.data_count},
                                           {Database::kSessions, meta.session_count},
                                           {Database::kAcls, meta.acl_count}}) {
-        const auto entries = target_->entries(transaction->get(), database);
-        if (!entries) return std::unexpected(entries.error());
-        same = same && *entries == count;
+        const auto entries = ZABD_TRY(target_->entries(transaction.get(), database));
+        same = same && entries == count;
     }
     if (same) return {};
     return failure(ErrorKind::kCorrupt, target_->directory().string() +
@@ -205,15 +198,14 @@ Result<void> LmdbCopy::check_against(const CheckpointMeta& meta) {
 }
 
 Result<bool> LmdbCopy::write_meta(const CheckpointMeta& meta) {
-    auto transaction = target_->begin(LmdbEnvironment::Access::kWrite);
-    if (!transaction) return std::unexpected(transaction.error());
+    auto transaction = ZABD_TRY(target_->begin(LmdbEnvironment::Access::kWrite));
     std::string content, sealed;
     encode_meta(meta, content);
     seal(Database::kMeta, kMetaKey, content, sealed);
     auto key = borrowed(kMetaKey);
     auto value = borrowed(sealed);
-    int code = guarded([&] { return mdb_put(transaction->get(), target_->handle(Database::kMeta), &key, &value, 0); });
-    if (code == MDB_SUCCESS) code = LmdbEnvironment::commit(std::move(*transaction));
+    int code = guarded([&] { return mdb_put(transaction.get(), target_->handle(Database::kMeta), &key, &value, 0); });
+    if (code == MDB_SUCCESS) code = LmdbEnvironment::commit(std::move(transaction));
     if (code == MDB_SUCCESS || code == MDB_MAP_FULL) return code == MDB_SUCCESS;
     return std::unexpected(target_->error_of(code, "write a copy"));
 }

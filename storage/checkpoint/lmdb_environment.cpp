@@ -148,11 +148,9 @@ void LmdbCloser::operator()(MDB_cursor* cursor) const { mdb_cursor_close(cursor)
 
 Result<std::unique_ptr<LmdbEnvironment>> LmdbEnvironment::open(const fs::path& directory, std::uint64_t bytes_min) {
     std::unique_ptr<LmdbEnvironment> environment(new LmdbEnvironment(directory));
-    if (auto claimed = environment->claim(); !claimed) return std::unexpected(claimed.error());
-    if (!fs::exists(environment->file())) {
-        if (auto made = environment->make_file(); !made) return std::unexpected(made.error());
-    }
-    if (auto restored = environment->restore(); !restored) return std::unexpected(restored.error());
+    ZABD_TRY(environment->claim());
+    if (!fs::exists(environment->file())) ZABD_TRY(environment->make_file());
+    ZABD_TRY(environment->restore());
     const auto mapped = info_of(environment->env_).me_mapsize;
     const auto extended = environment->extend(std::max<std::uint64_t>(bytes_min, mapped));
     // Some file systems need free space even if all blocks exist. If blocks are really missing, the first batch reports
@@ -163,8 +161,8 @@ Result<std::unique_ptr<LmdbEnvironment>> LmdbEnvironment::open(const fs::path& d
 }
 
 Result<void> LmdbEnvironment::restore() {
-    if (auto restored = restore_head(file()); !restored) return restored;
-    if (auto prepared = prepare_lock_file(directory_ / "lock.mdb"); !prepared) return prepared;
+    ZABD_TRY(restore_head(file()));
+    ZABD_TRY(prepare_lock_file(directory_ / "lock.mdb"));
     return open_file();
 }
 
@@ -176,18 +174,17 @@ Result<std::unique_ptr<LmdbEnvironment>> LmdbEnvironment::open_to_read(const fs:
                                                                        std::uint64_t map_bytes) {
     std::unique_ptr<LmdbEnvironment> view(new LmdbEnvironment(directory));
     view->owner_ = ::getpid();
-    if (auto made = view->checked(mdb_env_create(&view->env_), "create an environment"); !made)
-        return std::unexpected(made.error());
+    ZABD_TRY(view->checked(mdb_env_create(&view->env_), "create an environment"));
     (void)mdb_env_set_maxdbs(view->env_, kDatabaseNames.size());
     guard_environment(view->env_);
     (void)mdb_env_set_mapsize(view->env_, map_bytes);
     // Without locks: closing this opening would release those of another one.
     constexpr unsigned kFlags = MDB_RDONLY | MDB_NOLOCK | MDB_NOTLS;
     const int code = guarded([&] { return mdb_env_open(view->env_, directory.c_str(), kFlags, kMode); });
-    if (auto opened = view->checked(code, "open"); !opened) return std::unexpected(opened.error());
+    ZABD_TRY(view->checked(code, "open"));
     (void)::fcntl(descriptor_of(view->env_), F_SETFD, FD_CLOEXEC);
     view->find_map();
-    if (auto opened = view->open_handles(); !opened) return std::unexpected(opened.error());
+    ZABD_TRY(view->open_handles());
     return view;
 }
 
@@ -227,28 +224,27 @@ Result<void> LmdbEnvironment::make_file() const {
     fs::remove(head_of(file()), ignored);
     fs::remove(unfinished, ignored);
     MDB_env* env = nullptr;
-    if (auto made = checked(mdb_env_create(&env), "create an environment"); !made) return made;
+    ZABD_TRY(checked(mdb_env_create(&env), "create an environment"));
     (void)mdb_env_set_maxdbs(env, kDatabaseNames.size());
     int code = mdb_env_open(env, unfinished.c_str(), MDB_NOSUBDIR | MDB_NOLOCK, kMode);
     if (code == MDB_SUCCESS) code = make_databases(env);
     mdb_env_close(env);
-    if (auto made = checked(code, "make"); !made) return made;
-    if (auto saved = save_head(unfinished, static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE))); !saved) return saved;
-    if (auto renamed = real_file_system().rename(unfinished, file()); !renamed) return renamed;
+    ZABD_TRY(checked(code, "make"));
+    ZABD_TRY(save_head(unfinished, static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE))));
+    ZABD_TRY(real_file_system().rename(unfinished, file()));
     return real_file_system().sync_directory(directory_);
 }
 
 Result<void> LmdbEnvironment::open_file() {
-    if (auto made = checked(mdb_env_create(&env_), "create an environment"); !made) return made;
+    ZABD_TRY(checked(mdb_env_create(&env_), "create an environment"));
     (void)mdb_env_set_maxdbs(env_, kDatabaseNames.size());
     (void)mdb_env_set_maxreaders(env_, kReadersMax);
     guard_environment(env_);
     const auto system_page = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
     const auto bytes =
         (static_cast<std::uint64_t>(status_of(file()).st_size) + system_page - 1) / system_page * system_page;
-    if (auto sized = checked(mdb_env_set_mapsize(env_, bytes), "set the map's size"); !sized) return sized;
-    if (auto opened = checked(mdb_env_open(env_, directory_.c_str(), MDB_NOTLS | MDB_NOSYNC, kMode), "open"); !opened)
-        return opened;
+    ZABD_TRY(checked(mdb_env_set_mapsize(env_, bytes), "set the map's size"));
+    ZABD_TRY(checked(mdb_env_open(env_, directory_.c_str(), MDB_NOTLS | MDB_NOSYNC, kMode), "open"));
     (void)::fcntl(descriptor_of(env_), F_SETFD, FD_CLOEXEC);  // LMDB does not do this for all of its descriptors
     const auto bytes_used = (info_of(env_).me_last_pgno + 1) * page_bytes_of(env_);
     if (file_bytes() < bytes_used) {
@@ -262,13 +258,12 @@ Result<void> LmdbEnvironment::open_file() {
 }
 
 Result<void> LmdbEnvironment::open_handles() {
-    auto transaction = begin(Access::kRead);
-    if (!transaction) return std::unexpected(transaction.error());
+    auto transaction = ZABD_TRY(begin(Access::kRead));
     for (std::size_t n = 0; n < handles_.size(); ++n) {
-        const int code = guarded([&] { return mdb_dbi_open(transaction->get(), kDatabaseNames[n], 0, &handles_[n]); });
-        if (auto opened = checked(code, kDatabaseNames[n]); !opened) return opened;
+        const int code = guarded([&] { return mdb_dbi_open(transaction.get(), kDatabaseNames[n], 0, &handles_[n]); });
+        ZABD_TRY(checked(code, kDatabaseNames[n]));
     }
-    return checked(commit(std::move(*transaction)), "open the databases");
+    return checked(commit(std::move(transaction)), "open the databases");
 }
 
 Result<void> LmdbEnvironment::reopen() {
@@ -283,7 +278,7 @@ Result<LmdbTransaction> LmdbEnvironment::begin(Access access) {
     MDB_txn* transaction = nullptr;
     const unsigned flags = access == Access::kRead ? MDB_RDONLY : 0;
     const int code = guarded([&] { return mdb_txn_begin(env_, nullptr, flags, &transaction); });
-    if (auto begun = checked(code, "begin"); !begun) return std::unexpected(begun.error());
+    ZABD_TRY(checked(code, "begin"));
     return LmdbTransaction(transaction);
 }
 
@@ -307,16 +302,16 @@ Result<void> LmdbEnvironment::publish() { return save_head(file(), page_bytes_of
 Result<LmdbCursor> LmdbEnvironment::cursor(MDB_txn* transaction, Database database) const {
     MDB_cursor* cursor = nullptr;
     const int code = guarded([&] { return mdb_cursor_open(transaction, handle(database), &cursor); });
-    if (auto opened = checked(code, "open a cursor"); !opened) return std::unexpected(opened.error());
+    ZABD_TRY(checked(code, "open a cursor"));
     return LmdbCursor(cursor);
 }
 
 // --- space -----------------------------------------------------------------------------------------------------------
 
 Result<void> LmdbEnvironment::extend(std::uint64_t bytes) {
-    if (auto allocated = allocate(bytes); !allocated) return allocated;
+    ZABD_TRY(allocate(bytes));
     if (info_of(env_).me_mapsize >= bytes) return {};
-    if (auto sized = checked(mdb_env_set_mapsize(env_, bytes), "extend the map"); !sized) return sized;
+    ZABD_TRY(checked(mdb_env_set_mapsize(env_, bytes), "extend the map"));
     find_map();
     return {};
 }
@@ -348,8 +343,7 @@ Result<LmdbSpace> LmdbEnvironment::space(MDB_txn* transaction) const {
     space.pages_unused = space.pages_mapped - std::min<std::uint64_t>(space.pages_mapped, info.me_last_pgno + 1);
 
     MDB_cursor* opened = nullptr;
-    if (auto ok = checked(mdb_cursor_open(transaction, kFreePages, &opened), "read"); !ok)
-        return std::unexpected(ok.error());
+    ZABD_TRY(checked(mdb_cursor_open(transaction, kFreePages, &opened), "read"));
     const LmdbCursor cursor(opened);
     std::size_t freed_by = 0;
     std::size_t count = 0;
@@ -374,14 +368,14 @@ Result<LmdbSpace> LmdbEnvironment::space(MDB_txn* transaction) const {
 Result<std::uint64_t> LmdbEnvironment::entries(MDB_txn* transaction, Database database) const {
     MDB_stat stat{};
     const int code = guarded([&] { return mdb_stat(transaction, handle(database), &stat); });
-    if (auto got = checked(code, "read"); !got) return std::unexpected(got.error());
+    ZABD_TRY(checked(code, "read"));
     return stat.ms_entries;
 }
 
 Result<std::uint64_t> LmdbEnvironment::pages(MDB_txn* transaction, Database database) const {
     MDB_stat stat{};
     const int code = guarded([&] { return mdb_stat(transaction, handle(database), &stat); });
-    if (auto got = checked(code, "read"); !got) return std::unexpected(got.error());
+    ZABD_TRY(checked(code, "read"));
     return stat.ms_branch_pages + stat.ms_leaf_pages + stat.ms_overflow_pages;
 }
 
@@ -422,8 +416,7 @@ void LmdbEnvironment::release_pages() const {
 
 Result<std::optional<std::uint64_t>> LmdbEnvironment::oldest_reader_lag() {
     int dead = 0;
-    if (auto looked = checked(mdb_reader_check(env_, &dead), "look at the readers"); !looked)
-        return std::unexpected(looked.error());
+    ZABD_TRY(checked(mdb_reader_check(env_, &dead), "look at the readers"));
     std::optional<std::size_t> oldest;
     const auto on_line = [](const char* line, void* into) {
         // Lines are "pid thread transaction" after a header, with "-" for a reader that holds no state.

@@ -19,9 +19,8 @@ constexpr std::uint64_t kPages = 2;
 
 Result<std::string> first_bytes(File& file, std::uint64_t size) {
     std::string bytes(size, '\0');
-    const auto read = file.read_at(0, bytes);
-    if (!read) return std::unexpected(read.error());
-    bytes.resize(*read);
+    const auto read = ZABD_TRY(file.read_at(0, bytes));
+    bytes.resize(read);
     return bytes;
 }
 
@@ -31,12 +30,10 @@ Result<std::string> read_head(const fs::path& data) {
         return std::unexpected(checkpoint_corruption(data.parent_path(), "its file head " + std::string(what)));
     };
     if (!fs::exists(path)) return corrupt("is missing");
-    const auto file = real_file_system().open_to_read(path);
-    if (!file) return std::unexpected(file.error());
-    const auto content = read_contents(**file);
-    if (!content) return content;
-    if (!content->starts_with(kHeadMagic)) return corrupt("has no valid header");
-    wire::Decoder in(std::string_view(*content).substr(kHeadMagic.size()));
+    const auto file = ZABD_TRY(real_file_system().open_to_read(path));
+    const auto content = ZABD_TRY(read_contents(*file));
+    if (!content.starts_with(kHeadMagic)) return corrupt("has no valid header");
+    wire::Decoder in(std::string_view(content).substr(kHeadMagic.size()));
     const auto crc = static_cast<std::uint32_t>(in.get_int());
     if (in.failed() || crc != crc32c(in.rest())) return corrupt("fails its checksum");
     return std::string(in.rest());
@@ -53,29 +50,24 @@ bool differs_from_head(const fs::path& data) {
 }
 
 Result<void> save_head(const fs::path& data, std::uint64_t page_bytes) {
-    const auto file = real_file_system().open(data);
-    if (!file) return std::unexpected(file.error());
-    const auto pages = first_bytes(**file, kPages * page_bytes);
-    if (!pages) return std::unexpected(pages.error());
+    const auto file = ZABD_TRY(real_file_system().open(data));
+    const auto pages = ZABD_TRY(first_bytes(*file, kPages * page_bytes));
     std::string content(kHeadMagic);
     wire::Encoder out(content);
-    out.put_int(static_cast<std::int32_t>(crc32c(*pages)));
-    out.put_raw(*pages);
+    out.put_int(static_cast<std::int32_t>(crc32c(pages)));
+    out.put_raw(pages);
     return replace_file(real_file_system(), head_of(data), content);
 }
 
 Result<void> restore_head(const fs::path& data) {
-    const auto pages = read_head(data);
-    if (!pages) return std::unexpected(pages.error());
-    const auto file = real_file_system().open(data);
-    if (!file) return std::unexpected(file.error());
-    const auto there = first_bytes(**file, pages->size());
-    if (!there) return std::unexpected(there.error());
-    if (*there == *pages) return {};
-    if (there->size() != pages->size())
+    const auto pages = ZABD_TRY(read_head(data));
+    const auto file = ZABD_TRY(real_file_system().open(data));
+    const auto there = ZABD_TRY(first_bytes(*file, pages.size()));
+    if (there == pages) return {};
+    if (there.size() != pages.size())
         return std::unexpected(checkpoint_corruption(data.parent_path(), "it is shorter than its first two pages"));
-    if (auto written = (*file)->write_at(0, *pages); !written) return written;
-    return (*file)->sync_data();
+    ZABD_TRY(file->write_at(0, pages));
+    return file->sync_data();
 }
 
 }  // namespace zabd::storage

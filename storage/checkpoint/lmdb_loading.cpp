@@ -35,12 +35,11 @@ struct NodeScan {
     }
 
     Result<bool> append_next(Part& part) {
-        auto there = nodes.next();
-        if (!there) return there;
+        auto there = ZABD_TRY(nodes.next());
         if (!data_there) return data_there;
-        if (*data_there && (!*there || data.id() < nodes.id()))
+        if (*data_there && (!there || data.id() < nodes.id()))
             return std::unexpected(data.corruption("node " + std::to_string(data.id()) + " has data, but is missing"));
-        if (!*there) return false;
+        if (!there) return false;
         auto node = nodes.read([&](auto content) { return decode_node(NodeId{nodes.id()}, content); });
         if (!node) return std::unexpected(nodes.corruption("invalid record of node " + std::to_string(nodes.id())));
         part.emplace_back(std::move(*node), Bytes());
@@ -72,15 +71,13 @@ public:
         : environment_(environment), visitor_(visitor), transaction_(std::move(transaction)) {}
 
     Result<std::optional<CheckpointMeta>> run(std::uint64_t identity) {
-        auto meta = read_meta(environment_, transaction_.get());
-        if (!meta) return meta;
-        if (visitor_.preloaded) return expect_preloaded(*meta, identity);
-        if (!*meta) return expect_empty();
-        meta_ = **meta;
+        auto meta = ZABD_TRY(read_meta(environment_, transaction_.get()));
+        if (visitor_.preloaded) return expect_preloaded(meta, identity);
+        if (!meta) return expect_empty();
+        meta_ = *meta;
         if (meta_.identity != identity) return corruption("it belongs to another data directory");
-        for (const auto load : {&Loading::load_sessions, &Loading::load_acls, &Loading::load_nodes}) {
-            if (auto loaded = (this->*load)(); !loaded) return std::unexpected(loaded.error());
-        }
+        for (const auto load : {&Loading::load_sessions, &Loading::load_acls, &Loading::load_nodes})
+            ZABD_TRY((this->*load)());
         if (content_sum_ != meta_.content_sum)
             return corruption("the checksum over all records is wrong, so some are stale");
         return meta_;
@@ -101,9 +98,8 @@ private:
 
     Result<std::optional<CheckpointMeta>> expect_empty() {
         for (const auto database : {Database::kNodes, Database::kData, Database::kSessions, Database::kAcls}) {
-            const auto entries = environment_.entries(transaction_.get(), database);
-            if (!entries) return std::unexpected(entries.error());
-            if (*entries != 0) return corruption("its state record is missing");
+            const auto entries = ZABD_TRY(environment_.entries(transaction_.get(), database));
+            if (entries != 0) return corruption("its state record is missing");
         }
         return std::nullopt;
     }
@@ -119,34 +115,32 @@ private:
     Result<void> load_sessions() {
         LmdbScan sessions(environment_, transaction_.get(), Database::kSessions);
         for (;;) {
-            const auto there = sessions.next();
-            if (!there) return std::unexpected(there.error());
-            if (!*there) return finish(sessions, Database::kSessions, meta_.session_count);
+            const auto there = ZABD_TRY(sessions.next());
+            if (!there) return finish(sessions, Database::kSessions, meta_.session_count);
             const SessionImage session{.session = static_cast<SessionId>(sessions.id()),
                                        .timeout_ms = sessions.read(decode_timeout)};
             if (!session.timeout_ms) return std::unexpected(sessions.corruption("invalid session record"));
-            if (auto visited = visitor_.on_session(session); !visited) return visited;
+            ZABD_TRY(visitor_.on_session(session));
         }
     }
 
     Result<void> load_acls() {
         LmdbScan acls(environment_, transaction_.get(), Database::kAcls);
         for (;;) {
-            const auto there = acls.next();
-            if (!there) return std::unexpected(there.error());
-            if (!*there) return finish(acls, Database::kAcls, meta_.acl_count);
+            const auto there = ZABD_TRY(acls.next());
+            if (!there) return finish(acls, Database::kAcls, meta_.acl_count);
             const AclImage acl{.id = static_cast<AclId>(acls.id()),
                                .encoded_list = acls.read([](auto list) { return std::string(list); })};
-            if (auto visited = visitor_.on_acl(acl); !visited) return visited;
+            ZABD_TRY(visitor_.on_acl(acl));
         }
     }
 
     Result<void> load_nodes() {
         NodeScan scan{.nodes{environment_, transaction_.get(), Database::kNodes},
                       .data{environment_, transaction_.get(), Database::kData}};
-        if (auto visited = visit_nodes(scan); !visited) return visited;
+        ZABD_TRY(visit_nodes(scan));
         if (!scan.more) return std::unexpected(scan.more.error());
-        if (auto finished = finish(scan.nodes, Database::kNodes, meta_.node_count); !finished) return finished;
+        ZABD_TRY(finish(scan.nodes, Database::kNodes, meta_.node_count));
         return finish(scan.data, Database::kData, meta_.data_count);
     }
 
@@ -158,7 +152,7 @@ private:
             for (std::size_t i = 0; i < part->size(); ++i) {
                 prefetch_ahead(*part, i);
                 auto& [node, data] = (*part)[i];
-                if (auto visited = visitor_.on_node(node, std::move(data)); !visited) return visited;
+                ZABD_TRY(visitor_.on_node(node, std::move(data)));
                 if (++count % kNodesPerClockRead == 0) report_progress(count);
             }
         }
@@ -184,9 +178,8 @@ private:
 
 Result<std::optional<CheckpointMeta>> load_checkpoint(LmdbEnvironment& environment, std::uint64_t identity,
                                                       const CheckpointVisitor& visitor) {
-    auto transaction = environment.begin(LmdbEnvironment::Access::kRead);
-    if (!transaction) return std::unexpected(transaction.error());
-    return Loading(environment, visitor, std::move(*transaction)).run(identity);
+    auto transaction = ZABD_TRY(environment.begin(LmdbEnvironment::Access::kRead));
+    return Loading(environment, visitor, std::move(transaction)).run(identity);
 }
 
 CheckpointSummary summary_of(const CheckpointMeta& meta) {

@@ -55,9 +55,7 @@ Result<bool> LmdbScan::seek(std::uint64_t id, MDB_txn* transaction) {
 
 Result<bool> LmdbScan::move(int operation, std::string_view to) {
     if (!cursor_) {
-        auto opened = environment_.cursor(transaction_, database_);
-        if (!opened) return std::unexpected(opened.error());
-        cursor_ = std::move(*opened);
+        cursor_ = ZABD_TRY(environment_.cursor(transaction_, database_));
     }
     const char* flaw = nullptr;
     const int code = guarded([&] {
@@ -72,7 +70,7 @@ Result<bool> LmdbScan::move(int operation, std::string_view to) {
     if (code == MDB_NOTFOUND) return false;
     if (code == MDB_CORRUPTED) flaw = "a page after it cannot be read";
     if (flaw != nullptr) return std::unexpected(corruption(flaw));
-    if (auto got = environment_.checked(code, "read"); !got) return std::unexpected(got.error());
+    ZABD_TRY(environment_.checked(code, "read"));
     return true;
 }
 
@@ -105,7 +103,7 @@ Result<std::optional<std::string>> read_record(const LmdbEnvironment& environmen
     std::optional<std::string_view> content;
     const int code = get_unsealed(environment, transaction, database, encoded, value, content);
     if (code == MDB_NOTFOUND) return std::nullopt;
-    if (auto got = environment.checked(code, "read"); !got) return std::unexpected(got.error());
+    ZABD_TRY(environment.checked(code, "read"));
     if (content) return std::string(*content);
     return std::unexpected(checkpoint_corruption(
         environment.directory(), "database " + std::string(name_of(database)) +
@@ -118,7 +116,7 @@ Result<std::optional<CheckpointMeta>> read_meta(const LmdbEnvironment& environme
     std::optional<std::string_view> content;
     const int code = get_unsealed(environment, transaction, Database::kMeta, kMetaKey, value, content);
     if (code == MDB_NOTFOUND) return std::nullopt;
-    if (auto got = environment.checked(code, "read"); !got) return std::unexpected(got.error());
+    ZABD_TRY(environment.checked(code, "read"));
     const auto* at = static_cast<const char*>(value.mv_data);
     if (!content) {
         return std::unexpected(checkpoint_corruption(

@@ -31,9 +31,8 @@ public:
 
     Result<std::string> of(const NodeRecord& node) {
         if (node.parent == NodeId::kNone && node.id == NodeId::kRoot) return "/";
-        const auto parent = of_parent(node);
-        if (!parent) return std::unexpected(parent.error());
-        return **parent + "/" + node.name;
+        const auto parent = ZABD_TRY(of_parent(node));
+        return *parent + "/" + node.name;
     }
 
 private:
@@ -47,9 +46,8 @@ private:
                 return corruption("node " + std::to_string(std::to_underlying(below.id)) + " has no parent");
             known = path_kept(below.parent);
             if (known != nullptr) break;
-            auto parent = record_of(below.parent);
-            if (!parent) return std::unexpected(parent.error());
-            missing.push_back(std::move(*parent));
+            auto parent = ZABD_TRY(record_of(below.parent));
+            missing.push_back(std::move(parent));
         }
         if (missing.empty()) return known;
         std::string path = *known;
@@ -74,9 +72,8 @@ private:
 
     Result<NodeRecord> record_of(NodeId id) {
         const auto number = std::to_underlying(id);
-        auto content = read_record(view_.environment(), view_.transaction(), Database::kNodes, number);
-        if (!content) return std::unexpected(content.error());
-        auto record = *content ? decode_node(id, **content) : std::nullopt;
+        auto content = ZABD_TRY(read_record(view_.environment(), view_.transaction(), Database::kNodes, number));
+        auto record = content ? decode_node(id, *content) : std::nullopt;
         if (!record)
             return corruption("node " + std::to_string(number) + ", the parent of another node, has no valid record");
         return std::move(*record);
@@ -105,9 +102,8 @@ public:
                                                ": a snapshot ended, because nothing was read from it for " +
                                                std::to_string(kIdleMax / Millis(1000)) + " s");
         }
-        for (const auto begin = out.size(); step_ != nullptr && out.size() - begin < bytes_about;) {
-            if (auto stepped = (this->*step_)(out); !stepped) return std::unexpected(stepped.error());
-        }
+        for (const auto begin = out.size(); step_ != nullptr && out.size() - begin < bytes_about;)
+            ZABD_TRY((this->*step_)(out));
         view_->environment().release_pages();
         view_->note_use(instant_of(steady_clock::now()));
         return step_ != nullptr;
@@ -134,9 +130,8 @@ private:
     }
 
     Result<void> add_session(std::string& out) {
-        const auto there = sessions_.next();
-        if (!there) return std::unexpected(there.error());
-        if (!*there) {
+        const auto there = ZABD_TRY(sessions_.next());
+        if (!there) {
             wire::SnapshotEncoder(out).begin_acls(meta_.acl_count);
             step_ = &LmdbSnapshot::add_acl;
             return check_count(sessions_, meta_.session_count, Database::kSessions);
@@ -149,9 +144,8 @@ private:
     }
 
     Result<void> add_acl(std::string& out) {
-        const auto there = acls_.next();
-        if (!there) return std::unexpected(there.error());
-        if (!*there) {
+        const auto there = ZABD_TRY(acls_.next());
+        if (!there) {
             step_ = &LmdbSnapshot::add_node;
             if (auto first = data_.next(); !first)
                 return std::unexpected(first.error());
@@ -166,34 +160,29 @@ private:
     }
 
     Result<void> add_node(std::string& out) {
-        const auto there = nodes_.next();
-        if (!there) return std::unexpected(there.error());
-        if (!*there) return end(out);
+        const auto there = ZABD_TRY(nodes_.next());
+        if (!there) return end(out);
         const auto record = nodes_.read([&](auto content) { return decode_node(NodeId{nodes_.id()}, content); });
         if (!record) return std::unexpected(nodes_.corruption("invalid record of node " + std::to_string(nodes_.id())));
-        auto path = paths_.of(*record);
-        if (!path) return std::unexpected(path.error());
-        auto data = data_of(nodes_.id());
-        if (!data) return std::unexpected(data.error());
+        auto path = ZABD_TRY(paths_.of(*record));
+        auto data = ZABD_TRY(data_of(nodes_.id()));
         const bool open = record->acl == AclId::kOpen;
         const std::int64_t acl = open ? wire::kOpenAclInStream : std::to_underlying(record->acl);
-        wire::SnapshotEncoder(out).add(wire::element_of(*record, std::move(*path), std::move(*data), acl));
+        wire::SnapshotEncoder(out).add(wire::element_of(*record, std::move(path), std::move(data), acl));
         return {};
     }
 
     Result<Bytes> data_of(std::uint64_t id) {
         if (!data_there_ || data_.id() != id) return Bytes();
         auto data = data_.read([](std::string_view content) { return Bytes::copy_of(content); });
-        const auto next = data_.next();
-        if (!next) return std::unexpected(next.error());
-        data_there_ = *next;
+        data_there_ = ZABD_TRY(data_.next());
         return data;
     }
 
     /// Writes the mark that tells a learner that the snapshot is complete, but only after all checks.
     Result<void> end(std::string& out) {
-        if (auto counted = check_count(nodes_, meta_.node_count, Database::kNodes); !counted) return counted;
-        if (auto counted = check_count(data_, meta_.data_count, Database::kData); !counted) return counted;
+        ZABD_TRY(check_count(nodes_, meta_.node_count, Database::kNodes));
+        ZABD_TRY(check_count(data_, meta_.data_count, Database::kData));
         if (content_sum_ != meta_.content_sum)
             return corruption("the checksum over all records is wrong, so some are stale");
         wire::SnapshotEncoder(out).end();
@@ -221,17 +210,14 @@ std::unique_ptr<SnapshotSource> snapshot_of(std::shared_ptr<LmdbView> view, cons
 
 Result<std::shared_ptr<LmdbView>> LmdbView::open(std::shared_ptr<LmdbEnvironment> environment, Instant now) {
     std::shared_ptr<LmdbView> view(new LmdbView);
-    auto pin = environment->begin(LmdbEnvironment::Access::kRead);
-    if (!pin) return std::unexpected(pin.error());
-    auto mapped = LmdbEnvironment::open_view(*environment);
-    if (!mapped) return std::unexpected(mapped.error());
-    auto transaction = (*mapped)->begin(LmdbEnvironment::Access::kRead);
-    if (!transaction) return std::unexpected(transaction.error());
-    ZABD_ASSERT(mdb_txn_id(pin->get()) == mdb_txn_id(transaction->get()));
+    auto pin = ZABD_TRY(environment->begin(LmdbEnvironment::Access::kRead));
+    auto mapped = ZABD_TRY(LmdbEnvironment::open_view(*environment));
+    auto transaction = ZABD_TRY(mapped->begin(LmdbEnvironment::Access::kRead));
+    ZABD_ASSERT(mdb_txn_id(pin.get()) == mdb_txn_id(transaction.get()));
     view->environment_ = std::move(environment);
-    view->view_ = std::move(*mapped);
-    view->transaction_ = std::move(*transaction);
-    view->pin_ = std::move(*pin);
+    view->view_ = std::move(mapped);
+    view->transaction_ = std::move(transaction);
+    view->pin_ = std::move(pin);
     view->last_use_ = now;
     return view;
 }

@@ -220,19 +220,17 @@ LmdbStore::~LmdbStore() = default;
 
 Result<std::unique_ptr<LmdbStore>> LmdbStore::open(const LmdbStoreOptions& options, const CheckpointVisitor& visitor,
                                                    CheckpointSummary& summary) {
-    auto environment = LmdbEnvironment::open(options.directory, options.bytes_initial);
-    if (!environment) return std::unexpected(environment.error());
-    const auto loaded = load_checkpoint(**environment, options.identity, visitor);
-    if (!loaded) return std::unexpected(loaded.error());
-    (*environment)->release_pages();
+    auto environment = ZABD_TRY(LmdbEnvironment::open(options.directory, options.bytes_initial));
+    const auto loaded = ZABD_TRY(load_checkpoint(*environment, options.identity, visitor));
+    environment->release_pages();
 
-    std::unique_ptr<LmdbStore> store(new LmdbStore(options, std::move(*environment)));
+    std::unique_ptr<LmdbStore> store(new LmdbStore(options, std::move(environment)));
     store->meta_.identity = options.identity;
-    if (*loaded) store->meta_ = **loaded;
-    store->published_ = *loaded;
-    store->present_ = loaded->has_value();
+    if (loaded) store->meta_ = *loaded;
+    store->published_ = loaded;
+    store->present_ = loaded.has_value();
     store->exchange_unsynced_ = has_spare(options.directory);
-    summary = *loaded ? summary_of(**loaded) : CheckpointSummary{};
+    summary = loaded ? summary_of(*loaded) : CheckpointSummary{};
     return store;
 }
 
@@ -250,18 +248,17 @@ void LmdbStore::track_files() {
 Result<void> LmdbStore::check_files() { return watch_ ? watch_->check(options_.directory) : Result<void>(); }
 
 Result<void> LmdbStore::commit(const CheckpointBatch& batch) {
-    if (auto intact = check_files(); !intact) return intact;
+    ZABD_TRY(check_files());
     if (watch_) watch_->track(options_.directory / "data.mdb", 0);
     auto committed = write_and_publish(batch);
     track_files();
-    if (auto intact = check_files(); !intact) return intact;
+    ZABD_TRY(check_files());
     return committed;
 }
 
 Result<void> LmdbStore::write_and_publish(const CheckpointBatch& batch) {
-    if (auto synced = sync_exchange(); !synced) return synced;
-    if (must_discard_)
-        if (auto discarded = discard_unpublished(); !discarded) return discarded;
+    ZABD_TRY(sync_exchange());
+    if (must_discard_) ZABD_TRY(discard_unpublished());
     // The published state is no longer pinned. So as long as the newest one is not published, nothing may be written.
     if (unpublished_) {
         ZABD_ASSERT(meta_.zxid == batch.zxid);
@@ -277,8 +274,8 @@ Result<void> LmdbStore::write_and_publish(const CheckpointBatch& batch) {
         return synced;
     }
     if (watch_) watch_->release(options_.directory / "head");
-    if (auto intact = check_files(); !intact) return intact;
-    if (auto published = environment_->publish(); !published) return published;
+    ZABD_TRY(check_files());
+    ZABD_TRY(environment_->publish());
     unpublished_ = false;
     published_ = meta_;
     environment_->release_pages();
@@ -290,7 +287,7 @@ Result<void> LmdbStore::discard_unpublished() {
         return failure(ErrorKind::kNoSpace,
                        options_.directory.string() + ": cannot write the batch again while a snapshot is being read");
     partial_.reset();
-    if (auto restored = environment_->reopen(); !restored) return restored;
+    ZABD_TRY(environment_->reopen());
     CheckpointMeta nothing;
     nothing.identity = options_.identity;
     meta_ = published_.value_or(nothing);
@@ -301,21 +298,18 @@ Result<void> LmdbStore::discard_unpublished() {
 
 /// After a full disk it continues with the slice that failed.
 Result<void> LmdbStore::write(const CheckpointBatch& batch) {
-    if (!partial_)
-        if (auto begun = begin_batch(batch); !begun) return begun;
+    if (!partial_) ZABD_TRY(begin_batch(batch));
     ZABD_ASSERT(partial_->zxid == batch.zxid);
     while (partial_->slices == 0 || partial_->images_written < batch.size()) {
-        const auto committed = try_commit(batch);
-        if (!committed) return std::unexpected(committed.error());
+        const auto committed = ZABD_TRY(try_commit(batch));
         if (auto taken = environment_->write_back(); !taken) {
             must_discard_ = true;
             return taken;
         }
         environment_->release_pages();
         if (pause_) pause_(static_cast<double>(partial_->images_written + 1) / static_cast<double>(batch.size() + 1));
-        if (auto intact = check_files(); !intact) return intact;
-        if (!*committed)
-            if (auto grown = grow(0); !grown) return grown;
+        ZABD_TRY(check_files());
+        if (!committed) ZABD_TRY(grow(0));
     }
     slices_of_batches_.push_front(partial_->slices);
     if (slices_of_batches_.size() > kBatchesCountedMax) slices_of_batches_.pop_back();
@@ -325,12 +319,9 @@ Result<void> LmdbStore::write(const CheckpointBatch& batch) {
 }
 
 Result<void> LmdbStore::begin_batch(const CheckpointBatch& batch) {
-    const auto page_bytes = reserve_space(batch);
-    if (!page_bytes) return std::unexpected(page_bytes.error());
-    last_batch_bytes_ = *page_bytes;
-    auto pin = environment_->begin(LmdbEnvironment::Access::kRead);  // never read, so the map may move
-    if (!pin) return std::unexpected(pin.error());
-    partial_ = Partial{.pin = std::move(*pin), .zxid = batch.zxid};
+    last_batch_bytes_ = ZABD_TRY(reserve_space(batch));
+    auto pin = ZABD_TRY(environment_->begin(LmdbEnvironment::Access::kRead));  // never read, so the map may move
+    partial_ = Partial{.pin = std::move(pin), .zxid = batch.zxid};
     return {};
 }
 
@@ -343,12 +334,11 @@ bool LmdbStore::viewed() {
 
 /// Commits the next slice. False: the map is too small. Nothing has changed then.
 Result<bool> LmdbStore::try_commit(const CheckpointBatch& batch) {
-    auto transaction = environment_->begin(LmdbEnvironment::Access::kWrite);
-    if (!transaction) return std::unexpected(transaction.error());
+    auto transaction = ZABD_TRY(environment_->begin(LmdbEnvironment::Access::kWrite));
     auto meta = meta_;
     auto written = partial_->images_written;
-    int code = BatchSlice(*environment_, transaction->get(), meta).write(batch, written);
-    if (code == MDB_SUCCESS) code = LmdbEnvironment::commit(std::move(*transaction));
+    int code = BatchSlice(*environment_, transaction.get(), meta).write(batch, written);
+    if (code == MDB_SUCCESS) code = LmdbEnvironment::commit(std::move(transaction));
     if (code == MDB_MAP_FULL) return false;
     if (code == MDB_CORRUPTED) return std::unexpected(environment_->error_of(code, "write a batch"));
     if (code != MDB_SUCCESS) {
@@ -377,23 +367,18 @@ Result<std::uint64_t> LmdbStore::reserve_space(const CheckpointBatch& batch) {
     std::uint64_t bytes = 0;
     std::uint64_t missing = 0;
     {
-        const auto transaction = environment_->begin(LmdbEnvironment::Access::kRead);
-        if (!transaction) return std::unexpected(transaction.error());
-        const auto space = environment_->space(transaction->get());
-        if (!space) return std::unexpected(space.error());
-        std::uint64_t pages = kPagesOfAnyBatch + new_bytes * 9 / 8 / space->page_bytes;
+        const auto transaction = ZABD_TRY(environment_->begin(LmdbEnvironment::Access::kRead));
+        const auto space = ZABD_TRY(environment_->space(transaction.get()));
+        std::uint64_t pages = kPagesOfAnyBatch + new_bytes * 9 / 8 / space.page_bytes;
         for (const auto database : {Database::kNodes, Database::kData, Database::kSessions, Database::kAcls}) {
-            const auto in_use = environment_->pages(transaction->get(), database);
-            if (!in_use) return std::unexpected(in_use.error());
-            pages += std::min(changed + batch.sessions.size() + batch.acls.size(), *in_use);
+            const auto in_use = ZABD_TRY(environment_->pages(transaction.get(), database));
+            pages += std::min(changed + batch.sessions.size() + batch.acls.size(), in_use);
         }
         pages += pages / 32;  // each slice copies the branch pages again
-        bytes = pages * space->page_bytes;
-        missing = (pages - std::min(pages, space->pages_unused)) * space->page_bytes;
+        bytes = pages * space.page_bytes;
+        missing = (pages - std::min(pages, space.pages_unused)) * space.page_bytes;
     }
-    if (missing != 0) {
-        if (auto grown = grow(missing); !grown) return std::unexpected(grown.error());
-    }
+    if (missing != 0) ZABD_TRY(grow(missing));
     return bytes;
 }
 
@@ -412,12 +397,11 @@ std::uint64_t LmdbStore::size_bytes() const { return environment_->file_bytes();
 Result<std::unique_ptr<SnapshotSource>> LmdbStore::open_snapshot(Instant now) {
     if (must_discard_ || partial_)
         return failure(ErrorKind::kNoSpace, options_.directory.string() + ": cannot open a snapshot: the disk is full");
-    if (auto intact = check_files(); !intact) return std::unexpected(intact.error());
+    ZABD_TRY(check_files());
     if (!present_) return nullptr;
-    auto view = LmdbView::open(environment_, now);
-    if (!view) return std::unexpected(view.error());
-    views_.emplace_back(*view);
-    return snapshot_of(std::move(*view), meta_);
+    auto view = ZABD_TRY(LmdbView::open(environment_, now));
+    views_.emplace_back(view);
+    return snapshot_of(std::move(view), meta_);
 }
 
 void LmdbStore::end_idle_snapshots(Instant now) {

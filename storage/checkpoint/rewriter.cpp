@@ -54,26 +54,22 @@ Rewriter::Next Rewriter::begin_if_due(Instant now) {
 }
 
 Result<void> Rewriter::begin(Instant now) {
-    if (auto made = make_spare(store_.directory()); !made) return made;
-    auto copy = LmdbCopy::open(spare_of(store_.directory()));
-    if (!copy) return std::unexpected(copy.error());
-    copy_ = std::move(*copy);
+    ZABD_TRY(make_spare(store_.directory()));
+    copy_ = ZABD_TRY(LmdbCopy::open(spare_of(store_.directory())));
     began_ = now;
     return {};
 }
 
 Result<void> Rewriter::copy_slice(Instant now) {
-    if (auto space_checked = check_free_space(0); !space_checked) return space_checked;
-    const auto complete = copy_->copy_slice(store_.environment());
-    if (!complete) return std::unexpected(complete.error());
-    return *complete ? finish(now) : Result<void>{};
+    ZABD_TRY(check_free_space(0));
+    const auto complete = ZABD_TRY(copy_->copy_slice(store_.environment()));
+    return complete ? finish(now) : Result<void>{};
 }
 
 Result<void> Rewriter::finish(Instant now) {
-    auto finished = std::move(*copy_).finish(store_.meta());
-    if (!finished) return std::unexpected(finished.error());
+    auto finished = ZABD_TRY(std::move(*copy_).finish(store_.meta()));
     const auto before = store_.sizes();
-    if (auto exchanged = store_.exchange_with(std::move(*finished)); !exchanged) return exchanged;
+    ZABD_TRY(store_.exchange_with(std::move(finished)));
     copy_.reset();
     must_remove_spare_ = true;
     policy_.note_rewrite(before, now);

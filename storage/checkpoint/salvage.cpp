@@ -36,9 +36,8 @@ public:
 private:
     /// In a new transaction, which `transaction` then holds.
     Result<bool> seek(LmdbScan& scan, std::uint64_t id, LmdbTransaction& transaction) const {
-        auto begun = environment_.begin(LmdbEnvironment::Access::kRead);
-        if (!begun) return std::unexpected(begun.error());
-        std::swap(transaction, *begun);
+        auto begun = ZABD_TRY(environment_.begin(LmdbEnvironment::Access::kRead));
+        std::swap(transaction, begun);
         return scan.seek(id, transaction.get());
     }
 
@@ -79,20 +78,18 @@ public:
         : environment_(environment), visitor_(visitor) {}
 
     Result<SalvagedCheckpoint> run() {
-        const auto transaction = environment_.begin(LmdbEnvironment::Access::kRead);
-        if (!transaction) return std::unexpected(transaction.error());
-        const auto meta = read_meta(environment_, transaction->get());
-        if (!meta) return std::unexpected(meta.error());
-        if (!*meta) {
+        const auto transaction = ZABD_TRY(environment_.begin(LmdbEnvironment::Access::kRead));
+        const auto meta = ZABD_TRY(read_meta(environment_, transaction.get()));
+        if (!meta) {
             if (!scan_of(Database::kNodes).next()) return salvaged_;
             return std::unexpected(checkpoint_corruption(environment_.directory(), "its state record is missing"));
         }
-        salvaged_.meta = *meta;
+        salvaged_.meta = meta;
         for (const auto read :
              {&CheckpointSalvage::read_sessions, &CheckpointSalvage::read_acls, &CheckpointSalvage::read_nodes}) {
-            if (auto visited = (this->*read)(**meta); !visited) return std::unexpected(visited.error());
+            ZABD_TRY((this->*read)(*meta));
         }
-        salvaged_.intact = salvaged_.intact && content_sum_ == (*meta)->content_sum;
+        salvaged_.intact = salvaged_.intact && content_sum_ == meta->content_sum;
         return salvaged_;
     }
 
@@ -111,7 +108,7 @@ private:
         auto scan = scan_of(Database::kSessions);
         while (scan.next()) {
             const SessionImage session{static_cast<SessionId>(scan.record().id()), scan.record().read(decode_timeout)};
-            if (auto visited = visitor_.on_session(session); !visited) return visited;
+            ZABD_TRY(visitor_.on_session(session));
         }
         count(scan, meta.session_count);
         return {};
@@ -122,7 +119,7 @@ private:
         while (scan.next()) {
             const AclImage acl{static_cast<AclId>(scan.record().id()),
                                scan.record().read([](auto list) { return std::string(list); })};
-            if (auto visited = visitor_.on_acl(acl); !visited) return visited;
+            ZABD_TRY(visitor_.on_acl(acl));
         }
         count(scan, meta.acl_count);
         return {};
@@ -139,7 +136,7 @@ private:
             const auto node = nodes.record().read([&](auto content) { return decode_node(NodeId{id}, content); });
             if (!node) continue;
             auto bytes = has_data ? data.record().read([](auto content) { return Bytes::copy_of(content); }) : Bytes();
-            if (auto visited = visitor_.on_node(*node, std::move(bytes)); !visited) return visited;
+            ZABD_TRY(visitor_.on_node(*node, std::move(bytes)));
         }
         count(nodes, meta.node_count);
         if (count(data, meta.data_count)) salvaged_.without_data.clear();
@@ -156,9 +153,8 @@ Result<SalvagedCheckpoint> salvage_in_place(const fs::path& directory, const Che
     std::error_code error;
     const auto bytes = fs::file_size(directory / "data.mdb", error);
     if (error || bytes == 0) return std::unexpected(checkpoint_corruption(directory, "the file is missing or empty"));
-    const auto environment = LmdbEnvironment::open_to_read(directory, bytes);
-    if (!environment) return std::unexpected(environment.error());
-    return CheckpointSalvage(**environment, visitor).run();
+    const auto environment = ZABD_TRY(LmdbEnvironment::open_to_read(directory, bytes));
+    return CheckpointSalvage(*environment, visitor).run();
 }
 
 Result<SalvagedCheckpoint> salvage_copy(const fs::path& data, const fs::path& scratch,

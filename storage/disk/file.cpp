@@ -128,9 +128,8 @@ public:
     }
 
     Result<void> sync_directory(const fs::path& directory) override {
-        const auto opened = open_with(directory, O_RDONLY | O_DIRECTORY, 0);
-        if (!opened) return std::unexpected(opened.error());
-        return (*opened)->sync_all();
+        const auto opened = ZABD_TRY(open_with(directory, O_RDONLY | O_DIRECTORY, 0));
+        return opened->sync_all();
     }
 
     Result<std::vector<std::string>> list(const fs::path& directory) override {
@@ -161,12 +160,10 @@ FileSystem& real_file_system() {
 }
 
 Result<std::string> read_contents(File& file, std::string buffer) {
-    const auto size = file.size();
-    if (!size) return std::unexpected(size.error());
-    buffer.resize(*size);
-    const auto read = file.read_at(0, buffer);
-    if (!read) return std::unexpected(read.error());
-    buffer.resize(*read);
+    const auto size = ZABD_TRY(file.size());
+    buffer.resize(size);
+    const auto read = ZABD_TRY(file.read_at(0, buffer));
+    buffer.resize(read);
     return buffer;
 }
 
@@ -183,8 +180,8 @@ Result<void> write_zeros(File& file, std::uint64_t begin, std::uint64_t end) {
     const std::string zeros(std::min<std::uint64_t>(kZerosAtOnce, end - begin), '\0');
     while (begin < end) {
         const auto size = std::min<std::uint64_t>(zeros.size(), end - begin);
-        if (auto written = file.write_at(begin, std::string_view(zeros).substr(0, size)); !written) return written;
-        if (auto taken = file.write_back(begin, size); !taken) return taken;
+        ZABD_TRY(file.write_at(begin, std::string_view(zeros).substr(0, size)));
+        ZABD_TRY(file.write_back(begin, size));
         begin += size;
     }
     return {};
@@ -192,11 +189,10 @@ Result<void> write_zeros(File& file, std::uint64_t begin, std::uint64_t end) {
 
 Result<void> replace_file(FileSystem& files, const fs::path& path, std::string_view content, bool secret) {
     const fs::path temporary = path.string() + ".tmp";
-    const auto file = files.create(temporary, secret);
-    if (!file) return std::unexpected(file.error());
-    if (auto written = (*file)->write_at(0, content); !written) return written;
-    if (auto synced = (*file)->sync_all(); !synced) return synced;
-    if (auto renamed = files.rename(temporary, path); !renamed) return renamed;
+    const auto file = ZABD_TRY(files.create(temporary, secret));
+    ZABD_TRY(file->write_at(0, content));
+    ZABD_TRY(file->sync_all());
+    ZABD_TRY(files.rename(temporary, path));
     return files.sync_directory(path.parent_path());
 }
 

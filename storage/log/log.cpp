@@ -431,15 +431,13 @@ private:
 
 Result<std::unique_ptr<Log>> Log::open(const LogOptions& options, Zxid after,
                                        const std::function<void(LogRecord)>& visit, LogScan& scan) {
-    auto segments = LogSegments::open(options, after, visit, scan);
-    if (!segments) return std::unexpected(segments.error());
-    return std::make_unique<ThreadedLog>(std::move(*segments), options);
+    auto segments = ZABD_TRY(LogSegments::open(options, after, visit, scan));
+    return std::make_unique<ThreadedLog>(std::move(segments), options);
 }
 
 Result<std::unique_ptr<Log>> Log::create(const LogOptions& options, Zxid zxid) {
-    auto segments = LogSegments::create(options, zxid);
-    if (!segments) return std::unexpected(segments.error());
-    return std::make_unique<ThreadedLog>(std::move(*segments), options);
+    auto segments = ZABD_TRY(LogSegments::create(options, zxid));
+    return std::make_unique<ThreadedLog>(std::move(segments), options);
 }
 
 }  // namespace zabd::storage

@@ -50,9 +50,8 @@ std::unexpected<Error> differs_from_preload(const LogOptions& options) {
 /// As far as the header of the first batch.
 Result<std::string> read_segment_head(File& file) {
     std::string head(kBlockBytes + kBatchHeaderBytes, '\0');
-    const auto size = file.read_at(0, head);
-    if (!size) return std::unexpected(size.error());
-    head.resize(*size);
+    const auto size = ZABD_TRY(file.read_at(0, head));
+    head.resize(size);
     return head;
 }
 
@@ -61,7 +60,7 @@ Result<std::string> read_segment_head(File& file) {
 Result<bool> erase_torn_tail(File& file, const SegmentScan& scan) {
     const auto erased = write_zeros(file, scan.end_offset, scan.end_offset + scan.leftover_bytes);
     if (!erased && erased.error().code != ErrorKind::kNoSpace) return std::unexpected(erased.error());
-    if (auto synced = file.sync_all(); !synced) return std::unexpected(synced.error());
+    ZABD_TRY(file.sync_all());
     return erased.has_value();
 }
 
@@ -164,15 +163,15 @@ LogSegments::Opening::Opening(const LogOptions& options, Zxid after, const std::
     : options_(options), after_(after), visit_(visit), scan_(scan), log_(new LogSegments(options)) {}
 
 Result<std::unique_ptr<LogSegments>> LogSegments::Opening::open() {
-    if (auto listed = list_files(); !listed) return std::unexpected(listed.error());
+    ZABD_TRY(list_files());
     if (numbers_.empty()) {
         if (options_.preloaded) return differs_from_preload(options_);
         if (after_ != Zxid{}) return corruption("it has no segment, but the checkpoint is at zxid=" + hex(after_));
-        if (auto built = build_first_segment(); !built) return std::unexpected(built.error());
+        ZABD_TRY(build_first_segment());
     } else {
-        if (auto found = find_truncations(); !found) return std::unexpected(found.error());
-        if (auto read = read_segments(); !read) return std::unexpected(read.error());
-        if (auto repaired = repair(); !repaired) return std::unexpected(repaired.error());
+        ZABD_TRY(find_truncations());
+        ZABD_TRY(read_segments());
+        ZABD_TRY(repair());
         log_->current_.file->bypass_cache();
         for (const auto& segment : log_->next_) segment.file->bypass_cache();
     }
@@ -183,13 +182,13 @@ Result<std::unique_ptr<LogSegments>> LogSegments::Opening::open() {
 }
 
 Result<std::unique_ptr<LogSegments>> LogSegments::Opening::create(Zxid zxid) {
-    if (auto listed = list_files(); !listed) return std::unexpected(listed.error());
+    ZABD_TRY(list_files());
     if (!numbers_.empty()) return corruption("a new log was expected, but it has " + segment_name(numbers_.front()));
-    if (auto built = build_first_segment(); !built) return std::unexpected(built.error());
+    ZABD_TRY(build_first_segment());
     if (zxid == Zxid{}) return std::move(log_);
     begin_log(log_origin(options_.identity, zxid));
     log_->position_ = *begin_;
-    if (const auto written = log_->append({}); !written) return std::unexpected(written.error());
+    ZABD_TRY(log_->append({}));
     return std::move(log_);
 }
 
@@ -200,9 +199,8 @@ std::unexpected<Error> LogSegments::Opening::corruption(const std::string& what)
 // --- before any record is read ---------------------------------------------------------------------------------------
 
 Result<void> LogSegments::Opening::list_files() {
-    const auto names = options_.files->list(options_.directory);
-    if (!names) return std::unexpected(names.error());
-    for (const auto& name : *names) {
+    const auto names = ZABD_TRY(options_.files->list(options_.directory));
+    for (const auto& name : names) {
         if (const auto number = segment_number(name)) numbers_.push_back(*number);
         if (name.ends_with(kUnfinishedSuffix) && segment_number(name.substr(0, name.rfind('.'))))
             unfinished_.push_back(options_.directory / name);
@@ -215,14 +213,12 @@ Result<void> LogSegments::Opening::list_files() {
 }
 
 Result<void> LogSegments::Opening::build_first_segment() {
-    if (auto cleared = drop_segments(*options_.files, unfinished_); !cleared) return cleared;
-    auto first =
+    ZABD_TRY(drop_segments(*options_.files, unfinished_));
+    log_->current_ = ZABD_TRY(
         build_segment(*options_.files, {.path = log_->path_of(1),
                                         .id = {options_.identity, 1},
                                         .bytes = std::min<std::uint64_t>(options_.segment_bytes, kFirstSegmentBytes),
-                                        .recycled = {}});
-    if (!first) return std::unexpected(first.error());
-    log_->current_ = std::move(*first);
+                                        .recycled = {}}));
     log_->position_ = log_origin(options_.identity);
     return {};
 }
@@ -231,12 +227,10 @@ Result<void> LogSegments::Opening::build_first_segment() {
 /// to be known before the first record is read.
 Result<void> LogSegments::Opening::find_truncations() {
     for (const auto number : numbers_) {
-        const auto file = options_.files->open(log_->path_of(number));
-        if (!file) return std::unexpected(file.error());
-        (*file)->drop_cache();
-        const auto head = read_segment_head(**file);
-        if (!head) return std::unexpected(head.error());
-        const auto first = decode_batch_header(*head, {options_.identity, number}, kBlockBytes);
+        const auto file = ZABD_TRY(options_.files->open(log_->path_of(number)));
+        file->drop_cache();
+        const auto head = ZABD_TRY(read_segment_head(*file));
+        const auto first = decode_batch_header(head, {options_.identity, number}, kBlockBytes);
         if (first && first->without_records()) truncations_.push_back({.segment = number, .up_to = first->before});
     }
     return {};
@@ -246,9 +240,7 @@ Result<void> LogSegments::Opening::find_truncations() {
 
 Result<void> LogSegments::Opening::read_segments() {
     if (numbers_.front() == 1) end_ = log_origin(options_.identity);
-    for (const auto number : numbers_) {
-        if (auto read = read_segment(number); !read) return read;
-    }
+    for (const auto number : numbers_) ZABD_TRY(read_segment(number));
     if (!end_) return corruption("no segment has a valid batch");
     if (!begin_) begin_log(*end_);
     log_->position_ = *end_;
@@ -268,35 +260,30 @@ Result<void> LogSegments::Opening::read_segments() {
 
 Result<void> LogSegments::Opening::read_segment(std::uint64_t number) {
     const auto path = log_->path_of(number);
-    auto file = options_.files->open(path);
-    if (!file) return std::unexpected(file.error());
-    (*file)->drop_cache();
-    const auto* preloaded = preloaded_segment(number, **file);
-    auto read = preloaded ? read_segment_head(**file) : read_contents(**file, std::move(content_));
-    if (!read) return std::unexpected(read.error());
-    content_ = std::move(*read);
+    auto file = ZABD_TRY(options_.files->open(path));
+    file->drop_cache();
+    const auto* preloaded = preloaded_segment(number, *file);
+    content_ = ZABD_TRY(preloaded ? read_segment_head(*file) : read_contents(*file, std::move(content_)));
 
     const SegmentId id{options_.identity, number};
     const auto first = decode_batch_header(content_, id, kBlockBytes);
-    if (first && end_ && first->before != *end_) {
-        if (auto continued = continue_elsewhere(*first); !continued) return continued;
-    }
+    if (first && end_ && first->before != *end_) ZABD_TRY(continue_elsewhere(*first));
     if (first && !begin_) begin_log(first->before);
     begin_records(number);
     if (preloaded) {
         if (!first || first->before != preloaded->scan.begin || first->before != reached_)
             return differs_from_preload(options_);
         skip_records(first->before.zxid, preloaded->scan.end.zxid);
-        (*file)->track(kBlockBytes, std::string_view(content_).substr(kBlockBytes));
-        return add_segment({.number = number, .bytes = preloaded->bytes, .file = std::move(*file)}, preloaded->scan);
+        file->track(kBlockBytes, std::string_view(content_).substr(kBlockBytes));
+        return add_segment({.number = number, .bytes = preloaded->bytes, .file = std::move(file)}, preloaded->scan);
     }
     if (first && first->before.zxid <= zxid_limit_) match_preload(first->before);
     auto scan =
         scan_segment(content_, id, end_, path.string(), [&](const RecordView& record) { handle_record(record); });
     if (!scan) return std::unexpected(scan.error());
     const auto newest = scan->batches.empty() ? 0 : scan->batches.back().offset;
-    (*file)->track(newest, std::string_view(content_).substr(newest));
-    return add_segment({.number = number, .bytes = content_.size(), .file = std::move(*file)}, *scan);
+    file->track(newest, std::string_view(content_).substr(newest));
+    return add_segment({.number = number, .bytes = content_.size(), .file = std::move(file)}, *scan);
 }
 
 /// The end of an epoch, and the position of a truncation, can only be found among the records.
@@ -414,18 +401,16 @@ void LogSegments::Opening::report_begin() {
 // --- repair ----------------------------------------------------------------------------------------------------------
 
 Result<void> LogSegments::Opening::repair() {
-    const auto erased = erase_torn_tail(*log_->current_.file, tail_);
-    if (!erased) return std::unexpected(erased.error());
-    log_->interrupted_ = !*erased;
+    const auto erased = ZABD_TRY(erase_torn_tail(*log_->current_.file, tail_));
+    log_->interrupted_ = !erased;
     for (const auto& [index, scan] : torn_next_) {
         // The header of this torn batch would contradict the records that are written before it from now on.
-        const auto erased_next = erase_torn_tail(*log_->next_[index].file, scan);
-        if (!erased_next) return std::unexpected(erased_next.error());
-        if (*erased_next) continue;
+        const auto erased_next = ZABD_TRY(erase_torn_tail(*log_->next_[index].file, scan));
+        if (erased_next) continue;
         log_->next_.resize(index);  // these segments are built again when they are needed
         break;
     }
-    if (auto cleared = drop_segments(*options_.files, unfinished_); !cleared) return cleared;
+    ZABD_TRY(drop_segments(*options_.files, unfinished_));
     return options_.files->sync_directory(options_.directory);
 }
 

@@ -17,9 +17,8 @@ Result<SalvagedLog> SalvagedLog::read(FileSystem& files, const std::filesystem::
     for (const auto& name : names.value_or(std::vector<std::string>())) {
         const auto number = segment_number(name);
         if (!number) continue;
-        const auto content = log.content_of(*number);
-        if (!content) return std::unexpected(content.error());
-        log.add_segment(*number, *content, *number == former + 1);
+        const auto content = ZABD_TRY(log.content_of(*number));
+        log.add_segment(*number, content, *number == former + 1);
         former = *number;
     }
     if (!log.batches_.empty() && !log.batches_.back().intact && log.has_intact_end_) {
@@ -31,14 +30,12 @@ Result<SalvagedLog> SalvagedLog::read(FileSystem& files, const std::filesystem::
 }
 
 Result<std::string> SalvagedLog::content_of(std::uint64_t segment) const {
-    const auto file = files_->open_to_read(directory_ / segment_name(segment));
-    if (!file) return std::unexpected(file.error());
-    if (auto whole = read_contents(**file)) return whole;
-    const auto size = (*file)->size();
-    if (!size) return std::unexpected(size.error());
-    std::string content(*size, '\xff');
-    for (std::uint64_t at = 0; at < *size; at += kBlockBytes)
-        (void)(*file)->read_at(at, std::span(content).subspan(at, std::min(kBlockBytes, *size - at)));
+    const auto file = ZABD_TRY(files_->open_to_read(directory_ / segment_name(segment)));
+    if (auto whole = read_contents(*file)) return whole;
+    const auto size = ZABD_TRY(file->size());
+    std::string content(size, '\xff');
+    for (std::uint64_t at = 0; at < size; at += kBlockBytes)
+        (void)(file)->read_at(at, std::span(content).subspan(at, std::min(kBlockBytes, size - at)));
     return content;
 }
 
@@ -96,7 +93,7 @@ Result<void> SalvagedLog::replay(Zxid after, const std::function<Result<void>(co
             decode_batch_body(*content, header, records, broken_at);
         for (const auto& record : records) {
             if (record.zxid > last || !follows(after, record.zxid)) continue;
-            if (auto visited = visit(record); !visited) return visited;
+            ZABD_TRY(visit(record));
             after = record.zxid;
         }
     }

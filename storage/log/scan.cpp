@@ -40,9 +40,9 @@ public:
         while (const auto batch = decode_batch_header(segment_, id_, scan_.end_offset)) {
             decode_batch_body(segment_, *batch, records_, broken_at_);
             if (broken_at_) break;
-            if (auto added = add_batch(*batch); !added) return std::unexpected(added.error());
+            ZABD_TRY(add_batch(*batch));
         }
-        if (auto checked = check_tail(header->recycled); !checked) return std::unexpected(checked.error());
+        ZABD_TRY(check_tail(header->recycled));
         return scan_;
     }
 

@@ -36,9 +36,9 @@ fs::path unfinished(const SegmentPlan& plan) { return plan.path.string() + std::
 /// Creates the file under its temporary name, or renames the recycled one to it. A recycled file keeps its old content.
 Result<std::unique_ptr<File>> create_or_recycle(FileSystem& files, const SegmentPlan& plan, const fs::path& temporary) {
     if (plan.recycled.empty()) return files.create(temporary);
-    if (auto renamed = files.rename(plan.recycled, temporary); !renamed) return std::unexpected(renamed.error());
+    ZABD_TRY(files.rename(plan.recycled, temporary));
     // Synced before the header is overwritten: otherwise a crash may leave the new header under the old name.
-    if (auto synced = files.sync_directory(temporary.parent_path()); !synced) return std::unexpected(synced.error());
+    ZABD_TRY(files.sync_directory(temporary.parent_path()));
     return files.open(temporary);
 }
 
@@ -64,9 +64,8 @@ public:
         bytes = std::min(bytes, end_ - std::min(end_, offset));
         if (offset < begin_ || offset + bytes > begin_ + content_.size()) {
             content_.resize(std::min(std::max(bytes, kBytesAtOnce), end_ - offset));
-            const auto read = file_.read_at(offset, content_);
-            if (!read) return std::unexpected(read.error());
-            content_.resize(*read);
+            const auto read = ZABD_TRY(file_.read_at(offset, content_));
+            content_.resize(read);
             begin_ = offset;
         }
         return std::string_view(content_).substr(offset - begin_);
@@ -85,13 +84,10 @@ public:
 
     Result<void> walk_segment(const LogIndex::Extent& extent) {
         path_ = log_.directory / segment_name(extent.segment);
-        const auto file = log_.files->open_to_read(path_);
-        if (!file) return std::unexpected(file.error());
-        Window window(**file, extent.end);
+        const auto file = ZABD_TRY(log_.files->open_to_read(path_));
+        Window window(*file, extent.end);
         for (auto offset = extent.begin; continuing_ && offset < extent.end;) {
-            const auto end = read_batch(window, extent, offset);
-            if (!end) return std::unexpected(end.error());
-            offset = *end;
+            offset = ZABD_TRY(read_batch(window, extent, offset));
         }
         return {};
     }
@@ -153,7 +149,7 @@ Result<void> walk_log(const LogOptions& log, std::span<const LogIndex::Extent> e
     Walk walk(log, visit);
     for (const auto& extent : extents) {
         if (!walk.continuing()) break;
-        if (auto walked = walk.walk_segment(extent); !walked) return walked;
+        ZABD_TRY(walk.walk_segment(extent));
     }
     return {};
 }
@@ -163,22 +159,16 @@ Result<void> walk_log(const LogOptions& log, std::span<const LogIndex::Extent> e
 Result<Segment> build_segment(FileSystem& files, const SegmentPlan& plan) {
     const auto temporary = unfinished(plan);
     const bool recycled = !plan.recycled.empty();
-    auto file = create_or_recycle(files, plan, temporary);
-    if (!file) return std::unexpected(file.error());
-    if (!recycled) {
-        if (auto allocated = (*file)->allocate(plan.bytes); !allocated) return std::unexpected(allocated.error());
-    }
-    (*file)->bypass_cache();  // not earlier: on some file systems allocate() writes single bytes
+    auto file = ZABD_TRY(create_or_recycle(files, plan, temporary));
+    if (!recycled) ZABD_TRY(file->allocate(plan.bytes));
+    file->bypass_cache();  // not earlier: on some file systems allocate() writes single bytes
     const auto header = encode_segment_header({.id = plan.id, .recycled = recycled, .bytes = plan.bytes});
-    if (auto written = (*file)->write_at(0, header); !written) return std::unexpected(written.error());
-    if (!recycled && plan.zeros) {
-        if (auto written = write_zeros(**file, header.size(), plan.bytes); !written)
-            return std::unexpected(written.error());
-    }
-    if (auto synced = (*file)->sync_all(); !synced) return std::unexpected(synced.error());
-    if (auto renamed = files.rename(temporary, plan.path); !renamed) return std::unexpected(renamed.error());
-    if (auto synced = files.sync_directory(plan.path.parent_path()); !synced) return std::unexpected(synced.error());
-    return Segment{.number = plan.id.number, .bytes = plan.bytes, .file = std::move(*file)};
+    ZABD_TRY(file->write_at(0, header));
+    if (!recycled && plan.zeros) ZABD_TRY(write_zeros(*file, header.size(), plan.bytes));
+    ZABD_TRY(file->sync_all());
+    ZABD_TRY(files.rename(temporary, plan.path));
+    ZABD_TRY(files.sync_directory(plan.path.parent_path()));
+    return Segment{.number = plan.id.number, .bytes = plan.bytes, .file = std::move(file)};
 }
 
 std::vector<fs::path> partial_files_of(const SegmentPlan& plan) {
@@ -188,11 +178,9 @@ std::vector<fs::path> partial_files_of(const SegmentPlan& plan) {
 
 Result<void> drop_segments(FileSystem& files, const std::vector<fs::path>& paths) {
     for (const auto& path : paths) {
-        const auto names = files.list(path.parent_path());
-        if (!names) return std::unexpected(names.error());
-        if (std::ranges::binary_search(*names, path.filename().string()))
-            if (auto removed = files.remove(path); !removed) return removed;
-        if (auto synced = files.sync_directory(path.parent_path()); !synced) return synced;
+        const auto names = ZABD_TRY(files.list(path.parent_path()));
+        if (std::ranges::binary_search(names, path.filename().string())) ZABD_TRY(files.remove(path));
+        ZABD_TRY(files.sync_directory(path.parent_path()));
     }
     return {};
 }
@@ -248,10 +236,9 @@ Result<void> LogSegments::resume() {
 Result<void> LogSegments::truncate(Zxid up_to) {
     ZABD_ASSERT(up_to >= zxid_released_ && !interrupted_);
     if (up_to == position_.zxid) return {};
-    const auto position = position_at(up_to);
-    if (!position) return std::unexpected(position.error());
-    ZABD_ASSERT(position->zxid == up_to && up_to < position_.zxid);
-    set_end(*position);
+    const auto position = ZABD_TRY(position_at(up_to));
+    ZABD_ASSERT(position.zxid == up_to && up_to < position_.zxid);
+    set_end(position);
     begin_next_segment();
     return write_batch({});
 }

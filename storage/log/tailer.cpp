@@ -8,17 +8,16 @@
 namespace zabd::storage {
 
 Result<bool> LogTailer::read_segment(const std::function<void(LogRecord)>& visit) {
-    const auto names = options_.files->list(options_.directory);
-    if (!names) return std::unexpected(names.error());
-    const auto name = std::ranges::find_if(*names, [&](const auto& one) { return segment_number(one) >= number_; });
-    if (name != names->end()) number_ = segment_number(*name).value_or(number_);
+    const auto names = ZABD_TRY(options_.files->list(options_.directory));
+    const auto name = std::ranges::find_if(names, [&](const auto& one) { return segment_number(one) >= number_; });
+    if (name != names.end()) number_ = segment_number(*name).value_or(number_);
     const SegmentId id{options_.identity, number_}, next{options_.identity, number_ + 1};
     // Asked first, because a segment is only complete if the next one had begun before it was read.
     const bool closed = decode_batch_header(content_of(next.number, 2 * kBlockBytes), next, kBlockBytes).has_value();
 
     const auto content = content_of(id.number, UINT64_MAX);
     const auto first = decode_batch_header(content, id, kBlockBytes);
-    if (!first && name != names->end() && !prefix_.end) {  // it was removed meanwhile
+    if (!first && name != names.end() && !prefix_.end) {  // it was removed meanwhile
         ++number_;
         return true;
     }

@@ -26,9 +26,8 @@ public:
     explicit Plain(std::unique_ptr<InputFile> file) : file_(std::move(file)) {}
 
     Result<std::string_view> next() override {
-        const auto read = file_->read(piece_);
-        if (!read) return std::unexpected(read.error());
-        return std::string_view(piece_).substr(0, *read);
+        const auto read = ZABD_TRY(file_->read(piece_));
+        return std::string_view(piece_).substr(0, read);
     }
 
 private:
@@ -55,9 +54,7 @@ public:
         stream_.next_out = reinterpret_cast<Bytef*>(piece_.data());
         stream_.avail_out = kPieceBytes;
         while (!ended_ && stream_.avail_out != 0) {
-            if (stream_.avail_in == 0) {
-                if (auto filled = fill(); !filled) return std::unexpected(filled.error());
-            }
+            if (stream_.avail_in == 0) ZABD_TRY(fill());
             const int code = ::inflate(&stream_, Z_NO_FLUSH);
             if (code != Z_OK && code != Z_STREAM_END)
                 return file_corruption(file_->path(), position(), "the compressed bytes are corrupt");
@@ -70,11 +67,10 @@ private:
     explicit Gzip(std::unique_ptr<InputFile> file) : file_(std::move(file)) {}
 
     Result<void> fill() {
-        const auto read = file_->read(packed_);
-        if (!read) return std::unexpected(read.error());
-        if (*read == 0) return file_corruption(file_->path(), position(), "the compressed bytes end too early");
+        const auto read = ZABD_TRY(file_->read(packed_));
+        if (read == 0) return file_corruption(file_->path(), position(), "the compressed bytes end too early");
         stream_.next_in = reinterpret_cast<Bytef*>(packed_.data());
-        stream_.avail_in = static_cast<uInt>(*read);
+        stream_.avail_in = static_cast<uInt>(read);
         return {};
     }
     [[nodiscard]] std::uint64_t position() const { return file_->position() - stream_.avail_in; }
@@ -91,13 +87,9 @@ public:
     explicit Snappy(std::unique_ptr<InputFile> file) : file_(std::move(file)) {}
 
     Result<std::string_view> next() override {
-        if (file_->position() == 0) {
-            if (auto read = read_header(); !read) return std::unexpected(read.error());
-        }
+        if (file_->position() == 0) ZABD_TRY(read_header());
         block_.clear();
-        while (block_.empty() && file_->position() != file_->size()) {
-            if (auto read = read_block(); !read) return std::unexpected(read.error());
-        }
+        while (block_.empty() && file_->position() != file_->size()) ZABD_TRY(read_block());
         return block_;
     }
 
@@ -109,16 +101,15 @@ private:
     /// Fills `into` completely.
     Result<void> read_exactly(std::span<char> into) {
         const auto offset = file_->position();
-        const auto read = file_->read(into);
-        if (!read) return std::unexpected(read.error());
-        if (*read != into.size()) return corruption(offset, "the compressed bytes end too early");
+        const auto read = ZABD_TRY(file_->read(into));
+        if (read != into.size()) return corruption(offset, "the compressed bytes end too early");
         return {};
     }
 
     Result<void> read_header() {
         constexpr std::string_view kBeginning("\x82SNAPPY\0\0\0\0\1\0\0\0\1", 16);
         char header[kBeginning.size()];
-        if (auto read = read_exactly(header); !read) return read;
+        ZABD_TRY(read_exactly(header));
         if (std::string_view(header, sizeof header) != kBeginning)
             return corruption(0, "no header of a Snappy stream, version 1,");
         return {};
@@ -127,13 +118,13 @@ private:
     Result<void> read_block() {
         const auto offset = file_->position();
         char length[4];
-        if (auto read = read_exactly(length); !read) return read;
+        ZABD_TRY(read_exactly(length));
         const auto packed_bytes = load_big_endian<std::uint32_t>(length);
         if (packed_bytes > std::min<std::uint64_t>(file_->size() - file_->position(), kBlockBytesMax))
             return corruption(offset,
                               "a Snappy block has an invalid length of " + std::to_string(packed_bytes) + " bytes");
         packed_.resize(packed_bytes);
-        if (auto read = read_exactly(packed_); !read) return read;
+        ZABD_TRY(read_exactly(packed_));
         std::size_t bytes = 0;
         if (::snappy_uncompressed_length(packed_.data(), packed_.size(), &bytes) != SNAPPY_OK || bytes > kBlockBytesMax)
             return corruption(offset, "a Snappy block is corrupt");
@@ -188,14 +179,13 @@ Compression compression_of(const fs::path& path) {
 }
 
 Result<std::unique_ptr<ZookeeperContent>> ZookeeperContent::open(const fs::path& path) {
-    auto file = InputFile::open(path);
-    if (!file) return std::unexpected(file.error());
+    auto file = ZABD_TRY(InputFile::open(path));
     switch (compression_of(path)) {
-        case Compression::kGzip: return Gzip::open(std::move(*file));
-        case Compression::kSnappy: return std::make_unique<Snappy>(std::move(*file));
+        case Compression::kGzip: return Gzip::open(std::move(file));
+        case Compression::kSnappy: return std::make_unique<Snappy>(std::move(file));
         case Compression::kNone: break;
     }
-    return std::make_unique<Plain>(std::move(*file));
+    return std::make_unique<Plain>(std::move(file));
 }
 
 std::unexpected<Error> file_corruption(const fs::path& path, std::uint64_t offset, std::string_view what) {

@@ -22,31 +22,27 @@ constexpr std::size_t kSmallFileBytesMax = 64;
 Result<std::optional<std::string>> read_small_file(const fs::path& path) {
     std::error_code error;
     if (!fs::exists(path, error)) return std::nullopt;
-    const auto file = InputFile::open(path);
-    if (!file) return std::unexpected(file.error());
+    const auto file = ZABD_TRY(InputFile::open(path));
     std::array<char, kSmallFileBytesMax> content{};
-    const auto read = (*file)->read(content);
-    if (!read) return std::unexpected(read.error());
-    std::string text(content.data(), *read);
+    const auto read = ZABD_TRY(file->read(content));
+    std::string text(content.data(), read);
     while (!text.empty() && (text.back() == '\n' || text.back() == '\r' || text.back() == ' ')) text.pop_back();
     return text;
 }
 
 Result<std::optional<Epoch>> read_epoch(const fs::path& path) {
-    const auto text = read_small_file(path);
-    if (!text) return std::unexpected(text.error());
-    if (!*text) return std::nullopt;
-    const auto epoch = parse_number<Epoch>(**text);
+    const auto text = ZABD_TRY(read_small_file(path));
+    if (!text) return std::nullopt;
+    const auto epoch = parse_number<Epoch>(*text);
     if (!epoch) return file_corruption(path, 0, "no valid epoch number");
     return epoch;
 }
 
 /// Sorted by zxid. Of several files with one zxid the uncompressed one is last.
 Result<std::vector<ZookeeperFile>> list_kind(const fs::path& directory, std::string_view kind) {
-    const auto names = real_file_system().list(directory);
-    if (!names) return std::unexpected(names.error());
+    const auto names = ZABD_TRY(real_file_system().list(directory));
     std::vector<ZookeeperFile> files;
-    for (const auto& name : *names) {
+    for (const auto& name : names) {
         if (const auto zxid = zxid_of_name(kind, name)) files.push_back({directory / name, *zxid});
     }
     std::ranges::stable_sort(files, {}, &ZookeeperFile::zxid);
@@ -86,24 +82,15 @@ Result<ZookeeperDirectory> list_zookeeper_directory(const fs::path& root, const 
             directory.string() + ": does not exist, so its parent is not a dataDir or dataLogDir of ZooKeeper");
     }
     ZookeeperDirectory found;
-    auto snapshots = list_kind(files, kSnapshotKind);
-    if (!snapshots) return std::unexpected(snapshots.error());
-    found.snapshots.assign(snapshots->rbegin(), snapshots->rend());
-    auto logs = list_kind(log_files, kLogKind);
-    if (!logs) return std::unexpected(logs.error());
-    found.logs = std::move(*logs);
-    auto accepted = read_epoch(files / kAcceptedEpoch);
-    if (!accepted) return std::unexpected(accepted.error());
-    found.accepted_epoch = *accepted;
-    auto current = read_epoch(files / kCurrentEpoch);
-    if (!current) return std::unexpected(current.error());
-    found.current_epoch = *current;
+    auto snapshots = ZABD_TRY(list_kind(files, kSnapshotKind));
+    found.snapshots.assign(snapshots.rbegin(), snapshots.rend());
+    found.logs = ZABD_TRY(list_kind(log_files, kLogKind));
+    found.accepted_epoch = ZABD_TRY(read_epoch(files / kAcceptedEpoch));
+    found.current_epoch = ZABD_TRY(read_epoch(files / kCurrentEpoch));
     if (const auto unfinished = read_epoch(files / (std::string(kCurrentEpoch) + ".tmp"))) {
         found.current_epoch_unfinished = *unfinished;  // an invalid one was being written when the server stopped
     }
-    auto number = read_small_file(root / kServerNumber);
-    if (!number) return std::unexpected(number.error());
-    found.server_number = std::move(*number);
+    found.server_number = ZABD_TRY(read_small_file(root / kServerNumber));
     return found;
 }
 

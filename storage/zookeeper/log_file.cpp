@@ -37,15 +37,12 @@ public:
     LogReader(std::unique_ptr<InputFile> file, const Visit& visit) : file_(std::move(file)), visit_(visit) {}
 
     Result<std::optional<TornTail>> run() {
-        if (auto read = read_header(); !read) return std::unexpected(read.error());
+        ZABD_TRY(read_header());
         for (;;) {
-            const auto more = read_record();
-            if (!more) return std::unexpected(more.error());
-            if (!*more) break;
+            const auto more = ZABD_TRY(read_record());
+            if (!more) break;
         }
-        if (!tail_) {
-            if (auto checked = check_rest(); !checked) return std::unexpected(checked.error());
-        }
+        if (!tail_) ZABD_TRY(check_rest());
         return tail_;
     }
 
@@ -65,9 +62,8 @@ private:
             buffer_.erase(0, std::exchange(used_, 0));
             const auto kept = buffer_.size();
             buffer_.resize(std::max(bytes, kReadBytes));
-            const auto read = file_->read(std::span(buffer_).subspan(kept));
-            if (!read) return std::unexpected(read.error());
-            buffer_.resize(kept + *read);
+            const auto read = ZABD_TRY(file_->read(std::span(buffer_).subspan(kept)));
+            buffer_.resize(kept + read);
         }
         return std::string_view(buffer_).substr(used_, bytes);
     }
@@ -77,9 +73,8 @@ private:
     }
 
     Result<void> read_header() {
-        const auto bytes = peek(kLogHeaderBytes);
-        if (!bytes) return std::unexpected(bytes.error());
-        const auto header = wire::decoded<LogHeader>(*bytes);
+        const auto bytes = ZABD_TRY(peek(kLogHeaderBytes));
+        const auto header = wire::decoded<LogHeader>(bytes);
         const LogHeader ours;
         if (!header || header->magic != ours.magic || header->version != ours.version)
             return corruption("no header of a log, version 2,");
@@ -89,10 +84,9 @@ private:
 
     /// False: there are no more records.
     Result<bool> read_record() {
-        const auto head = peek(kRecordHeadBytes);
-        if (!head) return std::unexpected(head.error());
-        if (head->size() < kRecordHeadBytes) return false;
-        wire::Decoder in(*head);
+        const auto head = ZABD_TRY(peek(kRecordHeadBytes));
+        if (head.size() < kRecordHeadBytes) return false;
+        wire::Decoder in(head);
         const auto checksum = in.get_long();
         const auto length = in.get_int();
         if (length == 0) return false;
@@ -100,11 +94,10 @@ private:
             return corruption("a record with the invalid length " + std::to_string(length));
         const auto bytes = kRecordHeadBytes + static_cast<std::size_t>(length) + 1;
         if (bytes > file_->size() - offset_) return end("a record is cut off");
-        const auto whole = peek(bytes);
-        if (!whole) return std::unexpected(whole.error());
-        if (whole->size() < bytes) return end("a record is cut off");
-        if (whole->back() != kRecordEnd) return end("a record lacks the 'B' at its end");
-        const auto payload = whole->substr(kRecordHeadBytes, static_cast<std::size_t>(length));
+        const auto whole = ZABD_TRY(peek(bytes));
+        if (whole.size() < bytes) return end("a record is cut off");
+        if (whole.back() != kRecordEnd) return end("a record lacks the 'B' at its end");
+        const auto payload = whole.substr(kRecordHeadBytes, static_cast<std::size_t>(length));
         if (checksum != static_cast<std::int64_t>(adler32_of(payload)))
             return corruption("a record with a wrong checksum");
         if (auto seen = visit_(payload); !seen) {
@@ -118,14 +111,13 @@ private:
     /// Notes a torn tail if the rest of the file is not all zeros.
     Result<void> check_rest() {
         for (;;) {
-            const auto bytes = peek(kReadBytes);
-            if (!bytes) return std::unexpected(bytes.error());
-            if (bytes->empty()) return {};
-            if (bytes->find_first_not_of('\0') != bytes->npos) {
+            const auto bytes = ZABD_TRY(peek(kReadBytes));
+            if (bytes.empty()) return {};
+            if (bytes.find_first_not_of('\0') != bytes.npos) {
                 (void)end("the remaining bytes are not a record");
                 return {};
             }
-            used_ += bytes->size();
+            used_ += bytes.size();
         }
     }
 
@@ -141,9 +133,8 @@ private:
 
 Result<std::optional<TornTail>> read_zookeeper_log(const fs::path& path,
                                                    const std::function<Result<void>(std::string_view)>& visit) {
-    auto file = InputFile::open(path);
-    if (!file) return std::unexpected(file.error());
-    return LogReader(std::move(*file), visit).run();
+    auto file = ZABD_TRY(InputFile::open(path));
+    return LogReader(std::move(file), visit).run();
 }
 
 // --- writing ---------------------------------------------------------------------------------------------------------
@@ -152,9 +143,8 @@ ZookeeperLogWriter::ZookeeperLogWriter(std::unique_ptr<File> file) : file_(std::
 ZookeeperLogWriter::~ZookeeperLogWriter() = default;
 
 Result<std::unique_ptr<ZookeeperLogWriter>> ZookeeperLogWriter::create(const fs::path& path) {
-    auto file = real_file_system().create(path);
-    if (!file) return std::unexpected(file.error());
-    std::unique_ptr<ZookeeperLogWriter> writer(new ZookeeperLogWriter(std::move(*file)));
+    auto file = ZABD_TRY(real_file_system().create(path));
+    std::unique_ptr<ZookeeperLogWriter> writer(new ZookeeperLogWriter(std::move(file)));
     writer->kept_ = wire::encoded(LogHeader());
     return writer;
 }
@@ -168,14 +158,14 @@ Result<void> ZookeeperLogWriter::add(std::string_view payload) {
 }
 
 Result<void> ZookeeperLogWriter::write_kept() {
-    if (auto written = file_->write_at(position_, kept_); !written) return written;
+    ZABD_TRY(file_->write_at(position_, kept_));
     position_ += kept_.size();
     kept_.clear();
     return {};
 }
 
 Result<void> ZookeeperLogWriter::finish() {
-    if (auto written = write_kept(); !written) return written;
+    ZABD_TRY(write_kept());
     return file_->sync_all();
 }
 

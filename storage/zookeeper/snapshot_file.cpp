@@ -54,13 +54,11 @@ public:
     SnapshotReader(const fs::path& path, const Visit& visit, Zxid* zxid) : path_(path), visit_(visit), zxid_(zxid) {}
 
     Result<std::optional<TreeDigest>> run() {
-        auto content = ZookeeperContent::open(path_);
-        if (!content) return std::unexpected(content.error());
+        auto content = ZABD_TRY(ZookeeperContent::open(path_));
         for (;;) {
-            const auto piece = (*content)->next();
-            if (!piece) return std::unexpected(piece.error());
-            if (piece->empty()) break;
-            if (auto handled = handle_piece(*piece); !handled) return std::unexpected(handled.error());
+            const auto piece = ZABD_TRY(content->next());
+            if (piece.empty()) break;
+            ZABD_TRY(handle_piece(piece));
         }
         return finish();
     }
@@ -76,11 +74,9 @@ private:
             kept_.append(missing);
             bytes.remove_prefix(missing.size());
             if (kept_.size() < kSnapshotHeaderBytes) return {};
-            if (auto checked = check_header(); !checked) return checked;
+            ZABD_TRY(check_header());
         }
-        if (!nodes_.finished()) {
-            if (auto visited = visit_elements(bytes); !visited) return visited;
-        }
+        if (!nodes_.finished()) ZABD_TRY(visit_elements(bytes));
         kept_.append(bytes.substr(0, kTrailerBytesMax + 1 - std::min(kept_.size(), kTrailerBytesMax + 1)));
         return {};
     }
@@ -116,17 +112,17 @@ private:
 
     Result<std::optional<TreeDigest>> finish() {
         if (!nodes_.finished()) return corruption(header_read_ ? position() : kept_.size(), "the file ends too early,");
-        if (auto checked = check_seal(); !checked) return std::unexpected(checked.error());
+        ZABD_TRY(check_seal());
         std::optional<TreeDigest> digest;
         const auto rest = kept_.size() - used_;
         if (rest == kDigestBytes || rest == kDigestBytes + kZxidBytes) {
             digest = read_digest();
-            if (auto checked = check_seal(); !checked) return std::unexpected(checked.error());
+            ZABD_TRY(check_seal());
         }
         if (kept_.size() - used_ == kZxidBytes) {
             const Zxid zxid{load_big_endian<std::uint64_t>(next_bytes(8).data())};
             if (zxid_ != nullptr) *zxid_ = zxid;
-            if (auto checked = check_seal(); !checked) return std::unexpected(checked.error());
+            ZABD_TRY(check_seal());
         }
         if (used_ != kept_.size())
             return corruption(position() + used_, "unexpected bytes after the end of the snapshot");
@@ -176,13 +172,11 @@ private:
 }  // namespace
 
 Result<bool> looks_complete(const fs::path& snapshot) {
-    const auto file = InputFile::open(snapshot);
-    if (!file) return std::unexpected(file.error());
+    const auto file = ZABD_TRY(InputFile::open(snapshot));
     const auto begins_with = [&](std::string_view magic) -> Result<bool> {
         std::string bytes(magic.size(), '\0');
-        const auto read = (*file)->read(bytes);
-        if (!read) return std::unexpected(read.error());
-        return std::string_view(bytes).substr(0, *read) == magic;
+        const auto read = ZABD_TRY(file->read(bytes));
+        return std::string_view(bytes).substr(0, read) == magic;
     };
     switch (compression_of(snapshot)) {
         case Compression::kGzip: return begins_with("\x1f\x8b");
@@ -190,10 +184,9 @@ Result<bool> looks_complete(const fs::path& snapshot) {
         case Compression::kNone: break;
     }
     constexpr std::string_view kEnd("\0\0\0\1/", 5);
-    if ((*file)->size() < 10) return false;
-    const auto ending = (*file)->read_end(kEnd.size());
-    if (!ending) return std::unexpected(ending.error());
-    return *ending == kEnd;
+    if (file->size() < 10) return false;
+    const auto ending = ZABD_TRY(file->read_end(kEnd.size()));
+    return ending == kEnd;
 }
 
 Result<std::optional<TreeDigest>> read_zookeeper_snapshot(
@@ -207,16 +200,15 @@ ZookeeperSnapshotWriter::ZookeeperSnapshotWriter(std::unique_ptr<File> file) : f
 ZookeeperSnapshotWriter::~ZookeeperSnapshotWriter() = default;
 
 Result<std::unique_ptr<ZookeeperSnapshotWriter>> ZookeeperSnapshotWriter::create(const fs::path& path) {
-    auto file = real_file_system().create(path);
-    if (!file) return std::unexpected(file.error());
-    std::unique_ptr<ZookeeperSnapshotWriter> writer(new ZookeeperSnapshotWriter(std::move(*file)));
-    if (auto begun = writer->add(wire::encoded(SnapshotHeader())); !begun) return std::unexpected(begun.error());
+    auto file = ZABD_TRY(real_file_system().create(path));
+    std::unique_ptr<ZookeeperSnapshotWriter> writer(new ZookeeperSnapshotWriter(std::move(file)));
+    ZABD_TRY(writer->add(wire::encoded(SnapshotHeader())));
     return writer;
 }
 
 Result<void> ZookeeperSnapshotWriter::add(std::string_view bytes) {
     checksum_ = adler32_continued(checksum_, bytes);
-    if (auto written = file_->write_at(position_, bytes); !written) return written;
+    ZABD_TRY(file_->write_at(position_, bytes));
     position_ += bytes.size();
     return {};
 }
@@ -225,12 +217,11 @@ Result<void> ZookeeperSnapshotWriter::add_stream(const std::function<Result<bool
     const auto held_back = signature_bytes();
     std::string bytes;
     for (;;) {
-        const auto more = next(bytes);
-        if (!more) return std::unexpected(more.error());
+        const auto more = ZABD_TRY(next(bytes));
         const auto ready = bytes.size() - std::min(bytes.size(), held_back);
-        if (auto added = add(std::string_view(bytes).substr(0, ready)); !added) return added;
+        ZABD_TRY(add(std::string_view(bytes).substr(0, ready)));
         bytes.erase(0, ready);
-        if (!*more) return {};
+        if (!more) return {};
     }
 }
 
@@ -243,17 +234,17 @@ Result<void> ZookeeperSnapshotWriter::seal() {
 }
 
 Result<void> ZookeeperSnapshotWriter::finish(const TreeDigest& digest, std::optional<Zxid> zxid) {
-    if (auto sealed = seal(); !sealed) return sealed;
+    ZABD_TRY(seal());
     std::string bytes;
     wire::Encoder encoder(bytes);
     encoder.put_long(static_cast<std::int64_t>(digest.zxid.value));
     encoder.put_int(kDigestVersion);
     encoder.put_long(static_cast<std::int64_t>(digest.value));
-    if (auto added = add(bytes); !added) return added;
-    if (auto sealed = seal(); !sealed) return sealed;
+    ZABD_TRY(add(bytes));
+    ZABD_TRY(seal());
     if (zxid) {
-        if (auto added = add(wire::encoded(*zxid)); !added) return added;
-        if (auto sealed = seal(); !sealed) return sealed;
+        ZABD_TRY(add(wire::encoded(*zxid)));
+        ZABD_TRY(seal());
     }
     return file_->sync_all();
 }

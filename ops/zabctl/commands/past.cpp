@@ -89,10 +89,9 @@ private:
             storage::real_file_system(), archive, {.awaits_copies = true}, parse_history(history)};
         std::int64_t end_ms = INT64_MAX;
         auto past = live.read([&](const backup::Catalog& catalog) -> Result<ops::past::Past> {
-            const auto line = backup::HistoryChain::choose(catalog, live.wanted, query.target);
-            if (!line) return std::unexpected(line.error());
-            end_ms = line->names().back().time_ms;
-            return ops::past::read_past_subtree(query, &*line, nullptr);
+            const auto line = ZABD_TRY(backup::HistoryChain::choose(catalog, live.wanted, query.target));
+            end_ms = line.names().back().time_ms;
+            return ops::past::read_past_subtree(query, &line, nullptr);
         });
         if (query.target.time_ms > end_ms)
             context.output.message("zabctl: the archive ends at " + backup::time_text(end_ms));

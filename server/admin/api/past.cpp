@@ -59,10 +59,9 @@ Result<ops::past::Past> read_past(Services& services, const ops::past::PastQuery
     if (directory.empty()) return read_past_from(nullptr, *source, query, begin_ms);
     const backup::LiveArchive archive{storage::real_file_system(), directory};
     return archive.read([&](const backup::Catalog& catalog) -> Result<ops::past::Past> {
-        const auto present = source->present();  // after the listing, so that it includes all our files
-        if (!present) return std::unexpected(present.error());
+        const auto present = ZABD_TRY(source->present());  // after the listing, so that it includes all our files
         const auto own =
-            catalog.files_of(present->lineage, backup::committed_branch(present->timelines, present->point.zxid));
+            catalog.files_of(present.lineage, backup::committed_branch(present.timelines, present.point.zxid));
         if (!own) return read_past_from(nullptr, *source, query, begin_ms);
         const backup::HistoryChain line(catalog, *own);
         return read_past_from(&line, *source, query, begin_ms);

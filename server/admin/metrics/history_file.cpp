@@ -34,7 +34,7 @@ Result<std::string> read_or_quarantine(storage::FileSystem& files, const std::fi
         if (content.find_first_not_of('\0') == content.npos) return {};  // nothing of it reached the disk
     }
     const auto aside = path.string() + ".unreadable";
-    if (auto renamed = files.rename(path, aside); !renamed) return std::unexpected(renamed.error());
+    ZABD_TRY(files.rename(path, aside));
     server::log_warning("metrics history: {} is corrupt or of another version: renamed to {}", path.string(), aside);
     return {};
 }
@@ -55,11 +55,10 @@ std::size_t restore(MetricsHistory& history, std::string_view content) {
 }
 
 Result<std::unique_ptr<storage::File>> create(storage::FileSystem& files, const std::filesystem::path& path) {
-    auto file = files.create(path);
-    if (!file) return file;
+    auto file = ZABD_TRY(files.create(path));
     std::string begin(HistoryFile::kMagic);
     begin.resize(kPointBytes);
-    if (auto written = (*file)->write_at(0, begin); !written) return std::unexpected(written.error());
+    ZABD_TRY(file->write_at(0, begin));
     return file;
 }
 
@@ -88,9 +87,7 @@ void HistoryFile::write(const MetricsHistory::Entry& entry) {
 
 Result<void> HistoryFile::write_point(const MetricsHistory::Entry& entry) {
     if (!file_) {
-        auto file = create(storage::real_file_system(), path_);
-        if (!file) return std::unexpected(file.error());
-        file_ = std::move(*file);
+        file_ = ZABD_TRY(create(storage::real_file_system(), path_));
     }
     auto point = entry.point;
     point.checksum = checksum_of(point);
