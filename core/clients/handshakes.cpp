@@ -248,7 +248,7 @@ void Handshakes::refuse(Client& client, Outputs& out) {
 // --- passwords -------------------------------------------------------------------------------------------------------
 
 void Handshakes::detect_key_rotation(Outputs& out) {
-    if (!passwords_.detect_key_rotation(role_.serving())) return;
+    if (!passwords_.update_keys(role_.serving())) return;
     core_.log(Event::Kind::kPeer, "the key of session passwords was rotated", out);
     begin_rotation(core_.options.sessions.renewal_max, "of the new key", out);
 }

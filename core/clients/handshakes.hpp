@@ -40,7 +40,7 @@
 #include "core/context.hpp"
 #include "core/ensemble/request_router.hpp"
 #include "core/outputs.hpp"
-#include "session/credentials.hpp"
+#include "session/ids.hpp"
 #include "session/password_rotation.hpp"
 #include "session/passwords.hpp"
 #include "wire/connect.hpp"
