@@ -277,7 +277,7 @@ void StorageShell::report_progress() {
     feed_.finish_batch();
 }
 
-void StorageShell::note_wait(FullDisk::Part part, std::string_view purpose, const std::optional<Error>& lack) {
+void StorageShell::note_wait(StorageSequencer::Part part, std::string_view purpose, const std::optional<Error>& lack) {
     if (sequencer_.set_waits_for_space(part, lack.has_value()))
         log_error("{}", full_disk_line(config_, purpose, *lack));
 }
@@ -301,8 +301,9 @@ void StorageShell::on_tick() {
     if (watch().alarmed()) return;
     const auto now = storage_.log->stats();
     const auto before = std::exchange(log_stats_last_, now);
-    note_wait(FullDisk::Part::kHardState, "save its epochs and members", storage_.hard_state->disk_full_error());
-    note_wait(FullDisk::Part::kInstall, "install its leader's snapshot", storage_.installer->disk_full_error());
+    note_wait(StorageSequencer::Part::kHardState, "save its epochs and members",
+              storage_.hard_state->disk_full_error());
+    note_wait(StorageSequencer::Part::kInstall, "install its leader's snapshot", storage_.installer->disk_full_error());
     log_space_change(sequencer_.on_tick());
     discard_log();
     measure_pressure();

@@ -128,7 +128,7 @@ private:
     void on_log_progress(const storage::LogProgress& progress);
     void on_checkpoint_progress(const storage::CheckpointProgress& progress);
     void report_progress();
-    void note_wait(FullDisk::Part part, std::string_view purpose, const std::optional<Error>& lack);
+    void note_wait(StorageSequencer::Part part, std::string_view purpose, const std::optional<Error>& lack);
     void log_space_change(StorageSequencer::SpaceChange change) const;
     void warn_of_fast_syncs() const;
     void warn_of_slow_syncs(const storage::Log::Stats& before, const storage::Log::Stats& now);

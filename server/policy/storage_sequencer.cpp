@@ -64,9 +64,9 @@ bool StorageSequencer::update(const storage::CheckpointProgress& checkpoint) {
     return checkpoint.zxid_durable != before;
 }
 
-bool StorageSequencer::set_waits_for_space(FullDisk::Part part, bool waits) {
-    ZABD_ASSERT(part != FullDisk::Part::kLogOrCheckpoint);  // their progress says it
-    return full_disk_.set(part, waits);
+bool StorageSequencer::set_waits_for_space(Part part, bool waits) {
+    const bool waited = std::exchange(part == Part::kHardState ? hard_state_waits_ : install_waits_, waits);
+    return waits && !waited;
 }
 
 StorageSequencer::SpaceChange StorageSequencer::report_progress() {
@@ -86,10 +86,12 @@ StorageSequencer::SpaceChange StorageSequencer::on_tick() {
 }
 
 StorageSequencer::SpaceChange StorageSequencer::report_disk_space() {
-    const bool ran_out = full_disk_.set(FullDisk::Part::kLogOrCheckpoint, progress_.out_of_space());
-    if (const auto full = full_disk_.take_change()) {
-        submit_(core::DiskFull{*full});
-        if (!*full) return SpaceChange::kFreed;
+    const bool ran_out = progress_.out_of_space() && !log_or_checkpoint_waits_;
+    log_or_checkpoint_waits_ = progress_.out_of_space();
+    if (const bool full = disk_full(); full != disk_full_reported_) {
+        disk_full_reported_ = full;
+        submit_(core::DiskFull{full});
+        if (!full) return SpaceChange::kFreed;
     }
     return ran_out ? SpaceChange::kLogOrCheckpointFull : SpaceChange::kNone;
 }

@@ -9,7 +9,6 @@
 #pragma once
 
 #include "core/core.hpp"
-#include "server/policy/full_disk.hpp"
 #include "server/policy/log_retention.hpp"
 #include "server/policy/storage_progress.hpp"
 
@@ -34,6 +33,8 @@ public:
         Zxid logged{};
         Zxid checkpointed{};
     };
+    /// What may wait for disk space, besides the log and the checkpoint.
+    enum class Part : std::uint8_t { kHardState, kInstall };
     /// For the server's log.
     enum class SpaceChange : std::uint8_t { kNone, kLogOrCheckpointFull, kFreed };
 
@@ -63,8 +64,8 @@ public:
     [[nodiscard]] bool update(const storage::CheckpointProgress& checkpoint);
     /// Too many images wait for the checkpoint, so commits stall until its progress says otherwise.
     void set_checkpoint_behind() { progress_.set_checkpoint_behind(); }
-    /// For the hard state and an installation. True: the part has just begun to wait.
-    bool set_waits_for_space(FullDisk::Part part, bool waits);
+    /// True: the part has just begun to wait.
+    bool set_waits_for_space(Part part, bool waits);
     SpaceChange report_progress();
     /// Repeats that commits are stalled on purpose, or the core would conclude that its disk hangs.
     SpaceChange on_tick();
@@ -72,7 +73,7 @@ public:
     [[nodiscard]] bool installing() const { return installing_; }
     [[nodiscard]] bool log_stopped() const { return log_stopped_; }
     [[nodiscard]] bool log_open() const { return !log_stopped_ && !installing_; }
-    [[nodiscard]] bool disk_full() const { return full_disk_.full(); }
+    [[nodiscard]] bool disk_full() const { return log_or_checkpoint_waits_ || hard_state_waits_ || install_waits_; }
     [[nodiscard]] Zxid log_begin() const { return log_begin_; }
     /// 0 during an installation: the old log says nothing about the records that wait.
     [[nodiscard]] Zxid zxid_durable() const { return installing_ ? Zxid{} : progress_.log().zxid_durable; }
@@ -86,11 +87,16 @@ private:
     SpaceChange report_disk_space();
 
     Submit submit_;
-    FullDisk full_disk_;
     bool installing_ = false;
     bool log_stopped_ = false;
     bool segment_requested_ = false;
     std::vector<Write> deferred_;
+
+    // What waits for disk space.
+    bool log_or_checkpoint_waits_ = false;
+    bool hard_state_waits_ = false;
+    bool install_waits_ = false;
+    bool disk_full_reported_ = false;
 
     // Of the log and the checkpoint in use.
     StorageProgress progress_;

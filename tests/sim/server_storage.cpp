@@ -133,7 +133,7 @@ void Server::finish(Job job, std::uint64_t storage) {
     auto done = execute(job);
     if (job == Job::kInstall || job == Job::kHardState) {
         const bool waits = !done && done.error().code == ErrorKind::kNoSpace;
-        using Part = server::FullDisk::Part;
+        using Part = server::StorageSequencer::Part;
         if (sequencer_.set_waits_for_space(job == Job::kInstall ? Part::kInstall : Part::kHardState, waits))
             stage_.trace.event("server {} waits for space", number(id()));
         if (waits) return after(storage::LogWriter::kRetrySpace, [this, job, storage] { finish(job, storage); });

@@ -52,7 +52,7 @@ TEST_CASE_METHOD(Sequenced, "the log is kept for learners, and for backups while
     CHECK(sequencer.advance_discard({.learners = at(2), .backups = at(1)}) == at(1));
     CHECK(!sequencer.advance_discard({.learners = at(2), .backups = at(1)}));
     CHECK(sequencer.advance_discard({.learners = at(2), .backups = at(1), .log_too_large = true}) == at(2));
-    sequencer.set_waits_for_space(FullDisk::Part::kHardState, true);
+    sequencer.set_waits_for_space(StorageSequencer::Part::kHardState, true);
     CHECK(sequencer.advance_discard({.backups = at(1)}) == at(5));
 }
 
@@ -72,10 +72,10 @@ TEST_CASE_METHOD(Sequenced, "the disk is full until no part waits for space", "[
     using Change = StorageSequencer::SpaceChange;
     sequencer.update(storage::LogProgress{.zxid_durable = at(9), .free_bytes = 0});
     CHECK(sequencer.on_tick() == Change::kLogOrCheckpointFull);
-    CHECK(sequencer.set_waits_for_space(FullDisk::Part::kInstall, true));
+    CHECK(sequencer.set_waits_for_space(StorageSequencer::Part::kInstall, true));
     sequencer.update(storage::LogProgress{.zxid_durable = at(9)});
     CHECK(sequencer.on_tick() == Change::kNone);
-    sequencer.set_waits_for_space(FullDisk::Part::kInstall, false);
+    sequencer.set_waits_for_space(StorageSequencer::Part::kInstall, false);
     CHECK(sequencer.on_tick() == Change::kFreed);
     CHECK(got<core::DiskFull, core::DiskFull>());
 }
