@@ -36,8 +36,8 @@ CoreImpl::CoreImpl(const Options& options, Recovered recovered)
 
 void CoreImpl::on(const TimeIs& time, Outputs& out) {
     ZABD_ASSERT(time.now.monotonic >= now_.monotonic);
-    // A small correction does not make ctime and mtime go back. After a larger one they would stand still for as long
-    // as the clock was ahead, and point-in-time recovery could not find a timestamp of that period in the log.
+    // If the wall clock steps back a little, hold it, so that ctime and mtime do not go back. Accept a larger step:
+    // otherwise both would stand still for long, and point-in-time recovery could not find a time of that period.
     constexpr std::int64_t kWaitedOutMs = 1000;
     const auto back_ms = std::to_underlying(now_.wall) - std::to_underlying(time.now.wall);
     const auto passed = started_ ? time.now.monotonic - now_.monotonic : znode::Reaper::kUnknownTime;
@@ -49,7 +49,7 @@ void CoreImpl::on(const TimeIs& time, Outputs& out) {
     work_.grant(options_.work_per_step);
     work_.begin_time_slice(options_.work_per_time_slice);
     pipeline_.step_zab(zab::Tick{}, out);
-    router_.time_passed();
+    router_.update_windows();
     election_.report_if_due(out);
     const auto served = upkeep_.time_passed(out);
     reaper_.time_passed(pipeline_.state().tree, now_.wall, {.all = passed, .served = served});
@@ -155,8 +155,8 @@ void CoreImpl::reap(Outputs& out) {
     }
 }
 
-/// A transaction that changes nothing follows the key. Once it is committed, a member that has missed both cannot be
-/// elected.
+/// A transaction that changes nothing follows the key, if the log has space. Once it is committed, a member that has
+/// missed both cannot be elected. The transaction is a deleteContainer that must fail: /zookeeper is no container.
 void CoreImpl::on(const RotateKey& rotate, Outputs& out) {
     pipeline_.step_zab(rotate, out);
     if (may_reap()) submit_reaping("/zookeeper", out);
@@ -189,7 +189,7 @@ void CoreImpl::on(const PeerBytes& bytes, Outputs& out) {
     if (*received + pipeline_.machine().memory_bytes() <= options_.two_states_bytes_max) return;
     pipeline_.make_consistent(out);
     pipeline_.evict_tree();
-    clients_.handshakes().time_passed(out);  // ends read-only mode
+    clients_.handshakes().time_passed(out);  // ends read-only mode at once, before a read finds no tree
     out.items.emplace_back(Event{Event::Kind::kPeer, SessionId::kNone, pipeline_.zxid_applied(),
                                  "the snapshot does not fit beside our tree, which is now only on disk"});
 }

@@ -30,8 +30,9 @@ class WriteProgress {
 public:
     /// At every tick. `now` does not include pauses of the process.
     void measure(Instant now, Zxid applied, bool in_flight) {
-        const bool moved = std::exchange(applied_, applied) != applied;
-        if (!std::exchange(in_flight_, in_flight) || !in_flight || moved) since_ = now;
+        if (!in_flight_ || !in_flight || applied != applied_) since_ = now;
+        applied_ = applied;
+        in_flight_ = in_flight;
         stalled_ = now - since_;
     }
 

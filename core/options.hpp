@@ -84,9 +84,9 @@ struct Options {
 
 /// When the first ZooKeeper server joins, clients need this time to get passwords that it accepts
 /// (password_rotation.hpp). 0: they do not get any. The server that joins would time out after init_limit.
-[[nodiscard]] inline Millis renewal_time(const Options& options) {
+[[nodiscard]] inline Millis rotation_time(const Options& options) {
     return options.sessions.zookeeper_passwords
-               ? std::min(options.sessions.renewal_max, options.zab.tick * options.zab.init_limit / 2)
+               ? std::min(options.sessions.rotation_max, options.zab.tick * options.zab.init_limit / 2)
                : Millis(0);
 }
 

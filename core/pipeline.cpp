@@ -42,7 +42,7 @@ Pipeline::Pipeline(const Options& options, Work& work, Recovered recovered, OnAp
       sessions_(options.zab.self, options.zab.tick),
       machine_(options, work, sessions_, {std::move(recovered.state), std::move(recovered.sessions), recovered.zxid},
                recovered.fresh),
-      zab_(with_zookeeper_delay(options.zab, renewal_time(options), sessions_.table()),
+      zab_(with_zookeeper_delay(options.zab, rotation_time(options), sessions_.table()),
            {.applied = recovered.zxid,
             .log_begin = recovered.log_begin,
             .hard_state = recovered.hard_state,

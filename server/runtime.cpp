@@ -108,21 +108,19 @@ private:
 Result<std::unique_ptr<Runtime>> Runtime::open(const Config& config, std::shared_ptr<Repairs> repairs,
                                                std::optional<HotStart> hot) {
     if (!repairs) repairs = std::make_shared<Repairs>();
-    const auto attempt = [&]() -> Result<std::unique_ptr<Runtime>> {
+    const auto attempt = [&](std::optional<HotStart> start) -> Result<std::unique_ptr<Runtime>> {
         auto impl = std::make_unique<Impl>(config, repairs);
-        const auto recovered = hot ? impl->shells_.recover(HotStart{hot->committed, std::move(hot->preloaded)})
-                                   : impl->shells_.recover({});
-        if (!recovered) return std::unexpected(recovered.error());
+        ZABD_TRY(impl->shells_.recover(std::move(start)));
         return std::unique_ptr<Runtime>(std::move(impl));
     };
     if (hot && hot->preloaded) {
-        auto runtime = attempt();
+        auto runtime = attempt(HotStart{hot->committed, std::move(hot->preloaded)});
         if (runtime) return runtime;
         log_warning("dropped the preload, so clients wait for a full start: {}", runtime.error().where);
     }
     for (bool first = true;; first = false) {
         ZABD_TRY(repairs->execute(config, {}));
-        auto runtime = attempt();
+        auto runtime = attempt(hot ? std::optional(HotStart{hot->committed, {}}) : std::nullopt);
         if (runtime || !first || !repairs->pending()) return runtime;
     }
 }
@@ -241,7 +239,9 @@ void Runtime::Impl::drain() {
 }
 
 void Runtime::Impl::close_once_drained() {
-    if (!shutdown_.draining() || !shutdown_.end_drain(shells_.has_requests_in_flight(), steady_clock::now())) return;
+    if (!shutdown_.draining()) return;
+    const bool drained = shutdown_.end_drain(shells_.has_requests_in_flight(), steady_clock::now());
+    if (!drained) return;
     shells_.leave_ensemble();
     shells_.disconnect_clients([this] { io_.stop(); });
 }

@@ -7,8 +7,8 @@
 // - A hot restart (hot_restart/protocol.hpp) takes the same steps, but passes the open connections to the new process.
 //
 // Threads   The caller of run() is the core thread. It owns the sockets and the core. The log and the checkpoint
-//           have a thread each (storage). They exchange values: the core thread sends transactions and images, and the
-//           others answer "durable up to".
+//           have their own threads (storage). The core thread sends them transactions and images, and they answer
+//           "durable up to".
 // Errors    open() and listen() return them. Later errors stop the process if they endanger durability; any other
 //           error closes one connection.
 #pragma once
@@ -67,7 +67,9 @@ public:
         /// The same for a new process, which reads the configuration anew. See HealthShell::RestartCheck.
         std::function<Result<void>()> check_restart{};
         /// Called on SIGUSR2. Spawns the new process of a hot restart, and returns its id.
-        std::function<Result<pid_t>()> on_restart = [] { return failure(ErrorKind::kUnsupported, "it is no program"); };
+        std::function<Result<pid_t>()> on_restart = [] {
+            return failure(ErrorKind::kUnsupported, "this server cannot start a new process");
+        };
     };
     /// Before run().
     virtual void set_process_context(ProcessContext process) = 0;
@@ -79,7 +81,7 @@ public:
     /// After run(): performs a pending repair, because memory may hold the only intact copy of the state. Errors: see
     /// maintenance/repairs.hpp.
     virtual Result<void> save_only_copy() = 0;
-    /// After run(). False: it ended for DataAccess::reopen(), so the server shall start again, or for a successor.
+    /// After run(). True: the server has ended for good. False: it reopens (DataAccess::reopen), or has a successor.
     [[nodiscard]] virtual bool is_stopped() const = 0;
     /// Call it once, after run(). Returns the new process and the clients for it. nullopt: this is no hot restart.
     [[nodiscard]] virtual std::optional<hot_restart::OutgoingHandover> release_handover() = 0;

@@ -110,6 +110,7 @@ Result<void> Shells::listen(bool inherits_plain) {
 
 // --- time ------------------------------------------------------------------------------------------------------------
 
+/// Each batch begins with the time (CoreDriver), so this ends the open batch and runs a new one with a single input.
 void Shells::update_time() {
     finish_batch();
     submit(core::FilesChecked{found_corruption() && !storage_.watch().alarmed()});
@@ -124,13 +125,13 @@ void Shells::on_tick() {
     if (core_->inspect().residence() == core::Residence::kAbandoned && owner_.reopen({}))
         log_warning("the snapshot transfer was interrupted, so this member loads its own tree from disk again");
     storage_.on_tick();
-    warn_of_own_name();
+    warn_of_address_problems();
     move_client_ports();
     warnings_.log_counts();
 }
 
 /// A member's host name may resolve to its machine only some time after the start, as is usual in containers.
-void Shells::warn_of_own_name() {
+void Shells::warn_of_address_problems() {
     for (const auto& warning : loopback_name_warnings(config_))
         if (name_warnings_.insert(warning).second) log_warning("{}", warning);
     for (const auto& obstacle : {clients_.server().listen_error(), peers_ ? peers_->obstacle() : std::string()}) {
@@ -298,7 +299,10 @@ void Shells::finish_log() {
     data_.stop();
     finish_batch();  // the last turn may not have ended, and a learner has applied what it has yet to append
     storage_.stop_log();
-    for (; core_->has_work(); finish_batch()) submit(core::RunDeferredWork{});
+    while (core_->has_work()) {
+        submit(core::RunDeferredWork{});
+        finish_batch();
+    }
     submit(core::FlushImages{});
     finish_batch();
 }

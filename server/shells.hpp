@@ -2,8 +2,9 @@
 // Runtime, decides when the server starts, stops or is replaced.
 //
 // Use       Call the steps of the start and of the end once each, in the order of their declarations.
-// Order     The outputs of a batch are executed in the core's order. Then the log is flushed, and then the sockets. A
-//           query sees the effects of all earlier inputs.
+// Order     The outputs of a batch are executed in the core's order. Then the log is flushed. The sockets are
+//           flushed next if the server is idle, and otherwise at the end of the event loop's turn. A query
+//           sees the effects of all earlier inputs.
 // Threads   the core thread only, except for queries() and data().
 #pragma once
 
@@ -159,7 +160,7 @@ private:
     void execute(core::MembersChanged& output);
     void execute(core::CheckLine& output) { reconfig_.execute(output); }
     void move_client_ports();
-    void warn_of_own_name();
+    void warn_of_address_problems();
     [[nodiscard]] HealthShell::ClosedPorts closed_ports();
     void reset_statistics(bool connections_only);
     [[nodiscard]] ServerStats stats() const;

@@ -2,19 +2,19 @@
 
 #include "base/assert.hpp"
 
-#include <utility>
-
 namespace zabd::session {
 
 Expiry::Expiry(Millis tick) : tick_(tick) { ZABD_ASSERT(tick >= Millis(1)); }
 
 void Expiry::touch(SessionId session, Millis timeout, Instant now) {
     ZABD_ASSERT(timeout > Millis(0));
-    if (const Touch touch{session, timeout, now}; std::exchange(touched_last_, touch) == touch) return;
+    if (touched_last_ == Touch{session, timeout, now}) return;
+    touched_last_ = {session, timeout, now};
     const auto deadline = bucket_of(now + timeout);
     const auto [at, added] = deadlines_.try_emplace(session, deadline);
     if (!added && at->second == deadline) return;
-    if (!added) leave_bucket(session, std::exchange(at->second, deadline));
+    if (!added) leave_bucket(session, at->second);
+    at->second = deadline;
     buckets_[deadline].insert(session);
 }
 

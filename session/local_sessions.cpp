@@ -7,7 +7,7 @@
 namespace zabd::session {
 namespace {
 
-/// A member answers pings from another thread than the one that forwards, so its link says little about that queue.
+/// ZooKeeper answers pings and forwards requests on different threads, so a live link does not bound a request's delay.
 constexpr Millis kEndsKeptMin{60'000};
 
 }  // namespace

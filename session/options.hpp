@@ -12,7 +12,7 @@ struct Options {
     Millis timeout_max{40'000};
     /// While a ZooKeeper server is a member, sessions get the passwords that ZooKeeper computes.
     bool zookeeper_passwords = true;
-    Millis renewal_max{8000};  // the longest time for giving all clients new passwords
+    Millis rotation_max{8000};  // the longest time for giving all clients new passwords
     /// False: sessions that began on this server cannot create ephemerals, like ZooKeeper's local sessions without
     /// upgrades.
     bool may_create_ephemerals = true;

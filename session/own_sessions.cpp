@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <string>
-#include <utility>
 
 namespace zabd::session {
 namespace {
@@ -16,16 +15,12 @@ wire::SessionTouch touch_of(SessionId session, Millis time) {
 
 }  // namespace
 
-OwnSessions::Session& OwnSessions::renewed(SessionId session, Millis timeout, Instant now) {
-    auto& own = sessions_[session];
-    own.timeout = timeout;
-    own.heard = now;
-    return own;
-}
-
 void OwnSessions::renew_and_report(SessionId session, Millis timeout, Instant now) {
-    if (std::exchange(renewed(session, timeout, now).timeout_in_report, timeout) != timeout)
-        report_.push_back(touch_of(session, timeout));
+    auto& own = sessions_[session];
+    own.renew(timeout, now);
+    if (own.timeout_in_report == timeout) return;
+    own.timeout_in_report = timeout;
+    report_.push_back(touch_of(session, timeout));
 }
 
 Bytes OwnSessions::take_report() {

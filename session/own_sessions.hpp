@@ -3,8 +3,8 @@
 // Rules     - A learner reports to its leader which of these sessions it has heard since the last report.
 //           - A session misses heartbeats if it was silent for half of its timeout. A living client pings after a
 //             third.
-//           - A new leader gives every session a full timeout, so that clients can find a member after an outage. A
-//             member restores the time that was left to its sessions that miss heartbeats.
+//           - A new leader gives every session a full timeout, so that clients can find a member after an outage. For
+//             a session that already misses heartbeats, its member tells the leader the shorter time that was left.
 //           - Forgetting a session here can only delay its expiry. So the Tracker forgets them all if it may have
 //             missed an attachment at another member.
 // Time      All times are those of the session clock (tracker.hpp).
@@ -24,7 +24,7 @@ namespace zabd::session {
 class OwnSessions {
 public:
     /// The session is ours, and its age is 0.
-    void renew(SessionId session, Millis timeout, Instant now) { renewed(session, timeout, now); }
+    void renew(SessionId session, Millis timeout, Instant now) { sessions_[session].renew(timeout, now); }
     /// The same, and the session is in the next report.
     void renew_and_report(SessionId session, Millis timeout, Instant now);
     /// The session has ended, or was attached elsewhere. If it was heard, it stays in the next report.
@@ -42,8 +42,12 @@ private:
         Millis timeout{0};
         Instant heard{};
         Millis timeout_in_report{0};  // 0: it is not in report_
+
+        void renew(Millis new_timeout, Instant now) {
+            timeout = new_timeout;
+            heard = now;
+        }
     };
-    Session& renewed(SessionId session, Millis timeout, Instant now);
 
     boost::unordered_flat_map<SessionId, Session> sessions_;
     std::vector<wire::SessionTouch> report_;

@@ -9,24 +9,24 @@ namespace zabd::session {
 
 bool PasswordRotation::update_members(bool mixed) {
     if (std::exchange(mixed_, mixed) == mixed) return false;
-    to_renew_.clear();
+    waiting_.clear();
     return mixed;
 }
 
 void PasswordRotation::begin(const std::vector<ConnectionId>& connections, Instant now, Millis time) {
     since_ = now;
     time_ = time;
-    to_renew_.assign(connections.begin(), connections.end());
-    renewals_ = to_renew_.size();
+    waiting_.assign(connections.begin(), connections.end());
+    waiting_at_first_ = waiting_.size();
 }
 
 std::vector<ConnectionId> PasswordRotation::take_due(Instant now, bool available,
                                                      const std::function<Activity(ConnectionId)>& activity_of) {
-    if (to_renew_.empty()) return {};
-    ZABD_ASSERT(to_renew_.size() <= renewals_);
+    if (waiting_.empty()) return {};
+    ZABD_ASSERT(waiting_.size() <= waiting_at_first_);
     const auto passed = now - since_;
     if (mixed_ && passed >= time_) {
-        to_renew_.clear();  // they might reconnect to the ZooKeeper server, and be refused
+        waiting_.clear();  // they might reconnect to the ZooKeeper server, and be refused
         return {};
     }
     const auto first = time_ / 8;
@@ -35,15 +35,15 @@ std::vector<ConnectionId> PasswordRotation::take_due(Instant now, bool available
 
     const auto left = std::max(last - passed, Millis(0)).count();
     const auto span = std::max(last - first, Millis(1)).count();
-    const auto may_stay = renewals_ * static_cast<std::size_t>(left) / static_cast<std::size_t>(span);
+    const auto may_stay = waiting_at_first_ * static_cast<std::size_t>(left) / static_cast<std::size_t>(span);
     std::vector<ConnectionId> due;
-    for (auto tries = to_renew_.size(); tries > 0 && to_renew_.size() > may_stay; --tries) {
-        const auto id = to_renew_.front();
-        to_renew_.pop_front();
+    for (auto tries = waiting_.size(); tries > 0 && waiting_.size() > may_stay; --tries) {
+        const auto id = waiting_.front();
+        waiting_.pop_front();
         const auto activity = activity_of(id);
         if (activity == Activity::kGone) continue;
         if (activity == Activity::kBusy && passed < last) {
-            to_renew_.push_back(id);
+            waiting_.push_back(id);
         } else {
             due.push_back(id);
         }

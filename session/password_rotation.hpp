@@ -42,8 +42,8 @@ private:
     bool mixed_ = false;
     Instant since_{};
     Millis time_{0};
-    std::deque<ConnectionId> to_renew_;
-    std::size_t renewals_ = 0;  // the size of to_renew_ at the beginning
+    std::deque<ConnectionId> waiting_;
+    std::size_t waiting_at_first_ = 0;
 };
 
 }  // namespace zabd::session

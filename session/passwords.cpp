@@ -88,7 +88,7 @@ bool Passwords::matches(SessionId session, std::string_view given) const {
 }
 
 bool Passwords::update_keys(bool serving) {
-    const auto until = now_.monotonic + options_.renewal_max + options_.timeout_max;
+    const auto until = now_.monotonic + options_.rotation_max + options_.timeout_max;
     if (accepts_former_key() && !serving) former_key_until_ = until;  // sessions do not age meanwhile either
     const auto& key = hard_state_.secret;
     if (key == key_) return false;

@@ -83,7 +83,7 @@ void Tracker::touch(SessionId session, Millis timeout) {
 }
 
 void Tracker::note_report(LinkId link, std::span<const wire::SessionTouch> touches) {
-    if (!leads_) return;  // every session is about to get its full timeout
+    if (!leads_) return;  // not serving yet: begin_serving() will give every session its full timeout
     reported_at_[link] = clock_;
     for (const auto& [session, timeout_ms] : touches)
         if (timeout_ms > 0 && accepts(session)) renew(session, Millis(timeout_ms), link);

@@ -45,8 +45,9 @@ Clients::FollowUpWork Clients::on(const ClientFrame& input, Outputs& out) {
     handshakes_.note_heard(client, out);
 
     const bool was_open = client.phase == kOpen;
-    const bool at_once = (was_open || !availability_.wait_expired(client)) &&
-                         (admission_.admit(client, frame, out) || dispatcher_.may_overtake(client, frame, out));
+    const bool in_time = was_open || !availability_.wait_expired(client);
+    const bool admitted = in_time && admission_.admit(client, frame, out);
+    const bool at_once = admitted || (in_time && dispatcher_.may_overtake(client, frame, out));
     if (at_once) {
         sharing_.note_bypass(client);
         dispatcher_.execute(client, frame, core_.now.monotonic, out);
@@ -164,7 +165,7 @@ void Clients::on(const Lookup& lookup, Outputs& out) {
     client.lookup = std::make_unique<TreeQuery>(lookup.query);
     if (lookup.continues) lookups_.reserve_place(client);
     client.heard = core_.now.monotonic;
-    client.timeout = core_.options.sessions.timeout_max;  // Tenants wakes a client in each third of it
+    client.timeout = core_.options.sessions.timeout_max;  // a throttled client is woken after a third of its timeout
     scheduler_.wake(client);
 }
 
@@ -268,8 +269,10 @@ void Clients::applied(const Applied& applied, Outputs& out) {
     for (auto* client : replies_.queue_events(applied)) scheduler_.wake(*client);
     if (std::ranges::count(core_.pipeline.changes().triggers, znode::kLimitsPath, &znode::Trigger::path) != 0)
         tenants_.reload_rules(out);
-    if (applied.complete)
-        if (auto* opened = order_.answer_write(header, out)) handshakes_.session_created(*opened, header.zxid, out);
+    if (applied.complete) {
+        auto* opened = order_.answer_write(header, out);
+        if (opened) handshakes_.session_created(*opened, header.zxid, out);
+    }
     if (!core_.options.audit) return;
     const bool connected = connections_.connection_of(header.session) != ConnectionId::kNone;
     audit_.own(applied, {.ours = connected, .leads = role_.leads()}, out);
@@ -278,7 +281,7 @@ void Clients::applied(const Applied& applied, Outputs& out) {
 void Clients::state_replaced(Outputs& out) {
     event_history_.skip_to(core_.zxid_applied());
     replies_.seal_events();
-    tenants_.reload_rules(out);  // the new tree has to count for its subtrees
+    tenants_.reload_rules(out);  // the new tree must count the size of each tenant's subtree
     handshakes_.state_replaced(out);
 }
 

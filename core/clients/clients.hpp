@@ -78,7 +78,8 @@ public:
     void time_passed(Outputs& out);
     /// Serves clients in turn while the step has work left.
     void serve_clients(Outputs& out);
-    /// The same, unless clients were left over the last time: those wait for RunDeferredWork. True: some were served.
+    /// The same, unless clients were left over the last time: those wait for RunDeferredWork.
+    /// True: all were served, which may have woken others, so call it again.
     [[nodiscard]] bool serve_woken_clients(Outputs& out);
     [[nodiscard]] bool has_work() const { return sharing_.has_turns() || watches_.has_work(); }
     [[nodiscard]] Unfinished unfinished() const;

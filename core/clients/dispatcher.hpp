@@ -34,6 +34,7 @@ public:
     /// The frame also keeps its session alive. `since`: when it arrived.
     void execute(Client& client, std::string_view frame, Instant since, Outputs& out);
     /// The frame is a ping that needs no admission. Its reply names a zxid from before the client's queued events.
+    /// If only a full send buffer prevents the reply, the client is woken once the buffer has space.
     [[nodiscard]] bool may_overtake(Client& client, std::string_view frame, Outputs& out) const;
 
 private:

@@ -250,7 +250,7 @@ void Handshakes::refuse(Client& client, Outputs& out) {
 void Handshakes::detect_key_rotation(Outputs& out) {
     if (!passwords_.update_keys(role_.serving())) return;
     core_.log(Event::Kind::kPeer, "the key of session passwords was rotated", out);
-    begin_rotation(core_.options.sessions.renewal_max, "of the new key", out);
+    begin_rotation(core_.options.sessions.rotation_max, "of the new key", out);
 }
 
 void Handshakes::begin_rotation(Millis time, std::string_view which, Outputs& out) {
@@ -266,8 +266,8 @@ void Handshakes::begin_rotation(Millis time, std::string_view which, Outputs& ou
 
 void Handshakes::rotate_passwords(Outputs& out) {
     const bool zookeeper_joins = rotation_.update_members(core_.zab().hard_state().mixed());
-    if (zookeeper_joins && renewal_time(core_.options) != Millis(0))
-        begin_rotation(renewal_time(core_.options), "that ZooKeeper servers accept", out);
+    if (zookeeper_joins && rotation_time(core_.options) != Millis(0))
+        begin_rotation(rotation_time(core_.options), "that ZooKeeper servers accept", out);
     const auto activity_of = [this](ConnectionId id) {
         using enum session::PasswordRotation::Activity;
         const auto* client = connections_.find(id);

@@ -23,7 +23,7 @@ inline constexpr Millis kLeaseMin{1000};
 /// What a member that begins to serve knows of the attachments since it last served.
 enum class AttachmentsSeen : std::uint8_t {
     kAll,
-    kNotAll,       // a leader in between, or the present one, records none
+    kNotAll,       // a leader in between, or the present one, records no attachments
     kNeverServed,  // this is the member's first role, and its leader records attachments
 };
 

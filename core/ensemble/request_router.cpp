@@ -28,14 +28,14 @@ void RequestRouter::confirm_syncs(Outputs& out) {
     forwarding_.confirm_syncs(out);
 }
 
-void RequestRouter::time_passed() {
+void RequestRouter::update_windows() {
     forwarding_.time_passed(pressure_percent_);
     leader_requests_.time_passed(pressure_percent_);
 }
 
 void RequestRouter::on(const Backpressure& pressure) {
     pressure_percent_ = pressure.percent;
-    time_passed();
+    update_windows();
 }
 
 void RequestRouter::on(zab::PacketForCore&& from, Outputs& out) {

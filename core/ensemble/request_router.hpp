@@ -33,8 +33,8 @@ public:
     [[nodiscard]] const WriteWindow& window() const {
         return role_.leads() ? leader_requests_.window() : forwarding_.window();
     }
-    /// Whether the log has space for a write of so many bytes. A learner leaves that to its leader, until both disks
-    /// are full: each refusal of a forwarded write uses up some of their reserves.
+    /// Whether the log has space for a write of so many bytes. A learner refuses a write itself only if its own disk
+    /// and its leader's are both full, because each refusal by the leader is logged and uses up reserved space.
     [[nodiscard]] bool has_log_space_for(wire::OpCode op, std::size_t bytes) const;
     /// The leader's answer will be in revalidations().
     void revalidate(wire::Revalidation revalidation, ConnectionId connection, Outputs& out);
@@ -47,7 +47,7 @@ public:
     /// A learner's request, or the leader's answer.
     void on(zab::PacketForCore&& from, Outputs& out);
     void on(const Backpressure& pressure);
-    void time_passed();
+    void update_windows();
     void applied(const wire::TxnHeader& header);
     void stop_serving();
     [[nodiscard]] LeaderRequests& leader() { return leader_requests_; }

@@ -6,9 +6,9 @@
 
 namespace zabd::core {
 
-/// The new leader has given every session its full timeout. A learner takes that back for the sessions that miss
-/// heartbeats: it revalidates each with the time that the session has left, and ignores the answer. It does not do so
-/// under a ZooKeeper leader, or zabd 0.3.0, which would set that short timeout again whenever a report is overdue.
+/// The new leader has given every session its full timeout. So a learner revalidates each session that misses
+/// heartbeats with the time that the session has left, and ignores the answer. It skips this if the leader is ZooKeeper
+/// or zabd 0.3.0, which would set that short timeout again whenever a report is overdue.
 void SessionUpkeep::begin_serving(AttachmentsSeen seen, Outputs& out) {
     auto& sessions = core_.sessions();
     sessions.begin_serving({.leads = role_.leads(), .saw_all_attachments = seen == AttachmentsSeen::kAll});
@@ -31,7 +31,8 @@ Millis SessionUpkeep::time_passed(Outputs& out) {
         report_at_ = core_.now.monotonic + core_.options.zab.tick / 2;
         core_.pipeline.step_zab(zab::ReportTouches{core_.sessions().take_report()}, out);
     }
-    const auto passed = core_.zab().uptime() - std::exchange(uptime_, core_.zab().uptime());
+    const auto passed = core_.zab().uptime() - uptime_;
+    uptime_ += passed;
     if (passed == Millis(0) || !clients_can_be_heard()) return Millis(0);
     core_.sessions().advance_clock(passed);
     return passed;

@@ -14,6 +14,7 @@ void ZabOutputs::execute(zab::SendPacket& send, Outputs& out) {
 }
 
 void ZabOutputs::execute(zab::AnswerPing& ping, Outputs& out) {
+    // A learner that sends its touches unasked (zab::ReportTouches) answers with an empty list.
     auto touches = core_.zab().reports_touches() ? Bytes::copy_of("") : core_.sessions().take_report();
     peers_.send(ping.link, {wire::PacketType::kPing, ping.zxid, std::move(touches)}, out);
 }

@@ -182,7 +182,7 @@ asio::awaitable<CallerClient> CallerSessions::open(const Call& call, client::Mil
     co_await require_serving();
     const auto slot = co_await acquire_slot(SessionId::kNone, call.caller.address);
     co_await check_session_limit(call.caller.address);
-    timeout = std::min(std::max(timeout, config_.core.sessions.timeout_min), config_.core.sessions.timeout_max);
+    timeout = config_.core.sessions.negotiate(timeout);
     auto client = connect(call.caller, {.session_timeout = timeout, .renew_session = false});
     const auto [error] = co_await client->sync("/", kAsValue);
     require_admitted(error);
@@ -196,8 +196,7 @@ asio::awaitable<CallerClient> CallerSessions::try_attach(const Call& call, Sessi
     attachment->slot = co_await acquire_slot(secret.session.id, call.caller.address);
     // The caller may have retried at another member long ago, so this request may be stale.
     if (call.request.hung_up()) fail_not_serving("the caller has closed its connection; nothing was done");
-    const auto timeout =
-        std::min(std::max(secret.timeout, config_.core.sessions.timeout_min), config_.core.sessions.timeout_max);
+    const auto timeout = config_.core.sessions.negotiate(secret.timeout);
     attachment->client =
         connect(call.caller, {.session_timeout = timeout, .session = secret.session, .renew_session = false});
     static_cast<void>(attachment->client->session());  // from now on its destructor leaves the session open

@@ -70,7 +70,11 @@ public:
         open_.push_back({end, std::max(inside, runs())});
     }
     /// False: no such command is open.
-    [[nodiscard]] bool close(std::string_view end) { return is_within(end) && (open_.pop_back(), true); }
+    [[nodiscard]] bool close(std::string_view end) {
+        if (!is_within(end)) return false;
+        open_.pop_back();
+        return true;
+    }
     void expect_function() { function_follows_ = true; }
     /// Whether the next command depends on the last one, or runs in a shell of its own.
     void set_chained(bool chained) { chained_ = chained; }

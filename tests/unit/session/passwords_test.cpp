@@ -116,7 +116,7 @@ TEST_CASE_METHOD(PasswordsRig, "the former key does not age while the server doe
     CHECK(passwords.password_of(kSession) != former);
     now.monotonic += Millis(1000);
     CHECK_FALSE(passwords.update_keys(false));
-    now.monotonic += options.renewal_max + options.timeout_max - Millis(1);
+    now.monotonic += options.rotation_max + options.timeout_max - Millis(1);
     CHECK(accepts(former));
     now.monotonic += Millis(1);
     CHECK_FALSE(accepts(former));
