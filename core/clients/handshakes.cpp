@@ -271,8 +271,8 @@ void Handshakes::rotate_passwords(Outputs& out) {
     const auto activity_of = [this](ConnectionId id) {
         using enum session::PasswordRotation::Activity;
         const auto* client = connections_.find(id);
-        if (!client || client->phase != Client::Phase::kOpen) return kGone;
-        return client->queued() != 0 ? kBusy : kIdle;
+        if (!client || client->phase == Client::Phase::kClosing) return kGone;
+        return client->phase == Client::Phase::kOpen && client->queued() == 0 ? kIdle : kBusy;
     };
     for (const auto id : rotation_.take_due(core_.now.monotonic, role_.available(), activity_of))
         replies_.close(connections_.at(id), out);

@@ -77,6 +77,39 @@ TEST_CASE("Z-44: a follower's requests are answered once by the new leader, what
     CHECK(ensemble.same_state());
 }
 
+TEST_CASE("a key rotation reaches a client whose session is being revalidated", "[core][ensemble][failover]") {
+    const bool overdue = GENERATE(false, true);  // after 4 s, a rotation no longer waits for a client to be idle
+    Ensemble ensemble(3, patient_options());
+    REQUIRE(ensemble.elect());
+    const auto lead = ensemble.leader();
+    const auto at = ensemble.follower();
+    const auto session = ensemble[at].connect(20'000);
+    ensemble[lead].step(core::RotateKey{{1, 2, 3}});
+    ensemble.isolate(at);
+    ensemble.pass(overdue ? 5s : 2s);  // the client's turn has come, but its member has no leader
+    REQUIRE_FALSE(ensemble[at].closed(session));
+
+    // Each answer of the leader takes a tick, so the member serves before the session is revalidated.
+    ensemble.rejoin(at);
+    REQUIRE(ensemble.await([&] {
+        for (const auto& [from, to] : {std::pair(lead, at), std::pair(at, lead)}) {
+            ensemble.delay(from, to, false);
+            ensemble.delay(from, to, true);
+        }
+        return ensemble.serves(at);
+    }));
+    ensemble.pass(20ms);
+    CHECK(ensemble[at].closed(session) == overdue);
+    ensemble.delay(lead, at, false);
+    ensemble.delay(at, lead, false);
+    ensemble.pass(100ms);
+
+    REQUIRE(ensemble[at].closed(session));
+    const auto again = ensemble[at].reattach(session);
+    CHECK(again.id == session.id);
+    CHECK(again.password != session.password);
+}
+
 TEST_CASE("Z-44: nor is a request executed twice when only the follower's link broke", "[core][ensemble][failover]") {
     const bool delivered = GENERATE(true, false);
     const bool committed = GENERATE(true, false);
