@@ -68,6 +68,13 @@ TEST_CASE_METHOD(Sequenced, "a stall is reported in each tick, and ends when the
     CHECK(admit(core::PutCheckpoint{}));
 }
 
+TEST_CASE_METHOD(Sequenced, "a late report does not move the beginning of the log back", "[server][policy]") {
+    sequencer.update(storage::LogProgress{.zxid_durable = at(11), .zxid_begin = at(4)});
+    sequencer.update(storage::LogProgress{.zxid_durable = at(10), .zxid_begin = at(2)});
+    CHECK(sequencer.log_begin() == at(4));
+    CHECK(got<core::LogBegins>());
+}
+
 TEST_CASE_METHOD(Sequenced, "the disk is full until no part waits for space", "[server][policy]") {
     using Change = StorageSequencer::SpaceChange;
     sequencer.update(storage::LogProgress{.zxid_durable = at(9), .free_bytes = 0});
