@@ -23,10 +23,18 @@ def mentions(path: pathlib.Path, text: str) -> bool:
     return any(text in file.read_text() for file in (path, *path.glob("*")) if file.suffix in (".py", ".cpp"))
 
 
+def program_of(source: pathlib.Path) -> tuple[pathlib.Path, pathlib.Path]:
+    """The nearest folder above a unit test that has a program, and that program."""
+    for folder in source.parents:
+        if (program := BUILD / f"tests/unit/zabd_unit_{folder.name}").exists():
+            return folder, program
+    sys.exit(f"timings: no program runs {source}")
+
+
 def commands(pattern: str) -> list[list[str]]:
-    """One for each folder of unit tests and each file of pytest that has timed tests, if its path matches."""
-    found = {folder: [f"{BUILD}/tests/unit/zabd_unit_{folder.name}", "[timed]"]
-             for folder in sorted((ROOT / "tests/unit").iterdir()) if mentions(folder, "[timed]")}
+    """One for each program of unit tests and each file of pytest that has timed tests, if its path matches."""
+    timed = [source for source in sorted((ROOT / "tests/unit").rglob("*.cpp")) if mentions(source, "[timed]")]
+    found = {folder: [str(program), "[timed]"] for folder, program in map(program_of, timed)}
     for test in json.loads(subprocess.check_output(["ctest", "--show-only=json-v1"], cwd=BUILD))["tests"]:
         properties = {one["name"]: one["value"] for one in test["properties"]}
         for path in map(pathlib.Path, test.get("command", [])):
