@@ -170,8 +170,7 @@ Result<EnsembleServer> parse_server(std::string_view text) {
     for (auto* endpoint : {&server.client, &server.secure_client}) {
         const auto part = next_part();
         if (part.empty()) continue;  // also accepts a ; at the end, which templates may leave
-        auto parsed = ZABD_TRY(parse_client_part(part));
-        *endpoint = std::move(parsed);
+        *endpoint = ZABD_TRY(parse_client_part(part));
     }
     if (!text.empty()) return bad_line(kForm);
     return server;

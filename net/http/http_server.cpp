@@ -84,9 +84,7 @@ Server::~Server() { stop(); }
 
 Result<void> Server::listen(const std::string& address, std::uint16_t port) {
     const auto& options = impl_->shared->options;
-    if (!impl_->tls && options.tls) {
-        impl_->tls = ZABD_TRY(tls::Endpoint::open(*options.tls));
-    }
+    if (!impl_->tls && options.tls) impl_->tls = ZABD_TRY(tls::Endpoint::open(*options.tls));
     auto on_accept = [weak = impl_->weak_from_this()](const net::Accepted& accepted) {
         if (const auto self = weak.lock()) return self->handle_connection(accepted);
         ::close(accepted.descriptor);

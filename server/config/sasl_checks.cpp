@@ -21,8 +21,7 @@ public:
         : name_(name), draft_(draft), sasl_(draft.config.sasl), jaas_(std::move(jaas)) {}
 
     Result<void> complete_clients() {
-        auto found = ZABD_TRY(server_in(draft_.sasl.client_section));
-        auto& clients = found;
+        auto clients = ZABD_TRY(server_in(draft_.sasl.client_section));
         for (const auto& [user, password] : draft_.sasl.passwords) clients.passwords[user] = password;
         if (!draft_.sasl.super_password.empty() && !clients.passwords.empty())
             clients.passwords["super"] = draft_.sasl.super_password;

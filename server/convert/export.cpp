@@ -102,14 +102,12 @@ private:
                 return Result<void>();
             };
         };
-        auto opened = storage::open_storage({.data_root = options_.from, .log_root = options_.log_from},
-                                            {.state = {.on_session = count_in(report_.sessions),
-                                                       .on_acl = [](const auto&) { return Result<void>(); },
-                                                       .on_node = count_in(report_.nodes)},
-                                             .on_state = on_state,
-                                             .on_record = on_record});
-        if (!opened) return std::unexpected(opened.error());
-        storage_ = std::move(*opened);
+        storage_ = ZABD_TRY(storage::open_storage({.data_root = options_.from, .log_root = options_.log_from},
+                                                  {.state = {.on_session = count_in(report_.sessions),
+                                                             .on_acl = [](const auto&) { return Result<void>(); },
+                                                             .on_node = count_in(report_.nodes)},
+                                                   .on_state = on_state,
+                                                   .on_record = on_record}));
         if (!written) return written;
         const bool anything = storage_.checkpoint_found.present || storage_.hard_state_found.has_history || log;
         if (!anything || report_.zxid < fuzzy_until_) return no_complete_data();

@@ -114,9 +114,7 @@ Result<TakenSnapshot> take_snapshot(const Config& config, DataAccess& access) {
 }
 
 Result<void> SnapshotUpload::append(std::string_view bytes) {
-    if (!file_) {
-        file_ = ZABD_TRY(storage::real_file_system().create(path_, true));
-    }
+    if (!file_) file_ = ZABD_TRY(storage::real_file_system().create(path_, true));
     return file_->write_at(std::exchange(size_, size_ + bytes.size()), bytes);
 }
 

@@ -54,8 +54,8 @@ Result<RecoveryCandidates> RecoveryCandidates::find(const std::vector<std::strin
                                                     const std::vector<std::string>& more_targets) {
     RecoveryCandidates candidates;
     for (const auto& member : members) {
-        const auto place = place_of(member);
-        ZABD_TRY(place ? candidates.add(*place) : std::unexpected(place.error()));
+        const auto place = ZABD_TRY(place_of(member));
+        ZABD_TRY(candidates.add(place));
     }
     if (!candidates.best_.state)
         return failure(ErrorKind::kBadConfig,

@@ -15,9 +15,7 @@ NewFile::~NewFile() {
 }
 
 Result<void> NewFile::add(std::string_view bytes) {
-    if (!file_) {
-        file_ = ZABD_TRY(files_.create(temporary_, true));
-    }
+    if (!file_) file_ = ZABD_TRY(files_.create(temporary_, true));
     ZABD_TRY(file_->write_at(size_, bytes));
     size_ += bytes.size();
     if (size_ - size_synced_ < kUnsyncedBytesMax) return {};

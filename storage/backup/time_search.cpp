@@ -53,9 +53,7 @@ public:
         : time_ms_(time_ms), chain_(chain), server_(server) {}
 
     Result<Zxid> run() {
-        if (server_ != nullptr) {
-            present_ = ZABD_TRY(server_->present());
-        }
+        if (server_ != nullptr) present_ = ZABD_TRY(server_->present());
         const auto found = ZABD_TRY(chain_ != nullptr ? search_chain() : read_from(std::nullopt));
         if (found.size() > 1) return ambiguous_time("a clock was set back, so it may be", found);
         if (!found.front()) return std::unexpected(chain_->not_covered({.time_ms = time_ms_}));

@@ -173,7 +173,7 @@ Result<bool> LmdbCopy::copy_slice(LmdbEnvironment& source) {
 Result<std::unique_ptr<LmdbEnvironment>> LmdbCopy::finish(const CheckpointMeta& meta) && {
     ZABD_TRY(check_against(meta));
     for (;;) {
-        const auto written = ZABD_TRY(write_meta(meta));
+        const bool written = ZABD_TRY(write_meta(meta));
         if (written) break;
         ZABD_TRY(grow());
     }

@@ -35,15 +35,15 @@ struct NodeScan {
     }
 
     Result<bool> append_next(Part& part) {
-        auto there = ZABD_TRY(nodes.next());
-        if (!data_there) return data_there;
-        if (*data_there && (!there || data.id() < nodes.id()))
+        const bool has_node = ZABD_TRY(nodes.next());
+        const bool has_data = ZABD_TRY(data_there);
+        if (has_data && (!has_node || data.id() < nodes.id()))
             return std::unexpected(data.corruption("node " + std::to_string(data.id()) + " has data, but is missing"));
-        if (!there) return false;
+        if (!has_node) return false;
         auto node = nodes.read([&](auto content) { return decode_node(NodeId{nodes.id()}, content); });
         if (!node) return std::unexpected(nodes.corruption("invalid record of node " + std::to_string(nodes.id())));
         part.emplace_back(std::move(*node), Bytes());
-        if (*data_there && data.id() == nodes.id()) {
+        if (has_data && data.id() == nodes.id()) {
             part.back().second = data.read([](std::string_view content) { return Bytes::copy_of(content); });
             data_there = data.next();
         }
@@ -115,7 +115,7 @@ private:
     Result<void> load_sessions() {
         LmdbScan sessions(environment_, transaction_.get(), Database::kSessions);
         for (;;) {
-            const auto there = ZABD_TRY(sessions.next());
+            const bool there = ZABD_TRY(sessions.next());
             if (!there) return finish(sessions, Database::kSessions, meta_.session_count);
             const SessionImage session{.session = static_cast<SessionId>(sessions.id()),
                                        .timeout_ms = sessions.read(decode_timeout)};
@@ -127,7 +127,7 @@ private:
     Result<void> load_acls() {
         LmdbScan acls(environment_, transaction_.get(), Database::kAcls);
         for (;;) {
-            const auto there = ZABD_TRY(acls.next());
+            const bool there = ZABD_TRY(acls.next());
             if (!there) return finish(acls, Database::kAcls, meta_.acl_count);
             const AclImage acl{.id = static_cast<AclId>(acls.id()),
                                .encoded_list = acls.read([](auto list) { return std::string(list); })};

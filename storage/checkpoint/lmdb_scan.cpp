@@ -54,9 +54,7 @@ Result<bool> LmdbScan::seek(std::uint64_t id, MDB_txn* transaction) {
 }
 
 Result<bool> LmdbScan::move(int operation, std::string_view to) {
-    if (!cursor_) {
-        cursor_ = ZABD_TRY(environment_.cursor(transaction_, database_));
-    }
+    if (!cursor_) cursor_ = ZABD_TRY(environment_.cursor(transaction_, database_));
     const char* flaw = nullptr;
     const int code = guarded([&] {
         MDB_val key = borrowed(to);

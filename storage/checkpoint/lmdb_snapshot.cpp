@@ -130,7 +130,7 @@ private:
     }
 
     Result<void> add_session(std::string& out) {
-        const auto there = ZABD_TRY(sessions_.next());
+        const bool there = ZABD_TRY(sessions_.next());
         if (!there) {
             wire::SnapshotEncoder(out).begin_acls(meta_.acl_count);
             step_ = &LmdbSnapshot::add_acl;
@@ -144,13 +144,10 @@ private:
     }
 
     Result<void> add_acl(std::string& out) {
-        const auto there = ZABD_TRY(acls_.next());
+        const bool there = ZABD_TRY(acls_.next());
         if (!there) {
             step_ = &LmdbSnapshot::add_node;
-            if (auto first = data_.next(); !first)
-                return std::unexpected(first.error());
-            else
-                data_there_ = *first;
+            data_there_ = ZABD_TRY(data_.next());
             return check_count(acls_, meta_.acl_count, Database::kAcls);
         }
         wire::SnapshotEncoder(out).add(
@@ -160,7 +157,7 @@ private:
     }
 
     Result<void> add_node(std::string& out) {
-        const auto there = ZABD_TRY(nodes_.next());
+        const bool there = ZABD_TRY(nodes_.next());
         if (!there) return end(out);
         const auto record = nodes_.read([&](auto content) { return decode_node(NodeId{nodes_.id()}, content); });
         if (!record) return std::unexpected(nodes_.corruption("invalid record of node " + std::to_string(nodes_.id())));

@@ -301,7 +301,7 @@ Result<void> LmdbStore::write(const CheckpointBatch& batch) {
     if (!partial_) ZABD_TRY(begin_batch(batch));
     ZABD_ASSERT(partial_->zxid == batch.zxid);
     while (partial_->slices == 0 || partial_->images_written < batch.size()) {
-        const auto committed = ZABD_TRY(try_commit(batch));
+        const bool committed = ZABD_TRY(try_commit(batch));
         if (auto taken = environment_->write_back(); !taken) {
             must_discard_ = true;
             return taken;

@@ -67,9 +67,9 @@ Result<void> Rewriter::copy_slice(Instant now) {
 }
 
 Result<void> Rewriter::finish(Instant now) {
-    auto finished = ZABD_TRY(std::move(*copy_).finish(store_.meta()));
+    auto environment = ZABD_TRY(std::move(*copy_).finish(store_.meta()));
     const auto before = store_.sizes();
-    ZABD_TRY(store_.exchange_with(std::move(finished)));
+    ZABD_TRY(store_.exchange_with(std::move(environment)));
     copy_.reset();
     must_remove_spare_ = true;
     policy_.note_rewrite(before, now);

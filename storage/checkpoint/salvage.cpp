@@ -36,8 +36,8 @@ public:
 private:
     /// In a new transaction, which `transaction` then holds.
     Result<bool> seek(LmdbScan& scan, std::uint64_t id, LmdbTransaction& transaction) const {
-        auto begun = ZABD_TRY(environment_.begin(LmdbEnvironment::Access::kRead));
-        std::swap(transaction, begun);
+        auto next = ZABD_TRY(environment_.begin(LmdbEnvironment::Access::kRead));
+        std::swap(transaction, next);
         return scan.seek(id, transaction.get());
     }
 

@@ -128,8 +128,8 @@ public:
     }
 
     Result<void> sync_directory(const fs::path& directory) override {
-        const auto opened = ZABD_TRY(open_with(directory, O_RDONLY | O_DIRECTORY, 0));
-        return opened->sync_all();
+        const auto file = ZABD_TRY(open_with(directory, O_RDONLY | O_DIRECTORY, 0));
+        return file->sync_all();
     }
 
     Result<std::vector<std::string>> list(const fs::path& directory) override {

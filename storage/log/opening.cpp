@@ -401,7 +401,7 @@ void LogSegments::Opening::report_begin() {
 // --- repair ----------------------------------------------------------------------------------------------------------
 
 Result<void> LogSegments::Opening::repair() {
-    const auto erased = ZABD_TRY(erase_torn_tail(*log_->current_.file, tail_));
+    const bool erased = ZABD_TRY(erase_torn_tail(*log_->current_.file, tail_));
     log_->interrupted_ = !erased;
     for (const auto& [index, scan] : torn_next_) {
         // The header of this torn batch would contradict the records that are written before it from now on.

@@ -35,7 +35,7 @@ Result<std::string> SalvagedLog::content_of(std::uint64_t segment) const {
     const auto size = ZABD_TRY(file->size());
     std::string content(size, '\xff');
     for (std::uint64_t at = 0; at < size; at += kBlockBytes)
-        (void)(file)->read_at(at, std::span(content).subspan(at, std::min(kBlockBytes, size - at)));
+        (void)file->read_at(at, std::span(content).subspan(at, std::min(kBlockBytes, size - at)));
     return content;
 }
 

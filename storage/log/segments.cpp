@@ -86,9 +86,8 @@ public:
         path_ = log_.directory / segment_name(extent.segment);
         const auto file = ZABD_TRY(log_.files->open_to_read(path_));
         Window window(*file, extent.end);
-        for (auto offset = extent.begin; continuing_ && offset < extent.end;) {
+        for (auto offset = extent.begin; continuing_ && offset < extent.end;)
             offset = ZABD_TRY(read_batch(window, extent, offset));
-        }
         return {};
     }
 

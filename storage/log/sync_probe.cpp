@@ -22,9 +22,7 @@ Result<microseconds> sync_once(File& file) {
 
 Result<microseconds> median_sync(File& file) {
     std::array<microseconds, 5> times{};
-    for (auto& time : times) {
-        time = ZABD_TRY(sync_once(file));
-    }
+    for (auto& time : times) time = ZABD_TRY(sync_once(file));
     std::ranges::sort(times);
     return times[times.size() / 2];
 }
