@@ -205,8 +205,8 @@ TEST_CASE("on a full disk a leader refuses forwarded writes too", "[core][ensemb
     CHECK(follower.create(session, "/b") == ErrorCode::kSystemError);
     CHECK(follower.core().inspect().status().zxid_applied ==
           refusal);  // both disks are full, so it has not asked again
-    follower.set_log_space(kUnlimitedSpace);
-    ensemble[ensemble.leader()].set_log_space(kUnlimitedSpace);
+    follower.set_log_space(core::kUnlimitedSpace);
+    ensemble[ensemble.leader()].set_log_space(core::kUnlimitedSpace);
     CHECK(follower.create(session, "/b") == ErrorCode::kOk);
 }
 
@@ -217,7 +217,7 @@ TEST_CASE("a follower applies nothing while its checkpoint has no memory left", 
     auto& follower = ensemble[ensemble.follower()];
     const auto session = leader.connect();
     follower.set_disk_syncs(false);
-    follower.step(LogReportsDelayed{});
+    follower.step(core::LogReportsDelayed{});
     REQUIRE(leader.create(session, "/a") == ErrorCode::kOk);
     CHECK(follower.core().inspect().zxid_applied() < leader.core().inspect().zxid_applied());
     follower.set_disk_syncs(true);
