@@ -156,7 +156,7 @@ void CoreImpl::reap(Outputs& out) {
 }
 
 /// A transaction that changes nothing follows the key, if the log has space. Once it is committed, a member that has
-/// missed both cannot be elected. The transaction is a deleteContainer that must fail: /zookeeper is no container.
+/// missed both cannot be elected. The transaction is a deleteContainer of /zookeeper, which is always refused.
 void CoreImpl::on(const RotateKey& rotate, Outputs& out) {
     pipeline_.step_zab(rotate, out);
     if (may_reap()) submit_reaping("/zookeeper", out);

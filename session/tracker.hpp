@@ -10,8 +10,8 @@
 // Rules     Only the leader expires sessions. It hears its own clients, and its learners report theirs. A new leader
 //           gives every session its full timeout (hazard Z-64). It also restarts the timeouts of a learner's sessions
 //           if the learner is gone or has not reported for a tick: that learner may have answered their clients since
-//           its last report. A timeout restarts at most once for each report that names its session, so a learner that
-//           comes and goes keeps no session alive.
+//           its last report. A timeout restarts at most once for each report or reconnect of its session, so a
+//           learner that comes and goes keeps no session alive.
 // Time      Sessions age by the session clock, which runs only while their clients could be heard.
 // Invariant Only a leader has deadlines. A session is closing only while it is open or opening.
 #pragma once

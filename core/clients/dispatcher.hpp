@@ -1,7 +1,7 @@
 // Checks each admitted frame, and passes it to the part that handles it: Handshakes, Authentication or RequestOrder.
 //
-// Order     Pings and authentication are answered at once. A write that this server cannot accept, for example with a
-//           full disk, is refused in the session's order.
+// Order     Pings and authentication do not wait for earlier replies. A write that this server cannot accept, for
+//           example with a full disk, is refused in the session's order.
 // Invariant A request reaches RequestOrder only if its client has authenticated as required, and its session is alive.
 #pragma once
 
