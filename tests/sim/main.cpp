@@ -1,4 +1,5 @@
 // zabd-sim: runs the simulator on one seed or on many.
+#include "tests/sim/administrator.hpp"
 #include "tests/sim/degraded/cases.hpp"
 #include "tests/sim/degraded/world.hpp"
 #include "tests/sim/mishandled/world.hpp"
@@ -44,9 +45,11 @@ std::string option_of(Planted planted) {
 
 std::string replay_line(const WorldOptions& options, bool restores) {
     const auto servers = options.voters == 0 ? "" : fmt::format(" --servers {}", options.voters);
-    return fmt::format("zabd-sim --seed {}{}{}{}{}{}{} --trace", options.seed, servers, restores ? " --restore" : "",
-                       options.reconfigures ? " --reconfigure" : "", options.crowded ? " --crowded" : "",
-                       options.aged ? " --aged" : "", option_of(options.planted));
+    std::string changes = options.changes ? " --changes" : "";
+    if (!options.changes.value_or("").empty()) changes += " --only " + *options.changes;
+    return fmt::format("zabd-sim --seed {}{}{}{}{}{}{}{} --trace", options.seed, servers, changes,
+                       restores ? " --restore" : "", options.reconfigures ? " --reconfigure" : "",
+                       options.crowded ? " --crowded" : "", options.aged ? " --aged" : "", option_of(options.planted));
 }
 
 void conclude(const auto& world, std::uint64_t seed, bool prints_hash, Totals& totals) {
@@ -164,8 +167,8 @@ int main(int argc, char** argv) {
     std::uint64_t seeds = 0, from = 1;
     double minutes = 0;
     bool prints_report = false, prints_hashes = false, no_faults = false, fresh = false, keeps_going = false;
-    bool wants_floors = false, restores = false, degrades = false, mishandles = false;
-    std::string planted, case_name;
+    bool wants_floors = false, restores = false, degrades = false, mishandles = false, changes = false;
+    std::string planted, case_name, only_change;
     app.add_option("--seed", options.seed, "run this one");
     app.add_option("--seeds", seeds, "run so many");
     app.add_option("--from", from, "the first of them");
@@ -194,12 +197,20 @@ int main(int argc, char** argv) {
                  "an operator copies, rolls back, empties and swaps disks, and starts members alone")
         ->excludes("--servers", "--restore", "--reconfigure", "--crowded", "--aged", "--degraded", "--no-faults",
                    "--floors");
+    app.add_flag("--changes", changes, "an administrator changes settings, voters, addresses, ports and disks")
+        ->excludes("--servers", "--restore", "--reconfigure", "--crowded", "--aged", "--degraded", "--mishandled",
+                   "--no-faults", "--floors");
+    app.add_option("--only", only_change, "only this kind of change")
+        ->needs("--changes")
+        ->check(
+            CLI::IsMember(std::vector<std::string>(Administrator::kChanges.begin(), Administrator::kChanges.end())));
     app.footer("Exit codes: 1 a broken invariant, 3 I-LIVE, 4 a failed assertion, 5 a fault was too rare (--floors)");
     CLI11_PARSE(app, argc, argv);
     for (const auto& [bug, name] : kBugs)
         if (planted == name) options.planted.bug = bug;
     if (!planted.empty() && options.planted.is(Bug::kNone)) return kUsage;
     options.faults = !no_faults;
+    if (changes) options.changes = only_change;
     if (wants_floors && (no_faults || options.voters != 0 || options.reconfigures || options.crowded || restores))
         return kUsage;  // they are those of the usual mixture
 

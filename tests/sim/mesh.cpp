@@ -72,16 +72,31 @@ bool Mesh::given_up(const Dialling& dialling) {
     return machine.dials != dialling.number;
 }
 
+/// An election link is kept only if it goes from a larger id to a smaller one.
+ServerId Mesh::reached_by(const Dialling& dialling) {
+    const auto reached = machines_[dialling.to].address_leads_to.value_or(dialling.to);
+    const bool kept = dialling.election ? dialling.from > std::max(reached, dialling.to) : dialling.from != reached;
+    return kept ? reached : dialling.to;
+}
+
+bool Mesh::dropped(const Dialling& dialling) {
+    const auto rule = machines_[dialling.to].firewall;
+    if (!dialling.election) return stage_.queue.now() < blocked_until_ || rule == Firewall::kDropsQuorum;
+    return rule == Firewall::kDropsElection ||
+           machines_[std::min(dialling.from, dialling.to)].firewall == Firewall::kDropsElection;
+}
+
 void Mesh::try_dial(const Dialling& dialling) {
     if (given_up(dialling)) return;
     if (stage_.queue.now() >= dialling.until) return fail(dialling);
-    const bool blocked = !dialling.election && stage_.queue.now() < blocked_until_;
-    const bool there = !blocked && passes(dialling.from, dialling.to);
-    const bool back = passes(dialling.to, dialling.from);
-    const auto& end = *machines_[dialling.to].end;
-    const bool listens = dialling.election ? end.listens() : end.takes_learners();
+    const auto to = reached_by(dialling);
+    if (!dialling.election && machines_[to].firewall == Firewall::kRejectsQuorum) return fail(dialling);
+    const bool there = !dropped(dialling) && passes(dialling.from, to);
+    const bool back = passes(to, dialling.from);
+    const auto& end = *machines_[to].end;
+    const bool listens = dialling.election ? end.listens() && end.admits(dialling.from) : end.takes_learners();
     if (there && back) {
-        if (listens) return connect(dialling);
+        if (listens) return dialling.election ? connect_election(dialling) : connect(dialling);
         const auto patience = machines_[dialling.from].end->patience();
         if (end.listens() && stage_.queue.now() - dialling.begun < patience) {
             stage_.queue.after(kRefusedAgain, [this, dialling] { try_dial(dialling); });
@@ -93,9 +108,9 @@ void Mesh::try_dial(const Dialling& dialling) {
         return;
     }
     if (there && listens && !dialling.election && stage_.random.per_mille(kHalfDone)) {
-        const auto number = make_link(dialling.from, dialling.to, false);
+        const auto number = make_link(dialling.from, to, false);
         links_.at(number).ends[0].open = false;  // the one that dialled never hears of it
-        machines_[dialling.to].end->on_peer_opened(links_.at(number).ends[1].id, false, dialling.from);
+        machines_[to].end->on_peer_opened(links_.at(number).ends[1].id, false, dialling.from);
     }
     stage_.queue.after(kDialAgain, [this, dialling] { try_dial(dialling); });
 }
@@ -107,22 +122,27 @@ void Mesh::fail(const Dialling& dialling) {
     end.on_election_link(dialling.to, false);
 }
 
+void Mesh::connect_election(const Dialling& dialling) {
+    const auto from = dialling.from, to = reached_by(dialling);
+    auto& meant = elections_[pair_of(from, dialling.to)];
+    auto& election = elections_[pair_of(from, to)];
+    meant.dialling[from] = false;
+    for (const auto* replaced : {&meant, &election})
+        if (replaced->link != 0) forget(replaced->link);
+    meant.link = election.link = make_link(from, to, true);
+    links_.at(election.link).ends[1].taken_for = dialling.to;
+    stage_.trace.event("election link {} to {}", number(from), number(to));
+    machines_[to].end->on_election_link(from, true);
+    machines_[from].end->on_election_link(dialling.to, true);
+    for (std::size_t n = 0; n < election.last.size(); ++n) stage_.faults.add(Fault::kDuplicate);
+    say_again(from, dialling.to);
+    say_again(to, from);
+}
+
 void Mesh::connect(const Dialling& dialling) {
-    const auto back = latency(dialling.to, dialling.from, 0);
-    if (dialling.election) {
-        auto& election = elections_[pair_of(dialling.from, dialling.to)];
-        election.dialling[dialling.from] = false;
-        if (election.link != 0) forget(election.link);
-        election.link = make_link(dialling.from, dialling.to, true);
-        stage_.trace.event("election link {} to {}", number(dialling.from), number(dialling.to));
-        machines_[dialling.to].end->on_election_link(dialling.from, true);
-        machines_[dialling.from].end->on_election_link(dialling.to, true);
-        for (std::size_t n = 0; n < election.last.size(); ++n) stage_.faults.add(Fault::kDuplicate);
-        say_again(pair_of(dialling.from, dialling.to), dialling.from);
-        say_again(pair_of(dialling.from, dialling.to), dialling.to);
-        return;
-    }
-    const auto link = make_link(dialling.from, dialling.to, false);
+    const auto to = reached_by(dialling);
+    const auto back = latency(to, dialling.from, 0);
+    const auto link = make_link(dialling.from, to, false);
     auto& ends = links_.at(link).ends;
     ends[1].sent.arrival = stage_.queue.now() + back;
     stage_.queue.after(back, [this, dialling, id = ends[0].id] {
@@ -130,7 +150,7 @@ void Mesh::connect(const Dialling& dialling) {
         if (given_up(dialling)) return close(id);
         machines_[dialling.from].end->on_peer_opened(id, true, dialling.to);
     });
-    machines_[dialling.to].end->on_peer_opened(ends[1].id, false, dialling.from);
+    machines_[to].end->on_peer_opened(ends[1].id, false, dialling.from);
 }
 
 Mesh::LinkNumber Mesh::make_link(ServerId from, ServerId to, bool election) {
@@ -140,7 +160,7 @@ Mesh::LinkNumber Mesh::make_link(ServerId from, ServerId to, bool election) {
     const std::array servers{from, to};
     for (std::size_t n = 0; n < 2; ++n) {
         auto& end = link.ends[n];
-        end.server = servers[n];
+        end.server = end.taken_for = servers[n];
         end.id = LinkId{++id_last_};
         end.open = true;
         end.sent.arrival = stage_.queue.now();
@@ -242,7 +262,7 @@ void Mesh::deliver(LinkNumber number, std::size_t from, Piece piece) {
     }
     auto& end = *machines_[receiver.server].end;
     if (!link.election) return end.on_peer_bytes(receiver.id, std::move(piece.bytes));
-    end.on_election(link.ends[from].server, std::move(piece.bytes));
+    end.on_election(link.ends[from].taken_for, std::move(piece.bytes));
 }
 
 void Mesh::notify_closed(LinkNumber number, std::size_t at) {
@@ -250,7 +270,7 @@ void Mesh::notify_closed(LinkNumber number, std::size_t at) {
     auto& end = link.ends[at];
     const bool was_open = std::exchange(end.open, false);
     const auto server = end.server;
-    const auto peer = link.ends[1 - at].server;
+    const auto peer = link.ends[1 - at].taken_for;
     const auto id = end.id;
     const bool election = link.election;
     drop_if_over(number);
@@ -283,51 +303,54 @@ void Mesh::drop_if_over(LinkNumber number) {
 
 void Mesh::forget(LinkNumber number) {
     const auto& link = links_.at(number);
-    auto& election = elections_[pair_of(link.ends[0].server, link.ends[1].server)];
-    if (election.link == number) election.link = 0;
+    for (auto& [pair, election] : elections_)
+        if (election.link == number) election.link = 0;
     for (const auto& end : link.ends) ends_.erase(end.id);
     links_.erase(number);
 }
 
 // --- election --------------------------------------------------------------------------------------------------------
 
+std::optional<std::pair<Mesh::LinkNumber, std::size_t>> Mesh::election_end(ServerId from, ServerId to) {
+    const auto number = elections_[pair_of(from, to)].link;
+    if (number == 0) return std::nullopt;
+    const auto& ends = links_.at(number).ends;
+    for (const std::size_t at : {0U, 1U})
+        if (ends[at].server == from && ends[at].open && ends[1 - at].taken_for == to) return {{number, at}};
+    return std::nullopt;
+}
+
 void Mesh::send_election(ServerId from, ServerId to, std::string payload) {
-    const auto pair = pair_of(from, to);
-    auto& election = elections_[pair];
+    auto& election = elections_[pair_of(from, to)];
     election.last[from] = std::move(payload);
-    if (election.link != 0) {
-        const auto& ends = links_.at(election.link).ends;
-        if (ends[ends[0].server == from ? 0 : 1].open) return say_again(pair, from);
-    }
+    if (election_end(from, to)) return say_again(from, to);
     if (std::exchange(election.dialling[from], true)) return;
     const Dialling dialling{.from = from, .to = to, .election = true, .until = stage_.queue.now() + kElectionDialMax};
     stage_.queue.after(latency(from, to, 0), [this, dialling] { try_dial(dialling); });
 }
 
 void Mesh::offer_election(ServerId from, ServerId to, std::string payload) {
-    const auto number = elections_[pair_of(from, to)].link;
-    if (number == 0) return;
+    const auto end = election_end(from, to);
+    if (!end) return;
     if (path(from, to).held && payload.starts_with(wire::kHeartbeatMark))
         return;  // it would carry a commit past hold()
-    const auto& ends = links_.at(number).ends;
-    const std::size_t at = ends[0].server == from ? 0 : 1;
-    const bool room = ends[at].sent.bytes < buffers_.election_socket_bytes;
-    if (ends[at].open && room) push(number, at, std::move(payload), false);
+    const auto [number, at] = *end;
+    if (links_.at(number).ends[at].sent.bytes < buffers_.election_socket_bytes)
+        push(number, at, std::move(payload), false);
 }
 
 /// The last message of that end, in the place of what waits.
-void Mesh::say_again(const Pair& pair, ServerId from) {
-    auto& election = elections_[pair];
-    const auto last = election.last.find(from);
-    if (election.link == 0 || last == election.last.end()) return;
-    auto& link = links_.at(election.link);
-    const std::size_t at = link.ends[0].server == from ? 0 : 1;
-    auto& stream = link.ends[at].sent;
+void Mesh::say_again(ServerId from, ServerId to) {
+    const auto& last = elections_[pair_of(from, to)].last;
+    const auto end = election_end(from, to);
+    if (!end || !last.contains(from)) return;
+    const auto [number, at] = *end;
+    auto& stream = links_.at(number).ends[at].sent;
     if (!stream.waits && !stream.pieces.empty()) {
         stream.pieces.clear();
         stream.bytes = 0;
     }
-    push(election.link, at, last->second, false);
+    push(number, at, last.at(from), false);
 }
 
 // --- lives -----------------------------------------------------------------------------------------------------------

@@ -6,6 +6,7 @@
 //   gets a reset once its bytes reach that machine. A link that was silenced is never reset.
 // - There is one election link per pair of servers. A message replaces one that still waits. The last message is sent
 //   again on a new link, so it may arrive twice.
+// - If an address leads to another server, only the dialling end is mistaken, because it has sent its id in a hello.
 // - Bandwidth is unlimited unless set. Then the links of a path take turns, one segment each, so a backlog on the
 //   quorum link does not delay the election link. An election message is one segment.
 #pragma once
@@ -33,6 +34,8 @@ public:
     [[nodiscard]] virtual bool listens() const = 0;
     /// Whether it accepts connections on the quorum port. Servers other than zabd do so only when they are to lead.
     [[nodiscard]] virtual bool takes_learners() const { return listens(); }
+    /// Whether it accepts that server's hello on the election port.
+    [[nodiscard]] virtual bool admits(ServerId) const { return true; }
     /// How long it keeps trying to connect to a quorum port that refuses it, while that server is up.
     [[nodiscard]] virtual Duration patience() const { return seconds(1); }
     virtual void on_peer_opened(LinkId link, bool dialled, ServerId peer) = 0;
@@ -70,6 +73,11 @@ public:
     [[nodiscard]] bool clear_since(ServerId from, ServerId to, Time time) const;
     /// Attempts to connect to any quorum port get no answer. Links that exist go on.
     void block_quorum_ports(Duration time) { blocked_until_ = stage_.queue.now() + time; }
+    /// What happens to attempts to connect to one server's ports. Links that exist go on.
+    enum class Firewall : std::uint8_t { kOpen, kDropsQuorum, kRejectsQuorum, kDropsElection };
+    void set_firewall(ServerId server, Firewall rule) { machines_[server].firewall = rule; }
+    /// Whoever dials `dialled` from now on reaches `reached`.
+    void lead_address_to(ServerId dialled, ServerId reached) { machines_[dialled].address_leads_to = reached; }
     /// From now on bytes on quorum links wait until release(). Bytes sent before still arrive.
     void hold(ServerId from, ServerId to) { path(from, to).held = true; }
     void release(ServerId from, ServerId to);
@@ -103,6 +111,8 @@ private:
         MeshEnd* end = nullptr;
         bool powered = true;
         std::uint64_t dials = 0;
+        Firewall firewall = Firewall::kOpen;
+        std::optional<ServerId> address_leads_to;
     };
     struct Path {
         bool cut = false;
@@ -133,6 +143,7 @@ private:
     };
     struct End {
         ServerId server{};
+        ServerId taken_for{};  // by the other end
         LinkId id{};
         bool open = false;
         Stream sent;
@@ -168,7 +179,10 @@ private:
     };
     void try_dial(const Dialling& dialling);
     [[nodiscard]] bool given_up(const Dialling& dialling);
+    [[nodiscard]] ServerId reached_by(const Dialling& dialling);
+    [[nodiscard]] bool dropped(const Dialling& dialling);
     void connect(const Dialling& dialling);
+    void connect_election(const Dialling& dialling);
     void fail(const Dialling& dialling);
 
     LinkNumber make_link(ServerId from, ServerId to, bool election);
@@ -180,7 +194,9 @@ private:
     void report_congestion(Link& link, std::size_t from);
     void drop_if_over(LinkNumber number);
     void forget(LinkNumber number);
-    void say_again(const Pair& pair, ServerId from);
+    /// The open end at which `from` sends to the server that it takes for `to`.
+    [[nodiscard]] std::optional<std::pair<LinkNumber, std::size_t>> election_end(ServerId from, ServerId to);
+    void say_again(ServerId from, ServerId to);
     void wake();
     template <class Visit>
     void for_links(ServerId one, ServerId other, const Visit& visit);

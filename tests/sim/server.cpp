@@ -242,7 +242,7 @@ Result<void> Server::recover() {
                        .zxid = zxid,
                        .now = now(),
                        .disk = disk_facts_},
-                      std::move(log), !member());
+                      std::move(log), options_.core.zab.standalone());
     return {};
 }
 

@@ -101,8 +101,8 @@ public:
     /// It may take its data for an old copy, until its disk is lost again.
     void allow_distrust() { set_back_ = true; }
     [[nodiscard]] Zxid zxid_durable() const { return disk_facts_.log_durable; }
-    /// Which writes and syncs are held back: none, those of the hard state, or all.
-    enum class DiskHold : std::uint8_t { kNone, kHardState, kAll };
+    /// Which writes and syncs are held back. The data directory has all but the log.
+    enum class DiskHold : std::uint8_t { kNone, kHardState, kDataDirectory, kLog, kAll };
     void hold_disk(DiskHold hold);
     void pause(Duration time);
     [[nodiscard]] bool paused() const { return stage_.queue.now() < paused_until_; }
@@ -156,6 +156,7 @@ private:
 
     // MeshEnd
     [[nodiscard]] bool listens() const override { return accepts() && !standalone(); }
+    [[nodiscard]] bool admits(ServerId peer) const override;
     void on_peer_opened(LinkId link, bool dialled, ServerId peer) override;
     void on_peer_unreachable() override;
     void on_peer_bytes(LinkId link, std::string bytes) override;
@@ -225,6 +226,8 @@ private:
     Result<void> execute(Job job);
     void interrupt_jobs();
     [[nodiscard]] bool busy(Job job) const { return busy_[static_cast<std::size_t>(job)]; }
+    [[nodiscard]] bool holds(Job job) const;
+    [[nodiscard]] bool checkpoint_due();
     [[nodiscard]] Duration sync_time();
     void hear_of_log();
     void hear_of_checkpoint();

@@ -78,6 +78,22 @@ void Server::hold_disk(DiskHold hold) {
     if (up()) after(Duration(0), [this] { begin_jobs(); });
 }
 
+bool Server::holds(Job job) const {
+    switch (disk_hold_) {
+        case DiskHold::kNone: return false;
+        case DiskHold::kHardState: return job >= Job::kHardState;
+        case DiskHold::kDataDirectory: return job >= Job::kCommit;
+        case DiskHold::kLog: return job < Job::kCommit || job == Job::kInstall;
+        case DiskHold::kAll: break;
+    }
+    return true;
+}
+
+bool Server::checkpoint_due() {
+    const auto due = store_.checkpoint().due();
+    return due && *due <= now().monotonic;
+}
+
 void Server::fill_batch(std::uint64_t bytes_max) {
     for (std::uint64_t bytes = 0; !unbatched_.empty() && bytes < bytes_max; unbatched_.pop_front()) {
         bytes += unbatched_.front().txn.view().size();
@@ -86,15 +102,16 @@ void Server::fill_batch(std::uint64_t bytes_max) {
 }
 
 void Server::begin_jobs() {
-    if (disk_hold_ == DiskHold::kAll) return;
-    if (!busy(Job::kHardState) && !busy(Job::kInstall) && disk_hold_ == DiskHold::kNone) {
+    if (!busy(Job::kHardState) && !busy(Job::kInstall) && !holds(Job::kHardState)) {
         if (!hard_states_.empty()) {
             begin(Job::kHardState);
-        } else if (install_) {
+        } else if (install_ && !holds(Job::kInstall)) {
             begin(Job::kInstall);
         }
     }
     if (sequencer_.installing()) return;  // what the old ones say does not count any more
+    if (!busy(Job::kCommit) && !holds(Job::kCommit) && checkpoint_due()) begin(Job::kCommit);
+    if (holds(Job::kBatch)) return;
     if (store_.log().empty()) fill_batch(options_.sync_bytes_max);
     if (core_->inspect().wants_log_segment() && sequencer_.admit_segment_request()) store_.log().request_next_segment();
     if (!busy(Job::kSegmentJob)) {
@@ -104,8 +121,6 @@ void Server::begin_jobs() {
         if (store_.log().progress().zxid_begin != sequencer_.log_begin())
             after(Duration(0), [this] { input([this] { hear_of_log(); }); });
     }
-    const auto due = store_.checkpoint().due();
-    if (!busy(Job::kCommit) && due && *due <= now().monotonic) begin(Job::kCommit);
     if (busy(Job::kBatch) || !store_.log().has_batch()) return;
     if (!draining_ && !member() && stage_.random.per_mille(kWrittenInPlace)) return write_in_place();
     begin(Job::kBatch);

@@ -2,6 +2,7 @@
 
 #include "base/assert.hpp"
 #include "storage/log/format.hpp"
+#include "tests/sim/administrator.hpp"
 #include "tests/sim/checkers/all.hpp"
 #include "tests/sim/checkers/members.hpp"
 
@@ -84,9 +85,10 @@ void crowd(Random& random, ServerOptions& options) {
 }
 
 /// 1: no ensemble.
-std::size_t drawn_voters(Random& random, bool reconfigures) {
+std::size_t drawn_voters(Random& random, const WorldOptions& options) {
+    if (options.changes) return random.between(3, 5);
     if (random.per_mille(250)) return 1;
-    if (reconfigures) return 3;
+    if (options.reconfigures) return 3;
     return static_cast<std::size_t>(drawn(random, {3, 3, 3, 5, 5, 7}));
 }
 
@@ -108,10 +110,11 @@ ClientOptions drawn_client(Random& random, Duration course) {
 World::World(const WorldOptions& options)
     : stage_(options.seed, options.planted, options.trace), options_(options), mesh_(stage_) {
     auto& random = stage_.random;
-    make_servers(options.voters != 0 ? options.voters : drawn_voters(random, options.reconfigures));
+    make_servers(options.voters != 0 ? options.voters : drawn_voters(random, options));
     if (options.origin) options.origin->plant(servers_, history_, random);
     course_ = ensemble() ? seconds(drawn(random, {10, 30, 120})) : seconds(drawn(random, {20, 120, 1200}));
     if (options.reconfigures) course_ = std::min<Duration>(course_, seconds(30));  // more seeds instead
+    if (options.changes) course_ = minutes(3);                                     // sets only the pace of the clients
     std::vector<Server*> addresses;
     for (auto& server : servers_) addresses.push_back(server.get());
     const auto clients = 1 + random.below(options.reconfigures ? 3 : 8);
@@ -132,8 +135,10 @@ void World::make_servers(std::size_t voters) {
     auto& random = stage_.random;
     auto options = drawn_server(random);
     if (options_.crowded) crowd(random, options);
+    if (options_.changes) options.store.checkpoint.age = Millis(3000);
     if (stage_.starts.per_mille(250)) options.old_starts_per_mille = stage_.starts.between(50, 500);
-    const auto observers = options_.reconfigures ? 2 + random.below(2) : voters == 1 ? 0 : random.below(3);
+    const bool only_voters = voters == 1 || options_.changes;
+    const auto observers = options_.reconfigures ? 2 + random.below(2) : only_voters ? 0 : random.below(3);
     std::set<ServerId> voting, observing;
     for (std::size_t n = 1; n <= voters + observers; ++n)
         (n <= voters ? voting : observing).insert(ServerId{static_cast<std::uint8_t>(n)});
@@ -146,7 +151,7 @@ void World::make_servers(std::size_t voters) {
         options.core.zab.config_text += fmt::format("server.{}=127.0.0.1:{}\n", number(id), 2888 + number(id));
     options.core.zab.config_text += "version=0";
 
-    checkers_ = checkers_of_world(stage_, options.core.zab.tick);
+    checkers_ = checkers_of_world(stage_, options_.changes ? Administrator::kTickMax : options.core.zab.tick);
     wire::EnsembleLines first_members;
     if (options_.reconfigures) {
         options.core.zab.reconfig_enabled = true;
@@ -176,6 +181,7 @@ void World::make_servers(std::size_t voters) {
 void World::run_course() {
     for (auto& client : clients_) client->start();
     look_now_and_then();
+    if (options_.changes) return Administrator(*this, *options_.changes).run();
     // A member that was restored apart, and has missed the first write, does not help to form a quorum.
     if (ensemble() && !operator_ && !began(Origin::Way::kRestoredApart)) liveness_.start();
     begin();

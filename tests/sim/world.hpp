@@ -32,6 +32,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -46,7 +47,9 @@ struct WorldOptions {
     bool reconfigures = false;  // an operator changes the members
     bool crowded = false;  // clients have large sessions, and servers budgets so small that everything exceeds them
     bool aged = false;     // clients begin with xids near their end. The origin has the other counters
-    bool only_hung_disks = false;    // no other kind of fault
+    bool only_hung_disks = false;  // no other kind of fault
+    /// An Administrator takes the place of the nemesis, and makes this kind of change. Empty: all kinds.
+    std::optional<std::string> changes{};
     const Origin* origin = nullptr;  // of a world that does not begin empty
 };
 
@@ -64,7 +67,7 @@ public:
     [[nodiscard]] const FaultCounts& faults() const { return stage_.faults; }
     [[nodiscard]] std::size_t reconfigs() const { return history_.reconfigs(); }
 
-    // --- for the nemesis ---
+    // --- for the nemesis and the administrator ---
     [[nodiscard]] Stage& stage() { return stage_; }
     [[nodiscard]] std::vector<std::unique_ptr<Server>>& servers() { return servers_; }
     [[nodiscard]] std::vector<std::unique_ptr<Client>>& clients() { return clients_; }
@@ -80,6 +83,9 @@ public:
     [[nodiscard]] bool converged();
     /// Starts a stopped server again after `wait`.
     void restart(Server& server, Duration wait);
+    void run_for(Duration time);
+    /// Returns false if `done` did not become true within `time`.
+    bool run_until(Duration time, const std::function<bool()>& done);
 
 private:
     // Network
@@ -91,9 +97,6 @@ private:
     void start(Server& server);
     void begin();
     void run_course();
-    void run_for(Duration time);
-    /// Returns false if `done` did not become true within `time`.
-    bool run_until(Duration time, const std::function<bool()>& done);
     void look_now_and_then();
     void heal();
     void make_servers(std::size_t voters);

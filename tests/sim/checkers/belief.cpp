@@ -12,7 +12,6 @@ std::optional<Duration> time_of_trust(const Stage& stage, Duration timeout) {
 void BeliefChecker::on_greeting(const Greeting& greeting, const Model&) {
     if (greeting.reply.session == SessionId::kNone) return;
     const Duration timeout = milliseconds(greeting.reply.timeout_ms);
-    sessions_[greeting.reply.session].timeout = timeout;
     connections_[greeting.connection] = {.server = greeting.server, .timeout = timeout, .arrivals = {}};
 }
 
@@ -22,12 +21,13 @@ void BeliefChecker::on_request(ServerId, ConnectionId connection, SessionId, con
 }
 
 void BeliefChecker::on_reply(const Reply& reply, const Model&) {
-    auto& arrivals = connections_.at(reply.connection).arrivals;
+    auto& [server, timeout, arrivals] = connections_.at(reply.connection);
     const auto arrival = arrivals.extract(arrivals.lower_bound(reply.asked.xid)).mapped();
     auto& session = sessions_[reply.session];
     if (arrival <= session.answered) return;
+    session.timeout = timeout;
     session.answered = arrival;
-    session.answered_by = reply.server;
+    session.answered_by = server;
     judge(reply.session, session);
 }
 

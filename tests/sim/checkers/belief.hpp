@@ -31,8 +31,8 @@ public:
 
 private:
     struct Session {
-        Duration timeout{0};
         std::optional<Time> answered;  // the arrival of the latest request that was answered
+        Duration timeout{0};           // of that request's connection
         ServerId answered_by{};
         std::optional<Time> expired;
     };

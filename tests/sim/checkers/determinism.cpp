@@ -47,6 +47,7 @@ Images DeterminismChecker::replayed(const Images& from, const Recovery& recovery
     auto options = recovery.options;
     options.zab.membership = zab::Membership({options.zab.self});  // alone it applies what it reads
     options.zab.reconfig_enabled = false;
+    options.zab.standalone_enabled = true;
     options.zab.window_bytes_max = std::size_t{1} << 30;  // of which nothing is read again
     begin->hard_state = recovery.disk.hard_state;
     core::Core core(options, std::move(*begin));

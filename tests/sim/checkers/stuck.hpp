@@ -14,8 +14,9 @@ namespace zabd::sim {
 
 class StuckChecker final : public Checker {
 public:
-    explicit StuckChecker(const core::Options& options) : sync_limit_(options.zab.tick * options.zab.sync_limit) {}
-
+    void on_recovery(const Recovery& recovery, const Model&) override {
+        sync_limit_ = recovery.options.zab.tick * recovery.options.zab.sync_limit;
+    }
     void on_batch_end(const BatchEnd& end, const Model& model) override;
     void on_packet_sent(ServerId server, ServerId, const wire::QuorumPacket& packet, const DiskFacts&) override;
     void on_paused(ServerId) override { last_stalled_batch_.reset(); }
@@ -27,7 +28,7 @@ private:
         last_stalled_batch_.reset();
     }
 
-    const Millis sync_limit_;
+    Millis sync_limit_{0};
     Zxid durable_;
     Millis stalled_{0};
     std::optional<Instant> last_stalled_batch_;  // by the server's clock; nullopt after a pause
