@@ -113,7 +113,7 @@ void StateMachine::apply_to_sessions(const wire::TxnHeader& header, std::string_
     if (header.type == wire::OpCode::kCreateSession) {
         const auto created = wire::decoded<wire::CreateSessionTxn>(body);
         ZABD_ASSERT(created);
-        const bool zookeeper = hard_state.mixed_since(header.zxid);
+        const bool zookeeper = hard_state.mixed_since(header.zxid) || sessions().has_zookeeper_password(header.session);
         sessions_.open(header.session, Millis(created->timeout_ms), zookeeper);
         images_.add(SessionImage::open(header.session, created->timeout_ms, zookeeper));
     } else if (header.type == wire::OpCode::kCloseSession) {

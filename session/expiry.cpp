@@ -12,15 +12,14 @@ void Expiry::touch(SessionId session, Millis timeout, Instant now) {
     touched_last_ = {session, timeout, now};
     const auto deadline = bucket_of(now + timeout);
     const auto [at, added] = deadlines_.try_emplace(session, deadline);
-    if (!added && at->second == deadline) return;
+    if (!added && at->second >= deadline) return;
     if (!added) leave_bucket(session, at->second);
     at->second = deadline;
     buckets_[deadline].insert(session);
 }
 
 void Expiry::extend(SessionId session, Millis timeout, Instant now) {
-    const auto at = deadlines_.find(session);
-    if (at != deadlines_.end() && at->second <= now + timeout) touch(session, timeout, now);
+    if (contains(session)) touch(session, timeout, now);
 }
 
 void Expiry::remove(SessionId session) {

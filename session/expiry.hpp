@@ -24,9 +24,10 @@ public:
     /// `tick` is at least 1 ms.
     explicit Expiry(Millis tick);
 
-    /// The session was heard, or is new: it lives until now + timeout, rounded up to the tick.
+    /// The session was heard, or is new: it lives at least until now + timeout, rounded up to the tick. A later
+    /// deadline stays, because the client may still rely on the longer timeout that set it.
     void touch(SessionId session, Millis timeout, Instant now);
-    /// The same, unless the session is not here or would live longer anyway.
+    /// The same, unless the session is not here.
     void extend(SessionId session, Millis timeout, Instant now);
     void remove(SessionId session);
     /// Removes the sessions whose deadline has passed and appends them to `expired`, in ascending order within a

@@ -88,14 +88,16 @@ bool Passwords::matches(SessionId session, std::string_view given) const {
 }
 
 bool Passwords::update_keys(bool serving) {
-    const auto until = now_.monotonic + options_.rotation_max + options_.timeout_max;
-    if (accepts_former_key() && !serving) former_key_until_ = until;  // sessions do not age meanwhile either
+    if (accepts_former_key() && !serving) former_key_until_ = now_.monotonic + grace_;  // sessions do not age either
     const auto& key = hard_state_.secret;
     if (key == key_) return false;
     const auto former = std::exchange(key_, key);
     if (!wire::of_one_ensemble(former, key)) return false;  // this server has just joined, and nobody else had its key
     former_key_ = former;
-    former_key_until_ = until;
+    auto longest = options_.timeout_max;  // a session may have got more from another member, or before a restart
+    for (const auto& [session, timeout] : sessions_.all()) longest = std::max(longest, timeout);
+    grace_ = options_.rotation_max + longest;
+    former_key_until_ = now_.monotonic + grace_;
     return true;
 }
 

@@ -74,6 +74,7 @@ private:
     mutable std::optional<PasswordKey> cached_key_;
     ClusterSecret key_;  // as update_keys() last saw it
     ClusterSecret former_key_{};
+    Millis grace_{0};  // for which the former key is accepted
     Instant former_key_until_{};
 };
 

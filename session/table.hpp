@@ -18,8 +18,8 @@ namespace zabd::session {
 
 class Table {
 public:
-    /// The session must not be open. `timeout` is the one in createSession. A client may negotiate another one later,
-    /// which is not replicated.
+    /// The session must not be open. `timeout` is the one in createSession: what every later leader gives the session.
+    /// So no connection is granted more.
     void open(SessionId session, Millis timeout, bool zookeeper_password = false);
     /// All open sessions accept the password that ZooKeeper computes from their ids.
     void accept_zookeeper_passwords();

@@ -63,7 +63,7 @@ void Tracker::begin_serving(Role role) {
     if (!leads_) return;
     for (const auto& [session, timeout] : table_.all()) expiry_.touch(session, timeout, clock_);
     for (const auto& [session, left_ms] : own_.with_missed_heartbeats(clock_))
-        expiry_.touch(session, Millis(left_ms), clock_);
+        resume(session, Millis(left_ms), LinkId::kNone);
 }
 
 void Tracker::stop_serving() {
@@ -95,6 +95,11 @@ void Tracker::renew(SessionId session, Millis timeout, LinkId link) {
     if (link != LinkId::kNone) expect_reports(session, timeout, link);
 }
 
+void Tracker::resume(SessionId session, Millis left, LinkId link) {
+    expiry_.remove(session);
+    renew(session, left, link);
+}
+
 void Tracker::expect_reports(SessionId session, Millis timeout, LinkId link) {
     ZABD_ASSERT(leads_);
     auto& reporters = reporters_[session];
@@ -106,7 +111,6 @@ void Tracker::learner_lost(LinkId link) {
     if (reported_at_.erase(link) == 0) return;
     for (auto& [session, reporters] : reporters_) {
         if (reporters.link != link && reporters.former != link) continue;
-        // Not renew(): after missed heartbeats, `timeout` is only the time that was left.
         extend(session, reporters.timeout);
         reporters = {reporters.link == link ? reporters.former : reporters.link, reporters.timeout};
     }
@@ -117,10 +121,9 @@ void Tracker::learner_lost(LinkId link) {
 
 void Tracker::find_expired() {
     ZABD_ASSERT(leads_);
-    constexpr Millis kOverdueMin{500};  // the core gets the time only so often
     for (auto learner = reported_at_.begin(); learner != reported_at_.end();) {
         const auto [link, reported_at] = *learner++;
-        if (clock_ - reported_at > std::max(tick_, kOverdueMin)) learner_lost(link);
+        if (clock_ - reported_at > std::clamp(tick_, kOverdueMin, kOverdueMax)) learner_lost(link);
     }
     std::vector<SessionId> expired;
     expiry_.advance(clock_, expired);

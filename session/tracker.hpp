@@ -9,7 +9,7 @@
 //
 // Rules     Only the leader expires sessions. It hears its own clients, and its learners report theirs. A new leader
 //           gives every session its full timeout (hazard Z-64). It also restarts the timeouts of a learner's sessions
-//           if the learner is gone or has not reported for a tick: that learner may have answered their clients since
+//           if the learner is gone or its report is overdue: that learner may have answered their clients since
 //           its last report. A timeout restarts at most once for each report or reconnect of its session, so a
 //           learner that comes and goes keeps no session alive.
 // Time      Sessions age by the session clock, which runs only while their clients could be heard.
@@ -40,11 +40,18 @@ namespace zabd::session {
 
 class Tracker {
 public:
+    /// A learner reports twice a tick, and its report is overdue after a tick. Members may have different ticks, so
+    /// both times have bounds.
+    static constexpr Millis kReportIntervalMax{250};
+    static constexpr Millis kOverdueMin = 2 * kReportIntervalMax;
+    static constexpr Millis kOverdueMax{2000};
+
     /// Sessions expire at multiples of `tick`.
     Tracker(ServerId self, Millis tick) : self_(self), tick_(tick), expiry_(tick) {}
 
     // --- applied transactions ---
-    /// The session may be open already: a fuzzy snapshot may have it, or ZooKeeper has upgraded a local session twice.
+    /// The session may be open already: its timeout is raised, a fuzzy snapshot has it, or ZooKeeper has upgraded a
+    /// local session twice.
     void open(SessionId session, Millis timeout, bool zookeeper_password);
     void close(SessionId session);
     /// The client of an open session has reconnected.
@@ -82,9 +89,11 @@ public:
     [[nodiscard]] Bytes take_report() { return own_.take_report(); }
     /// Leader: the learner on this link has reported all sessions that it had heard.
     void note_report(LinkId link, std::span<const wire::SessionTouch> touches);
-    /// Leader: the session lives for `timeout` from now, even if that is shorter than before. `link` leads to the
-    /// session's member; kNone is this server.
+    /// Leader: the session lives for at least `timeout` from now. `link` leads to the session's member; kNone is this
+    /// server.
     void renew(SessionId session, Millis timeout, LinkId link);
+    /// Leader: the session's member says how much time it has left, which may be less than before.
+    void resume(SessionId session, Millis left, LinkId link);
     /// Leader: a session that has a deadline lives for at least `timeout` from now.
     void extend(SessionId session, Millis timeout) { expiry_.extend(session, timeout, clock_); }
     /// Leader: the learner on this link will report the session, which may still be opening.
@@ -108,6 +117,10 @@ public:
     [[nodiscard]] bool knows(SessionId session) const { return table_.is_open(session) || opening_.contains(session); }
     /// The session may make requests: it is open or opening, and not closing.
     [[nodiscard]] bool accepts(SessionId session) const { return knows(session) && !closing_.contains(session); }
+    /// The session is open with a shorter timeout, and no change of that is in flight.
+    [[nodiscard]] bool would_raise(SessionId session, Millis timeout) const {
+        return table_.is_open(session) && table_.all().at(session) < timeout && !opening_.contains(session);
+    }
     [[nodiscard]] Instant clock() const { return clock_; }
     [[nodiscard]] const Table& table() const { return table_; }
     [[nodiscard]] const Attachments& attachments() const { return attachments_; }

@@ -7,6 +7,7 @@
 #include "wire/txn_dialect.hpp"
 #include "zab/membership.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -54,6 +55,8 @@ struct Options {
 
     /// How long an elected server and its voters wait for a sign of each other. 0: for init_limit.
     [[nodiscard]] Millis election_timeout() const { return silence * 3 / 2; }
+    /// Between two PINGs. The peer's limits may count in shorter ticks than ours.
+    [[nodiscard]] Millis ping_interval() const { return std::min(tick / 2, Millis(1000)); }
     /// The members may change. The first ones are those of `config_text`.
     [[nodiscard]] bool reconfigurable() const { return reconfig_enabled && !config_text.empty(); }
     [[nodiscard]] bool standalone() const {

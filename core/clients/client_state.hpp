@@ -184,6 +184,7 @@ struct Client {
     bool keyed_password = false;       // the reply had a password that ZooKeeper servers do not accept
     bool may_be_outdated = false;      // kNew: attachments may have gone unnoticed since it connected
     SessionId session = SessionId::kNone;
+    Millis timeout_requested{0};
     Millis timeout{0};  // negotiated
     Instant heard{};    // its last sign of life
     /// Transactions up to this zxid belong to the session's earlier connections, not to this one.

@@ -51,7 +51,8 @@ SessionId Handshakes::new_session() {
 void Handshakes::preview(Client& client, std::string_view frame) const {
     ZABD_ASSERT(client.phase == Client::Phase::kNew);
     const auto request = wire::decode_connect_request(frame);
-    client.timeout = core_.options.sessions.negotiate(Millis(request ? request->timeout_ms : 0));
+    client.timeout_requested = Millis(request ? request->timeout_ms : 0);
+    client.timeout = core_.options.sessions.negotiate(client.timeout_requested);
     client.wants_new_session = request && request->session == SessionId::kNone;
 }
 
@@ -158,7 +159,9 @@ void Handshakes::revalidate(Client& client, Outputs& out) {
     ZABD_ASSERT(client.session != SessionId::kNone);
     if (client.phase == kOpen) client.phase = kResuming;
     const bool resumes = client.phase != kValidating;
-    if (role_.leads() && (resumes || core_.pipeline.standalone()))
+    const bool needs_no_record =
+        core_.pipeline.standalone() && !core_.sessions().would_raise(client.session, client.timeout);
+    if (role_.leads() && (resumes || needs_no_record))
         return validated(client, core_.sessions().accepts(client.session), out);
     const wire::SessionTouch touch{client.session, static_cast<std::int32_t>(client.timeout.count())};
     router_.revalidate({touch, wire::Revalidation::Claim{resumes, client.attached_at}}, client.id, out);
@@ -177,7 +180,9 @@ void Handshakes::validated(Client& client, bool valid, Outputs& out) {
         case kOpening: return order_.resume(client, out);
         case kValidating: return attach(client, open, out);
         case kResuming:
-            if (!open || client.dropped) return replies_.close(client, out);
+            // Before a hot restart, an earlier release may have granted more than the session has.
+            if (!open || client.dropped || core_.sessions().would_raise(client.session, client.timeout))
+                return replies_.close(client, out);
             client.phase = kOpen;
             return order_.resume(client, out);
         default: return;
@@ -190,6 +195,8 @@ void Handshakes::attach(Client& client, bool valid, Outputs& out) {
     if (valid && !has_moved(session, client)) {
         replies_.disconnect(session, out);
         client.attached_at = role_.leads() ? core_.zab().zxid_proposed() : core_.zab().zxid_committed();
+        client.timeout =
+            std::min(std::max(client.timeout, client.timeout_requested), core_.sessions().table().all().at(session));
         send_connect_reply(client, out);
         return order_.resume(client, out);
     }

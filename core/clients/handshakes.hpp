@@ -12,6 +12,8 @@
 // - Before a reconnect is revalidated, the session's former connection to this server is closed. A wrong password
 //   closes only the connection that gave it.
 // - A new session has an id that is neither open nor opening.
+// - A connection's timeout is at most the session's, which is replicated. The leader raises that for a reconnect, if it
+//   can (LeaderRequests). Our maximum takes nothing away that the session has and its client asks for.
 //
 // Failover: without a leader, only writes that turn out to be committed are answered. Connections stay, and what
 // clients send is kept in order. Once this server serves again:

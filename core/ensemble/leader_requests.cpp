@@ -146,7 +146,13 @@ void LeaderRequests::handle_revalidation(const zab::PacketForCore& from, Outputs
     const auto [session, timeout_ms] = revalidation->touch;
     const bool open = core_.sessions().accepts(session);
     const bool granted = open && grant(*revalidation, from.from, out);
-    if (granted && timeout_ms > 0) core_.sessions().renew(session, Millis(timeout_ms), from.link);
+    if (granted && timeout_ms > 0) {
+        if (revalidation->claim && revalidation->claim->resumes) {
+            core_.sessions().resume(session, Millis(timeout_ms), from.link);
+        } else {
+            core_.sessions().renew(session, Millis(timeout_ms), from.link);
+        }
+    }
     if (from.link == LinkId::kNone) return revalidations_.answered(session, granted, core_.zab().zxid_proposed());
     ++core_.status.counters.revalidations;
     // A ZooKeeper server would tell its client that the session has expired. Without an answer, the client tries again.
@@ -161,15 +167,33 @@ bool LeaderRequests::grant(const wire::Revalidation& revalidation, ServerId memb
     const auto& claim = revalidation.claim;
     if (claim && claim->resumes) return !core_.sessions().attachments().elsewhere(session, member);
     if (claim && core_.sessions().attachments().elsewhere(session, member, claim->since)) return false;
+    const Requester requester{.session = session, .xid = wire::attachment_xid(member), .time = core_.now.wall};
+    const Millis timeout(revalidation.touch.timeout_ms);
+    if (core_.sessions().would_raise(session, timeout) && may_raise_timeouts()) {
+        core_.pipeline.submit(requester, Proposer::CreateSession{timeout}, out);
+        if (!role_.accepts_writes()) return false;  // that has used up the epoch
+    }
     if (role_.records_attachments() && !core_.pipeline.proposer().has_log_space(LogUse::kSession)) return false;
     if (member != core_.options.zab.self) clients_.session_moved(session, out);
     const bool recorded = role_.records_attachments();
     core_.sessions().propose_attach(session, {member, recorded ? core_.zab().next_zxid() : core_.zxid_applied()},
                                     recorded);
     if (!recorded) return true;
-    const Requester requester{.session = session, .xid = wire::attachment_xid(member), .time = core_.now.wall};
     core_.pipeline.submit(requester, Proposer::Refusal{wire::kAttachmentError}, out);
     return true;
+}
+
+/// ZooKeeper applies a second createSession, and so does every release that announces czxid conditions. It makes the
+/// member where the session began take the session for its own, so the record of the attachment must follow.
+bool LeaderRequests::may_raise_timeouts() const {
+    if (!core_.pipeline.proposer().has_log_space(LogUse::kWrite)) return false;
+    const auto& zab = core_.zab();
+    const auto& membership = zab.members().joint();
+    auto servers = membership.voters();
+    servers.insert(membership.observers().begin(), membership.observers().end());
+    for (const auto& learner : zab.learners())
+        if (learners_.is_zookeeper(learner.link)) servers.erase(learner.server);
+    return core_.pipeline.standalone() || (role_.records_attachments() && zab.peer_reports().all_check_czxids(servers));
 }
 
 void LeaderRequests::handle_forwarded(const zab::PacketForCore& from, Outputs& out) {

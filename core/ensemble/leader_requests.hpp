@@ -3,6 +3,7 @@
 // Rules     - Each forwarded write becomes one transaction, if need be an error, because the learner waits for it.
 //           - A session belongs to the member where its client has last reconnected (session/attachments.hpp). Only the
 //             leader moves a session, and it refuses the session's writes from any other member.
+//           - If a client reconnects with a longer timeout, a second createSession replicates that before the answer.
 // Order     A member's requests are handled in the order of their arrival. They wait while nothing can be proposed, the
 //           work budget is used up, or the member has no credit (member_queues.hpp). They are dropped when their
 //           learner is gone, or the role ends. Answers wait in learner_answers.hpp.
@@ -80,6 +81,7 @@ private:
     void handle_request(const zab::PacketForCore& from, Outputs& out);
     void handle_revalidation(const zab::PacketForCore& from, Outputs& out);
     [[nodiscard]] bool grant(const wire::Revalidation& revalidation, ServerId member, Outputs& out);
+    [[nodiscard]] bool may_raise_timeouts() const;
     void handle_forwarded(const zab::PacketForCore& from, Outputs& out);
     [[nodiscard]] wire::ErrorCode refusal_of(const wire::ForwardedRequest& request, const zab::PacketForCore& from);
     [[nodiscard]] bool is_local_write(const wire::ForwardedRequest& request, const zab::PacketForCore& from) const;

@@ -2,6 +2,7 @@
 
 #include "wire/attachment.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace zabd::core {
@@ -28,7 +29,7 @@ void SessionUpkeep::applied(const wire::TxnHeader& header, Outputs& out) {
 
 Millis SessionUpkeep::time_passed(Outputs& out) {
     if (role_.serving() && core_.zab().reports_touches() && core_.now.monotonic >= report_at_) {
-        report_at_ = core_.now.monotonic + core_.options.zab.tick / 2;
+        report_at_ = core_.now.monotonic + std::min(core_.options.zab.tick / 2, session::Tracker::kReportIntervalMax);
         core_.pipeline.step_zab(zab::ReportTouches{core_.sessions().take_report()}, out);
     }
     const auto passed = core_.zab().uptime() - uptime_;

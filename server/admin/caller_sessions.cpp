@@ -196,9 +196,8 @@ asio::awaitable<CallerClient> CallerSessions::try_attach(const Call& call, Sessi
     attachment->slot = co_await acquire_slot(secret.session.id, call.caller.address);
     // The caller may have retried at another member long ago, so this request may be stale.
     if (call.request.hung_up()) fail_not_serving("the caller has closed its connection; nothing was done");
-    const auto timeout = config_.core.sessions.negotiate(secret.timeout);
     attachment->client =
-        connect(call.caller, {.session_timeout = timeout, .session = secret.session, .renew_session = false});
+        connect(call.caller, {.session_timeout = secret.timeout, .session = secret.session, .renew_session = false});
     static_cast<void>(attachment->client->session());  // from now on its destructor leaves the session open
     const auto [error] = co_await attachment->client->connected(kOperationMax, kAsValue);
     if (error == client::Errc::kSessionExpired) co_return nullptr;

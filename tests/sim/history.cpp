@@ -90,7 +90,7 @@ bool History::commit(ServerId server, Zxid before, Zxid zxid) {
     committed_[zxid];
     const auto& header = record.header;
     if (header.type == OpCode::kReconfig) ++reconfigs_;
-    if (header.type == OpCode::kCreateSession && !sessions_given_.insert(header.session).second)
+    if (header.type == OpCode::kCreateSession && header.xid == 0 && !sessions_given_.insert(header.session).second)
         violated("I-SESS", fmt::format("session {:#x} is given again", number(header.session)));
     return true;
 }
@@ -101,7 +101,9 @@ Outcome History::execute(const Record& record, Model& model) {
     if (header.type == OpCode::kCreateSession) {
         const auto txn = wire::decoded<wire::CreateSessionTxn>(body_of(record.txn));
         ZABD_ASSERT(txn.has_value());
-        if (model.sessions().contains(header.session))
+        const auto before = model.sessions().find(header.session);
+        const bool open = before != model.sessions().end();
+        if (header.xid == 0 ? open : !open || txn->timeout_ms <= before->second)  // with an xid, it raises the timeout
             violated("I-SESS", fmt::format("session {:#x} was given twice", number(header.session)));
         model.open_session(header.session, txn->timeout_ms);
         return {};

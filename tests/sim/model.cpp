@@ -93,10 +93,7 @@ Outcome Model::write(OpCode op, std::string_view body, const Place& place) {
     return {.error = ErrorCode::kOk, .body = std::move(done.body), .events = std::move(events_)};
 }
 
-void Model::open_session(SessionId session, std::int32_t timeout_ms) {
-    const bool fresh = sessions_.emplace(session, timeout_ms).second;
-    ZABD_ASSERT(fresh);
-}
+void Model::open_session(SessionId session, std::int32_t timeout_ms) { sessions_[session] = timeout_ms; }
 
 Outcome Model::close_session(const Place& place, bool listed) {
     events_.clear();

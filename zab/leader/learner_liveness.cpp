@@ -64,11 +64,10 @@ bool LearnerLiveness::heard_within(Instant now, Millis within) const {
     return silent_for(now) <= within;
 }
 
-/// A learner that does not echo our clock counts when we have heard it. One without ALIVE sends a packet only twice a
-/// tick.
+/// A learner that does not echo our clock counts when we have heard it. One without ALIVE only answers our PINGs.
 std::optional<Instant> LearnerLiveness::confirmed_at(Instant now) const {
     if (echoes_) return echo_.confirmed_at();
-    return std::min(heard_ + (knows_alive_ ? Millis(0) : replica_.options().tick / 2), now);
+    return std::min(heard_ + (knows_alive_ ? Millis(0) : replica_.options().ping_interval()), now);
 }
 
 }  // namespace zabd::zab

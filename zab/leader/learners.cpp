@@ -56,7 +56,7 @@ void Learners::note_unreadable(Zxid after) { unreadable_after_ = std::max(unread
 // --- heartbeats ------------------------------------------------------------------------------------------------------
 
 void Learners::keep_alive(Instant now, Outputs& out) {
-    if (now - ping_at_ >= replica_.options().tick / 2) {
+    if (now - ping_at_ >= replica_.options().ping_interval()) {
         ping_at_ = now;
         for (auto& [link, learner] : by_link_)
             if (learner.phase() >= LearnerPhase::kNewLeader) learner.ping(out);

@@ -74,7 +74,7 @@ wire::Alive LeaderLink::next_alive(Instant now) const {
 }
 
 void LeaderLink::report_progress(Instant now, Outputs& out) {
-    if (heard_ <= progress_sent_ || now - progress_sent_ < replica_.options().tick / 2) return;
+    if (heard_ <= progress_sent_ || now - progress_sent_ < replica_.options().ping_interval()) return;
     progress_sent_ = now;
     send(PacketType::kPing, Zxid{}, Bytes::copy_of(""), out);
 }

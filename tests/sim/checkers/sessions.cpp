@@ -63,7 +63,7 @@ void SessionsChecker::judge_expiry(const History::Record& record, const Session&
 void SessionsChecker::on_committed(const Committed& committed, const Model& model) {
     const auto& header = committed.record.header;
     const auto id = header.session;
-    if (header.type == OpCode::kCreateSession && committed.first) {
+    if (header.type == OpCode::kCreateSession && header.xid == 0 && committed.first) {
         auto& session = sessions_[id];
         session.heard[committed.record.proposer] = queue_.now();
         count_contact(session, queue_.now());

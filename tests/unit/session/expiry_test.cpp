@@ -54,16 +54,16 @@ TEST_CASE("a silent session ends at the first multiple of the tick after its tim
     CHECK(expiry.size() == 0);
 }
 
-TEST_CASE("a touch moves the deadline, later or, with a shorter timeout, earlier", "[session][expiry]") {
+TEST_CASE("a touch only ever moves the deadline later", "[session][expiry]") {
     Expiry expiry(kTick);
     expiry.touch(kAlice, Millis(10'000), at(0));
     SECTION("later") {
         expiry.touch(kAlice, Millis(10'000), at(4100));
         CHECK(first_end(expiry, at(4100), at(30'000)) == at(16'000));
     }
-    SECTION("earlier") {
+    SECTION("with a shorter timeout") {
         expiry.touch(kAlice, Millis(4000), at(1000));
-        CHECK(first_end(expiry, at(1000), at(30'000)) == at(6000));
+        CHECK(first_end(expiry, at(1000), at(30'000)) == at(12'000));
     }
     SECTION("into the same bucket") {
         expiry.touch(kAlice, Millis(10'000), at(1));
@@ -107,7 +107,10 @@ class NaiveExpiry {
 public:
     explicit NaiveExpiry(Millis tick) : tick_(tick) {}
 
-    void touch(SessionId session, Millis timeout, Instant now) { sessions_[session] = next_tick_after(now + timeout); }
+    void touch(SessionId session, Millis timeout, Instant now) {
+        auto& end = sessions_[session];
+        end = std::max(end, next_tick_after(now + timeout));
+    }
     void remove(SessionId session) { sessions_.erase(session); }
     Sessions advance(Instant now) {
         std::vector<std::pair<Instant, SessionId>> due;

@@ -195,3 +195,13 @@ TEST_CASE("after a restart sessions live on with a full timeout", "[core][sessio
     CHECK(again.id == session.id);
     CHECK(after.data_of(again, "/e").has_value());
 }
+
+TEST_CASE("a timeout that a reconnect has raised holds after a restart", "[core][session]") {
+    Server before;
+    auto session = before.connect(4000);
+    session.timeout_ms = 30'000;
+    REQUIRE(before.reattach(session).timeout_ms == 30'000);
+    auto after = Server::recovered_from(before);
+    after.advance(29'000ms);
+    CHECK(after.reattach(session).id == session.id);
+}

@@ -65,6 +65,19 @@ TEST_CASE("Z-64: a new leader gives every session its full timeout", "[core][ens
     CHECK(follower.data_of(again, "/e").has_value());
 }
 
+TEST_CASE("a new leader honours the timeout that a reconnect was granted", "[core][ensemble][session]") {
+    Ensemble ensemble(3);
+    REQUIRE(ensemble.elect());
+    const auto lead = ensemble.leader();
+    auto session = ensemble[ensemble.follower()].connect(4000);
+    session.timeout_ms = 30'000;
+    REQUIRE(ensemble[lead].reattach(session).timeout_ms == 30'000);
+    ensemble.isolate(lead);
+    REQUIRE(ensemble.elect());
+    ensemble.pass(25s);
+    CHECK(ensemble[ensemble.leader()].reattach(session).id == session.id);
+}
+
 TEST_CASE("Z-63: a session whose server is gone ends with its ephemerals, on every server",
           "[core][ensemble][session]") {
     Ensemble ensemble(3);
