@@ -157,6 +157,7 @@ struct Compact {
     std::size_t nodes = 1;
 };
 
+using zab::CheckpointStep;
 using zab::DiskFull;
 using zab::HardStateSaved;
 using zab::LogBegins;
@@ -166,9 +167,9 @@ using zab::LogReportsDelayed;
 using zab::LogTruncated;
 using zab::SnapshotInstalled;
 
-using StorageInputs =
-    TypeGroup<LogRecovered, LogSpaceLeft, Backpressure, FlushImages, FilesChecked, MemoryLeft, Compact, DiskFull,
-              HardStateSaved, LogBegins, LogDurable, LogRead, LogReportsDelayed, LogTruncated, SnapshotInstalled>;
+using StorageInputs = TypeGroup<LogRecovered, LogSpaceLeft, Backpressure, FlushImages, FilesChecked, MemoryLeft,
+                                Compact, CheckpointStep, DiskFull, HardStateSaved, LogBegins, LogDurable, LogRead,
+                                LogReportsDelayed, LogTruncated, SnapshotInstalled>;
 
 // --- peers -----------------------------------------------------------------------------------------------------------
 

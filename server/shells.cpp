@@ -125,6 +125,7 @@ void Shells::on_tick() {
     if (core_->inspect().residence() == core::Residence::kAbandoned && owner_.reopen({}))
         log_warning("the snapshot transfer was interrupted, so this member loads its own tree from disk again");
     storage_.on_tick();
+    finish_batch();  // or the next inputs would get the time of this tick
     warn_of_address_problems();
     move_client_ports();
     warnings_.log_counts();

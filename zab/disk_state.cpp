@@ -2,7 +2,14 @@
 
 #include "base/assert.hpp"
 
+#include <algorithm>
+#include <utility>
+
 namespace zabd::zab {
+
+void DiskState::begin_save(Instant now) {
+    if (saves_pending_++ == 0) save_progress_at_ = now;
+}
 
 void DiskState::mark_members() {
     ZABD_ASSERT(saves_pending_ > saves_until_members_);
@@ -14,18 +21,32 @@ void DiskState::finish_save(Instant now) {
     --saves_pending_;
     if (saving_members()) --saves_until_members_;
     ZABD_ASSERT(saves_until_members_ <= saves_pending_);
-    note_progress(now);
+    save_progress_at_ = now;
+    if (rewriting()) note_log_progress(now);  // an installation waits for the saves before it
 }
 
 void DiskState::finish_rewrite(Instant now) {
     ZABD_ASSERT(rewrites_pending_ > 0);
     --rewrites_pending_;
-    note_progress(now);
+    note_log_progress(now);
+    save_progress_at_ = now;  // the saves after an installation have waited for it
 }
 
-void DiskState::note_progress(Instant now) {
-    ZABD_ASSERT(now >= progress_at_);
-    progress_at_ = now;
+void DiskState::note_log_progress(Instant now) {
+    ZABD_ASSERT(now >= log_progress_at_);
+    log_progress_at_ = now;
+}
+
+void DiskState::on(Instant now, const CheckpointStep& step) {
+    if (std::exchange(checkpoint_step_, step.number) != step.number) checkpoint_progress_at_ = now;
+}
+
+Millis DiskState::stalled(Instant now, bool log_busy) const {
+    auto since = now;
+    if (log_busy) since = std::min(since, log_progress_at_);
+    if (saving()) since = std::min(since, save_progress_at_);
+    if (checkpoint_step_ != 0) since = std::min(since, checkpoint_progress_at_ + kCheckpointStepMax);
+    return now - since;
 }
 
 }  // namespace zabd::zab

@@ -68,6 +68,10 @@ struct LogTruncated {
 };
 /// The disk works, but the shell delays its LogDurable reports so that the checkpoint can catch up. Not a stalled disk.
 struct LogReportsDelayed {};
+/// The checkpoint has begun another step of its work on the disk, or is idle.
+struct CheckpointStep {
+    std::uint64_t number = 0;  // 0: idle
+};
 /// Whether the transaction log is too short of space to record session attachments. If so, a leader that cannot
 /// transfer leadership to a member with free space ends its epoch, and a new leader announces an epoch without such
 /// records.
@@ -180,11 +184,12 @@ struct LocalDigests {
 };
 inline constexpr Millis kReportInterval{500};
 
-using Input = std::variant<Logged, Inherited, Start, Tick, Submit, Confirm, StepDown, RotateKey, LogDurable,
-                           LogTruncated, LogReportsDelayed, LogSpaceLow, HoldDeliveries, DiskFull, LogBegins, LogRead,
-                           HardStateSaved, LinkOpened, DialFailed, LinkClosed, LinkActive, LinkCongested, Packet,
-                           SnapshotOpened, SnapshotStreamed, SnapshotProgress, SnapshotInstalled, ElectionMessage,
-                           ElectionLink, ReportReceived, LocalDigests, HeartbeatReceived, ReportTouches>;
+using Input =
+    std::variant<Logged, Inherited, Start, Tick, Submit, Confirm, StepDown, RotateKey, LogDurable, LogTruncated,
+                 LogReportsDelayed, CheckpointStep, LogSpaceLow, HoldDeliveries, DiskFull, LogBegins, LogRead,
+                 HardStateSaved, LinkOpened, DialFailed, LinkClosed, LinkActive, LinkCongested, Packet, SnapshotOpened,
+                 SnapshotStreamed, SnapshotProgress, SnapshotInstalled, ElectionMessage, ElectionLink, ReportReceived,
+                 LocalDigests, HeartbeatReceived, ReportTouches>;
 
 // --- outputs ---------------------------------------------------------------------------------------------------------
 

@@ -69,7 +69,8 @@ struct QuorumPeer::Impl {
     void on(const RotateKey& rotate, Outputs& out);
     void on(const LogDurable& durable, Outputs& out);
     void on(const LogTruncated&, Outputs& out);
-    void on(const LogReportsDelayed&, Outputs&) { replica.disk().note_progress(replica.uptime()); }
+    void on(const LogReportsDelayed&, Outputs&) { replica.disk().note_log_progress(replica.uptime()); }
+    void on(const CheckpointStep& step, Outputs&) { replica.disk().on(replica.uptime(), step); }
     void on(const LogSpaceLow& log, Outputs&) { replica.disk().on(log); }
     void on(const HoldDeliveries& hold, Outputs& out) {
         replica.on(hold);

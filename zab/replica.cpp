@@ -67,7 +67,7 @@ void Replica::recover(const Logged& logged) {
 Result<void> Replica::append(LogRecord record, Outputs& out) {
     ZABD_TRY(members_.log(record.zxid, record.txn.view()));
     save_members(out);
-    if (settled()) disk_.note_progress(uptime_);
+    begin_log_work();
     save_timelines_for(record.zxid, out);
     if (timelines_unsaved_) {
         held_appends_.push_back({record.zxid, record.txn});
@@ -84,7 +84,7 @@ void Replica::truncate(Zxid up_to, Outputs& out) {
     ZABD_ASSERT(up_to < history_.last());
     ZABD_ASSERT(up_to >= committed_);
     ZABD_ASSERT(held_appends_.empty());
-    if (settled()) disk_.note_progress(uptime_);
+    begin_log_work();
     history_.truncate(up_to);
     reading_ = 0;  // the answer may contain records that are truncated now
     durable_ = std::min(durable_, up_to);
@@ -100,7 +100,7 @@ void Replica::install(Zxid zxid, Outputs& out) {
     ZABD_ASSERT(zxid.epoch() <= hard_state_.accepted_epoch);
     ZABD_ASSERT(held_appends_.empty());
     save_timelines_for(zxid, out);  // the shell installs only after the saves before
-    if (settled()) disk_.note_progress(uptime_);
+    begin_log_work();
     history_.reset(zxid);
     in_flight_ = 0;
     reading_ = 0;
@@ -116,10 +116,9 @@ void Replica::save(const HardState& state, Outputs& out) {
     ZABD_ASSERT(state.accepted_epoch >= hard_state_.accepted_epoch);
     ZABD_ASSERT(state.current_epoch >= hard_state_.current_epoch);
     ZABD_ASSERT(state.current_epoch <= state.accepted_epoch);
-    if (settled()) disk_.note_progress(uptime_);
     timelines_unsaved_ = timelines_unsaved_ || state.timelines != hard_state_.timelines;
     hard_state_ = state;
-    disk_.begin_save();
+    disk_.begin_save(uptime_);
     out.emplace_back(SaveHardState{state});
 }
 
@@ -183,6 +182,7 @@ void Replica::deliver_up_to(Zxid bound, Outputs& out) {
             deliver(*record, out);
             continue;
         }
+        begin_log_work();
         reading_ = next_tag();
         out.emplace_back(ReadLog{reading_, delivered_, options_.catch_up_bytes});
     }
@@ -211,12 +211,13 @@ void Replica::on(const LogDurable& durable) {
     ZABD_ASSERT(durable.up_to <= history_.last());
     if (durable.up_to <= durable_) return;
     durable_ = durable.up_to;
-    disk_.note_progress(uptime_);
+    disk_.note_log_progress(uptime_);
 }
 
 void Replica::on(const HardStateSaved&, Outputs& out) {
     ZABD_ASSERT(timelines_unsaved_ || held_appends_.empty());
     disk_.finish_save(uptime_);
+    if (!held_appends_.empty()) disk_.note_log_progress(uptime_);  // the log has not got them yet
     if (disk_.saving()) return;
     timelines_unsaved_ = false;
     for (auto& append : std::exchange(held_appends_, {})) out.emplace_back(std::move(append));
@@ -230,6 +231,7 @@ void Replica::on(const SnapshotInstalled& installed) {
 bool Replica::on(const LogRead& read, Outputs& out) {
     if (read.tag == 0 || read.tag != reading_) return false;
     reading_ = 0;
+    disk_.note_log_progress(uptime_);
     if (read.records.empty())
         fatal("the log has no records after " + hex(delivered_) + ", which are not in the checkpoint yet");
     for (const auto& record : read.records) {

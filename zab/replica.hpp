@@ -75,8 +75,8 @@ public:
 
     /// No write to the disk is pending.
     [[nodiscard]] bool settled() const { return !disk_.rewriting() && durable_ == history_.last() && !disk_.saving(); }
-    /// How long the disk has made no progress although writes are pending, in uptime().
-    [[nodiscard]] Millis stalled() const { return settled() ? Millis(0) : uptime_ - disk_.progress_at(); }
+    /// See DiskState::stalled().
+    [[nodiscard]] Millis stalled() const { return disk_.stalled(uptime_, log_busy()); }
     [[nodiscard]] const Lag& lag() const { return lag_; }
     /// We lag too much to begin serving. Twice as much ends a role.
     [[nodiscard]] bool lags_far() const { return lag_.current() > ticks(options_.sync_limit) / 2; }
@@ -133,6 +133,10 @@ private:
     /// The core is stepped at least every 100 ms, so a longer gap is a pause.
     static constexpr Millis kPauseMin{150};
 
+    [[nodiscard]] bool log_busy() const { return durable_ != history_.last() || disk_.rewriting() || reading_ != 0; }
+    void begin_log_work() {
+        if (!log_busy()) disk_.note_log_progress(uptime_);
+    }
     /// Saves the leader's timelines if the hard state lacks the one of this zxid.
     void save_timelines_for(Zxid zxid, Outputs& out);
     void deliver_up_to(Zxid bound, Outputs& out);

@@ -304,13 +304,15 @@ void StorageShell::on_tick() {
     note_wait(StorageSequencer::Part::kHardState, "save its epochs and members",
               storage_.hard_state->disk_full_error());
     note_wait(StorageSequencer::Part::kInstall, "install its leader's snapshot", storage_.installer->disk_full_error());
+    const auto checkpoint = storage_.checkpoint->stats();
+    sequencer_.note_checkpoint_step(checkpoint.step);
     log_space_change(sequencer_.on_tick());
     discard_log();
     measure_pressure();
     warn_of_pressure();
     warn_of_slow_syncs(before, now);
     warn_of_checkpoint_corruption();
-    log_rewrites(rewrites_logged_, storage_.checkpoint->stats().rewrites);
+    log_rewrites(rewrites_logged_, checkpoint.rewrites);
     if (now.reads_failed != before.reads_failed) log_error("cannot read the log: {}", now.read_error);
 }
 

@@ -64,6 +64,10 @@ public:
     [[nodiscard]] bool update(const storage::CheckpointProgress& checkpoint);
     /// Too many images wait for the checkpoint, so commits stall until its progress says otherwise.
     void set_checkpoint_behind() { progress_.set_checkpoint_behind(); }
+    /// Call it at every tick. See core::CheckpointStep.
+    void note_checkpoint_step(std::uint64_t number) {
+        if (std::exchange(checkpoint_step_, number) != number) submit_(core::CheckpointStep{number});
+    }
     /// True: the part has just begun to wait.
     bool set_waits_for_space(Part part, bool waits);
     SpaceChange report_progress();
@@ -90,6 +94,7 @@ private:
     bool installing_ = false;
     bool log_stopped_ = false;
     bool segment_requested_ = false;
+    std::uint64_t checkpoint_step_ = 0;
     std::vector<Write> deferred_;
 
     // What waits for disk space.

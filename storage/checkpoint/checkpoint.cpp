@@ -187,6 +187,7 @@ private:
     /// Waits for work, and passes queued images to the writer. False: the checkpoint stops.
     bool wait_for_work() {
         std::unique_lock lock(mutex_);
+        stats_.step = 0;
         const auto due = writer_.due();
         if (!due && queue_.empty() && snapshots_requested_.empty() && stats_.hold == CheckpointHold::kNone) {
             asleep_ = true;
@@ -210,6 +211,7 @@ private:
 
     /// Releases the lock. False: the checkpoint stops.
     bool move_queue_to_writer(std::unique_lock<std::mutex>& lock) {
+        stats_.step = ++steps_;
         auto queued = std::exchange(queue_, {});
         stats_.pending_bytes += std::exchange(queued_bytes_, 0);
         writer_.resize({.stored_bytes = store_->sizes().dense_bytes, .spare_bytes = spare_bytes_});
@@ -285,6 +287,7 @@ private:
         const auto slice = steady_clock::now() - slice_began_;
         worked_ += slice;
         std::unique_lock lock(mutex_);
+        stats_.step = 0;
         if (const auto pause = pause_after(slice); pause.count() > 0 && snapshots_waiting_.empty())
             wake_.wait_for(lock, pause, [this] {
                 return stopping_ || !snapshots_requested_.empty() || stats_.hold != CheckpointHold::kNone ||
@@ -316,6 +319,7 @@ private:
     std::function<void(const CheckpointProgress&)> on_progress_;
     CheckpointProgress progress_reported_;
     std::deque<Ready> snapshots_waiting_;
+    std::uint64_t steps_ = 0;
     bool flush_due_ = false;
     CheckpointHold hold_ = CheckpointHold::kNone;  // stats_.hold, when the thread last took the queue
     steady_clock::time_point slice_began_;

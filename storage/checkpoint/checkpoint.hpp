@@ -97,6 +97,7 @@ struct CheckpointStats {
     RewriteStats rewrites{};
     int pressure_percent = 0;  // see base/pressure.hpp
     CheckpointHold hold = CheckpointHold::kNone;
+    std::uint64_t step = 0;  // numbers the thread's work between two waits, so it stays if the disk hangs. 0: it waits
 };
 
 /// The state of a checkpoint as the stream that a learner reads (wire/snapshot_stream.hpp). It is the state at exactly

@@ -380,8 +380,10 @@ void Nemesis::hang_disk(Server& server) {
     stage_.faults.add(Fault::kHungDisk);
     const auto time = length(seconds(1), minutes(2));
     stage_.trace.event("the disk of server {} hangs for {} ms", number(server.id()), time.count() / 1000);
-    server.hold_disk(Server::DiskHold::kAll);
-    stage_.queue.after(time, [&server] { server.hold_disk(Server::DiskHold::kNone); });
+    using enum Server::DiskHold;
+    constexpr Server::DiskHold kDisks[] = {kAll, kLog, kDataDirectory};
+    server.hold_disk(stage_.random.pick(kDisks));
+    stage_.queue.after(time, [&server] { server.hold_disk(kNone); });
 }
 
 void Nemesis::damage(Server& server) {

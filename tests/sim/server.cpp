@@ -156,6 +156,8 @@ void Server::tick() {
     if (inputs_.empty())
         input([this] {
             begin_batch();
+            const bool commits = busy(Job::kCommit) || (holds(Job::kCommit) && checkpoint_due());
+            sequencer_.note_checkpoint_step(commits ? commits_done_ + 1 : 0);
             sequencer_.on_tick();
             discard_log();
             step(core::Compact{.nodes = 4});

@@ -296,6 +296,7 @@ private:
     server::LeaderThrottle throttle_;
     std::array<bool, kJobs> busy_{};    // by Job
     std::uint64_t storage_number_ = 0;  // numbers log and checkpoint; results of jobs for older ones are ignored
+    std::uint64_t commits_done_ = 0;
     std::optional<storage::SegmentJob> segment_job_;
     std::vector<StateImages> images_meanwhile_;  // received while a batch is being committed
     std::deque<LogRecord> unbatched_;            // wait for a later sync; see sync_bytes_max

@@ -158,6 +158,7 @@ void Server::finish(Job job, std::uint64_t storage) {
     const auto hops = stage_.random.between(Duration(0), Duration(100));
     switch (job) {
         case Job::kCommit:
+            ++commits_done_;
             for (auto& images : std::exchange(images_meanwhile_, {}))
                 store_.checkpoint().add(std::move(images), now().monotonic);
             after(hops, [this] { input([this] { hear_of_checkpoint(); }); });

@@ -37,7 +37,7 @@ void Voter::notify(std::vector<ServerId> to, NotificationFlags flags, Outputs& o
 
 std::optional<ServerId> Voter::elect(Instant now, Outputs& out) {
     ZABD_ASSERT(!has_role());
-    if (!looking() && now >= look_again_at_.value_or(now) && replica_.settled()) begin_round(now, out);
+    if (!looking() && now >= look_again_at_.value_or(now) && disk_ready()) begin_round(now, out);
     const auto winner = looking() ? election_.winner() : std::nullopt;
     if (!winner) return std::nullopt;
     phase_ = Phase::kInRole;
@@ -123,7 +123,7 @@ bool Voter::no_history() const {
 
 std::string Voter::why_no_leader(Instant now) const {
     ZABD_ASSERT(!has_role());
-    if (!looking() && !replica_.settled())
+    if (!looking() && !disk_ready())
         return "no leader yet: our disk has not finished a write for " + seconds_text(replica_.stalled()) +
                ", and until then this server cannot vote.";
     return election_.why_no_leader(now);

@@ -125,6 +125,7 @@ public:
 private:
     enum class Phase : std::uint8_t { kPausing, kLooking, kInRole };
 
+    [[nodiscard]] bool disk_ready() const { return replica_.settled() && replica_.stalled() <= Lag::kSlow; }
     void begin_round(Instant now, Outputs& out);
     void leave_round();
 

@@ -87,7 +87,7 @@ public:
     [[nodiscard]] LinkId link() const { return link_; }
     [[nodiscard]] Phase phase() const { return phase_; }
     [[nodiscard]] bool up_to_date() const { return phase_ == Phase::kUpToDate; }
-    /// Valid from kUpToDate on. Measured from the learner's ACKs and from its own reports.
+    /// From the learner's own reports, and from kUpToDate on also from its ACKs.
     [[nodiscard]] const Lag& lag() const { return lag_; }
     /// Valid from kInfo on.
     [[nodiscard]] ServerId server() const { return static_cast<ServerId>(info_.server); }

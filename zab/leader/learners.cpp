@@ -158,9 +158,11 @@ void Learners::end_mixed_if_all_are_zabd(Outputs& out) {
 
 bool Learners::quorum_lags_less(Millis lag) const {
     std::set<ServerId> ahead;
-    for (const auto& [link, learner] : by_link_)
-        if (learner.could_lead() && learner.lag().recent() < lag) ahead.insert(learner.server());
-    return epoch_.established() && membership().has_quorum(ahead);
+    for (const auto& [link, learner] : by_link_) {
+        const bool counts = epoch_.established() ? learner.up_to_date() : !learner.no_history();
+        if (counts && learner.votes() && learner.lag().recent() < lag) ahead.insert(learner.server());
+    }
+    return membership().has_quorum(ahead);
 }
 
 /// Free disk space counts first, then low lag, then priority, then the server id.
