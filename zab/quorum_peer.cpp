@@ -400,9 +400,11 @@ void QuorumPeer::Impl::begin_role(ServerId winner, Outputs& out) {
         }
     } else {
         early_learners.refuse(out);
-        const Promise::Conditions conditions{.no_history = voter.no_history(),
-                                             .forms_new = voter.election().forms_new(),
-                                             .zabd_leader = failure_detector.is_zabd(winner)};
+        const Promise::Conditions conditions{
+            .no_history = voter.no_history(),
+            .forms_new = voter.election().forms_new(),
+            .zabd_leader = failure_detector.is_zabd(winner),
+            .newer_leader = voter.election().notification().epoch > replica.epoch_in_votes()};
         learner.emplace(replica, winner, conditions, now);
         learner->begin(out);
     }

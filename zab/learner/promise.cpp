@@ -95,9 +95,19 @@ void Promise::send_ack_epoch(Outputs& out) {
     std::string data;
     wire::Encoder encoder(data);
     encoder.put_int(counts_ ? static_cast<std::int32_t>(replica_.epoch_in_votes()) : -1);
-    // Report no history where a ZooKeeper leader would otherwise have us truncate to before the beginning of our log.
-    const bool unknown = (no_history_ && (last != Zxid{} || (!zabd_ && !forms_new_))) || (!zabd_ && state.provisional);
-    link_.send(PacketType::kAckEpoch, unknown ? kZxidUnknown : last, Bytes::copy_of(data), out);
+    link_.send(PacketType::kAckEpoch, zxid_to_report(), Bytes::copy_of(data), out);
+}
+
+/// A provisional checkpoint cannot be truncated, and a ZooKeeper leader does not know that. It sends a snapshot for an
+/// unknown zxid, but then does not count our promise. So if the promise may count:
+/// - A leader from our epoch gets the truth. It has all that we have, or else must refuse us.
+/// - A leader from a later epoch gets 0, which also gives a snapshot. Its history is newer, whatever our zxid is.
+Zxid Promise::zxid_to_report() const {
+    const auto last = replica_.history().last();
+    if (no_history_ && (last != Zxid{} || (!zabd_ && !forms_new_))) return kZxidUnknown;
+    if (zabd_ || !replica_.hard_state().provisional) return last;
+    if (!counts_) return kZxidUnknown;
+    return newer_leader_ ? Zxid{} : last;
 }
 
 void Promise::adopt_epoch(HardState state, Outputs& out) {

@@ -28,9 +28,10 @@ namespace zabd::zab {
 class Promise {
 public:
     struct Conditions {
-        bool no_history = false;   // our disk may have lost transactions that we acknowledged
-        bool forms_new = false;    // our disk is empty, and we elected the leader of a new ensemble
-        bool zabd_leader = false;  // by its notifications
+        bool no_history = false;    // our disk may have lost transactions that we acknowledged
+        bool forms_new = false;     // our disk is empty, and we elected the leader of a new ensemble
+        bool zabd_leader = false;   // by its notifications
+        bool newer_leader = false;  // the vote for it has a higher epoch than our own
     };
     enum class Phase : std::uint8_t {
         kDialling,
@@ -45,6 +46,7 @@ public:
           link_(link),
           no_history_(conditions.no_history),
           forms_new_(conditions.forms_new),
+          newer_leader_(conditions.newer_leader),
           zabd_(conditions.zabd_leader) {}
 
     /// The link has opened.
@@ -66,10 +68,13 @@ public:
     [[nodiscard]] bool no_history() const { return no_history_; }
 
 private:
+    [[nodiscard]] Zxid zxid_to_report() const;
+
     Replica& replica_;
     LeaderLink& link_;
     bool no_history_;
     bool forms_new_;
+    bool newer_leader_;
     bool zabd_;  // the leader is zabd
     Phase phase_ = Phase::kDialling;
     Epoch epoch_ = 0;

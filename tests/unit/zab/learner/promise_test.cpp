@@ -35,5 +35,24 @@ TEST_CASE("an epoch below the accepted one gets no promise", "[zab][learner]") {
     CHECK(bench.link.failure() == "server=2 leads in the old epoch 0: we know of 1");
 }
 
+TEST_CASE("migrated data count for a ZooKeeper leader, and get no TRUNC", "[zab][learner]") {
+    const auto [epoch, newer_leader, reported] = GENERATE(table<Epoch, bool, Zxid>({
+        {2, false, Bench::kHistoryEnd},
+        {3, true, Zxid{}},
+        {1, false, kZxidUnknown},  // this promise does not count anyway
+    }));
+    LearnerBench bench;
+    auto state = bench.replica.hard_state();
+    state.provisional = true;
+    bench.replica.save(state, bench.out);
+    Promise promise(bench.replica, bench.link, {.newer_leader = newer_leader});
+    promise.send_info(false, bench.out);
+    promise.handle_leader_info({wire::PacketType::kLeaderInfo, start_of(epoch), encoded_info(wire::LeaderInfo{})},
+                               false, bench.out);
+    bench.finish_saves();
+    if (promise.phase() == Promise::Phase::kSaving) promise.send_ack_epoch(bench.out);
+    CHECK(std::get<SendPacket>(bench.out.back()).packet.zxid == reported);
+}
+
 }  // namespace
 }  // namespace zabd::zab
