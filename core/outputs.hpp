@@ -104,6 +104,11 @@ struct SendElection {
     std::size_t size = 0;
     bool if_idle = false;  // instead: only if there is a link on which nothing waits
 };
+/// Another server has answered at this peer's address. Close the election link, and avoid that address for a while.
+struct WrongPeer {
+    ServerId dialled{};
+    ServerId reached{};
+};
 /// Asks whether this server could serve with its line among these members. Answered by LineChecked, at any later time.
 struct CheckLine {
     LinkId link{};  // to the leader that asks; kNone: this server leads
@@ -120,8 +125,8 @@ using zab::MembersChanged;
 using zab::OpenSnapshot;
 using zab::StreamSnapshot;
 
-using PeerOutputs =
-    TypeGroup<SendToPeer, SendElection, CheckLine, CloseLink, DialLeader, MembersChanged, OpenSnapshot, StreamSnapshot>;
+using PeerOutputs = TypeGroup<SendToPeer, SendElection, WrongPeer, CheckLine, CloseLink, DialLeader, MembersChanged,
+                              OpenSnapshot, StreamSnapshot>;
 
 // --- the operator ----------------------------------------------------------------------------------------------------
 

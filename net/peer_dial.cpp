@@ -75,7 +75,7 @@ struct PeerDial::Impl : std::enable_shared_from_this<Impl> {
         for (const auto& target : targets)
             if (is_ip_address(target.host)) add_candidate(target, asio::ip::make_address(target.host));
         look_up();
-        if (!candidates.empty()) asio::post(io, [self = shared_from_this()] { self->try_next(); });
+        if (!candidates.empty() || lookups.empty()) asio::post(io, [self = shared_from_this()] { self->try_next(); });
     }
 
     void look_up() {
@@ -101,6 +101,12 @@ struct PeerDial::Impl : std::enable_shared_from_this<Impl> {
 
     void add_candidate(const wire::Endpoint& target, const asio::ip::address& address) {
         const tcp::endpoint endpoint{address, target.port};
+        const auto mistake = known.mistaken.find(target);
+        if (mistake != known.mistaken.end() && mistake->second.address == address.to_string() &&
+            std::chrono::steady_clock::now() < mistake->second.until) {
+            last_error = text_of(endpoint) + ": another server answers at this address";
+            return;
+        }
         if (std::ranges::count(candidates, endpoint, &Candidate::endpoint) == 0)
             candidates.push_back({endpoint, target.host});
     }

@@ -31,9 +31,14 @@ struct DialOutcome {
 /// The warning to report for an outcome without a connection.
 [[nodiscard]] PeerWarning unreachable(ServerId server, const DialOutcome& outcome);
 
-/// Addresses (as text) by host name.
+/// What connections have shown, beyond DNS. Addresses are text.
 struct KnownAddresses {
     std::map<std::string, std::string> dialled_from{};  // where the server on this host dialled us from
+    struct Mistake {
+        std::string address;
+        std::chrono::steady_clock::time_point until;
+    };
+    std::map<wire::Endpoint, Mistake> mistaken{};  // where another server has answered. Such an address is not tried
 };
 
 class PeerDial {

@@ -126,6 +126,7 @@ public:
     void call_back();
     /// Records the peer's source address as a fallback, because DNS may be stale.
     void note_address(const std::string& address);
+    void disown();
     void flush();
     void move_to(const PeerAddress& address);
     [[nodiscard]] bool guest() const {
@@ -156,7 +157,8 @@ private:
     const bool we_have_larger_id_;
     std::unique_ptr<CallbackRequest> callback_request_;
     std::unique_ptr<PeerSocket> link_;
-    bool verified_ = false;  // the peer has presented a certificate on link_
+    bool verified_ = false;        // the peer has presented a certificate on link_
+    std::string dialled_address_;  // of link_, if we have dialled it
     Clock::time_point connected_at_;
     wire::FrameSplitter splitter_;
     std::unique_ptr<PeerDial> dial_;
@@ -254,6 +256,7 @@ void PeerElection::Impl::Peer::on_dialled(const DialOutcome& outcome) {
     }
     link_ = std::make_unique<PeerSocket>(mesh_.io, accepted, *this);
     verified_ = has_certificate(accepted);
+    dialled_address_ = accepted.address;
     if (!mesh_.logs_in()) link_->send(mesh_.hello);
     link_->flush();  // in a packet of its own: some ZooKeeper releases expect the whole hello in one read
     on_connected();
@@ -289,6 +292,19 @@ void PeerElection::Impl::Peer::note_address(const std::string& address) {
     if (guest()) return;
     auto& dialled_from = mesh_.known.dialled_from[address_.election.front().host];
     if (std::exchange(dialled_from, address) != address) dial_.reset();  // it may be waiting for the old address
+    for (const auto& endpoints : {address_.election, address_.quorum})
+        for (const auto& endpoint : endpoints)
+            std::erase_if(mesh_.known.mistaken, [&](const auto& entry) {
+                return entry.first == endpoint && entry.second.address == address;
+            });
+}
+
+void PeerElection::Impl::Peer::disown() {
+    if (link_) link_->disconnect();
+    if (guest()) return;
+    for (const auto& endpoints : {address_.election, address_.quorum})
+        for (const auto& endpoint : endpoints)
+            mesh_.known.mistaken[endpoint] = {dialled_address_, Clock::now() + mesh_.options.mistaken_pause};
 }
 
 void PeerElection::Impl::Peer::on_connected() {
@@ -496,6 +512,11 @@ bool PeerElection::post(ServerId to, std::string_view payload) {
     ZABD_ASSERT(!payload.empty() && payload.size() <= impl_->options.frame_bytes_max);
     const auto found = impl_->peers.find(static_cast<std::int64_t>(to));
     return found != impl_->peers.end() && found->second->post(payload);
+}
+
+void PeerElection::disown(ServerId peer) {
+    const auto found = impl_->peers.find(static_cast<std::int64_t>(peer));
+    if (found != impl_->peers.end()) found->second->disown();
 }
 
 bool PeerElection::is_verified_member(ServerId peer) const {

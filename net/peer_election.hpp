@@ -27,6 +27,7 @@ public:
     void flush();
     void offer(ServerId to, std::string_view payload);
     [[nodiscard]] bool post(ServerId to, std::string_view payload);
+    void disown(ServerId peer);
     [[nodiscard]] bool is_verified_member(ServerId peer) const;
 
 private:

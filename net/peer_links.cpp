@@ -156,6 +156,8 @@ void PeerLinks::offer_election(ServerId to, std::string_view payload) { impl_->e
 
 bool PeerLinks::post_election(ServerId to, std::string_view payload) { return impl_->election.post(to, payload); }
 
+void PeerLinks::disown(ServerId peer) { impl_->election.disown(peer); }
+
 bool PeerLinks::is_verified_member(ServerId peer) const { return impl_->election.is_verified_member(peer); }
 
 void PeerLinks::dial_leader(ServerId leader) { impl_->quorum.dial(leader); }

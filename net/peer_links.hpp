@@ -94,6 +94,7 @@ struct PeerLinksOptions {
     std::chrono::milliseconds callback_timeout{1'000};  // how long a peer with a larger id has to dial back
     std::chrono::milliseconds redial_min{50};           // pause between attempts; doubles up to redial_max
     std::chrono::milliseconds redial_max{1'000};
+    std::chrono::milliseconds mistaken_pause{10'000};  // see PeerLinks::disown()
     std::chrono::milliseconds leader_retry_pause{50};
     int leader_attempts = 5;
     PeerTls tls{};
@@ -174,6 +175,9 @@ public:
     void offer_election(ServerId to, std::string_view payload);
     /// Queues a frame that is not urgent. False: there is no connection, or posted_bytes_max would be exceeded.
     [[nodiscard]] bool post_election(ServerId to, std::string_view payload);
+    /// Another server is at the end of the peer's election connection. Closes it, and does not dial the peer at that
+    /// address for mistaken_pause, unless the peer connects from there.
+    void disown(ServerId peer);
     /// Whether the peer is in the configuration, and has presented a trusted certificate on its election connection.
     [[nodiscard]] bool is_verified_member(ServerId peer) const;
 

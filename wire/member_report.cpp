@@ -11,8 +11,11 @@ constexpr std::size_t kReportEndBytes = 4 + kReportMark.size();
 }  // namespace
 
 std::string report_trailer(const MemberReport& report) {
-    const auto bytes = encoded(report) + encoded(report.memory) + encoded(report.takes_messages) +
-                       encoded(report.memory.reach) + encoded(report.checks_czxids);
+    auto bytes = encoded(report) + encoded(report.memory) + encoded(report.takes_messages) +
+                 encoded(report.memory.reach) + encoded(report.checks_czxids);
+    if (report.ids)
+        for (const auto id : {report.ids->sender, report.ids->receiver})
+            bytes += encoded(static_cast<std::int32_t>(id));
     return bytes + encoded(static_cast<std::int32_t>(bytes.size())) + std::string(kReportMark);
 }
 
@@ -29,6 +32,8 @@ std::optional<MemberReport> cut_report(std::string_view& frame) {
     decode(in, report.takes_messages);
     decode(in, report.memory.reach);
     decode(in, report.checks_czxids);
+    const MemberReport::Ids ids{static_cast<ServerId>(in.get_int()), static_cast<ServerId>(in.get_int())};
+    if (!in.failed()) report.ids = ids;
     frame = frame.substr(0, end - length);
     return report;
 }

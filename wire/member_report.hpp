@@ -43,6 +43,12 @@ struct MemberReport {
     MemoryShares memory{};
     bool takes_messages = true;  // member_message.hpp
     bool checks_czxids = true;   // czxid_conditions.hpp
+    /// Who sends the report, and whom it takes the receiver for. Releases up to 0.4.0 do not say.
+    struct Ids {
+        ServerId sender{};
+        ServerId receiver{};
+    };
+    std::optional<Ids> ids{};
 
     static void fields(auto& self, auto&& visit) {
         visit(self.receiver, self.sender, self.digest, self.sample_zxid, self.sample_digest, self.confirmed,

@@ -90,7 +90,8 @@ Bytes encoded_info(const LearnerInfo& info) {
                                    (info.keeps_timelines ? kFlagTimelines : 0) | info.priority << kPriorityShift);
         if (info.ensemble != 0 || info.recorded) encoder.put_long(static_cast<std::int64_t>(info.ensemble));
         if (info.recorded) encode(out, *info.recorded);
-        if (info.recorded && info.history != HistoryId::kNone) encode(encoder, info.history);
+        if (info.recorded && (info.history != HistoryId::kNone || info.leader)) encode(encoder, info.history);
+        if (info.recorded && info.leader) encoder.put_int(static_cast<std::int32_t>(*info.leader));
     }
     return Bytes::copy_of(out);
 }
@@ -136,6 +137,8 @@ std::optional<LearnerInfo> decode_learner_info(std::string_view data) {
     if ((flags & kFlagRecorded) == 0) return info;
     info.recorded = decode_recorded_epochs(in.rest());
     info.history = decoded_after_epochs<HistoryId>(in.rest());
+    const auto after_history = in.rest().substr(std::min(in.rest().size(), 2 * sizeof(Epoch) + sizeof(HistoryId)));
+    info.leader = server_id(decoded<std::int32_t>(after_history).value_or(-1));
     return info;
 }
 

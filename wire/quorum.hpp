@@ -99,7 +99,8 @@ struct LearnerInfo {
     std::optional<RecordedEpochs> recorded{};
     HistoryId history{};  // sent only with `recorded`. None: it takes its leader's
     bool keeps_timelines = false;
-    bool checks_lines = false;  // it answers CHECKLINE, and reads lines with secure ports
+    bool checks_lines = false;         // it answers CHECKLINE, and reads lines with secure ports
+    std::optional<ServerId> leader{};  // whom it has dialled; sent only with `recorded`
 };
 /// LEADERINFO.
 struct LeaderInfo {

@@ -8,7 +8,7 @@ void PeerReports::on_report(ServerId from, const wire::MemberReport& report) {
     auto& peer = peers_[from];
     if (report.sender.epoch == 0) {
         peer.agrees.reset();  // it may come back with another tree
-    } else {
+    } else if (report.ids || from > self_) {
         peer.remembered = report.sender;
     }
     peer.report = report;
@@ -56,6 +56,7 @@ bool PeerReports::is_majority(bool (*counts)(const Peer&), std::size_t own_votes
 
 wire::MemberReport PeerReports::report_for(ServerId receiver) const {
     wire::MemberReport report{.sender = own_.position, .damaged = own_.corrupt, .memory = own_.memory};
+    report.ids = {self_, receiver};
     if (const auto peer = peers_.find(receiver); peer != peers_.end()) report.receiver = peer->second.remembered;
     if (own_.digests.empty()) return report;
     const auto& sample = own_.digests[own_.digests.size() - std::min<std::size_t>(own_.digests.size(), 2)];

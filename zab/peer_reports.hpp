@@ -1,6 +1,8 @@
 // The state reports that members exchange, and what this member concludes from them about its own data (docs/zab.md).
 //
 // - A report tells its receiver the receiver's last position that the sender knows, which exposes a rollback.
+// - An address may have passed to another member. So a position counts only if its member has said who it is: in its
+//   report, or in the hello that the server with the larger id sends.
 // - If a majority with the same history agrees on a digest and this member has another, its tree has diverged.
 //
 // Effects   none. Time passes in rounds.
@@ -36,6 +38,11 @@ public:
     void on_report(ServerId from, const wire::MemberReport& report);
     void next_round(Own own);
     [[nodiscard]] wire::MemberReport report_for(ServerId receiver) const;
+
+    /// Whether the receiver's position in the report is really ours.
+    [[nodiscard]] bool is_about_us(ServerId from, const wire::MemberReport& report) const {
+        return report.ids ? report.ids->receiver == self_ : from < self_;
+    }
 
     /// How many members had our digest, or another one, at the last zxid that could be compared.
     [[nodiscard]] std::size_t count(bool agreeing) const;

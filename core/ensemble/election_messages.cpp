@@ -14,8 +14,13 @@ void ElectionMessages::on(const ElectionFrame& frame, Outputs& out) {
     if (!frame.stranger && payload.starts_with(wire::kHeartbeatMark))
         return core_.pipeline.step_zab(zab::HeartbeatReceived{frame.from, payload.substr(wire::kHeartbeatMark.size())},
                                        out);
-    if (const auto report = wire::cut_report(payload); report && !frame.stranger)
+    if (const auto report = wire::cut_report(payload); report && !frame.stranger) {
+        if (report->ids && report->ids->sender != frame.from) {
+            out.items.emplace_back(WrongPeer{frame.from, report->ids->sender});
+            return;
+        }
         core_.pipeline.step_zab(zab::ReportReceived{frame.from, *report}, out);
+    }
     auto notification = wire::decode_notification(payload);
     if (!notification) return;
     if (!notification->too_old())

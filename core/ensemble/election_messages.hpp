@@ -2,6 +2,8 @@
 //
 // Format    A frame holds a heartbeat, a notification, a report, or a notification and then a report. Each notification
 //           that is sent has a report. When a frame with both is received, zab gets the report first.
+// Rules     A report names its sender. If we have dialled another server, nothing of the frame counts. A heartbeat has
+//           the token of its quorum link instead.
 // Time      Once in each zab::kReportInterval, zab gets this member's digests, to report and compare them.
 // Errors    A malformed notification is ignored. A notification from a ZooKeeper that is too old gives an event.
 #pragma once

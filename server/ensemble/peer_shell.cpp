@@ -96,6 +96,16 @@ void PeerShell::flush() {
     if (links_) links_->flush();
 }
 
+void PeerShell::execute(const core::WrongPeer& output) {
+    if (!links_) return;
+    links_->disown(output.dialled);
+    on_peer_warning({.kind = net::PeerWarning::Kind::kUnreachable,
+                     .about = std::to_string(number_of(output.dialled)),
+                     .text = "cannot reach " + zab::server_name(output.dialled) + ": " +
+                             zab::server_name(output.reached) +
+                             " answers at its address. If that lasts, check DNS, the server lines and myid"});
+}
+
 void PeerShell::execute(const core::DialLeader& output) {
     if (links_) links_->dial_leader(output.leader);
 }

@@ -48,6 +48,7 @@ public:
     [[nodiscard]] std::string obstacle() const { return links_ ? links_->listen_error() : std::string(); }
     /// Recent errors in reaching other members, formatted as " (error; error)". Empty: there were none.
     [[nodiscard]] std::string obstacles() const;
+    void execute(const core::WrongPeer& output);
     void execute(const core::DialLeader& output);
     void execute(const core::CloseLink& output);
     void execute(const core::OpenSnapshot& output);

@@ -545,6 +545,7 @@ private:
     void execute(const core::StreamSnapshot& stream, const std::string&) { streaming_.push_back(stream.link); }
     void execute(const core::DistrustData&, const std::string&) {}  // a voter's report is believed
     void execute(const core::CheckLine&, const std::string&) {}
+    void execute(const core::WrongPeer&, const std::string&) {}
     void execute(const auto&, const std::string&) { fatal("no other output is for peers"); }
 
     ServerId self_;

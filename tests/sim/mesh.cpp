@@ -13,6 +13,7 @@ constexpr Duration kPeerDelayMax = milliseconds(3);
 // As in net/peer_links.hpp, and as TCP repeats a SYN.
 constexpr Duration kElectionDialMax = seconds(5);
 constexpr Duration kLeaderDialMax = seconds(2);
+constexpr Duration kMistakenPause = seconds(10);
 constexpr Duration kDialAgain = seconds(1);
 constexpr Duration kRefusedAgain = milliseconds(50);
 constexpr Duration kSentAgain = milliseconds(200);
@@ -90,6 +91,8 @@ void Mesh::try_dial(const Dialling& dialling) {
     if (given_up(dialling)) return;
     if (stage_.queue.now() >= dialling.until) return fail(dialling);
     const auto to = reached_by(dialling);
+    if (to != dialling.to && stage_.queue.now() < path(dialling.from, dialling.to).mistaken_until)
+        return fail(dialling);
     if (!dialling.election && machines_[to].firewall == Firewall::kRejectsQuorum) return fail(dialling);
     const bool there = !dropped(dialling) && passes(dialling.from, to);
     const bool back = passes(to, dialling.from);
@@ -337,6 +340,11 @@ void Mesh::offer_election(ServerId from, ServerId to, std::string payload) {
     const auto [number, at] = *end;
     if (links_.at(number).ends[at].sent.bytes < buffers_.election_socket_bytes)
         push(number, at, std::move(payload), false);
+}
+
+void Mesh::disown(ServerId from, ServerId dialled) {
+    path(from, dialled).mistaken_until = stage_.queue.now() + kMistakenPause;
+    if (const auto end = election_end(from, dialled)) close(links_.at(end->first).ends[end->second].id);
 }
 
 /// The last message of that end, in the place of what waits.

@@ -61,6 +61,8 @@ public:
     void send_election(ServerId from, ServerId to, std::string payload);
     /// Only if there is a link whose socket buffer has room.
     void offer_election(ServerId from, ServerId to, std::string payload);
+    /// As net::PeerLinks::disown().
+    void disown(ServerId from, ServerId dialled);
     void server_up(ServerId server);
     /// `power`: the machine lost power, so the other ends notice nothing until it is up again.
     void server_down(ServerId server, bool power);
@@ -117,6 +119,7 @@ private:
     struct Path {
         bool cut = false;
         bool held = false;
+        Time mistaken_until{0};  // the address is not dialled while it leads to another server
         Time delayed_until{0};
         Duration delay{0};
         Time lossy_until{0};

@@ -192,6 +192,7 @@ private:
     void execute(core::SendToPeer& output);
     void execute(core::CloseLink& output);
     void execute(core::SendElection& output);
+    void execute(const core::WrongPeer& output) { mesh_.disown(id(), output.dialled); }
     void execute(core::OpenSnapshot& output);
     void execute(core::StreamSnapshot& output);
     void execute(core::PutInstall& output);

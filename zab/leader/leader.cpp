@@ -21,6 +21,8 @@ std::string why_invalid(const wire::LearnerInfo& info, Epoch accepted, ServerId 
     const auto server = server_id(info.server);
     if (!server) return "has the number " + std::to_string(info.server) + ", which no server can have";
     if (*server == self) return "has our own server id: check myid on " + server_name(*server) + " and there";
+    if (info.leader.value_or(self) != self)
+        return "(" + server_name(*server) + ") has dialled " + server_name(*info.leader) + ", whose address leads here";
     if (info.too_old) return "(" + server_name(*server) + ") " + kTooOld;
     if (accepted >= kEpochMax)
         return "(" + server_name(*server) + ") has accepted epoch " + std::to_string(accepted) +

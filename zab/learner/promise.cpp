@@ -37,7 +37,8 @@ void Promise::send_info(bool observes, Outputs& out) {
         .recorded = replica_.recorded(),
         .history = identity.unused ? HistoryId::kNone : identity.history,
         .keeps_timelines = replica_.options().timeline_seed != 0,
-        .checks_lines = replica_.options().reconfigurable()};
+        .checks_lines = replica_.options().reconfigurable(),
+        .leader = link_.leader()};
     link_.send(observes ? PacketType::kObserverInfo : PacketType::kFollowerInfo,
                start_of(replica_.hard_state().accepted_epoch), encoded_info(info), out);
 }

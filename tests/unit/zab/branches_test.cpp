@@ -125,14 +125,16 @@ TEST_CASE("a learner promises nothing to the leader of another branch", "[zab][b
 }
 
 TEST_CASE("Z-15: a member that starts with less than it had is an old copy", "[zab][branches]") {
-    const auto distrusts = [](const wire::HistoryPosition& remembered) {
+    using Ids = wire::MemberReport::Ids;
+    const auto distrusts = [](const wire::HistoryPosition& remembered,
+                              std::optional<Ids> ids = Ids{ServerId{2}, ServerId{1}}) {
         Bench bench;
         auto state = bench.replica.hard_state();
         wire::mark_as_new(state.secret, 7);
         bench.replica.save(state, bench.out);
         ConsistencyCheck check(bench.replica);
         check.start();
-        check.on(ReportReceived{ServerId{2}, {.receiver = remembered}}, bench.out);
+        check.on(ReportReceived{ServerId{2}, {.receiver = remembered, .ids = ids}}, bench.out);
         return check.distrusts();
     };
     CHECK(distrusts({7, 1, Zxid::of(1, 6)}));
@@ -140,6 +142,11 @@ TEST_CASE("Z-15: a member that starts with less than it had is an old copy", "[z
     CHECK_FALSE(distrusts({7, 1, Zxid::of(1, 5)}));
     CHECK_FALSE(distrusts({8, 3, Zxid::of(3, 5)}));
     CHECK_FALSE(distrusts({}));
+
+    // The sender may take us for the member that had our address. It knows who we are only if we have dialled it.
+    CHECK_FALSE(distrusts({7, 1, Zxid::of(1, 6)}, Ids{ServerId{2}, ServerId{3}}));
+    CHECK_FALSE(distrusts({7, 1, Zxid::of(1, 6)}, std::nullopt));
+    CHECK(PeerReports(ServerId{2}).is_about_us(ServerId{1}, {}));
 }
 
 }  // namespace

@@ -22,4 +22,13 @@ TEST_CASE("each election frame has a report, and a report alone waits for an idl
     }
 }
 
+TEST_CASE("a frame of another server than the dialled one only ends the link", "[core][election_messages]") {
+    MemberParts parts(options_of_three_voters());
+    const wire::MemberReport report{.sender = {.ensemble = 7, .epoch = 3}, .ids = {{ServerId{3}, ServerId{1}}}};
+    ElectionMessages(parts.core).on({.from = ServerId{2}, .payload = wire::report_trailer(report)}, parts.out);
+    REQUIRE(parts.out.items.size() == 1);
+    CHECK(std::get<WrongPeer>(parts.out.items[0]).dialled == ServerId{2});
+    CHECK(parts.core.zab().peer_reports().report_for(ServerId{2}).receiver.epoch == 0);
+}
+
 }  // namespace zabd::core::test
