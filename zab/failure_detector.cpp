@@ -15,7 +15,7 @@ constexpr std::uint64_t kSilentRoundsPerProbe = 6;
 
 }  // namespace
 
-FailureDetector::FailureDetector(const Replica& replica, Voter& voter)
+FailureDetector::FailureDetector(Replica& replica, Voter& voter)
     : replica_(replica),
       voter_(voter),
       pre_vote_(replica.options().self, replica.options().membership),
@@ -63,6 +63,7 @@ std::optional<std::string> FailureDetector::check(Instant now, Learner& learner,
     if (verdict == Verdict::kReadOnly) learner.leave_missed_leader("and read-only mode is enabled");
     if (!learner.dialling() || !poll_support({leader}, out)) return std::nullopt;
     if (support_.supporters(replica_.uptime()).contains(leader) || !support_.is_zabd(leader)) return std::nullopt;
+    if (support_.hears(replica_.uptime(), leader)) replica_.unreachable().add(now, leader);
     return server_name(leader) + " was elected, but does not say that it leads";
 }
 
@@ -147,6 +148,11 @@ std::set<ServerId> WinnerSupport::supporters(Instant now) const {
         if (counts && server_id(received.leader) == winner_) found.insert(server);
     }
     return found;
+}
+
+bool WinnerSupport::hears(Instant now, ServerId server) const {
+    const auto found = last_messages_.find(server);
+    return found != last_messages_.end() && now - found->second.at <= 2 * kPollInterval;
 }
 
 bool WinnerSupport::is_zabd(ServerId server) const {

@@ -56,6 +56,8 @@ public:
     /// The others have had the time to answer.
     [[nodiscard]] bool due(Instant now) const { return now - begun_at_ > timeout_; }
     [[nodiscard]] std::set<ServerId> supporters(Instant now) const;
+    /// The server answers our polls.
+    [[nodiscard]] bool hears(Instant now, ServerId server) const;
     /// Judged by the server's last notification.
     [[nodiscard]] bool is_zabd(ServerId server) const;
 
@@ -126,11 +128,14 @@ private:
 class FailureDetector {
 public:
     /// The arguments outlive this.
-    FailureDetector(const Replica& replica, Voter& voter);
+    FailureDetector(Replica& replica, Voter& voter);
 
     /// Records another server's notification. Call it in every phase.
     void on(Instant now, const ElectionMessage& message);
-    void on(const ElectionLink& link) { looking_zookeepers_.erase(link.peer); }
+    void on(const ElectionLink& link) {
+        looking_zookeepers_.erase(link.peer);
+        replica_.unreachable().forget(link.peer);
+    }
     /// Call it when the committed membership has changed.
     void update_members();
     /// Our election has ended.
@@ -156,7 +161,7 @@ private:
     /// Asks the voters among these servers, if it is time to. True: they have had the time to answer.
     [[nodiscard]] bool poll_support(std::vector<ServerId> servers, Outputs& out);
 
-    const Replica& replica_;
+    Replica& replica_;
     Voter& voter_;
     PreVote pre_vote_;
     WinnerSupport support_;

@@ -236,7 +236,7 @@ void QuorumPeer::Impl::on(const LinkOpened& opened, Outputs& out) {
 }
 
 void QuorumPeer::Impl::on(const DialFailed& failed, Outputs&) {
-    if (learner) learner->on(failed);
+    if (learner) learner->on(now, failed);
 }
 
 void QuorumPeer::Impl::on(const LinkClosed& closed, Outputs& out) {
@@ -343,6 +343,7 @@ void QuorumPeer::Impl::on(const Tick&, Outputs& out) {
     if (leader) leader->tick(now, out);
     if (learner) learner->tick(now, serving, out);
     voter.tick(now, out);
+    replica.unreachable().tick(now);
     if (voter.designation_expires(now) && leader && leader->epoch().number() == 0)
         end_role("no quorum follows this server, which was designated as leader", out);
     if (leader || learner) {
@@ -437,6 +438,7 @@ void QuorumPeer::Impl::end_role(std::string reason, Outputs& out) {
     ZABD_ASSERT(leader || learner);
     if (leader) {
         leader->end(out);
+        if (!leader->epoch().established()) voter.note_failed_candidacy(now);
         voter.end_role(now, {.successor = leader->successor(), .designated = leader->epoch().designated()});
     } else {
         learner->end(out);
@@ -475,6 +477,7 @@ bool QuorumPeer::diverged() const {
 
 bool QuorumPeer::partitioned() const { return impl_->partitioned(); }
 std::set<ServerId> QuorumPeer::unheard() const { return impl_->failure_detector.unheard(); }
+bool QuorumPeer::could_not_lead(ServerId server) const { return impl_->replica.unreachable().contains(server); }
 
 Instant QuorumPeer::uptime() const { return impl_->replica.uptime(); }
 bool QuorumPeer::lagging() const { return impl_->lagging; }

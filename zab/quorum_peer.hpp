@@ -57,6 +57,8 @@ public:
     [[nodiscard]] bool partitioned() const;
     /// Voters that do not answer on the election port, while we serve.
     [[nodiscard]] std::set<ServerId> unheard() const;
+    /// See UnreachableWinners.
+    [[nodiscard]] bool could_not_lead(ServerId server) const;
     /// See Replica::uptime().
     [[nodiscard]] Instant uptime() const;
     /// This server's replication lag.

@@ -20,6 +20,7 @@
 #include "zab/history.hpp"
 #include "zab/lag.hpp"
 #include "zab/options.hpp"
+#include "zab/unreachable_winners.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -88,6 +89,8 @@ public:
     [[nodiscard]] bool snapshot_incomplete() const { return history_.last() < hard_state_.fuzzy_until; }
     [[nodiscard]] const DiskState& disk() const { return disk_; }
     [[nodiscard]] DiskState& disk() { return disk_; }  // for the shell's reports. Writes begin in this class
+    [[nodiscard]] const UnreachableWinners& unreachable() const { return unreachable_; }
+    [[nodiscard]] UnreachableWinners& unreachable() { return unreachable_; }
 
     void recover(const Logged& logged);
     /// Drops durable records, delivered or not, until the window is within its limit. The log still has them.
@@ -159,6 +162,7 @@ private:
     std::size_t in_flight_ = 0;  // records after delivered_; after a truncation, those of them in the window
     DiskState disk_;
     Lag lag_;
+    UnreachableWinners unreachable_;
     bool deliveries_held_ = false;
     bool delivers_early_ = false;
     Epoch epoch_noted_ = 0;

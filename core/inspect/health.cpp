@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <set>
 #include <string>
+#include <utility>
 
 namespace zabd::core {
 namespace {
@@ -75,6 +76,13 @@ void add_members(HealthRecord& record, const zab::QuorumPeer& zab) {
     }
     for (const auto& [server, zxid] : zab.peer_reports().differing()) record.differing.insert(server);
     record.unheard = zab.unheard();
+    for (const auto voter : membership.voters()) {
+        if (!zab.could_not_lead(voter)) continue;
+        record.warnings.push_back({wire::WarningKind::kPort,
+                                   "server " + std::to_string(std::to_underlying(voter)) +
+                                       " was elected but could not lead: its quorum port cannot be reached. Check the "
+                                       "firewall and its server line"});
+    }
 }
 
 void add_node_warnings(HealthRecord& record, const znode::Tree& tree, const auto& shown) {

@@ -14,6 +14,7 @@ using wire::PeerState;
 
 constexpr Millis kFinalizeWait{200};    // how long to wait for a better vote after the last one
 constexpr Millis kSuccessorTime{1000};  // for our successor to be heard and elected
+constexpr Millis kYieldTime{700};       // for another candidate to be heard and elected
 constexpr Millis kSendPauseFirst{200};
 constexpr Millis kSendPauseMax{400};
 constexpr Millis kVoteLifetime{1000};  // of a zabd server's vote, which it resends more often
@@ -30,6 +31,10 @@ Epoch epoch_in(const Notification& received) {
 bool wants_votes(const Notification& received) {
     return received.state == PeerState::kLooking ||
            (received.state == PeerState::kLeading && received.zabd && !received.zabd->established);
+}
+
+bool is_newer(const Vote& one, const Vote& other) {
+    return std::pair(one.epoch, one.zxid) > std::pair(other.epoch, other.zxid);
 }
 
 }  // namespace
@@ -60,6 +65,7 @@ void Election::begin(Instant now, const Begin& own, std::vector<Output>& out) {
     bootstrap_.begin(now);
     decide_at_.reset();
     successor_.reset();
+    stands_from_ = own.yields ? std::optional(now + kYieldTime) : std::nullopt;
     own_ = {};
     if (membership_.votes(self_)) {
         const auto zxid = own.zxid ? static_cast<std::int64_t>(own.zxid->value) : -1;
@@ -80,7 +86,7 @@ void Election::begin(Instant now, const Begin& own, std::vector<Output>& out) {
 
 /// Do other voters count our vote?
 bool Election::counted() const {
-    if (!membership_.votes(self_) || eligibility_ == Eligibility::kNone) return false;
+    if (!membership_.votes(self_) || eligibility_ == Eligibility::kNone || vote_.zxid < 0) return false;
     return eligibility_ != Eligibility::kSupports || vote_.leader != number(self_);
 }
 
@@ -166,6 +172,8 @@ void Election::handle_looking(Instant now, const ElectionMessage& message, std::
 
 /// Our vote until we hear a better one. For our successor we use the vote that it sends itself, once we have it.
 Vote Election::first_choice() const {
+    // The other voters of a new ensemble must still hear that we are empty.
+    if (yields()) return eligibility_ == Eligibility::kNew ? Vote{own_.leader, -1, own_.epoch} : Vote{};
     if (!successor_) return own_;
     ZABD_ASSERT(eligibility_ == Eligibility::kHistory);  // we vouch for its history with ours
     const auto server = number(successor_->server);
@@ -190,6 +198,7 @@ Vote Election::best_vote() const {
         if (heard.state != PeerState::kLooking || !ranking_.beats(heard.vote, best)) continue;
         if (!peer_timelines_.may_elect(heard.vote, own_)) continue;
         const auto leader = *server_id(heard.vote.leader);
+        if (yields() && (leader == self_ || is_newer(own_, heard.vote))) continue;
         if (leader == self_ || (tally_.looked_in(leader) == tally_.round() && !refused(leader))) best = heard.vote;
     }
     return best;
@@ -272,7 +281,7 @@ void Election::set_eligibility(Instant now, Eligibility eligibility, std::vector
     successor_.reset();
     tally_.clear_votes();
     own_.zxid = eligibility == Eligibility::kNew ? 0 : -1;
-    change_vote(now, own_, out);
+    change_vote(now, first_choice(), out);
     if (!takes_part()) return;
     for (const auto& [voter, message] : bootstrap_.messages()) {
         const auto& received = message.notification;
@@ -292,6 +301,7 @@ void Election::reconsider(Instant now, std::vector<Output>& out) {
 void Election::change_vote(Instant now, const Vote& vote, std::vector<Output>& out) {
     ZABD_ASSERT(looking());  // a decision stands until the next round
     vote_ = vote;
+    if (vote.zxid < 0) tally_.withdraw(self_);
     if (counted()) tally_.count(self_, {vote_, tally_.round(), PeerState::kLooking});
     if (decide_at_) decide_at_ = now + kFinalizeWait;
     send_to_all(out);
@@ -349,6 +359,10 @@ void Election::tick(Instant now, std::vector<Output>& out) {
     update_eligibility(now, out);
     forget_silent_voters(now, out);
     if (successor_ && now >= successor_->until) drop_successor(now, out);
+    if (stands_from_ && now >= *stands_from_ && !decide_at_) {
+        stands_from_.reset();
+        reconsider(now, out);
+    }
     if (ranking_.expire(now)) reconsider(now, out);
     look_for_quorum(now);
     if (looking() && decide_at_ && now >= *decide_at_) return decide(vote_);
@@ -388,8 +402,10 @@ void Election::answer(const ElectionMessage& message, std::vector<Output>& out) 
 }
 
 void Election::send_to_all(std::vector<Output>& out) const {
+    auto ours = notification();
+    ours.zabd->asks = participation_ == Participation::kActive && yields();  // without a vote, we would get no answer
     if (auto others = other_voters(); !others.empty())
-        out.emplace_back(SendNotification{std::move(others), notification()});
+        out.emplace_back(SendNotification{std::move(others), std::move(ours)});
 }
 
 Notification Election::notification() const {

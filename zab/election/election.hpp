@@ -14,6 +14,8 @@
 // - A voter whose disk does not finish its writes cannot vote. It says so, and nobody waits for it.
 // - A leader that stepped down first votes for the follower that it chose as its successor: for 1 s, or until the link
 //   to that follower breaks. Then it votes as usual.
+// - A voter that has just failed to gather a quorum yields: at first it does not stand, and votes only for a history as
+//   new as its own. So it ranks last also among ZooKeeper servers, and still leads if no other server can.
 // - A voter without a history sends zxid -1. Nobody counts its vote, and it counts no votes, because its disk may have
 //   lost transactions that it acknowledged (hazard Z-15). Exceptions: bootstrap.hpp.
 // - A voter with a history follows no leader that would overwrite it (peer_timelines.hpp).
@@ -59,6 +61,7 @@ public:
         bool disk_full = false;
         std::uint8_t priority = 0;
         std::optional<ServerId> designated{};  // named by a leader that has left: it wins without votes
+        bool yields = false;
     };
     /// Begins a new round.
     void begin(Instant now, const Begin& own, std::vector<Output>& out);
@@ -108,6 +111,7 @@ private:
     [[nodiscard]] bool quorum_agrees(Tally::Among among, const PeerVote& peer) const;
     [[nodiscard]] bool leader_agrees(Tally::Among among, const PeerVote& peer) const;
     [[nodiscard]] bool takes_part() const { return eligibility_ != Eligibility::kNone; }
+    [[nodiscard]] bool yields() const { return stands_from_ && own_.zxid >= 0; }
     [[nodiscard]] bool counted() const;
     void update_eligibility(Instant now, std::vector<Output>& out);
     void set_eligibility(Instant now, Eligibility eligibility, std::vector<Output>& out);
@@ -139,7 +143,8 @@ private:
         Instant until{};
     };
     std::optional<Successor> successor_;
-    Vote vote_;  // while looking: the one that we send; then the winner's
+    std::optional<Instant> stands_from_;  // while we yield
+    Vote vote_;                           // while looking: the one that we send; then the winner's
     Eligibility eligibility_ = Eligibility::kHistory;
     bool may_form_;
     bool disk_is_new_ = false;

@@ -13,6 +13,8 @@ namespace {
 constexpr Millis kAbstainAfter{100};
 /// How long a designated leader waits for its disk and for a quorum, before an election decides.
 constexpr Millis kDesignationTimeout{2000};
+/// Long enough for several candidates to fail one after the other.
+constexpr Millis kFailureMemory{10'000};
 constexpr Millis kCorrectionInterval{100};  // between two answers to servers that know older members
 
 }  // namespace
@@ -66,7 +68,8 @@ void Voter::begin_round(Instant now, Outputs& out) {
                      .identity = replica_.identity(),
                      .disk_full = replica_.disk().full(),
                      .priority = replica_.options().priority,
-                     .designated = next_leader.designated},
+                     .designated = next_leader.designated,
+                     .yields = now < yields_until_},
                     out);
 }
 
@@ -78,6 +81,7 @@ void Voter::leave_round() {
 void Voter::serve(Epoch epoch) {
     ZABD_ASSERT(!looking());
     backoff_.serves(epoch);
+    yields_until_.reset();
     election_.established(epoch, replica_.identity());
 }
 
@@ -95,6 +99,8 @@ void Voter::end_role(Instant now, const NextLeader& next_leader) {
     election_.leave();
     look_again_at_ = backoff_.end(now);
 }
+
+void Voter::note_failed_candidacy(Instant now) { yields_until_ = now + kFailureMemory; }
 
 bool Voter::designation_expires(Instant now) {
     if (!designated_until_ || now < *designated_until_) return false;

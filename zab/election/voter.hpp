@@ -95,6 +95,8 @@ public:
     /// Call it when our history is given its id while we serve.
     void announce_identity();
     [[gnu::cold]] void end_role(Instant now, const NextLeader& next_leader);
+    /// We were elected, and gathered no quorum. Until we serve, or for a while, we let other candidates go first.
+    void note_failed_candidacy(Instant now);
     /// True: the time for a designated leader to gather its quorum has just run out.
     [[nodiscard]] bool designation_expires(Instant now);
     /// True: our disk has kept us from the election for too long, and we have just said so.
@@ -139,6 +141,7 @@ private:
     std::optional<Instant> designated_until_;
     std::optional<Zxid> members_version_;  // that the election has
     Instant correct_at_{};
+    std::optional<Instant> yields_until_;
 };
 
 }  // namespace zabd::zab

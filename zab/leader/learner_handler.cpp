@@ -230,7 +230,8 @@ bool LearnerHandler::no_history() const {
 }
 
 bool LearnerHandler::could_lead() const {
-    return up_to_date() && votes_ && replica_.members().joint().may_lead(server());
+    return up_to_date() && votes_ && replica_.members().joint().may_lead(server()) &&
+           !replica_.unreachable().contains(server());
 }
 
 LearnerStatus LearnerHandler::status() const {

@@ -101,7 +101,7 @@ public:
     [[nodiscard]] bool no_history() const;
     /// The learner had promised our epoch already, perhaps to another leader. Such a promise does not count.
     [[nodiscard]] bool promised_before() const { return promised_before_; }
-    /// The learner is an up-to-date voter that may lead.
+    /// The learner is an up-to-date voter that may lead, and whose quorum port has not failed us.
     [[nodiscard]] bool could_lead() const;
     [[nodiscard]] LearnerStatus status() const;
     /// Why the leader must drop this learner, or "". This and the next function return the rest of a sentence that

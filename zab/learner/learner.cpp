@@ -29,12 +29,16 @@ void Learner::on(Instant now, const LinkOpened& opened, Outputs& out) {
         out.emplace_back(CloseLink{opened.link, "this server follows " + server_name(leader()) + " and does not lead"});
         return;
     }
+    replica_.unreachable().forget(leader());
     link_.open(now, opened.link);
     promise_.send_info(receiver_.observes(), out);
 }
 
-void Learner::on(const DialFailed&) {
-    if (dialling()) link_.fail("cannot connect to the leader " + server_name(leader()));
+/// ZooKeeper opens its quorum port only when it knows that it leads, so a refusal there means nothing.
+void Learner::on(Instant now, const DialFailed&) {
+    if (!dialling()) return;
+    if (promise_.zabd_leader()) replica_.unreachable().add(now, leader());
+    link_.fail("cannot connect to the leader " + server_name(leader()));
 }
 
 void Learner::on_leader_lost() {

@@ -35,7 +35,7 @@ public:
     void end(Outputs& out) const;
 
     void on(Instant now, const LinkOpened& opened, Outputs& out);
-    void on(const DialFailed& failed);
+    void on(Instant now, const DialFailed& failed);
     /// The election link to the leader broke: if it has not accepted our quorum link yet, it never will.
     void on_leader_lost();
     void on(const LinkClosed& closed);
