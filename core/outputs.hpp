@@ -102,7 +102,8 @@ struct SendElection {
     ServerId to{};
     std::size_t begin = 0;
     std::size_t size = 0;
-    bool if_idle = false;  // instead: only if there is a link on which nothing waits
+    bool if_idle = false;   // instead: only if there is a link on which nothing waits
+    bool stranger = false;  // it answers such an ElectionFrame, and is sent only on that link
 };
 /// Another server has answered at this peer's address. Close the election link, and avoid that address for a while.
 struct WrongPeer {

@@ -59,6 +59,7 @@ void PeerAuthentication::handle_input() {
         if (hello.kind == wire::HelloOutcome::Kind::kIncomplete) return;
         if (hello.kind != wire::HelloOutcome::Kind::kWhole) return handle_without_sasl();
         awaits_hello_ = false;
+        from_guest_ = !options_.lists(server_id(hello.hello.server));
         connection_.unread = input_.substr(0, hello.bytes);
         input_.erase(0, hello.bytes);
         if (!options_.sasl.required) set_deadline(kSaslStartTimeout);
@@ -113,7 +114,9 @@ void PeerAuthentication::on_server_step(const Result<sasl::Step>& step) {
         send({.token = step->token});
         return handle_input();
     }
-    if (step && sasl::is_member(*step, options_.hosts())) {
+    const bool member = step && sasl::is_member(*step, options_.hosts());
+    if (member || (step && from_guest_ && sasl::is_same_service(*step))) {
+        connection_.stranger = connection_.stranger || !member;
         send({AuthStatus::kSuccess, step->token});
         return succeed();
     }

@@ -61,6 +61,7 @@ private:
     std::string input_;
     bool dialled_ = false;
     bool awaits_hello_ = false;
+    bool from_guest_ = false;  // its hello names a server outside the configuration
     bool stepping_ = false;
     bool peer_verified_ = false;  // dialled: the peer has proved that it knows our password or its key
     bool admitted_ = false;       // dialled: the peer has reported success

@@ -129,9 +129,7 @@ public:
     void disown();
     void flush();
     void move_to(const PeerAddress& address);
-    [[nodiscard]] bool guest() const {
-        return std::ranges::count(mesh_.options.peers, address_.server, &PeerAddress::server) == 0;
-    }
+    [[nodiscard]] bool guest() const { return !mesh_.options.lists(address_.server); }
     [[nodiscard]] bool idle() const { return !link_ && !dial_; }
     [[nodiscard]] bool verified() const { return link_ && verified_; }
 
@@ -180,7 +178,8 @@ public:
           address_(accepted.address),
           from_(host_port_text(accepted.address, accepted.port)),
           verified_(has_certificate(accepted)),
-          stranger_(accepted.stranger ? accepted.tls : nullptr),
+          stranger_(accepted.stranger),
+          tls_(accepted.tls),
           deadline_(mesh.io) {
         deadline_.start(mesh.options.hello_timeout, [this] { mesh_.drop(*this); });
     }
@@ -188,8 +187,8 @@ public:
     [[nodiscard]] std::unique_ptr<PeerSocket> release_socket() { return std::move(socket_); }
     [[nodiscard]] const std::string& address() const { return address_; }
     [[nodiscard]] bool verified() const { return verified_; }
-    /// Null unless the caller is a stranger.
-    [[nodiscard]] const tls::Stream* stranger() const { return stranger_.get(); }
+    [[nodiscard]] bool stranger() const { return stranger_; }
+    [[nodiscard]] const tls::Stream* tls() const { return tls_.get(); }
     /// `who` names what the connection claims to be, `why` the reason for refusing it.
     void warn(PeerWarning::Kind kind, const std::string& who, const std::string& why) const {
         mesh_.events.on_peer_warning(
@@ -206,7 +205,8 @@ private:
     const std::string address_;
     const std::string from_;  // address and port
     const bool verified_;
-    const std::shared_ptr<const tls::Stream> stranger_;
+    const bool stranger_;
+    const std::shared_ptr<const tls::Stream> tls_;
     Timer deadline_;
     std::string bytes_;
 };
@@ -396,7 +396,7 @@ PeerElection::Impl::Impl(asio::io_context& io_context, const PeerLinksOptions& m
 
 /// Servers that have left stay as guests.
 void PeerElection::Impl::apply_options() {
-    if (options.peers.size() > 1) strangers.clear();  // a stranger that has become a member reconnects
+    strangers.clear();  // a stranger that has become a member reconnects
     for (const auto& address : options.peers) {
         const auto id = static_cast<std::int64_t>(address.server);
         if (address.server == options.self) {
@@ -416,11 +416,12 @@ PeerElection::Impl::Peer& PeerElection::Impl::peer_at(const PeerAddress& address
     return *peer;
 }
 
-/// The sender may have joined or moved in a reconfiguration that this server has missed.
+/// The sender is a guest, or may have moved in a reconfiguration that this server has missed.
 void PeerElection::Impl::admit(const wire::Hello& received, const std::string& from) {
     const auto server = server_id(received.server);
     if (!server) return;
-    const bool member = std::ranges::count(options.peers, *server, &PeerAddress::server) != 0;
+    const bool member = options.lists(server);
+    if (member && !options.reconfigurable) return;
     const PeerAddress address{.server = *server, .election = endpoints_in(received, member ? "" : from)};
     if (address.election.empty()) return;
     std::erase_if(peers, [](const auto& entry) { return entry.second->guest() && entry.second->idle(); });
@@ -429,8 +430,7 @@ void PeerElection::Impl::admit(const wire::Hello& received, const std::string& f
 }
 
 PeerElection::Impl::Peer* PeerElection::Impl::peer_for(const wire::Hello& received, const std::string& from) {
-    // A server without peers must hear of an ensemble that has it as a member.
-    if (options.admits_guests || options.peers.size() == 1) admit(received, from);
+    admit(received, from);
     const auto found = peers.find(received.server);
     return found == peers.end() ? nullptr : found->second.get();
 }
@@ -440,9 +440,9 @@ PeerElection::Impl::Peer* PeerElection::Impl::stranger_for(const wire::Hello& re
     const auto server = server_id(received.server);
     auto endpoints = endpoints_in(received, one.address());
     std::erase_if(endpoints,
-                  [&](const wire::Endpoint& at) { return !one.stranger()->host_mismatch({at.host}).empty(); });
+                  [&](const wire::Endpoint& at) { return one.tls() && !one.tls()->host_mismatch({at.host}).empty(); });
     std::erase_if(strangers, [](const auto& entry) { return entry.second->idle(); });
-    if (!server || endpoints.empty() || options.peers.size() > 1 || strangers.size() >= options.incoming_max)
+    if (!server || endpoints.empty() || options.lists(server) || strangers.size() >= options.incoming_max)
         return nullptr;
     auto& stranger = strangers[received.server];
     if (!stranger)
@@ -470,10 +470,16 @@ void PeerElection::Impl::on_hello(Incoming& one, const wire::Hello& received, co
     }
     auto* peer = one.stranger() ? stranger_for(received, one) : peer_for(received, one.address());
     if (peer == nullptr) {
+        if (one.stranger()) return drop(one);  // its handshake has caused a warning
         one.warn(PeerWarning::Kind::kNotConfigured, "server=" + std::to_string(received.server),
                  "it is not in the configuration");
         return drop(one);
     }
+    if (peer->guest() && !options.reconfigurable)
+        events.on_peer_warning({.kind = PeerWarning::Kind::kNotConfigured,
+                                .about = one.address(),
+                                .text = "server=" + std::to_string(received.server) + " at " + one.address() +
+                                        " has no vote here: it is not in the configuration"});
     peer->note_address(one.address());
     auto socket = one.release_socket();
     const bool verified = one.verified();
@@ -506,6 +512,11 @@ void PeerElection::flush() {
 void PeerElection::offer(ServerId to, std::string_view payload) {
     const auto found = impl_->peers.find(static_cast<std::int64_t>(to));
     if (found != impl_->peers.end()) found->second->offer(payload);
+}
+
+void PeerElection::answer_stranger(ServerId to, std::string_view payload) {
+    const auto found = impl_->strangers.find(static_cast<std::int64_t>(to));
+    if (found != impl_->strangers.end()) found->second->offer(payload);
 }
 
 bool PeerElection::post(ServerId to, std::string_view payload) {

@@ -26,6 +26,7 @@ public:
     void send(ServerId to, std::string_view payload);
     void flush();
     void offer(ServerId to, std::string_view payload);
+    void answer_stranger(ServerId to, std::string_view payload);
     [[nodiscard]] bool post(ServerId to, std::string_view payload);
     void disown(ServerId peer);
     [[nodiscard]] bool is_verified_member(ServerId peer) const;

@@ -1,5 +1,6 @@
 #include "net/peer_links.hpp"
 
+#include "base/assert.hpp"
 #include "base/host_port.hpp"
 #include "base/text.hpp"
 #include "net/listener.hpp"
@@ -28,6 +29,10 @@ std::vector<std::string> PeerLinksOptions::hosts() const {
     for (const auto& peer : peers)
         for (const auto& endpoint : peer.quorum) all.push_back(endpoint.host);
     return all;
+}
+
+bool PeerLinksOptions::lists(std::optional<ServerId> server) const {
+    return server && std::ranges::count(peers, *server, &PeerAddress::server) != 0;
 }
 
 struct PeerLinks::Impl : std::enable_shared_from_this<Impl> {
@@ -83,8 +88,8 @@ struct PeerLinks::Impl : std::enable_shared_from_this<Impl> {
         const auto error = accepted.tls ? accepted.tls->host_mismatch(options.hosts()) : handshake.error;
         if (!error.empty()) warn(accepted, "TLS: " + printable(error));
         accepted.stranger = accepted.tls && !error.empty();
-        const bool hears_strangers = to == PeerPort::kElection && options.peers.size() == 1;
-        if (accepted.stranger ? hears_strangers : handshake.plain || accepted.tls) return check_login(accepted, to);
+        if (accepted.stranger ? to == PeerPort::kElection : handshake.plain || accepted.tls)
+            return check_login(accepted, to);
         ::close(accepted.descriptor);
     }
 
@@ -104,6 +109,7 @@ struct PeerLinks::Impl : std::enable_shared_from_this<Impl> {
 
     void admit(const Accepted& accepted, PeerPort to) {
         if (to == PeerPort::kElection) return election.accept(accepted);
+        ZABD_ASSERT(!accepted.stranger);
         const auto* leader = quorum.leader();
         if (to == PeerPort::kQuorum || leader == nullptr) return quorum.accept(accepted);
         relays.accept(accepted, *leader);
@@ -153,6 +159,8 @@ std::string PeerLinks::listen_error() const { return impl_->listeners.listen_err
 void PeerLinks::send_election(ServerId to, std::string_view payload) { impl_->election.send(to, payload); }
 
 void PeerLinks::offer_election(ServerId to, std::string_view payload) { impl_->election.offer(to, payload); }
+
+void PeerLinks::answer_stranger(ServerId to, std::string_view payload) { impl_->election.answer_stranger(to, payload); }
 
 bool PeerLinks::post_election(ServerId to, std::string_view payload) { return impl_->election.post(to, payload); }
 

@@ -3,13 +3,12 @@
 // - Each pair of servers has one election connection, dialled by the server with the larger id. The other server
 //   requests it by dialling, sending its hello and closing. At most one message is queued per peer, and a newer one
 //   replaces it. A message that was written to an old connection is not resent, because it may be stale: send the
-//   current vote in on_election_link(peer, true). Only configured servers are accepted and dialled. Posted frames are
+//   current vote in on_election_link(peer, true). Only configured servers are dialled unasked. Posted frames are
 //   sent after these messages, in order, and are lost with their connection.
-// - A guest is a server outside the configuration. With admits_guests, or if this server has no peers, up to
-//   incoming_max guests may connect.
-// - A stranger has a trusted certificate that matches no member's host, and is normally refused. But a server without
-//   peers must learn of an ensemble that lists it as a member, so it reads a stranger's election frames. It sends none
-//   back.
+// - A guest is a server outside the configuration, such as one that is being added. Up to incoming_max guests may
+//   connect, and are answered.
+// - A stranger is a guest whose trusted certificate or service principal is for no member's host. It may connect only
+//   to the election port, and gets only answer_stranger().
 // - A learner dials the quorum port of its leader. Bytes are passed on uninterpreted.
 // - ZooKeeper observers connect to observer_port of any voter. A learner relays them to its leader
 //   (observer_relays.hpp). On any other server that port acts as a second quorum port.
@@ -38,6 +37,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -99,10 +99,12 @@ struct PeerLinksOptions {
     int leader_attempts = 5;
     PeerTls tls{};
     PeerSasl sasl{};
-    bool admits_guests = false;  // joining servers, or those with a newer configuration
+    bool reconfigurable = false;  // servers may join, and members may move
+    bool standalone = false;      // only the election port is opened
 
     /// The quorum hosts of all peers.
     [[nodiscard]] std::vector<std::string> hosts() const;
+    [[nodiscard]] bool lists(std::optional<ServerId> server) const;
 };
 
 /// A problem that an operator may have to fix.
@@ -173,6 +175,8 @@ public:
     void send_election(ServerId to, std::string_view payload);
     /// Sends a message only if there is a connection on which nothing waits. It never replaces a queued one.
     void offer_election(ServerId to, std::string_view payload);
+    /// The same for the sender of on_stranger_frame().
+    void answer_stranger(ServerId to, std::string_view payload);
     /// Queues a frame that is not urgent. False: there is no connection, or posted_bytes_max would be exceeded.
     [[nodiscard]] bool post_election(ServerId to, std::string_view payload);
     /// Another server is at the end of the peer's election connection. Closes it, and does not dial the peer at that

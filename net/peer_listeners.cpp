@@ -17,6 +17,7 @@ std::set<std::pair<PeerPort, wire::Endpoint>> bindings_in(const PeerLinksOptions
         bindings.insert({port, {options.listen_on_all ? std::string() : host, number}});
     };
     for (const auto& [host, number] : own->election) add(PeerPort::kElection, host, number);
+    if (options.standalone) return bindings;
     for (const auto& [host, number] : own->quorum) {
         add(PeerPort::kQuorum, host, number);
         if (options.observer_port != 0) add(PeerPort::kObservers, host, options.observer_port);
@@ -74,7 +75,7 @@ void PeerListeners::warn_of_missing() {
 }
 
 bool PeerListeners::lacks(PeerPort port) const {
-    if (port == PeerPort::kObservers || (options_.peers.size() == 1 && !options_.admits_guests)) return false;
+    if (port == PeerPort::kObservers || (options_.peers.size() == 1 && !options_.reconfigurable)) return false;
     return std::ranges::none_of(sockets_,
                                 [&](const auto& entry) { return entry.first.first == port && entry.second.listens(); });
 }

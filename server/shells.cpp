@@ -62,7 +62,7 @@ Result<void> Shells::recover(std::optional<HotStart> hot) {
                  .log = std::chrono::duration_cast<milliseconds>(steady_clock::now() - loaded),
                  .records = records};
     if (archive) ZABD_TRY(archive->check_sole_voter(hard_state, core_->inspect().status().zxid_proposed));
-    if (config_.ensemble) join_ensemble();
+    if (config_.peer_lines()) open_peers();
     maintenance_.emplace(io_, config_, data_, repairs_);
     storage_.set_spare_memory(memory_.spare_bytes());  // the changes of a preload may need it
     storage_.start();
@@ -73,18 +73,17 @@ Result<void> Shells::recover(std::optional<HotStart> hot) {
     return {};
 }
 
-void Shells::join_ensemble() {
+void Shells::open_peers() {
     auto links = security_.for_peers();
     links.incoming_max = descriptor_budget(config_, descriptor_limit()).unidentified_peers;
     links.observer_port = config_.observer_master_port;
-    if (config_.core.zab.reconfig_enabled) {
-        config_.set_members(core_->inspect().members().committed());
-        links.admits_guests = true;
-    }
-    security_.update_member_hosts();
-    peers_.emplace(io_, *config_.ensemble, links, security_.ticket_keys(), *this, storage_, warnings_,
+    links.standalone = !config_.ensemble;
+    links.reconfigurable = config_.ensemble && config_.core.zab.reconfig_enabled;
+    if (links.reconfigurable) config_.set_members(core_->inspect().members().committed());
+    if (config_.ensemble) security_.update_member_hosts();
+    peers_.emplace(io_, *config_.peer_lines(), links, security_.ticket_keys(), *this, storage_, warnings_,
                    [this](wire::MemberMessage message) {
-                       if (observer_) observer_->on_message(std::move(message));
+                       if (observer_ && config_.ensemble) observer_->on_message(std::move(message));
                    });
 }
 
@@ -158,7 +157,8 @@ void Shells::finish_batch() {
     const bool idle = core_->inspect().outstanding() <= 1;  // apart from a single request
     // A member of an ensemble never waits for its disk, because its peers expect messages meanwhile (hazard S-29).
     // An inline fsync re-enters this function with LogDurable, and the nested call sends the reply.
-    if (const auto records = storage_.unflushed()) storage_.flush(core_->inspect().outstanding() <= records && !peers_);
+    if (const auto records = storage_.unflushed())
+        storage_.flush(core_->inspect().outstanding() <= records && !config_.ensemble);
     if (idle) {
         // Waiting for more output to send together would gain nothing. Clients come first, because sending to a peer
         // may wake a process that takes this thread's CPU.

@@ -147,7 +147,7 @@ private:
         Shells& shells_;
     };
 
-    void join_ensemble();
+    void open_peers();
     void schedule_deferred_work();
     template <class Output>
     void execute(Output& output);
@@ -187,7 +187,7 @@ private:
     SecurityShell security_{io_, config_, *this, warnings_};
     ClientShell clients_{core_, *this, security_, event_log_, words_};
     StorageShell storage_{io_, config_, *this};
-    std::optional<PeerShell> peers_;  // in an ensemble only
+    std::optional<PeerShell> peers_;  // only with Config::peer_lines()
     ReconfigShell reconfig_{io_, config_, *this};
     ClientPorts client_ports_{config_, warnings_};
     DataAccess data_{config_, queries_, storage_,

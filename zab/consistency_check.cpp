@@ -59,7 +59,7 @@ void ConsistencyCheck::on(const ElectionMessage& message, Outputs& out) {
     const bool always_alone = ours.membership.voters().size() == 1 && ours.membership.votes(self) &&
                               ours.version().counter() == 0 && !state.lineage.restored();
     if (distrusts_ || !always_alone || !state.has_history || !received.zabd || !received.zabd->established) return;
-    if (server_id(received.leader) == self) return;
+    if (server_id(received.leader) == self || (message.unauthenticated && !ours.membership.observers().empty())) return;
     const auto theirs = Configuration::parse(received.config);
     if (!theirs || !(theirs->membership.votes(self) || theirs->membership.observers().contains(self))) return;
     auto others = theirs->membership.voters();
@@ -103,7 +103,7 @@ void ConsistencyCheck::on(Instant now, const LocalDigests& own, bool serving, Ou
 PeerReports::Own ConsistencyCheck::local_state(const LocalDigests& own) const {
     const auto& members = replica_.members();
     const auto& membership = members.committed().membership;
-    const bool plain = !members.proposed() && membership.has_quorums_of(Membership(membership.voters()));
+    const bool plain = !members.proposed() && membership.is_majority();
     return {position_of(replica_.hard_state(), own.digests.back().zxid), own.digests, own.corrupt,
             plain ? membership.voters() : std::set<ServerId>(), own.memory};
 }

@@ -43,6 +43,8 @@ public:
     [[nodiscard]] bool has_quorum(const std::set<ServerId>& servers) const;
     /// The highest zxid that a quorum has on disk. `durable`: how far each voter's log is durable; absent: not at all.
     [[nodiscard]] Zxid committed(const std::map<ServerId, Zxid>& durable) const;
+    /// Quorums are plain majorities.
+    [[nodiscard]] bool is_majority() const { return groups_.empty() && parts_.empty(); }
     /// Whether the same sets of voters are quorums in both. Observers may differ.
     [[nodiscard]] bool has_quorums_of(const Membership& other) const {
         return voters_ == other.voters_ && groups_ == other.groups_;

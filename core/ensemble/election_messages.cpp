@@ -3,6 +3,7 @@
 #include "wire/alive.hpp"
 #include "wire/election_packets.hpp"
 #include "wire/member_report.hpp"
+#include "zab/election/bootstrap.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -11,10 +12,11 @@ namespace zabd::core {
 
 void ElectionMessages::on(const ElectionFrame& frame, Outputs& out) {
     auto payload = frame.payload;
-    if (!frame.stranger && payload.starts_with(wire::kHeartbeatMark))
+    const bool of_member = !frame.stranger && !core_.pipeline.standalone();
+    if (of_member && payload.starts_with(wire::kHeartbeatMark))
         return core_.pipeline.step_zab(zab::HeartbeatReceived{frame.from, payload.substr(wire::kHeartbeatMark.size())},
                                        out);
-    if (const auto report = wire::cut_report(payload); report && !frame.stranger) {
+    if (const auto report = wire::cut_report(payload); report && of_member) {
         if (report->ids && report->ids->sender != frame.from) {
             out.items.emplace_back(WrongPeer{frame.from, report->ids->sender});
             return;
@@ -23,6 +25,10 @@ void ElectionMessages::on(const ElectionFrame& frame, Outputs& out) {
     }
     auto notification = wire::decode_notification(payload);
     if (!notification) return;
+    const bool votes_with_us = of_member && core_.zab().members().joint().votes(core_.options.zab.self);
+    if (!votes_with_us && zab::might_found_ensemble(*notification) && core_.zab().hard_state().has_history)
+        send_data_notice(frame, out);
+    if (core_.pipeline.standalone()) return;
     if (!notification->too_old())
         return core_.pipeline.step_zab(zab::ElectionMessage{frame.from, std::move(*notification), frame.stranger}, out);
     core_.log(Event::Kind::kPeerRefused, zab::server_name(frame.from) + " " + zab::kTooOld, out);
@@ -44,6 +50,16 @@ void ElectionMessages::send_frame(ServerId to, std::string_view notification, Ou
     const auto begin = out.bytes.size();
     out.bytes.append(notification).append(wire::report_trailer(core_.zab().peer_reports().report_for(to)));
     out.items.emplace_back(SendElection{to, begin, out.bytes.size() - begin, notification.empty()});
+}
+
+void ElectionMessages::send_data_notice(const ElectionFrame& asking, Outputs& out) {
+    const auto begin = out.bytes.size();
+    out.bytes.append(wire::encoded_notification(zab::data_notice()));
+    out.items.emplace_back(SendElection{.to = asking.from,
+                                        .begin = begin,
+                                        .size = out.bytes.size() - begin,
+                                        .if_idle = true,
+                                        .stranger = asking.stranger});
 }
 
 void ElectionMessages::report_if_due(Outputs& out) {

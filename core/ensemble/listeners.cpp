@@ -79,6 +79,7 @@ std::vector<Listener> Listeners::all() const {
         const auto address = members_on_all_addresses ? std::string() : own.host;
         const bool required = line->further.empty() && !stays_standalone;
         add({.kind = kElection, .address = address, .port = own.election_port, .required = required});
+        if (!takes_learners) continue;
         add({.kind = kQuorum, .address = address, .port = own.quorum_port, .required = required});
         if (observer_port != 0) add({.kind = kObservers, .address = address, .port = observer_port, .required = false});
     }

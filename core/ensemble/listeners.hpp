@@ -46,10 +46,11 @@ struct Listeners {
     Listener client{.kind = Listener::Kind::kClient, .wanted = false};
     Listener secure_client{.kind = Listener::Kind::kSecureClient, .wanted = false};
     std::vector<Listener> http{};
-    std::optional<wire::EnsembleServer> line{};  // nullopt: standalone
-    std::uint16_t observer_port = 0;             // 0: none
+    std::optional<wire::EnsembleServer> line{};
+    std::uint16_t observer_port = 0;  // 0: none
     bool members_on_all_addresses = false;
     bool stays_standalone = false;  // it needs no ports for members
+    bool takes_learners = true;     // false: of its line, it opens only the election port
     bool has_client_tls = true;     // it has the stores for a secure client port
 
     void follow(const wire::EnsembleServer& next);

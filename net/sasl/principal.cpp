@@ -47,4 +47,9 @@ bool is_member(const Step& login, const std::vector<std::string>& hosts) {
            std::ranges::any_of(hosts, [&](const std::string& host) { return equal_but_for_case(host, user->host); });
 }
 
+bool is_same_service(const Step& login) {
+    const auto user = user_in_own_realm(login);
+    return user && !user->host.empty() && login.server_principal.starts_with(user->name + '/');
+}
+
 }  // namespace zabd::sasl

@@ -32,5 +32,7 @@ struct IdOptions {
 /// True for every DIGEST-MD5 user. Anyone in a Kerberos realm can authenticate, so a principal must be the server's
 /// own, or NAME/HOST in the server's realm with one of `hosts` (CVE-2023-44981).
 [[nodiscard]] bool is_member(const Step& login, const std::vector<std::string>& hosts);
+/// The principal is that of the server's service on any host of its realm, as a server that is no member yet has.
+[[nodiscard]] bool is_same_service(const Step& login);
 
 }  // namespace zabd::sasl

@@ -45,7 +45,7 @@ constexpr std::size_t kDescriptorsPerNamedPort = 3;  // for further addresses
 std::size_t budget_threads(const Config& config, std::size_t limit, DescriptorBudget& budget) {
     budget.handshake_threads = static_cast<unsigned>(std::clamp<std::size_t>(limit / 128, 1, 64));
     // The spare ones are for members that join later.
-    budget.lookups = all_host_names(config).size() + (config.ensemble ? budget.unidentified_peers / 2 : 0);
+    budget.lookups = all_host_names(config).size() + (config.peer_lines() ? budget.unidentified_peers / 2 : 0);
     const auto& sasl = config.sasl;
     std::size_t threads = (sasl.clients ? 1 : 0) + (sasl.members ? 1 : 0) + (sasl.own_login ? 1 : 0);
     const auto add_tls = [&](const tls::Options& tls, std::size_t count) {
@@ -69,12 +69,11 @@ DescriptorBudget descriptor_budget(const Config& config, std::size_t limit, std:
                             .metrics_port = http / 8,
                             .unidentified_peers = std::clamp<std::size_t>(limit / 96, 8, 64)};
     auto others = own + (config.admin.enabled ? http / 4 * 3 : 0) + (config.metrics.enabled ? http / 4 : 0);
-    if (config.ensemble) {
+    if (const auto& lines = config.peer_lines()) {
         // Each of the two ports is a stage. TLS and SASL are further stages, with two descriptors per connection.
         const std::size_t stages = 2 + (config.has_quorum_tls() ? 2 : 0) + (config.sasl.members ? 2 : 0);
-        others += stages * budget.unidentified_peers + 3 * config.ensemble->servers.size();
-        if (config.observer_master_port != 0)
-            others += 2 * (budget.unidentified_peers + config.ensemble->servers.size());
+        others += stages * budget.unidentified_peers + 3 * lines->servers.size();
+        if (config.observer_master_port != 0) others += 2 * (budget.unidentified_peers + lines->servers.size());
     }
     others += budget_threads(config, limit, budget) + listening_names(config).size() * kDescriptorsPerNamedPort;
     budget.clients = std::max(limit - std::min(others, limit), limit / 8);

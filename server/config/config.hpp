@@ -161,6 +161,8 @@ struct Config {
 
     // The ensemble. Without one this server is standalone.
     std::optional<Ensemble> ensemble;
+    /// The only server line of a standalone server. On its election port, it tells empty servers that it has data.
+    std::optional<Ensemble> standalone_line;
     bool standalone_enabled = true;          // false: an ensemble may have a single participant
     std::uint16_t observer_master_port = 0;  // for ZooKeeper's observers; 0: none
     bool local_sessions = false;             // zabd has none, but refuses what they could not do
@@ -192,7 +194,9 @@ struct Config {
     [[nodiscard]] bool stays_standalone() const {
         return !ensemble || (ensemble->servers.size() == 1 && !core.zab.reconfig_enabled);
     }
-    [[nodiscard]] bool has_quorum_tls() const { return ensemble && (ssl_quorum || quorum_port_unified); }
+    /// The server lines by which this server listens for others. nullopt: it does not.
+    [[nodiscard]] const std::optional<Ensemble>& peer_lines() const { return ensemble ? ensemble : standalone_line; }
+    [[nodiscard]] bool has_quorum_tls() const { return peer_lines() && (ssl_quorum || quorum_port_unified); }
     /// Applies a reconfiguration. The client ports follow this server's `server.N` line (core/ensemble/listeners.hpp).
     void set_members(const zab::Configuration& members);
     /// Whether clients without credentials are refused. If so, no other interface may show them znodes either.

@@ -186,7 +186,13 @@ Result<void> complete_ensemble(const std::string& name, ConfigDraft& draft) {
     }
     ZABD_TRY(check_servers(name, draft));
     if (is_ensemble(draft)) return form_ensemble(name, draft);
-    return set_client_endpoints(name, *draft.ensemble.servers.begin(), draft);
+    const auto& line = *draft.ensemble.servers.begin();
+    draft.config.standalone_line = Ensemble{.self = line.first,
+                                            .servers = {line},
+                                            .membership = zab::Membership({line.first}),
+                                            .config_text = {},
+                                            .listen_on_all_ips = draft.listen_on_all_ips};
+    return set_client_endpoints(name, line, draft);
 }
 
 }  // namespace zabd::server

@@ -90,14 +90,16 @@ Result<void> check_binding(Listener::Kind kind, const std::vector<core::Listener
 
 core::Listeners listening_addresses(const Config& config) {
     using enum Listener::Kind;
+    const auto& lines = config.peer_lines();
     core::Listeners table{.client = {kClient, config.client_address, config.client_port, config.has_plain_port},
                           .secure_client = {kSecureClient, config.secure_address, config.secure_port.value_or(0),
                                             config.secure_port.has_value()},
                           .observer_port = config.observer_master_port,
-                          .members_on_all_addresses = config.ensemble && config.ensemble->listen_on_all_ips,
+                          .members_on_all_addresses = lines && lines->listen_on_all_ips,
                           .stays_standalone = config.stays_standalone(),
+                          .takes_learners = config.ensemble.has_value(),
                           .has_client_tls = config.serves_tls()};
-    if (config.ensemble) table.line = config.ensemble->own();
+    if (lines) table.line = lines->own();
     if (const auto& admin = config.admin; admin.enabled)
         table.http.push_back(
             {.kind = kAdmin, .address = admin.address, .port = admin.port, .required = admin.port_given});

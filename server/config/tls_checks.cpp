@@ -169,7 +169,6 @@ Result<void> prepare_client_tls(const std::string& name, ConfigDraft& draft) {
 
 Result<void> complete_quorum_tls(const std::string& name, ConfigDraft& draft) {
     auto& config = draft.config;
-    if (!config.has_quorum_tls()) return {};
     const auto& tls = config.quorum_tls;
     if (!tls.key_store.location.empty() && !tls.trust_store.location.empty()) {
         warn_of_untrusted(tls, draft.place("ssl.quorum.trustStore.location", name), config.warnings);
@@ -181,6 +180,19 @@ Result<void> complete_quorum_tls(const std::string& name, ConfigDraft& draft) {
         fmt::format(
             "{}: {} needs {}: servers authenticate each other with mutual TLS", draft.place(key, name), key,
             tls.key_store.location.empty() ? "ssl.quorum.keyStore.location" : "ssl.quorum.trustStore.location"));
+}
+
+/// A standalone server can do without its election port.
+Result<void> prepare_quorum_tls(const std::string& name, ConfigDraft& draft) {
+    auto& config = draft.config;
+    if (!config.has_quorum_tls()) return {};
+    auto complete = complete_quorum_tls(name, draft);
+    if (config.ensemble) return complete;
+    if (complete) complete = tls::check(config.quorum_tls);
+    if (complete) return {};
+    config.warnings.push_back(complete.error().where + ". So the election port stays closed");
+    config.standalone_line.reset();
+    return {};
 }
 
 }  // namespace
@@ -199,8 +211,8 @@ Result<void> complete_tls(const std::string& name, ConfigDraft& draft) {
     if (!draft.given.contains("ssl.quorum.clientHostnameVerification")) config.quorum_tls.checks_client_host = true;
     for (auto* tls : {&config.client_tls, &config.quorum_tls})
         if (!tls->checks_server_host) tls->checks_client_host = false;
-    auto clients = prepare_client_tls(name, draft);
-    return clients ? complete_quorum_tls(name, draft) : clients;
+    ZABD_TRY(prepare_client_tls(name, draft));
+    return prepare_quorum_tls(name, draft);
 }
 
 }  // namespace zabd::server

@@ -89,6 +89,7 @@ void PeerShell::send(LinkId link, std::string_view bytes) {
 
 void PeerShell::send_election(const core::SendElection& output, std::string_view payload) {
     if (!links_) return;
+    if (output.stranger) return links_->answer_stranger(output.to, payload);
     output.if_idle ? links_->offer_election(output.to, payload) : links_->send_election(output.to, payload);
 }
 

@@ -97,7 +97,7 @@ void Mesh::try_dial(const Dialling& dialling) {
     const bool there = !dropped(dialling) && passes(dialling.from, to);
     const bool back = passes(to, dialling.from);
     const auto& end = *machines_[to].end;
-    const bool listens = dialling.election ? end.listens() && end.admits(dialling.from) : end.takes_learners();
+    const bool listens = dialling.election ? end.listens() : end.takes_learners();
     if (there && back) {
         if (listens) return dialling.election ? connect_election(dialling) : connect(dialling);
         const auto patience = machines_[dialling.from].end->patience();

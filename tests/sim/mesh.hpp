@@ -34,8 +34,6 @@ public:
     [[nodiscard]] virtual bool listens() const = 0;
     /// Whether it accepts connections on the quorum port. Servers other than zabd do so only when they are to lead.
     [[nodiscard]] virtual bool takes_learners() const { return listens(); }
-    /// Whether it accepts that server's hello on the election port.
-    [[nodiscard]] virtual bool admits(ServerId) const { return true; }
     /// How long it keeps trying to connect to a quorum port that refuses it, while that server is up.
     [[nodiscard]] virtual Duration patience() const { return seconds(1); }
     virtual void on_peer_opened(LinkId link, bool dialled, ServerId peer) = 0;

@@ -155,8 +155,8 @@ private:
     static constexpr std::size_t kJobs = static_cast<std::size_t>(Job::kInstall) + 1;
 
     // MeshEnd
-    [[nodiscard]] bool listens() const override { return accepts() && !standalone(); }
-    [[nodiscard]] bool admits(ServerId peer) const override;
+    [[nodiscard]] bool listens() const override { return accepts(); }
+    [[nodiscard]] bool takes_learners() const override { return accepts() && !standalone(); }
     void on_peer_opened(LinkId link, bool dialled, ServerId peer) override;
     void on_peer_unreachable() override;
     void on_peer_bytes(LinkId link, std::string bytes) override;

@@ -19,12 +19,6 @@ constexpr Duration kSliceMax = milliseconds(5);
 
 // --- in --------------------------------------------------------------------------------------------------------------
 
-bool Server::admits(ServerId peer) const {
-    const auto& members = options_.core.zab.membership;
-    return options_.core.zab.reconfig_enabled || members.voters().size() == 1 || members.votes(peer) ||
-           members.observers().contains(peer);
-}
-
 void Server::on_peer_opened(LinkId link, bool dialled, ServerId peer) {
     peers_[link].server = peer;
     input([this, link, dialled] {

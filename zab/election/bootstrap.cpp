@@ -1,7 +1,5 @@
 #include "zab/election/bootstrap.hpp"
 
-#include <algorithm>
-
 namespace zabd::zab {
 namespace {
 
@@ -10,8 +8,7 @@ using wire::PeerState;
 constexpr Millis kObjectionWindow{200};  // time for newer messages to contradict: those that say "empty" may be old
 
 /// The voter never logged anything, or lost log and hard state. If it lost only the log, it reports an epoch.
-bool is_empty(const ElectionMessage& message) {
-    const auto& received = message.notification;
+bool is_empty(const wire::Notification& received) {
     return received.state == PeerState::kLooking &&
            (received.zxid == 0 || (received.zxid == -1 && received.epoch == 0));
 }
@@ -22,14 +19,17 @@ bool has_lost_history(const ElectionMessage& message) {
 }
 
 /// Empty, and it never took part in an epoch.
-bool is_new(const ElectionMessage& message) { return is_empty(message) && message.notification.epoch == 0; }
+bool is_new(const ElectionMessage& message) {
+    return is_empty(message.notification) && message.notification.epoch == 0;
+}
 
-/// The voter has a history, had one, or is in an ensemble that runs. Following and leading ZooKeeper servers report
+/// The server has a history, had one, or is in an ensemble that runs. Following and leading ZooKeeper servers report
 /// epoch 0 until their epoch is established.
 bool has_history(const ElectionMessage& message) {
     const auto& received = message.notification;
     if (received.zxid > 0 || has_lost_history(message)) return true;
-    return received.state != PeerState::kLooking && (received.zabd ? received.zabd->established : received.epoch > 0);
+    if (received.zabd) return received.zabd->established || received.zabd->branch.last != Zxid{};
+    return received.state != PeerState::kLooking && received.epoch > 0;
 }
 
 /// The voter looks for a leader, or has chosen one that is not established yet and may need our promise too. Only zabd
@@ -45,6 +45,10 @@ Vote vote_of(const wire::Notification& notification) {
     return {notification.leader, notification.zxid, notification.epoch};
 }
 
+bool might_found_ensemble(const wire::Notification& notification) {
+    return notification.zabd && is_empty(notification);
+}
+
 void Bootstrap::begin(Instant now) {
     if (!begun_at_) begun_at_ = now;
 }
@@ -54,8 +58,13 @@ void Bootstrap::on(Instant now, const ElectionMessage& message) {
     heard_at_[message.from] = now;
 }
 
-bool Bootstrap::history_exists() const {
-    return std::ranges::any_of(messages_, [](const auto& entry) { return has_history(entry.second); });
+void Bootstrap::note_data(const ElectionMessage& message) {
+    const bool abstains = membership_.votes(message.from) && message.notification.leader == wire::kNoVote;
+    if (has_history(message)) {
+        with_data_[message.from] = message.notification.config;
+    } else if (!abstains) {
+        with_data_.erase(message.from);
+    }
 }
 
 Millis Bootstrap::silent_for(Instant now, ServerId voter) const {
@@ -65,12 +74,12 @@ Millis Bootstrap::silent_for(Instant now, ServerId voter) const {
 
 Bootstrap::Verdict Bootstrap::judge(Instant now, const std::set<ServerId>& unreachable, bool empty_here) {
     std::set<ServerId> new_voters{self_};
-    bool all_are_empty = true, all_are_present = true, others_are_absent = true;
+    bool all_are_empty = !history_exists(), all_are_present = true, others_are_absent = true;
     for (const auto voter : membership_.voters()) {
         if (voter == self_) continue;
         const auto found = messages_.find(voter);
         const auto* message = found == messages_.end() ? nullptr : &found->second;
-        const bool empty = message && is_empty(*message);
+        const bool empty = message && is_empty(message->notification);
         const bool heard = message && !absent(now, voter) && !unreachable.contains(voter);
         all_are_empty = all_are_empty && empty;
         all_are_present = all_are_present && heard && awaits_epoch(*message) && !has_lost_history(*message);

@@ -7,6 +7,7 @@
 //              kAbsence. A voter that ever reported a history is waited for, however long it is away;
 //           3. with a history: all voters are present, and none knows that it lost its own. A transaction that none of
 //              them has exists nowhere.
+//           There is no new ensemble while any server is known to have data, be it a voter here or not.
 // Effects   none. Time is an argument.
 //
 // The evidence is the last message of each voter, which may be old: ZooKeeper's servers repeat their last message on a
@@ -23,6 +24,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
 
 namespace zabd::zab {
 
@@ -34,6 +36,11 @@ struct Vote {
 };
 [[nodiscard]] Vote vote_of(const wire::Notification& notification);
 
+/// A server with data tells so to an empty one, even if it does not vote with it: as a standalone server, an observer,
+/// or because the other has not authenticated as a member. The answer is no vote, and reveals nothing else.
+[[nodiscard]] bool might_found_ensemble(const wire::Notification& notification);
+[[nodiscard]] inline wire::Notification data_notice() { return {.zabd = {{.established = true}}}; }
+
 class Bootstrap {
 public:
     /// A voter that has been silent for so long counts as absent. Longer than the longest pause between two
@@ -44,13 +51,17 @@ public:
 
     /// We begin to look for a leader. Only the first call has an effect.
     void begin(Instant now);
+    /// A vote that we can count.
     void on(Instant now, const ElectionMessage& message);
+    /// Any message, from any server.
+    void note_data(const ElectionMessage& message);
 
     enum class Verdict : std::uint8_t { kWait, kNew, kAssumedNew, kSupport };  // the last three: cases 1, 2, 3 above
     /// `empty_here`: our server never took part in an epoch either, and it may form a new ensemble.
     [[nodiscard]] Verdict judge(Instant now, const std::set<ServerId>& unreachable, bool empty_here);
-    /// Some voter reports a history.
-    [[nodiscard]] bool history_exists() const;
+    /// The servers that report a history, each with its server lines.
+    [[nodiscard]] const std::map<ServerId, std::string>& with_data() const { return with_data_; }
+    [[nodiscard]] bool history_exists() const { return !with_data_.empty(); }
 
     /// The last message of each voter.
     [[nodiscard]] const std::map<ServerId, ElectionMessage>& messages() const { return messages_; }
@@ -63,6 +74,7 @@ private:
     std::optional<Instant> begun_at_;
     std::map<ServerId, ElectionMessage> messages_;
     std::map<ServerId, Instant> heard_at_;
+    std::map<ServerId, std::string> with_data_;
     std::optional<Instant> all_empty_since_;
 };
 

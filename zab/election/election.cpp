@@ -47,6 +47,7 @@ Election::Election(ServerId self, Membership membership, std::string config_text
       may_form_(may_form_ensemble),
       bootstrap_(self_, membership_),
       availability_(self_, membership_, bootstrap_),
+      peer_members_(self_, membership_),
       peer_timelines_(self_, bootstrap_, std::move(archived)),
       ranking_(membership_) {}
 
@@ -112,10 +113,16 @@ void Election::abstain(std::vector<Output>& out) {
 
 void Election::on(Instant now, const ElectionMessage& message, std::vector<Output>& out) {
     availability_.note_activity(message.from);
+    bootstrap_.note_data(message);
+    if (!reconfigurable_) peer_members_.on(now, message, config_text_);
     const auto& received = message.notification;
     const auto extension = received.zabd.value_or(wire::NotificationExtension{});
     if (membership_.votes(message.from))
         ranking_.note(message.from, {.has_disk_space = !extension.disk_full, .priority = extension.priority});
+    if (received == data_notice()) {
+        if (membership_.votes(message.from)) availability_.note_misconfigured(message.from);
+        return;
+    }
     if (received.state == PeerState::kLooking && received.leader == wire::kNoVote && membership_.votes(message.from)) {
         availability_.note_abstains(message.from);
         tally_.withdraw(message.from);
@@ -230,8 +237,9 @@ void Election::handle_settled(ServerId from, const PeerVote& peer) {
 
 /// Do a quorum and the leader itself agree with this voter?
 bool Election::quorum_agrees(Tally::Among among, const PeerVote& peer) const {
-    return membership_.has_quorum(tally_.agreeing(among, peer)) && leader_agrees(among, peer) &&
-           peer_timelines_.may_lead(*server_id(peer.vote.leader));
+    const auto leader = *server_id(peer.vote.leader);
+    return peer_members_.elect(tally_.agreeing(among, peer), leader) && leader_agrees(among, peer) &&
+           peer_timelines_.may_lead(leader);
 }
 
 /// The server that we elected may have been too late, so that a quorum follows another one.
@@ -295,6 +303,7 @@ void Election::set_eligibility(Instant now, Eligibility eligibility, std::vector
 // --- decision --------------------------------------------------------------------------------------------------------
 
 void Election::reconsider(Instant now, std::vector<Output>& out) {
+    ranking_.set_unlisted(peer_members_.unlisted(now - kVoteLifetime));
     if (const auto best = best_vote(); takes_part() && best != vote_) change_vote(now, best, out);
 }
 
@@ -312,7 +321,7 @@ void Election::look_for_quorum(Instant now) {
     auto servers = tally_.voters_for(vote_);
     if (vote_.leader == number(self_) && (eligibility_ == Eligibility::kSupports || !peer_timelines_.may_lead(self_)))
         servers.clear();
-    if (!membership_.has_quorum(servers)) return decide_at_.reset();
+    if (!peer_members_.elect(servers, server_id(vote_.leader).value_or(self_))) return decide_at_.reset();
     if (all_heard()) return decide(vote_);
     if (!decide_at_) decide_at_ = now + kFinalizeWait;
 }
@@ -363,7 +372,8 @@ void Election::tick(Instant now, std::vector<Output>& out) {
         stands_from_.reset();
         reconsider(now, out);
     }
-    if (ranking_.expire(now)) reconsider(now, out);
+    if (ranking_.expire(now) || ranking_.set_unlisted(peer_members_.unlisted(now - kVoteLifetime)))
+        reconsider(now, out);
     look_for_quorum(now);
     if (looking() && decide_at_ && now >= *decide_at_) return decide(vote_);
     if (!looking() || now < send_at_) return;
@@ -391,6 +401,7 @@ void Election::answer(const ElectionMessage& message, std::vector<Output>& out) 
     const auto& received = message.notification;
     // Observers do not answer: their vote counts nowhere, and two observers would answer each other for ever.
     if (received.state != PeerState::kLooking || !membership_.votes(self_)) return;
+    if (looking() && peer_members_.omits_us(message.from)) return;  // it would answer each answer, as to any outsider
     const bool outsider = !membership_.votes(message.from);
     const bool behind = looking() && received.round < tally_.round();
     // When we sent our vote, this voter may still have been following a leader and ignored it. It must hear us in this
@@ -442,7 +453,7 @@ std::string Election::why_no_leader(Instant now) const {
             text +=
                 " (db.autocreate=false). If the ensemble is new, create the file initialize in dataDir and start "
                 "again. After zabd recover on another member, start with db.autocreate=true instead";
-        text += ".";
+        text += "." + availability_.why_not_new(config_text_);
     }
     return text + peer_timelines_.why_blocked();
 }

@@ -19,6 +19,7 @@
 // - A voter without a history sends zxid -1. Nobody counts its vote, and it counts no votes, because its disk may have
 //   lost transactions that it acknowledged (hazard Z-15). Exceptions: bootstrap.hpp.
 // - A voter with a history follows no leader that would overwrite it (peer_timelines.hpp).
+// - Voters whose server lines differ by one voter elect together (peer_members.hpp).
 // - Only the committed membership elects. During a reconfiguration its leader needs servers that cannot vote yet, so
 //   these follow any server that reports that it leads.
 // - One object lives as long as the process, because it answers LOOKING voters even while we have a role.
@@ -29,6 +30,7 @@
 #include "wire/election_packets.hpp"
 #include "zab/configuration.hpp"
 #include "zab/election/bootstrap.hpp"
+#include "zab/election/peer_members.hpp"
 #include "zab/election/peer_timelines.hpp"
 #include "zab/election/ranking.hpp"
 #include "zab/election/tally.hpp"
@@ -157,6 +159,7 @@ private:
 
     Bootstrap bootstrap_;
     VoterAvailability availability_;
+    PeerMembers peer_members_;
     PeerTimelines peer_timelines_;
     Ranking ranking_;
     Tally tally_;

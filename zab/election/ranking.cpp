@@ -22,8 +22,8 @@ bool Ranking::beats(const Vote& vote, const Vote& other) const {
     if (!leader || !membership_.may_lead(*leader)) return false;
     const auto rank = [this](const Vote& one) {
         const auto server = server_id(one.leader);
-        return std::tuple(one.epoch, one.zxid, counts_until_ && server ? preference_of(*server) : Preference{},
-                          one.leader);
+        return std::tuple(one.zxid >= 0 && !(server && unlisted_.contains(*server)), one.epoch, one.zxid,
+                          counts_until_ && server ? preference_of(*server) : Preference{}, one.leader);
     };
     return rank(vote) > rank(other);
 }

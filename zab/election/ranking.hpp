@@ -1,7 +1,8 @@
 // Orders votes.
 //
 // Order     The higher epoch wins, then the higher zxid, then the preference, then the higher server id. So a
-//           preference decides only between equal histories, and never costs a transaction.
+//           preference decides only between equal histories, and never costs a transaction. An unlisted server
+//           (peer_members.hpp) ranks last. If the quorum needs its history, discovery stops the winner.
 // Rules     A voter with free disk space is preferred to one without, and then the higher priority wins. After 1 s
 //           without a decision preferences are ignored, because ZooKeeper does not know them.
 // Effects   none. Time is an argument.
@@ -16,6 +17,8 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
+#include <utility>
 
 namespace zabd::zab {
 
@@ -34,6 +37,8 @@ public:
     void begin(Instant now);
     /// Records the preference that a voter reports, or our own.
     void note(ServerId voter, Preference preference) { preferences_[voter] = preference; }
+    /// True: they have changed, so another vote may be the best one.
+    bool set_unlisted(const std::set<ServerId>& servers) { return std::exchange(unlisted_, servers) != servers; }
     /// True: preferences have just stopped counting, so another vote may be the best one.
     [[nodiscard]] bool expire(Instant now);
 
@@ -44,6 +49,7 @@ public:
 private:
     const Membership& membership_;
     std::map<ServerId, Preference> preferences_;
+    std::set<ServerId> unlisted_;
     std::optional<Instant> counts_until_;  // nullopt: preferences do not count any more
 };
 

@@ -77,6 +77,16 @@ std::string VoterAvailability::why_no_leader(Instant now, std::string_view confi
     return text;
 }
 
+std::string VoterAvailability::why_not_new(std::string_view config_text) const {
+    std::vector<ServerId> servers;
+    for (const auto& [server, lines] : heard_.with_data())
+        if (!membership_.votes(server) || lines.empty() || !same_members(lines, config_text)) servers.push_back(server);
+    if (servers.empty()) return {};
+    return " It founds no new ensemble, because there are data at " + names_of(servers) +
+           ". To keep them, restart each such server as a voter with the same server lines as this one. To discard "
+           "them, stop it and restart the empty servers.";
+}
+
 Note VoterAvailability::bootstrap_warning(Instant now) const {
     const auto absent = voters_that([&](ServerId voter) { return heard_.absent(now, voter); });
     return {"forming a new ensemble without " + names_of(absent) +

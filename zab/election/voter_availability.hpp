@@ -40,6 +40,8 @@ public:
     [[nodiscard]] std::vector<ServerId> other_voters() const;
     /// How other voters keep us from electing a leader, in complete sentences. `config_text`: our server lines.
     [[nodiscard, gnu::cold]] std::string why_no_leader(Instant now, std::string_view config_text) const;
+    /// Which servers with data an empty server cannot join, as sentences that each begin with a space.
+    [[nodiscard, gnu::cold]] std::string why_not_new(std::string_view config_text) const;
     /// The warning that we bootstrap a new ensemble without the absent voters.
     [[nodiscard, gnu::cold]] Note bootstrap_warning(Instant now) const;
 

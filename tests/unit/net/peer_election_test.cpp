@@ -268,7 +268,7 @@ TEST_CASE("a server that cannot be reached is told with its address and the reas
           "cannot reach server=1: 127.0.0.1:" + std::to_string(mesh.election_port(1)) + ": Connection refused");
 }
 
-TEST_CASE("a connection without a valid hello of a configured server is closed with a warning", "[net][peers]") {
+TEST_CASE("a connection without a valid hello is closed with a warning", "[net][peers]") {
     struct Case {
         const char* name;
         std::string words;
@@ -279,9 +279,7 @@ TEST_CASE("a connection without a valid hello of a configured server is closed w
     const auto c = GENERATE(values<Case>({
         {"another version", std::string("\xff\xff\xff\xff\xff\xff\xff\xfe", 8), kNotAServer,
          "it does not send what a ZooKeeper server sends"},
-        {"not in the configuration", hello_of(4), kNotConfigured, "it is not in the configuration"},
         {"far from the configuration", hello_of(0x7fffffffffffffff), kNotConfigured, "it is not in the configuration"},
-        {"the same in its lowest byte only", hello_of(0x103), kNotConfigured, "it is not in the configuration"},
         {"our own id", hello_of(2), kOurId, "this server has the same id"},
     }));
     CAPTURE(c.name);
@@ -297,6 +295,17 @@ TEST_CASE("a connection without a valid hello of a configured server is closed w
     CHECK(mesh.heard[2].warnings[0].about == "127.0.0.1");
     CHECK_THAT(mesh.heard[2].warnings[0].text, Catch::Matchers::ContainsSubstring(c.warning));
     CHECK(mesh.heard[2].ups.empty());
+}
+
+TEST_CASE("a server outside the configuration is heard under its own id, with a warning", "[net][peers]") {
+    const int guest = GENERATE(4, 0x103);
+    PeerMesh mesh;
+    mesh.start(2);
+    auto somebody = mesh.connect(mesh.election_port(2));
+    PeerMesh::write(somebody, hello_of(guest) + framed("vote"));
+    REQUIRE(mesh.until([&] { return !mesh.heard[2].frames.empty(); }));
+    CHECK(mesh.heard[2].frames == Frames{{guest, "vote"}});
+    CHECK(mesh.heard[2].warnings.at(0).kind == PeerWarning::Kind::kNotConfigured);
 }
 
 TEST_CASE("a frame of no length, or over the limit, ends the connection", "[net][peers]") {

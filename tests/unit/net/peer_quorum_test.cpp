@@ -290,7 +290,7 @@ TEST_CASE("a port in use is told", "[net][peers]") {
                                    .peers = {{.server = ServerId{2},
                                               .quorum = {{"127.0.0.1", mesh.quorum_port(2)}},
                                               .election = {{"127.0.0.1", mesh.election_port(2)}}}},
-                                   .admits_guests = true};
+                                   .reconfigurable = true};
     PeerLinks links{mesh.io, options, heard};
     const auto outcome = links.listen();
     REQUIRE_FALSE(outcome);

@@ -428,5 +428,35 @@ TEST_CASE("votes are told again, often enough for a healed network to be noticed
     CHECK(told == std::vector<std::int64_t>{200, 600, 1000, 1400, 1800});
 }
 
+TEST_CASE("a failed candidate lets an equal history go first, and stands if there is none", "[zab][election]") {
+    const auto [zxid, first_vote, winner] = GENERATE(table<std::int64_t, std::int64_t, std::int64_t>({
+        {0x100000005, 2, 2},
+        {0x100000004, wire::kNoVote, 1},
+    }));
+    TestElection node;
+    node.election.begin(node.now, {.zxid = Zxid::of(1, 5), .priority = 9, .yields = true}, node.out);
+    CHECK(node.received()->notification.leader == wire::kNoVote);
+    node.looking(kTwo, 2, zxid);
+    CHECK(node.election.notification().leader == first_vote);
+    node.wait(Millis(700));
+    CHECK(node.election.notification().leader == winner);
+}
+
+TEST_CASE("empty voters found no ensemble once any server has told of data", "[zab][election]") {
+    const auto [from, told] = GENERATE(table<ServerId, Notification>({
+        {kThree, data_notice()},
+        {kThree, {PeerState::kFollowing, 9, 0x100000005, 1, 1}},  // of a leader that we do not list
+        {kFour, {PeerState::kLeading, 4, 0x100000005, 1, 1}},
+    }));
+    const bool tells = GENERATE(false, true);
+    TestElection node;
+    node.begin(std::nullopt);
+    if (tells) node.hear(from, told);
+    node.wait(2 * Bootstrap::kAbsence);
+    node.looking(kTwo, 2, -1);
+    CHECK(node.election.forms_new() == !tells);
+    CHECK(node.election.why_no_leader(node.now).contains("there are data at " + server_name(from)) == tells);
+}
+
 }  // namespace
 }  // namespace zabd::zab

@@ -1,0 +1,36 @@
+#include "zab/election/peer_members.hpp"
+
+#include "tests/catch.hpp"
+#include "tests/unit/zab/test_election.hpp"
+
+namespace zabd::zab {
+namespace {
+
+ElectionMessage vote_with_three_lines() {
+    return {kTwo,
+            {.leader = 2,
+             .zxid = 5,
+             .config = "server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\nversion=0",
+             .zabd = wire::NotificationExtension{}}};
+}
+
+TEST_CASE("a leader with one voter less is elected by its own quorum", "[zab][election]") {
+    const Membership four({kOne, kTwo, kThree, kFour});
+    PeerMembers members(kFour, four);
+    members.on({}, vote_with_three_lines(), "");
+    CHECK(members.elect({kTwo, kThree}, kTwo));
+    CHECK_FALSE(members.elect({kTwo, kThree}, kThree));
+    CHECK_FALSE(members.elect({kTwo, kFour}, kTwo));
+    CHECK(members.unlisted({}) == std::set{kFour});
+    CHECK(members.unlisted(Instant(Millis(1))).empty());
+}
+
+TEST_CASE("one of two new voters takes no history from a leader that lists neither", "[zab][election]") {
+    const Membership five({kOne, kTwo, kThree, kFour, ServerId{5}});
+    PeerMembers members(kFour, five);
+    members.on({}, vote_with_three_lines(), "");
+    CHECK_FALSE(members.elect({kOne, kTwo, kThree}, kTwo));
+}
+
+}  // namespace
+}  // namespace zabd::zab
