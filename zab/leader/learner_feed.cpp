@@ -11,6 +11,13 @@ namespace zabd::zab {
 
 using wire::PacketType;
 
+namespace {
+
+/// ZooKeeper makes DIFFs from its last commitLogCount transactions, 500 by default. An earlier gap does no harm.
+constexpr std::size_t kDeferredCommitsMax = 10'000;
+
+}  // namespace
+
 // --- stages ----------------------------------------------------------------------------------------------------------
 
 void LearnerFeed::introduce(const wire::LearnerInfo& info, bool observes) {
@@ -98,12 +105,13 @@ void LearnerFeed::send_record(const LogRecord& record, Outputs& out) {
     auto txn = zabd_ ? record.txn : wire::txn_for_zookeeper(record.txn, replica_.options().zookeeper);
     if (observes_ && stage_ == Stage::kLive) return send_inform(record.zxid, std::move(txn), out);
     send(PacketType::kProposal, record.zxid, std::move(txn), out);
-    if (stage_ != Stage::kAnnounced && uncommitted_.empty() && record.zxid <= epoch_.committed_for_learners()) {
-        committed_sent_ = record.zxid;
-        send_commit(record.zxid, out);
-    } else {
-        uncommitted_.push_back(record.zxid);
-    }
+    uncommitted_.push_back(record.zxid);
+    const auto deferred = defers_commits_ && stage_ == Stage::kCatchingUp ? kDeferredCommitsMax : 0;
+    if (stage_ == Stage::kAnnounced || uncommitted_.size() != deferred + 1) return;
+    if (uncommitted_.front() > epoch_.committed_for_learners()) return;
+    committed_sent_ = uncommitted_.front();
+    uncommitted_.pop_front();
+    send_commit(committed_sent_, out);
 }
 
 /// A ZooKeeper learner needs a COMMIT for each record. For a zabd learner, one COMMIT covers all records before it.

@@ -6,6 +6,9 @@
 //   (hazard Z-49).
 // - The learner gets the records that it lacks, then NEWLEADER, and after UPTODATE each new record. Between the two
 //   packets it gets no COMMIT, because ZooKeeper's learners fail on one there (hazards Z-03, Z-25).
+// - A ZooKeeper follower that joins an established leader without a snapshot gets its last COMMITs after UPTODATE.
+//   3.9.3 omits what is committed before NEWLEADER from the DIFFs that it later sends as a leader (hazard Z-90). It
+//   then has our epoch before our history. That cannot win it an election, because a quorum already has both.
 // - An observer gets only committed records, as INFORMs once it is up to date. It sends no ACKs for them.
 // - Logs are written in order, so one zxid says how far the learner is durable (hazard Z-28).
 //
@@ -38,6 +41,8 @@ public:
     void promote() { observes_ = observes_ && !reconfigures_; }
     /// After DIFF, TRUNC or the snapshot, the learner has all records up to `cursor`.
     void place(Zxid cursor);
+    /// The learner keeps its own log: it was sent DIFF or TRUNC.
+    void continue_log() { defers_commits_ = !zabd_ && !observes_ && epoch_.established(); }
     /// Records may follow on the link from here on.
     void start();
     /// The learner was sent UPTODATE.
@@ -93,8 +98,9 @@ private:
     bool reconfigures_ = false;  // the learner is zabd, and supports reconfiguration
     bool observes_ = false;
     bool congested_ = false;
+    bool defers_commits_ = false;
     Zxid cursor_;
-    Zxid committed_sent_;           // last record that it was sent together with its COMMIT
+    Zxid committed_sent_;           // last record whose COMMIT it was sent among the records
     std::deque<Zxid> uncommitted_;  // records sent without their COMMIT, ascending
     Zxid newleader_at_;             // NEWLEADER followed this record; its ACK makes all up to here durable
     Zxid members_sent_;             // the version in its NEWLEADER

@@ -96,7 +96,8 @@ void LearnerHandler::begin_sync(Instant now, std::optional<Zxid> unreadable_afte
     ZABD_ASSERT(phase_ == Phase::kWaiting);
     ZABD_ASSERT(epoch_.phase() >= LeaderEpoch::Phase::kSyncing);
     const auto& history = replica_.history();
-    auto plan = plan_sync(history, epoch_.committed_for_learners(), {last_, info_.zabd, info_.provisional});
+    auto plan = plan_sync(history, epoch_.committed_for_learners(),
+                          {last_, info_.zabd, info_.provisional, votes_ && !epoch_.established()});
     if (plan.cursor <= unreadable_after) plan = {};  // a snapshot
     out.emplace_back(Note{sync_note(plan, name(), last_, history.begin())});
     if (plan.kind == SyncPlan::Kind::kSnap) {
@@ -106,6 +107,7 @@ void LearnerHandler::begin_sync(Instant now, std::optional<Zxid> unreadable_afte
     }
     phase_ = Phase::kCatchingUp;
     feed_.place(plan.cursor);
+    feed_.continue_log();
     feed_.start();
     send(plan.kind == SyncPlan::Kind::kDiff ? PacketType::kDiff : PacketType::kTrunc, plan.zxid, {}, out);
     send_records(now, out);

@@ -13,6 +13,8 @@ SyncPlan plan_sync(const History& ours, Zxid committed, const LearnerHistory& le
     if (!common) return {};
     ZABD_ASSERT(*common <= committed);
     ZABD_ASSERT(*common <= learner.last);
+    const bool stale = *common != Zxid{} && learner.last.epoch() < committed.epoch();
+    if (stale && !learner.zabd && learner.establishes) return {};
     if (*common == learner.last) return {kDiff, committed, *common};
     // Counter 0: the learner led or joined an epoch in which nothing was proposed. It has no record to truncate.
     if (learner.last.counter() == 0) return {kDiff, committed, *common};

@@ -112,6 +112,17 @@ TEST_CASE("who may have begun behind what is common gets a snapshot instead of a
     CHECK(kind_for(Zxid::of(2, 2), true) == SyncPlan::Kind::kDiff);
 }
 
+TEST_CASE("Z-90: a ZooKeeper server that completes the quorum with stale files gets a snapshot", "[zab][sync_plan]") {
+    const History history({}, Zxid::of(3, 4), {Zxid::of(2, 2)});
+    const auto kind_for = [&](const LearnerHistory& learner) {
+        return plan_sync(history, history.last(), learner).kind;
+    };
+    CHECK(kind_for({.last = Zxid::of(2, 1), .zabd = false, .establishes = true}) == SyncPlan::Kind::kSnap);
+    CHECK(kind_for({.last = Zxid::of(3, 1), .zabd = false, .establishes = true}) == SyncPlan::Kind::kDiff);
+    CHECK(kind_for({.last = Zxid::of(2, 1), .zabd = false}) == SyncPlan::Kind::kDiff);
+    CHECK(kind_for({.last = Zxid::of(2, 1), .establishes = true}) == SyncPlan::Kind::kDiff);
+}
+
 TEST_CASE("Z-20: a history that begins at a snapshot knows what never was", "[zab][sync_plan]") {
     const History history(Zxid::of(1, 2), Zxid::of(1, 2), {});
     CHECK(plan_sync(history, history.last(), {Zxid::of(2, 1)}).kind == SyncPlan::Kind::kTrunc);

@@ -3,6 +3,8 @@
 #include "tests/catch.hpp"
 #include "tests/unit/zab/bench.hpp"
 
+#include <algorithm>
+
 namespace zabd::zab {
 namespace {
 
@@ -31,6 +33,30 @@ TEST_CASE("a learner gets no COMMIT between NEWLEADER and UPTODATE", "[zab][lead
     feed.send_commits(bench.out);
     CHECK(bench.sent() == Types(zabd ? 1 : 2, kCommit));
     CHECK(feed.committed_known() == second);
+}
+
+TEST_CASE("Z-90: a ZooKeeper follower gets the last COMMITs of a DIFF after UPTODATE", "[zab][leader]") {
+    constexpr std::size_t kDeferred = 10'000;
+    LeaderBench bench;
+    auto& follower = bench.join({.server = 2, .zabd = true});
+    Zxid last;
+    for (std::size_t i = 0; i < kDeferred + 2; ++i) last = bench.propose();
+    bench.log(last);
+    bench.ack(follower, last);
+    bench.out.clear();
+
+    LearnerFeed feed(bench.replica, bench.epoch, LinkId{3});
+    feed.introduce({.zabd = false}, false);
+    feed.place(Bench::kHistoryEnd);
+    feed.continue_log();
+    feed.start();
+    REQUIRE(feed.send_records(bench.out));
+    CHECK(std::ranges::count(bench.sent(), wire::PacketType::kCommit) == 2);
+    feed.acknowledge_newleader();
+    CHECK(feed.acked().counter() == 2);
+    feed.go_live();
+    feed.send_commits(bench.out);
+    CHECK(bench.sent().size() == kDeferred);
 }
 
 TEST_CASE("a congested learner is sent no record, and cannot acknowledge it", "[zab][leader]") {
