@@ -9,7 +9,9 @@
 #include "storage/zookeeper/directory.hpp"
 #include "storage/zookeeper/log_file.hpp"
 #include "storage/zookeeper/snapshot_file.hpp"
+#include "wire/jute.hpp"
 #include "wire/txn_dialect.hpp"
+#include "wire/txns.hpp"
 
 #include <fmt/format.h>
 
@@ -111,7 +113,19 @@ private:
         if (!written) return written;
         const bool anything = storage_.checkpoint_found.present || storage_.hard_state_found.has_history || log;
         if (!anything || report_.zxid < fuzzy_until_) return no_complete_data();
-        return log ? log->finish() : Result<void>();
+        if (!log) return {};
+        ZABD_TRY(log->finish());
+        return report_.snapshot == Zxid{} ? Result<void>() : write_truncation_point();
+    }
+
+    /// ZooKeeper truncates after the first record that has at least the given zxid. So a TRUNC to the snapshot's zxid
+    /// would keep an uncommitted transaction, unless a record has that zxid. This one is never applied or sent.
+    [[nodiscard]] Result<void> write_truncation_point() const {
+        const auto log = ZABD_TRY(storage::ZookeeperLogWriter::create(
+            unfinished_ / storage::name_of_file(storage::kLogKind, report_.snapshot)));
+        const wire::TxnHeader header{.zxid = report_.snapshot, .type = wire::OpCode::kError};
+        ZABD_TRY(log->add(wire::encoded(header) + wire::encoded(wire::ErrorTxn{})));
+        return log->finish();
     }
 
     [[nodiscard]] std::unexpected<Error> no_complete_data() const {
