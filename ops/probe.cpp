@@ -99,7 +99,7 @@ boost::asio::awaitable<Probe> probe(client::Host host, client::Millis timeout, s
 
 boost::asio::awaitable<Probe> probe_health(client::Host host, client::Millis timeout, std::optional<client::Tls> tls) {
     auto found = co_await probe(host, timeout, tls);
-    if (!found.answer || !found.answer->version.value_or("zabd").contains("zabd")) co_return found;
+    if (!found.answer || found.answer->is_zookeeper()) co_return found;
     const auto deadline = std::chrono::steady_clock::now() + timeout;
     boost::asio::steady_timer timer(co_await boost::asio::this_coro::executor);
     for (client::Millis pause{5};; pause = std::min(2 * pause, client::Millis(500))) {

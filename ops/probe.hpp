@@ -37,6 +37,8 @@ struct SrvrAnswer {
     std::optional<wire::HealthRecord> health{};  // only in an answer to hlth
 
     [[nodiscard]] bool looking() const { return role == "looking"; }
+    /// False also if the answer has no version.
+    [[nodiscard]] bool is_zookeeper() const { return version && !version->contains("zabd"); }
     /// It is a member of an ensemble that has a quorum.
     [[nodiscard]] bool in_quorum() const { return role == "leader" || role == "follower" || role == "observer"; }
     /// Why the server rejects writes; empty if it accepts them. Without a health record, this is inferred from the

@@ -96,6 +96,10 @@ std::string Survey::disagreement() const {
             return "the servers disagree: the tree of " + one->name + " differs from that of server " +
                    std::to_string(std::to_underlying(*record->differing.begin())) + ". See their logs";
     }
+    for (const auto& server : asked_) {
+        if (!server.tree_problem.empty())
+            return "the servers disagree: " + server.tree_problem + ". See docs/migration.md#mixed-ensembles";
+    }
     return {};
 }
 

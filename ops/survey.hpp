@@ -18,6 +18,7 @@ public:
         std::string name;                  // for messages
         std::optional<ServerId> id;        // as it says, or as the configuration has it for its address
         std::optional<SrvrAnswer> answer;  // nullopt: the probe failed
+        std::string tree_problem{};        // what several answers have shown (node_counts.hpp)
     };
     /// A server may be there twice, under two names.
     explicit Survey(std::vector<Server> asked) : asked_(std::move(asked)) {}

@@ -1,6 +1,11 @@
 #include "ops/zabctl/ensemble_status.hpp"
 
+#include "ops/node_counts.hpp"
 #include "ops/zabctl/concurrently.hpp"
+
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/use_awaitable.hpp>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>
@@ -9,6 +14,9 @@ namespace zabd::zabctl {
 namespace {
 
 namespace asio = boost::asio;
+
+constexpr client::Millis kRecountPause{10};
+constexpr client::Millis kRecountTime{1'000};
 
 bool is_at(const wire::EnsembleServer& member, const client::Host& host) {
     return host == ops::client_host(member, true) || host == ops::client_host(member);
@@ -75,6 +83,34 @@ asio::awaitable<void> probe_others(Context& context, const wire::EnsembleLines& 
     std::ranges::move(others, std::back_inserter(servers));
 }
 
+asio::awaitable<void> compare_node_counts(Context& context, std::vector<ServerStatus>& servers) {
+    const auto tls = context.client_options().tls;
+    std::vector<std::optional<ops::SrvrAnswer>> answers(servers.size());
+    std::ranges::transform(servers, answers.begin(), [](const ServerStatus& one) { return one.probe.answer; });
+    ops::NodeCounts counts;
+    counts.add(answers);
+    const auto deadline = std::chrono::steady_clock::now() + kRecountTime;
+    asio::steady_timer timer(context.executor());
+    for (int round = 0; counts.undecided(); ++round) {
+        timer.expires_after(kRecountPause);
+        if (timer.expiry() > deadline && round >= 2 * ops::NodeCounts::kWitnesses) break;  // slow servers get longer
+        co_await timer.async_wait(asio::use_awaitable);
+        std::vector<asio::awaitable<ops::Probe>> questions;
+        for (std::size_t i = 0; i < servers.size(); ++i)
+            if (answers[i]) questions.push_back(ops::probe(servers[i].host, status_timeout(context), tls));
+        auto probes = co_await all(std::move(questions));
+        auto next = probes.begin();
+        for (auto& answer : answers)
+            if (answer) answer = std::move((next++)->answer);
+        counts.add(answers);
+    }
+    for (const auto& found : counts.differences()) {
+        servers[found.smaller].tree_problem =
+            fmt::format("{} has fewer nodes than {} at the same zxid (difference: {})",
+                        text_of(servers[found.smaller].host), text_of(servers[found.larger].host), found.nodes);
+    }
+}
+
 std::vector<client::Host> client_hosts(const wire::EnsembleLines& members, bool tls) {
     std::vector<client::Host> hosts;
     for (const auto& [id, member] : members.servers)
@@ -91,7 +127,7 @@ ops::Survey survey_of(const wire::EnsembleLines& members, const std::vector<Serv
             return is_at(members.servers.at(*id), one.host) && is_another(one.probe, server.probe);
         };
         if (id && members.servers.contains(*id) && std::ranges::any_of(servers, is_original)) id.reset();
-        asked.push_back({text_of(server.host), id, server.probe.answer});
+        asked.push_back({text_of(server.host), id, server.probe.answer, server.tree_problem});
     }
     return ops::Survey(std::move(asked));
 }

@@ -8,6 +8,7 @@
 
 #include <boost/asio/awaitable.hpp>
 
+#include <string>
 #include <vector>
 
 namespace zabd::zabctl {
@@ -15,6 +16,7 @@ namespace zabd::zabctl {
 struct ServerStatus {
     client::Host host;
     ops::Probe probe;
+    std::string tree_problem{};  // set by compare_node_counts()
 
     /// Whether the server serves at least reads.
     [[nodiscard]] bool serves() const { return probe.answer && !probe.answer->looking(); }
@@ -28,6 +30,8 @@ boost::asio::awaitable<std::vector<ServerStatus>> probe_named(Context& context);
 /// Probes and appends the members that are not in `servers`, if their server lines have a client address.
 boost::asio::awaitable<void> probe_others(Context& context, const wire::EnsembleLines& members,
                                           std::vector<ServerStatus>& servers);
+/// Finds trees that differ from a ZooKeeper member's. While that is open, it asks again, for about a second.
+boost::asio::awaitable<void> compare_node_counts(Context& context, std::vector<ServerStatus>& servers);
 
 /// The client addresses in the server lines. With `tls`, a member's secure port is preferred.
 [[nodiscard]] std::vector<client::Host> client_hosts(const wire::EnsembleLines& members, bool tls = false);

@@ -58,6 +58,7 @@ class Status : public Command {
             lines = co_await read_configuration(context);
             co_await probe_others(context, lines, servers);
         }
+        co_await compare_node_counts(context, servers);
         const auto survey = survey_of(lines, servers);
         auto members = named_only_ ? std::nullopt : survey.membership();
         if (auto configured = zab::quorums_of(lines)) members = *std::move(configured);
@@ -145,6 +146,7 @@ class Status : public Command {
                                          {"version", reported.version}}) {
             if (!text.empty()) value[name] = number_or_text(text);
         }
+        if (!server.tree_problem.empty()) value["tree_problem"] = server.tree_problem;
         value["takes_writes"] = problem.empty();
         if (probe.answer && probe.answer->health) add_record(value, *probe.answer->health);
         if (value.contains("latency_ms")) value["latency_ms"] = latencies(reported.latency);
