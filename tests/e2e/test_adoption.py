@@ -103,6 +103,18 @@ def test_members_change_over_one_by_one(tmp_path: pathlib.Path) -> None:
         assert set(ensemble.tree(1)) == {"/", "/1", "/2", "/3"}
 
 
+def test_a_start_on_files_that_were_copied_one_by_one_names_the_cause(tmp_path: pathlib.Path) -> None:
+    copy = harness.zabd(tmp_path / "copy")
+    with harness.zabd(tmp_path / "live") as server:
+        create(server, "/before")
+        server.stop()
+        harness.run("cp", "--archive", server.data_dir, copy.data_dir)
+        server.start()
+        create(server, "/during")
+    shutil.copytree(server.data_dir / "zabd/checkpoint", copy.data_dir / "zabd/checkpoint", dirs_exist_ok=True)
+    assert "as by rsync, that is the likely cause" in zabd(copy.config_file, code=3).stderr
+
+
 def test_nodes_above_the_size_limit_are_reported_however_they_arrive(tmp_path: pathlib.Path) -> None:
     warning = "jute.maxbuffer=1048575: nodes=1. The largest is named 'large' and has 1100000 bytes"
     raised = {"jute.maxbuffer": 2_000_000}
