@@ -203,6 +203,7 @@ def test_without_go_it_is_only_told(ensemble, operator):
     told = migrate(ensemble, operator, number, ZABD)
     assert told.returncode == 0, told.stderr
     assert "zabd import" in told.stdout and "Nothing has been changed" in told.stdout
+    assert re.search("rsync.*zabctl backup", told.stdout)
     assert ensemble[number].running() and ensemble[number].pid == before
 
 
@@ -217,7 +218,7 @@ def test_what_is_not_wise_is_refused_with_a_reason(ensemble, operator, what):
         ensemble[number].write_config(**{"quorum.auth.enableSasl": "true"})
     kind = ZOOKEEPER if what == "same" else ZABD
     refused = migrate(ensemble, operator, number, kind, "--go")
-    reason = {"leader": "is the leader: replace it last", "away": "does not answer srvr",
+    reason = {"leader": "is the leader: replace it last", "away": "--allow-downtime:\n.*does not answer srvr",
               "same": "already runs ZooKeeper", "sasl": "SASL"}[what]
     assert refused.returncode == 1 and re.search(reason, refused.stderr), refused.stderr
     assert ensemble[number].running()
