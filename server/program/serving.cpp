@@ -53,9 +53,7 @@ Result<void> migrate_zookeeper_data(const server::Config& config, const server::
     server::log_info(
         "migrated the data of ZooKeeper: zxid={} nodes={} sessions={}. Its files in version-2 stay as they are",
         hex(report.zxid), report.nodes, report.sessions);
-    server::log_info("to go back, stop zabd and start ZooKeeper. {}",
-                     options.member ? "Its leader sends it what was written since"
-                                    : "It lacks what was written since, unless you convert that with zabd export");
+    server::log_info("to go back with all later writes, see docs/migration.md#rollback-to-zookeeper");
     return {};
 }
 

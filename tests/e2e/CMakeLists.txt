@@ -53,7 +53,7 @@ foreach(file ${files})
 endforeach()
 set_tests_properties(e2e/kubernetes_cluster e2e/mixed_heavy e2e/mixed_failures e2e/migrate e2e/ensemble_rollover
     e2e/recipe_sweeps e2e/simple_fetched e2e/nginx_timeout PROPERTIES LABELS e2e-long)
-set_tests_properties(e2e/kubernetes_upgrades PROPERTIES LABELS e2e-long TIMEOUT 2400)
+set_tests_properties(e2e/kubernetes_upgrades e2e/migration_guide PROPERTIES LABELS e2e-long TIMEOUT 2400)
 
 zabd_e2e_test(differential-long test_differential.py e2e-long 7200 --operations 400000)
 zabd_e2e_test(corruption-long test_corruption.py e2e-long 7200 --stride 1)
@@ -66,11 +66,12 @@ zabd_e2e_test(mixed_random-long test_mixed_random.py e2e-long 7200 --rounds 100)
 # Beside ZooKeeper 3.9: the most telling tests for every change, and the others in a long stage of their own.
 zabd_e2e_test(differential-3.9 test_differential.py e2e-full 900 --zookeeper 3.9 --operations 5000)
 zabd_e2e_test(mixed-3.9 test_mixed.py e2e-full 900 --zookeeper 3.9 -k "every_kind or moves_between")
+zabd_e2e_test(migration_guide-3.9 test_migration_guide.py e2e-full 900 --zookeeper 3.9 -k "old_files and all-serve")
 foreach(name migrate mixed_features)
     zabd_e2e_test(${name}-3.9 test_${name}.py e2e-full 900 --zookeeper 3.9)
 endforeach()
 foreach(name differential mixed mixed_failures mixed_heavy mixed_random reconfig_mixed late_writes link_breaker
-        data_directories adoption tls_quorum sasl_quorum word_formats)
+        data_directories adoption migration_guide tls_quorum sasl_quorum word_formats)
     zabd_e2e_test(${name}-3.9-long test_${name}.py zookeeper-3.9-long 1800 --zookeeper 3.9 -m full)
 endforeach()
 

@@ -188,13 +188,14 @@ class Tenants:
     def views(self) -> list[beliefs.View]:
         return [view for inspector in self._inspectors for view in list(inspector.views)]
 
-    def judge(self) -> None:
-        """Fails with what beliefs.py and locks.py object to. Call it after close()."""
+    def judge(self, leases: bool = True) -> None:
+        """Fails with what beliefs.py and locks.py object to. Call it after close(). No `leases`: locks only."""
         problems = []
         for worker in self._workers():
             assert not worker.is_alive(), f"{worker.name} still waits for an answer"
             problems += [f"{worker.name}: {worker.failure!r}"] if worker.failure else []
-        problems += beliefs.check([lease for tenant in self._tenants for lease in tenant.leases()], self.views())
+        if leases:
+            problems += beliefs.check([lease for tenant in self._tenants for lease in tenant.leases()], self.views())
         problems += locks.check([hold for tenant in self._tenants for hold in tenant.holds], journal(self._first))
         assert not problems, "\n".join(problems)
 

@@ -19,7 +19,7 @@ class Writer(threading.Thread):
     sessions   ids of the sessions it had; more than one: a session was lost
     """
 
-    def __init__(self, name, servers, timeout_ms=1000 * SECONDS):
+    def __init__(self, name, servers, timeout_ms=1000 * SECONDS, pause_seconds=0):
         super().__init__(name=name, daemon=True)
         self.home = f"/{name}"
         self.acked = []
@@ -28,6 +28,7 @@ class Writer(threading.Thread):
         self._servers = itertools.cycle(servers)
         self._timeout_ms = timeout_ms
         self._session = None
+        self._pause_seconds = pause_seconds
         self._zxid = 0
         self._stopping = threading.Event()
         self.start()
@@ -76,7 +77,7 @@ class Writer(threading.Thread):
         with connection:
             try:
                 self._create(connection, self.home)
-                while not self._stopping.is_set():
+                while not self._stopping.wait(self._pause_seconds):
                     self._create(connection, f"{self.home}/{self.last() + 1}")
                     self.acked.append(time.monotonic())
             except (OSError, wire.ConnectionClosed):
