@@ -47,6 +47,10 @@ struct NewHistoryOptions {
 
 class NewHistory {
 public:
+    /// A line for the operator. All sessions end, but their clients cannot know that.
+    static constexpr const char* kLockAdvice =
+        "clients may rely on their locks for maxSessionTimeout after the old servers stop: start no server before\n";
+
     /// Changes `state`, which must outlive the object. ErrorKind::kBadConfig: the epoch is out of range, or the id is
     /// that of another state.
     static Result<NewHistory> begin(core::ImportedState& state, const NewHistoryOptions& options);

@@ -121,7 +121,7 @@ Result<std::string> restore_into(NewDirectories& directories, const RestoreOptio
 
     auto report = fmt::format("restored {} of {}\n{}\n", recovery_point_text(zxid, replay.time_ms()), parent.text(),
                               history.text());
-    report += archived->notes + notes_of(history, *archived);
+    report += archived->notes + notes_of(history, *archived) + NewHistory::kLockAdvice;
     if (replay.header().members.empty()) return report;
     report += "if you start over, do not reuse the options below: each attempt needs an id of its own\n";
     return report +
