@@ -41,7 +41,7 @@ groups:
         annotations:
           summary: "The ensemble has {{ $value }} leaders"
           description: Possible split brain. Run zabctl status, and compare the members' server lines.
-          runbook_url: docs/operations.md#cluster-id-mismatch-and-split-brain
+          runbook_url: docs/recovery.md#cluster-id-mismatch-and-split-brain
       - alert: ZabdNoLeader
         expr: sum by (ensemble, namespace, kubernetes_namespace) (zabd_server_state{state=~"leader|standalone"}) == 0
         for: 30s

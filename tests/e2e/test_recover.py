@@ -1,4 +1,4 @@
-"""zabd recover, in the steps of docs/backup.md (hazard Z-52)."""
+"""zabd recover, in the steps of docs/recovery.md (hazard Z-52)."""
 
 import pathlib
 import re

@@ -10,49 +10,20 @@ import pathlib
 import re
 import shlex
 import shutil
-import textwrap
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 
 from kazoo.client import KazooClient
 
 import containers
 from certificates import Authority
-from debian_tree import REPOSITORY, CommandFailed, DebianTree, Machine
+from debian_tree import CommandFailed, DebianTree, Machine
+from manual import block, blocks, filled
 from waiting import SECONDS, eventually
 
 CONFIGURATION = "/etc/zabd/zoo.cfg"
 DATA = "/var/lib/zabd"
 ARCHIVE = "/mnt/archive/zk"
 FIRST = (1, 2, 3)
-
-
-def sections(page: str) -> dict[str, str]:
-    """By their links, such as "backup.md#restore-drill"."""
-    _, *parts = re.split(r"^##+ (.*)$", (REPOSITORY / "docs" / page).read_text(), flags=re.MULTILINE)
-    return {page + "#" + re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-"): text
-            for heading, text in zip(parts[::2], parts[1::2])}
-
-
-def section(link: str) -> str:
-    return sections(link.partition("#")[0])[link]
-
-
-def blocks(link: str) -> list[str]:
-    fenced = re.findall(r"^ *```\w[^\n]*\n(.*?)^ *```$", section(link), re.MULTILINE | re.DOTALL)
-    return [textwrap.dedent(text) for text in fenced]
-
-
-def filled(text: str, values: Mapping[str, str]) -> str:
-    """With the reader's own values in place of the examples."""
-    for example, value in values.items():
-        assert example in text, f"no '{example}' in:\n{text}"
-        text = text.replace(example, value)
-    return text
-
-
-def block(link: str, values: Mapping[str, str] | None = None) -> str:
-    (only,) = blocks(link)
-    return filled(only, values or {})
 
 
 def host(number: int) -> str:

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 import pytest
 
 from debian_tree import REPOSITORY, DebianTree, Machine, package, packages, renumbered
-from production import block
+from manual import block
 from waiting import eventually
 
 CONFIGURATION = "etc/zabd/zoo.cfg"

@@ -11,8 +11,8 @@ import production
 from certificates import Authority
 from containers import SUBNET
 from debian_tree import package, renumbered
-from production import (ARCHIVE, CONFIGURATION, DATA, FIRST, as_app, block, blocks, check_service, host,
-                        lasting_session, section, sections)
+from manual import block, blocks, filled, section, sections
+from production import ARCHIVE, CONFIGURATION, DATA, FIRST, as_app, check_service, host, lasting_session
 from waiting import SECONDS, eventually
 
 pytestmark = [pytest.mark.long, pytest.mark.production]
@@ -55,11 +55,11 @@ def site(after_the_guide):
     assert not any("SIGKILL" in member.log() for member in site.members)
 
 
-@pytest.mark.parametrize("page", ["production.md", "operations.md", "backup.md"])
-def test_no_commands_of_a_page_are_left_out(page):
-    """test_documentation.py runs those that need nothing."""
+def test_no_commands_of_the_guide_are_left_out():
+    """tests/e2e/test_procedures.py has the same check for the pages on operations, backup and recovery."""
     tests = pathlib.Path(__file__).read_text() + pathlib.Path(production.__file__).read_text()
-    assert [link for link, text in sections(page).items() if "```sh needs" in text and f'"{link}"' not in tests] == []
+    guide = sections("production.md")
+    assert [link for link, text in guide.items() if "```sh needs" in text and f'"{link}"' not in tests] == []
 
 
 # --- The guide's promises ---------------------------------------------------------------------------------------------
@@ -152,7 +152,7 @@ def test_an_upgrade_keeps_sessions(site):
 
 def test_logrotate_rotates_the_audit_log(site):
     member = site[1]
-    rule = textwrap.dedent("".join(re.findall(r"^    .*\n", section("operations.md#log-rotation"), re.MULTILINE)))
+    rule = textwrap.dedent("".join(re.findall(r"^    .*\n", section("monitoring.md#log-rotation"), re.MULTILINE)))
     member.file("/root/rule").write_text(rule)
     member.type(f"logrotate --force rule; grep /app/kept {DATA}/audit.log.1")
     member.type_until_it_works(f"{as_app(member)} set /app x; grep setData {DATA}/audit.log")
@@ -175,7 +175,7 @@ def test_full_disks_allow_a_backup_and_writes_resume(site):
     site.each(f"! cat /dev/zero >{DATA}/filler")
     site[1].type("head -c 200000 /dev/zero >large; while zabctl set /app -f large; do :; done")
     site.leader().await_in_log("disk full")
-    site.each(block("backup.md#backup") + "zabd verify /backups")
+    site.each("".join(blocks("backup.md#backup")) + "zabd verify /backups")
     site.each(f"rm {DATA}/filler")
     for member in site.members:
         member.type_until_it_works(f"{as_app(member)} set /app -f /usr/bin/ls")
@@ -193,14 +193,16 @@ def member_lines(site):
 
 
 def test_members_are_added_replaced_and_removed(site):
-    commands = block("operations.md#add-remove-or-replace-a-server").splitlines()
+    commands = [block("operations.md#add-a-server", {";2181": ";;2281"}, having="zabctl"),
+                block("operations.md#replace-a-server", {";2181": ";;2281", "4=zk4": "5=zk5"}),
+                block("operations.md#remove-a-server", having="zabctl")]
     for command, numbers in zip(commands, [(1, 2, 3, 4), (1, 3, 4, 5), (1, 4, 5)], strict=True):
         for line in re.findall(r"'(server\..*)'", command):
             new = site[numbers[-1]]
             site.set_up(new)
             new.list_members([*member_lines(site), line.replace(":3888", ":3888:observer")])
             new.type(block("production.md#5-connect") + "systemctl start zabd")
-        site[1].type(command.partition("#")[0] + " --dry-run")
+        site[1].type(command.strip() + " --dry-run")
         site[1].type(command)
         for member in site.members:
             if member.number not in numbers:
@@ -233,7 +235,7 @@ def test_the_ca_is_rotated(site, tmp_path):
     for member in site.members:
         member.give("new-ca.pem", new.certificate)
         member.give("new-server.pem", new.issue(host(member.number), hosts=[host(member.number)]).pem)
-    trust_both, change, trust_new = blocks("operations.md#rotate-the-ca")
+    trust_both, change, trust_new = blocks("security.md#rotate-the-ca")
     with lasting_session(site):
         site.each(trust_both)
         for step in (change, trust_new):
@@ -282,7 +284,7 @@ def delete_by_mistake(site):
 
 
 def test_backup_verify_and_drill(site):
-    site[2].type(block("backup.md#backup") + "zabd verify /backups; zabd verify 2*")
+    site[2].type("".join(blocks("backup.md#backup")) + "zabd verify /backups; zabd verify 2*")
     assert re.search(r"\bapp\b", site[2].type(block("backup.md#restore-drill")))
     site[2].type(ARCHIVE_NOW + "\n" + block("backup.md#verify"))
 
@@ -307,14 +309,15 @@ def test_emptied_members_serve_nothing_until_they_are_restored(site):
     options = f"--at {moment}"
     for member in site.members:
         member.empty()
-        printed = member.type(block("backup.md#restore-and-point-in-time-recovery", {"--at 2026-11-23T14:55": options}))
+        printed = member.type(block("backup.md#restore-and-point-in-time-recovery", {"--at 2026-11-23T14:55": options},
+                                    having="--at"))
         if member.number == 1:
             (options,) = re.findall(r"further members get the same with ([^.]*)", printed)
     site.start()
 
 
 def recover_from(site, survivor):
-    recover = block("backup.md#disaster-recovery-after-quorum-loss")
+    recover = block("recovery.md#disaster-recovery-after-quorum-loss", having="zabd recover")
     survivor.type(f"{recover.strip()} || :; ! ls {DATA}/zabd/quarantine-*", answer="no")
     survivor.type(recover, answer="yes")
     survivor.type("systemctl start zabd")
@@ -341,8 +344,8 @@ def test_volumes_are_rolled_back(site):
 
 
 def test_zookeepers_snapshot_is_restored(site):
-    own = {"root:root_passwd": "super:" + site[1].type("cat super-password").strip(), "zk1:": "127.0.0.1:"}
-    take, restore = block("backup.md#zookeepers-snapshot-and-restore", own).split("\n", 1)
+    own = {"root:root_passwd": "super:" + site[1].type("cat super-password").strip()}
+    take, restore = (filled(text, own) for text in blocks("backup.md#zookeepers-snapshot-and-restore"))
     site[1].type(take)
     delete_by_mistake(site)
     for number in (2, 3):

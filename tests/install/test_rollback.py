@@ -5,7 +5,8 @@ import pytest
 import production
 import releases
 from debian_tree import package
-from production import as_app, block, check_service, filled, lasting_session
+from manual import block, filled
+from production import as_app, check_service, lasting_session
 
 OLD = "0.2.0"
 
