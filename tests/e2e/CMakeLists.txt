@@ -58,6 +58,7 @@ set_tests_properties(e2e/kubernetes_upgrades e2e/migration_guide PROPERTIES LABE
 zabd_e2e_test(differential-long test_differential.py e2e-long 7200 --operations 400000)
 zabd_e2e_test(corruption-long test_corruption.py e2e-long 7200 --stride 1)
 zabd_e2e_test(interruption-long test_interruption.py e2e-long 7200 --stride 1)
+zabd_e2e_test(procedures-long test_procedures.py e2e-long 7200 --stride 1)
 zabd_e2e_test(kill9-long test_kill9.py e2e-long 7200 --rounds 500)
 zabd_e2e_test(ensemble_nemesis-long test_ensemble_nemesis.py e2e-long 7200 --rounds 300)
 zabd_e2e_test(ensemble_rollover-long test_ensemble_rollover.py e2e-long 7200 --rounds 300)
@@ -87,7 +88,8 @@ set_tests_properties(install PROPERTIES LABELS e2e-full TIMEOUT 3600 ENVIRONMENT
 set_tests_properties(e2e/page PROPERTIES RUN_SERIAL ON COST 300)
 
 # ctest begins with these, which take longest, so that none of them runs alone at the end.
-set_tests_properties(install e2e/mixed e2e/migrate-3.9 e2e/recipes e2e/kill9 e2e/corruption PROPERTIES COST 200)
+set_tests_properties(install e2e/mixed e2e/migrate-3.9 e2e/recipes e2e/kill9 e2e/corruption e2e/procedures
+    PROPERTIES COST 200)
 set_tests_properties(e2e/differential e2e/examples e2e/recipes-full e2e/reconfig_mixed
     e2e/ensemble_textbook e2e/ensemble e2e/new_ensemble e2e/tls e2e/self_repair e2e/reconfig e2e/ensemble_nemesis
     e2e/cut_off_members e2e/hot_restart_faults e2e/hot_restart_matrix e2e/hot_restart_matrix-full PROPERTIES COST 100)

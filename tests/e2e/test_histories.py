@@ -1,7 +1,6 @@
 """Every history has an id, and neither members nor archives mix two of them up (hazard Z-52)."""
 
 import os
-import pathlib
 import re
 import shutil
 
@@ -227,19 +226,6 @@ def test_a_restored_server_looks_back_along_its_own_line(tmp_path):
         assert zabctl(restored, "at", early, "ls", "/").stdout == "[early, zookeeper]\n"
         assert "given-up" not in zabctl(restored, "at", early, "diff", "/").stdout
         assert "does not have the state" in zabctl(restored, "at", given_up, "ls", "/", code=2).stderr
-
-
-def test_the_manuals_drill_leaves_the_archive_as_it_is(tmp_path):
-    archive = tmp_path / "archive"
-    page = (pathlib.Path(__file__).parents[2] / "docs/backup.md").read_text()
-    commands = re.search(r"## Restore drill\n.*?```sh[^\n]*\n(.*?)```", page, re.DOTALL)[1]
-    commands = commands.replace("/mnt/archive/zk", str(archive)).replace("2191", str(harness.free_port()))
-    programs = ":".join(os.path.dirname(os.environ[name]) for name in ("ZABD_BINARY", "ZABCTL_BINARY"))
-    with harness.zabd(tmp_path, archiving(archive)) as production:
-        create(production, "/app")
-        await_archived(production, archive)
-        said = run("bash", "-ec", commands, PATH=f"{programs}:{os.environ['PATH']}", TMPDIR=str(tmp_path)).stdout
-    assert "[app, zookeeper]" in said and len(histories_in(archive)) == 1
 
 
 def token_at(server):
