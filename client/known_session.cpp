@@ -12,8 +12,10 @@ std::string KnownSession::connect_request(const Options& options) const {
     const auto session = session_.get();
     const bool resumes = global_ && session.id != SessionId::kNone;
     const auto password = resumes ? session.password : wire::Password();
+    // We rely on the granted timeout until the reply, which may get lost. Asking for less would give it up at once.
+    const auto timeout = std::max(options.session_timeout, resumes ? timeout_granted_ : Millis(0));
     const wire::ConnectRequest request{.last_zxid_seen = last_zxid_,
-                                       .timeout_ms = static_cast<std::int32_t>(options.session_timeout.count()),
+                                       .timeout_ms = static_cast<std::int32_t>(timeout.count()),
                                        .session = resumes ? session.id : SessionId::kNone,
                                        .password = std::string_view(password.data(), password.size()),
                                        .read_only = options.allow_read_only};
@@ -26,6 +28,7 @@ std::string KnownSession::connect_request(const Options& options) const {
 void KnownSession::granted(const wire::ConnectReply& reply, State state) {
     ZABD_ASSERT(reply.session != SessionId::kNone);
     session_.set({.id = reply.session, .password = reply.password});
+    timeout_granted_ = Millis(reply.timeout_ms);
     read_only_ = reply.read_only.value_or(false);
     if (!read_only_) {
         global_ = true;

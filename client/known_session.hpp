@@ -40,6 +40,7 @@ public:
 private:
     Published<Session> session_;
     std::atomic<Zxid> last_zxid_{};
+    Millis timeout_granted_{0};
     bool global_ = true;  // false: a read-only server made the session
     bool read_only_ = false;
 };

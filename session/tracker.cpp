@@ -85,8 +85,11 @@ void Tracker::touch(SessionId session, Millis timeout) {
 void Tracker::note_report(LinkId link, std::span<const wire::SessionTouch> touches) {
     if (!leads_) return;  // not serving yet: begin_serving() will give every session its full timeout
     reported_at_[link] = clock_;
-    for (const auto& [session, timeout_ms] : touches)
-        if (timeout_ms > 0 && accepts(session)) renew(session, Millis(timeout_ms), link);
+    for (auto next = touches.begin(); next != touches.end();) {
+        const auto [session, timeout_ms] = *next++;
+        const bool reconnected = next != touches.end() && next->session == session;  // with another timeout
+        if (!reconnected && timeout_ms > 0 && accepts(session)) renew(session, Millis(timeout_ms), link);
+    }
 }
 
 void Tracker::renew(SessionId session, Millis timeout, LinkId link) {

@@ -17,6 +17,12 @@ bool ahead(Zxid seen, Zxid applied, const HardState& state) {
     return static_cast<std::int64_t>(seen.value) > static_cast<std::int64_t>(applied.value);
 }
 
+/// The negotiated timeout, or more if the client asks for more and its session has that.
+Millis timeout_to_keep(const Client& client, const session::Table& sessions) {
+    if (!sessions.is_open(client.session)) return client.timeout;
+    return std::max(client.timeout, std::min(client.timeout_requested, sessions.all().at(client.session)));
+}
+
 }  // namespace
 
 Handshakes::Handshakes(const CoreContext& core, const MemberRole& role, RequestRouter& router,
@@ -121,6 +127,7 @@ void Handshakes::reattach(Client& client, const wire::ConnectRequest& request, O
     replies_.disconnect(request.session, out);
     client.session = request.session;
     client.phase = Client::Phase::kValidating;
+    client.timeout = timeout_to_keep(client, core_.sessions().table());
     revalidate(client, out);
 }
 
@@ -195,9 +202,17 @@ void Handshakes::attach(Client& client, bool valid, Outputs& out) {
     if (valid && !has_moved(session, client)) {
         replies_.disconnect(session, out);
         client.attached_at = role_.leads() ? core_.zab().zxid_proposed() : core_.zab().zxid_committed();
-        client.timeout =
-            std::min(std::max(client.timeout, client.timeout_requested), core_.sessions().table().all().at(session));
+        const auto replicated = core_.sessions().table().all().at(session);
+        client.timeout = std::min(timeout_to_keep(client, core_.sessions().table()), replicated);
         send_connect_reply(client, out);
+        if (client.timeout < replicated) {  // the client has asked for less, so its deadline moves forward
+            const wire::SessionTouch left{session, static_cast<std::int32_t>(client.timeout.count())};
+            if (role_.leads()) {
+                core_.sessions().resume(session, client.timeout, LinkId::kNone);
+            } else if (core_.zab().reports_touches()) {
+                router_.revalidate({left, wire::Revalidation::Claim{.resumes = true}}, ConnectionId::kNone, out);
+            }
+        }
         return order_.resume(client, out);
     }
     // A client hears that its session has ended only when the end, ephemerals and all, can be seen here (hazard Z-65).

@@ -147,7 +147,8 @@ void LeaderRequests::handle_revalidation(const zab::PacketForCore& from, Outputs
     const bool open = core_.sessions().accepts(session);
     const bool granted = open && grant(*revalidation, from.from, out);
     if (granted && timeout_ms > 0) {
-        if (revalidation->claim && revalidation->claim->resumes) {
+        // A member that sends claims knows the timeout of a reconnect only after our answer. ZooKeeper's is final.
+        if (!revalidation->claim || revalidation->claim->resumes) {
             core_.sessions().resume(session, Millis(timeout_ms), from.link);
         } else {
             core_.sessions().renew(session, Millis(timeout_ms), from.link);

@@ -54,7 +54,7 @@ void Client::start() {
 
 void Client::on_connected() {
     phase_ = Phase::kGreeting;
-    link_.send(connect_frame(session_, password_, zxid_seen_, options_.timeout_ms));
+    link_.send(connect_frame(session_, password_, zxid_seen_, std::max(options_.timeout_ms, timeout_ms_)));
 }
 
 void Client::greeted(std::string_view frame) {

@@ -21,4 +21,16 @@ TEST_CASE("a session is resumed unless a read-only server has made it or it has 
     CHECK(session.last_zxid() == Zxid(7));
 }
 
+TEST_CASE("a reconnect asks for at least the timeout that was granted", "[client][session]") {
+    KnownSession session({});
+    const Options options{.session_timeout = Millis(1000)};
+    const auto asked = [&] { return wire::decode_connect_request(session.connect_request(options))->timeout_ms; };
+    auto reply = granted(SessionId{1});
+    reply.timeout_ms = 12'000;
+    session.granted(reply, State::kConnecting);
+    CHECK(asked() == 12'000);
+    session.expired();
+    CHECK(asked() == 1000);
+}
+
 }  // namespace zabd::client::tests

@@ -78,6 +78,17 @@ TEST_CASE("a new leader honours the timeout that a reconnect was granted", "[cor
     CHECK(ensemble[ensemble.leader()].reattach(session).id == session.id);
 }
 
+TEST_CASE("a client that reconnects and asks for a shorter timeout expires sooner", "[core][ensemble][session]") {
+    Ensemble ensemble(3);
+    REQUIRE(ensemble.elect());
+    auto& member = ensemble[GENERATE(true, false) ? ensemble.leader() : ensemble.follower()];
+    auto session = member.connect(30'000);
+    session.timeout_ms = 4000;
+    REQUIRE(member.reattach(session).timeout_ms == 4000);
+    ensemble.pass(10s);
+    CHECK(member.reattach(session).id == SessionId::kNone);
+}
+
 TEST_CASE("Z-63: a session whose server is gone ends with its ephemerals, on every server",
           "[core][ensemble][session]") {
     Ensemble ensemble(3);
