@@ -157,7 +157,7 @@ asio::awaitable<void> check_quorums(const zab::Configuration& members, const std
             for (const auto& check : checks) options.report(check.line);
             co_return;
         }
-        if (Clock::now() >= end) throw PreconditionFailed(failed->line);
+        if (Clock::now() >= end) throw PreconditionFailed(failed->line + ". Start the members that do not serve");
         co_await wait_poll_interval();
     }
 }

@@ -35,7 +35,7 @@ ALONE = "recovery.md#start-a-member-alone"
 ENSEMBLE_OF_ONE = {"standaloneEnabled": "false"}
 RECONFIG = {"reconfigEnabled": "true", **ENSEMBLE_OF_ONE}
 ARCHIVE = {"zabd.archive.directory": "/mnt/archive/zk"}
-NAMES_THE_MEMBER = r"no leader yet: not heard: server=2"
+NAMES_THE_MEMBER = r"no leader yet: not heard: server=2.*Start the voters"
 
 
 # --- Where a procedure begins -----------------------------------------------------------------------------------------

@@ -124,7 +124,7 @@ void Election::on(Instant now, const ElectionMessage& message, std::vector<Outpu
         return;
     }
     if (received.state == PeerState::kLooking && received.leader == wire::kNoVote && membership_.votes(message.from)) {
-        availability_.note_abstains(message.from);
+        extension.asks ? availability_.note_yields(message.from) : availability_.note_abstains(message.from);
         tally_.withdraw(message.from);
         return look_for_quorum(now);  // no answer: two voters that abstain would answer each other for ever
     }

@@ -28,6 +28,7 @@ std::string names_of(const std::vector<ServerId>& servers) {
 void VoterAvailability::note_activity(ServerId server) {
     unreachable_.erase(server);
     abstaining_.erase(server);
+    yielding_.erase(server);
     misconfigured_.erase(server);
 }
 
@@ -57,7 +58,7 @@ std::string VoterAvailability::why_no_leader(Instant now, std::string_view confi
         return misconfigured_.contains(voter) && !unreachable_.contains(voter);
     };
     const auto unheard = [&](ServerId voter) {
-        return !heard_.messages().contains(voter) || heard_.absent(now, voter);
+        return !heard_.messages().contains(voter) || heard_.absent(now, voter) || unreachable_.contains(voter);
     };
     const auto absent = voters_that([&](ServerId voter) { return unheard(voter) && !misconfigured(voter); });
     const auto empty = voters_that(
@@ -71,9 +72,12 @@ std::string VoterAvailability::why_no_leader(Instant now, std::string_view confi
     if (!absent.empty()) text += " not heard: " + names_of(absent) + ".";
     if (!abstaining_.empty())
         text += " kept from voting by their disks: " + names_of({abstaining_.begin(), abstaining_.end()}) + ".";
+    if (!yielding_.empty())
+        text += " elected, but could not lead: " + names_of({yielding_.begin(), yielding_.end()}) + ".";
     if (!empty.empty()) text += " without a history: " + names_of(empty) + ".";
     if (!others.empty()) text += " with other server lines than ours: " + names_of(others) + ".";
     if (text.ends_with(':')) text += " all voters are heard, but no quorum agrees.";
+    if (!absent.empty()) text += " Start the voters that are not heard, or open their election ports.";
     return text;
 }
 
@@ -83,8 +87,7 @@ std::string VoterAvailability::why_not_new(std::string_view config_text) const {
         if (!membership_.votes(server) || lines.empty() || !same_members(lines, config_text)) servers.push_back(server);
     if (servers.empty()) return {};
     return " It founds no new ensemble, because there are data at " + names_of(servers) +
-           ". To keep them, restart each such server as a voter with the same server lines as this one. To discard "
-           "them, stop it and restart the empty servers.";
+           ". It joins once they have restarted with the same server lines as this one.";
 }
 
 Note VoterAvailability::bootstrap_warning(Instant now) const {

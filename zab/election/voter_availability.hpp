@@ -1,9 +1,10 @@
 // Tracks which voters take no part in an election, and why.
 //
-// - An election does not wait for a voter that is unreachable, or that abstains because its disk is stalled.
+// - An election does not wait for a voter that is unreachable, that abstains because its disk is stalled, or that
+//   yields because it has just failed to lead.
 // - A voter that votes for a server which is not a voter here has different server lines. This is only reported to the
 //   operator.
-// - Any message from a voter clears all three states. The caller then records what that message says.
+// - Any message from a voter clears all these states. The caller then records what that message says.
 #pragma once
 
 #include "base/ids.hpp"
@@ -28,6 +29,7 @@ public:
 
     void note_activity(ServerId server);
     void note_abstains(ServerId voter);
+    void note_yields(ServerId voter) { yielding_.insert(voter); }
     void note_misconfigured(ServerId voter);
     /// True: the server was unreachable until now.
     bool link_up(ServerId server) { return unreachable_.erase(server) != 0; }
@@ -35,7 +37,7 @@ public:
 
     [[nodiscard]] const std::set<ServerId>& unreachable() const { return unreachable_; }
     [[nodiscard]] bool unavailable(ServerId voter) const {
-        return unreachable_.contains(voter) || abstaining_.contains(voter);
+        return unreachable_.contains(voter) || abstaining_.contains(voter) || yielding_.contains(voter);
     }
     [[nodiscard]] std::vector<ServerId> other_voters() const;
     /// How other voters keep us from electing a leader, in complete sentences. `config_text`: our server lines.
@@ -53,6 +55,7 @@ private:
     const Bootstrap& heard_;
     std::set<ServerId> unreachable_;
     std::set<ServerId> abstaining_;
+    std::set<ServerId> yielding_;
     std::set<ServerId> misconfigured_;
 };
 

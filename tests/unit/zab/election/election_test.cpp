@@ -70,9 +70,12 @@ TEST_CASE("a voter that follows a server which we do not know is said to have ot
     node.wait(Millis(5000));
     node.hear(kTwo, {PeerState::kFollowing, 4, 0x100000005, 1, 1});
     CHECK(node.election.why_no_leader(node.now) ==
-          "no leader yet: not heard: server=3. with other server lines than ours: server=2.");
+          "no leader yet: not heard: server=3. with other server lines than ours: server=2. "
+          "Start the voters that are not heard, or open their election ports.");
     node.looking(kTwo, 2, 0x100000003, 0);
-    CHECK(node.election.why_no_leader(node.now) == "no leader yet: not heard: server=3.");
+    CHECK(node.election.why_no_leader(node.now) ==
+          "no leader yet: not heard: server=3. "
+          "Start the voters that are not heard, or open their election ports.");
 }
 
 TEST_CASE("it joins the later round of voters without a history, which would else ignore its vote for ever",

@@ -16,7 +16,8 @@ TEST_CASE("a voter is excused until it is heard again", "[zab][election]") {
     CHECK(availability.unavailable(kTwo));
     CHECK(availability.unavailable(kThree));
     CHECK(availability.why_no_leader(Instant(Bootstrap::kAbsence), "") ==
-          "no leader yet: not heard: server=2 server=3. kept from voting by their disks: server=3.");
+          "no leader yet: not heard: server=2 server=3. kept from voting by their disks: server=3. "
+          "Start the voters that are not heard, or open their election ports.");
 
     availability.note_activity(kThree);
     CHECK_FALSE(availability.unavailable(kThree));
@@ -29,7 +30,9 @@ TEST_CASE("a voter that was never heard is said to be unheard, also early in the
     node.begin(Zxid::of(1, 5));
     node.wait(Millis(1000));
     node.looking(kTwo, 2, -1);
-    CHECK(node.election.why_no_leader(node.now) == "no leader yet: not heard: server=3. without a history: server=2.");
+    CHECK(node.election.why_no_leader(node.now) ==
+          "no leader yet: not heard: server=3. without a history: server=2. "
+          "Start the voters that are not heard, or open their election ports.");
 }
 
 }  // namespace
