@@ -16,6 +16,7 @@ from collections.abc import Callable, Mapping
 import pytest
 
 import harness
+import status_judge
 from backups import create, flip, zabd
 from manual import block, blocks, sections
 from operated import Fault, Site
@@ -143,7 +144,7 @@ def replace_a_server(site, replace):
     site.type(2, blocks(REMOVE)[-1])
 
 
-@procedure(REMOVE, keys=RECONFIG, after=(1, 2), refusal="no quorum after.*not server.2")
+@procedure(REMOVE, keys=RECONFIG, after=(1, 2), refusal="no quorum after.*not server.2. Start")
 def remove_a_server(site, remove, stop):
     site.type(1, remove)
     site.type(3, stop)
@@ -165,7 +166,10 @@ def remove_a_voter(site, stop, restart):
 @procedure("operations.md#grow-one-server-to-three", before=standalone, refusal=NAMES_THE_MEMBER)
 def grow_to_three(site, add_own_line, add_other_lines):
     site.type(1, add_own_line)
-    three_members(site, (2, 3))
+    three_members(site, (2,))
+    if 2 in site.awake():
+        site.eventually(lambda: "there are data at server=1" in status_judge.status([site[2]]).stdout, "not heard")
+    three_members(site, (3,))
     time.sleep(6)       # a slow operator: longer than empty servers wait for a silent one
     site.type(1, add_other_lines)
 
