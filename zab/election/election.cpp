@@ -14,7 +14,7 @@ using wire::PeerState;
 
 constexpr Millis kFinalizeWait{200};    // how long to wait for a better vote after the last one
 constexpr Millis kSuccessorTime{1000};  // for our successor to be heard and elected
-constexpr Millis kYieldTime{700};       // for another candidate to be heard and elected
+constexpr Millis kRivalTime{1000};      // for which we hold a better vote against a winner that is not established
 constexpr Millis kSendPauseFirst{200};
 constexpr Millis kSendPauseMax{400};
 constexpr Millis kVoteLifetime{1000};  // of a zabd server's vote, which it resends more often
@@ -66,7 +66,8 @@ void Election::begin(Instant now, const Begin& own, std::vector<Output>& out) {
     bootstrap_.begin(now);
     decide_at_.reset();
     successor_.reset();
-    stands_from_ = own.yields ? std::optional(now + kYieldTime) : std::nullopt;
+    begun_at_ = now;
+    stands_from_ = own.yields_for > Millis(0) ? std::optional(now + own.yields_for) : std::nullopt;
     own_ = {};
     if (membership_.votes(self_)) {
         const auto zxid = own.zxid ? static_cast<std::int64_t>(own.zxid->value) : -1;
@@ -142,11 +143,11 @@ void Election::on(Instant now, const ElectionMessage& message, std::vector<Outpu
         peer_timelines_.report(now, message.from, out);
     if (!looking()) return check_superseded(message);
     const bool leads = received.state == PeerState::kLeading && received.leader == number(message.from);
-    if (leads && reconfigurable_) {
-        if (!membership_.may_lead(self_) && peer_timelines_.may_lead(message.from)) return decide(vote_of(received));
-        // Its quorum may not be enough without us.
+    if (leads && reconfigurable_ && !membership_.may_lead(self_) && peer_timelines_.may_lead(message.from))
+        return decide(vote_of(received));
+    // Its quorum may not be enough without us: the members are changing, or a follower's disk hangs.
+    if (leads && (reconfigurable_ || (eligibility_ == Eligibility::kHistory && now - begun_at_ > kRivalTime)))
         tally_.note_settled(message.from, {vote_of(received), received.round, received.state});
-    }
     update_eligibility(now, out);
     if (wants_votes(received)) {
         if (takes_part()) handle_looking(now, message, out);

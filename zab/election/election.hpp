@@ -63,7 +63,7 @@ public:
         bool disk_full = false;
         std::uint8_t priority = 0;
         std::optional<ServerId> designated{};  // named by a leader that has left: it wins without votes
-        bool yields = false;
+        Millis yields_for{0};
     };
     /// Begins a new round.
     void begin(Instant now, const Begin& own, std::vector<Output>& out);
@@ -145,6 +145,7 @@ private:
         Instant until{};
     };
     std::optional<Successor> successor_;
+    Instant begun_at_{};
     std::optional<Instant> stands_from_;  // while we yield
     Vote vote_;                           // while looking: the one that we send; then the winner's
     Eligibility eligibility_ = Eligibility::kHistory;

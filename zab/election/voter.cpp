@@ -15,6 +15,7 @@ constexpr Millis kAbstainAfter{100};
 constexpr Millis kDesignationTimeout{2000};
 /// Long enough for several candidates to fail one after the other.
 constexpr Millis kFailureMemory{10'000};
+constexpr Millis kYieldTime{700};           // for another candidate to be heard and elected
 constexpr Millis kCorrectionInterval{100};  // between two answers to servers that know older members
 
 }  // namespace
@@ -44,6 +45,7 @@ std::optional<ServerId> Voter::elect(Instant now, Outputs& out) {
     if (!winner) return std::nullopt;
     phase_ = Phase::kInRole;
     backoff_.begin(now);
+    yield_time_ = kYieldTime / 2;  // if this winner fails too, we stand before it
     // A lost disk may have held a promise that established an epoch, even if nothing was ever logged in that epoch.
     replica_.note_epoch(election_.epoch_reported());
     return winner;
@@ -69,7 +71,7 @@ void Voter::begin_round(Instant now, Outputs& out) {
                      .disk_full = replica_.disk().full(),
                      .priority = replica_.options().priority,
                      .designated = next_leader.designated,
-                     .yields = now < yields_until_},
+                     .yields_for = now < yields_until_ ? yield_time_ : Millis(0)},
                     out);
 }
 
@@ -100,7 +102,10 @@ void Voter::end_role(Instant now, const NextLeader& next_leader) {
     look_again_at_ = backoff_.end(now);
 }
 
-void Voter::note_failed_candidacy(Instant now) { yields_until_ = now + kFailureMemory; }
+void Voter::note_failed_candidacy(Instant now) {
+    yields_until_ = now + kFailureMemory;
+    yield_time_ = kYieldTime;
+}
 
 bool Voter::designation_expires(Instant now) {
     if (!designated_until_ || now < *designated_until_) return false;

@@ -142,6 +142,7 @@ private:
     std::optional<Zxid> members_version_;  // that the election has
     Instant correct_at_{};
     std::optional<Instant> yields_until_;
+    Millis yield_time_{0};  // in each round until then
 };
 
 }  // namespace zabd::zab

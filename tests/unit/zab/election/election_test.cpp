@@ -437,12 +437,31 @@ TEST_CASE("a failed candidate lets an equal history go first, and stands if ther
         {0x100000004, wire::kNoVote, 1},
     }));
     TestElection node;
-    node.election.begin(node.now, {.zxid = Zxid::of(1, 5), .priority = 9, .yields = true}, node.out);
+    node.election.begin(node.now, {.zxid = Zxid::of(1, 5), .priority = 9, .yields_for = Millis(700)}, node.out);
     CHECK(node.received()->notification.leader == wire::kNoVote);
     node.looking(kTwo, 2, zxid);
     CHECK(node.election.notification().leader == first_vote);
     node.wait(Millis(700));
     CHECK(node.election.notification().leader == winner);
+}
+
+TEST_CASE("a voter with a better vote joins a winner that cannot establish its epoch", "[zab][election]") {
+    TestElection node;
+    node.begin(Zxid::of(1, 6));
+    const auto hear_both = [&] {
+        for (const auto& [from, state] : {std::pair(kThree, PeerState::kLeading), {kTwo, PeerState::kFollowing}})
+            node.hear(from, {.state = state,
+                             .leader = 3,
+                             .zxid = 0x100000005,
+                             .round = 1,
+                             .epoch = 0,
+                             .zabd = wire::NotificationExtension{}});
+    };
+    hear_both();
+    CHECK_FALSE(node.election.winner());
+    node.wait(Millis(1100));
+    hear_both();
+    CHECK(node.election.winner() == kThree);
 }
 
 TEST_CASE("empty voters found no ensemble once any server has told of data", "[zab][election]") {
