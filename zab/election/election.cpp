@@ -57,7 +57,8 @@ void Election::begin(Instant now, const Begin& own, std::vector<Output>& out) {
     participation_ = Participation::kActive;
     state_ = PeerState::kLooking;
     ranking_.begin(now);
-    ranking_.note(self_, {.has_disk_space = !own.disk_full, .priority = own.priority});
+    stands_from_ = own.yields_for > Millis(0) ? std::optional(now + own.yields_for) : std::nullopt;
+    ranking_.note(self_, {.has_disk_space = !own.disk_full, .priority = stands_from_ ? std::uint8_t{0} : own.priority});
     established_ = false;
     tally_.begin_round();
     eligibility_ = own.zxid ? Eligibility::kHistory : Eligibility::kNone;
@@ -67,7 +68,6 @@ void Election::begin(Instant now, const Begin& own, std::vector<Output>& out) {
     decide_at_.reset();
     successor_.reset();
     begun_at_ = now;
-    stands_from_ = own.yields_for > Millis(0) ? std::optional(now + own.yields_for) : std::nullopt;
     own_ = {};
     if (membership_.votes(self_)) {
         const auto zxid = own.zxid ? static_cast<std::int64_t>(own.zxid->value) : -1;
@@ -146,7 +146,9 @@ void Election::on(Instant now, const ElectionMessage& message, std::vector<Outpu
     if (leads && reconfigurable_ && !membership_.may_lead(self_) && peer_timelines_.may_lead(message.from))
         return decide(vote_of(received));
     // Its quorum may not be enough without us: the members are changing, or a follower's disk hangs.
-    if (leads && (reconfigurable_ || (eligibility_ == Eligibility::kHistory && now - begun_at_ > kRivalTime)))
+    const bool concedes = eligibility_ == Eligibility::kHistory && now - begun_at_ > kRivalTime &&
+                          std::pair(received.leader, received.round) != last_winner_;
+    if (leads && (reconfigurable_ || concedes))
         tally_.note_settled(message.from, {vote_of(received), received.round, received.state});
     update_eligibility(now, out);
     if (wants_votes(received)) {
@@ -337,6 +339,7 @@ void Election::decide(const Vote& vote) {
     ZABD_ASSERT(looking());
     ZABD_ASSERT(server_id(vote.leader));
     vote_ = vote;
+    last_winner_ = {vote.leader, tally_.round()};
     decide_at_.reset();
     tally_.clear_settled();
     superseded_ = false;

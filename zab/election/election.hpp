@@ -42,6 +42,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace zabd::zab {
@@ -146,8 +147,9 @@ private:
     };
     std::optional<Successor> successor_;
     Instant begun_at_{};
-    std::optional<Instant> stands_from_;  // while we yield
-    Vote vote_;                           // while looking: the one that we send; then the winner's
+    std::pair<std::int64_t, std::int64_t> last_winner_{};  // and its round
+    std::optional<Instant> stands_from_;                   // while we yield
+    Vote vote_;                                            // while looking: the one that we send; then the winner's
     Eligibility eligibility_ = Eligibility::kHistory;
     bool may_form_;
     bool disk_is_new_ = false;

@@ -439,6 +439,7 @@ TEST_CASE("a failed candidate lets an equal history go first, and stands if ther
     TestElection node;
     node.election.begin(node.now, {.zxid = Zxid::of(1, 5), .priority = 9, .yields_for = Millis(700)}, node.out);
     CHECK(node.received()->notification.leader == wire::kNoVote);
+    CHECK(node.received()->notification.zabd->priority == 0);
     node.looking(kTwo, 2, zxid);
     CHECK(node.election.notification().leader == first_vote);
     node.wait(Millis(700));
@@ -462,6 +463,11 @@ TEST_CASE("a voter with a better vote joins a winner that cannot establish its e
     node.wait(Millis(1100));
     hear_both();
     CHECK(node.election.winner() == kThree);
+
+    node.begin(Zxid::of(1, 6));  // following it has failed
+    node.wait(Millis(1100));
+    hear_both();
+    CHECK_FALSE(node.election.winner());
 }
 
 TEST_CASE("empty voters found no ensemble once any server has told of data", "[zab][election]") {
