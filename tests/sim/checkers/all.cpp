@@ -47,7 +47,7 @@ Checkers checkers_of_server(const core::Options& options, Random& random, const 
     checkers.push_back(std::make_unique<AnswersChecker>());
     checkers.push_back(std::make_unique<BoundsChecker>(options));
     checkers.push_back(std::make_unique<WorkChecker>(options));
-    checkers.push_back(std::make_unique<StuckChecker>());
+    checkers.push_back(std::make_unique<StuckChecker>(options));
     checkers.push_back(std::make_unique<FenceChecker>());
     checkers.push_back(std::make_unique<DurabilityChecker>());
     checkers.push_back(std::make_unique<DeterminismChecker>(random));

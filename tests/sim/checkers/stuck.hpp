@@ -14,8 +14,10 @@ namespace zabd::sim {
 
 class StuckChecker final : public Checker {
 public:
+    explicit StuckChecker(const core::Options& options) : sync_ticks_(options.zab.sync_limit) {}
+
     void on_recovery(const Recovery& recovery, const Model&) override {
-        sync_limit_ = recovery.options.zab.tick * recovery.options.zab.sync_limit;
+        sync_limit_ = recovery.options.zab.tick * sync_ticks_;
     }
     void on_batch_end(const BatchEnd& end, const Model& model) override;
     void on_packet_sent(ServerId server, ServerId, const wire::QuorumPacket& packet, const DiskFacts&) override;
@@ -28,6 +30,7 @@ private:
         last_stalled_batch_.reset();
     }
 
+    const int sync_ticks_;  // as configured: a planted bug may change the server's own
     Millis sync_limit_{0};
     Zxid durable_;
     Millis stalled_{0};
