@@ -42,6 +42,12 @@ void Administrator::run() {
 
 void Administrator::begin_with_three() {
     while (members_.size() < 3) move_any(spares_, members_);
+    const bool reconfig_enabled = spares_.empty() && stage_.random.coin();  // it rules out new voters by restarts
+    for (auto* server : members_) {
+        auto options = server->options();
+        options.zab.reconfig_enabled = reconfig_enabled;
+        server->set_options(options);
+    }
     const auto closed = any_of(members_).id();
     if (only_.empty() ? stage_.random.per_mille(200) : only_ == "port")
         world_.mesh().set_firewall(closed, Mesh::Firewall::kRejectsQuorum);
