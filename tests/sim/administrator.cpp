@@ -3,7 +3,6 @@
 #include "tests/sim/world.hpp"
 
 #include <algorithm>
-#include <set>
 
 namespace zabd::sim {
 
@@ -244,20 +243,11 @@ void Administrator::work_for(Duration time) {
 
 // --- judging ---------------------------------------------------------------------------------------------------------
 
-/// As in ZooKeeper, a member that does not list a new voter yet can neither follow nor count it.
-bool Administrator::can_join(const Server& member, const Server& leader) const {
-    const auto& listed = member.options().zab.membership;
-    if (&member == &leader || listed.voters().size() >= leader.options().zab.membership.voters().size()) return true;
-    std::set<ServerId> others;
-    for (const auto* other : running(&member)) others.insert(other->id());
-    return listed.votes(leader.id()) && listed.has_quorum(others);
-}
-
 Server* Administrator::leader_of(const Servers& servers) const {
     for (auto* leader : running()) {
         const auto serves_under_it = [&](const Server* one) {
             if (!one->up()) return false;
-            if (!can_join(*one, *leader)) return true;
+            if (!one->options().zab.membership.votes(leader->id())) return true;  // as in ZooKeeper, it cannot follow
             const auto status = one->status();
             return status.serving && status.leader == leader->id() && status.epoch == leader->status().epoch;
         };

@@ -12,7 +12,6 @@
 #include "tests/sim/server.hpp"
 
 #include <array>
-#include <set>
 #include <string_view>
 #include <vector>
 
@@ -52,7 +51,6 @@ private:
     void disturb();
     void work_for(Duration time);
 
-    [[nodiscard]] bool can_join(const Server& member, const Server& leader) const;
     /// The server under which all of `servers` serve that can; nullptr: there is none.
     [[nodiscard]] Server* leader_of(const Servers& servers) const;
     /// Waits until they serve, under another leader than `unfit`.

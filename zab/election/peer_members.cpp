@@ -6,15 +6,18 @@
 #include <algorithm>
 #include <iterator>
 #include <utility>
-#include <vector>
 
 namespace zabd::zab {
 namespace {
 
+std::set<ServerId> only_in(const Membership& one, const Membership& other) {
+    std::set<ServerId> voters;
+    std::ranges::set_difference(one.voters(), other.voters(), std::inserter(voters, voters.end()));
+    return voters;
+}
+
 bool differ_by_one_voter(const Membership& one, const Membership& other) {
-    std::vector<ServerId> difference;
-    std::ranges::set_symmetric_difference(one.voters(), other.voters(), std::back_inserter(difference));
-    return difference.size() == 1 && one.is_majority() && other.is_majority();
+    return only_in(one, other).size() + only_in(other, one).size() == 1 && one.is_majority() && other.is_majority();
 }
 
 }  // namespace
@@ -28,14 +31,18 @@ void PeerMembers::on(Instant now, const ElectionMessage& message, std::string_vi
     // A server that it does not list hears it only in answers, and these may all come after its decision.
     const bool leaderless = received.zabd ? !received.zabd->established : received.state == wire::PeerState::kLooking;
     const bool looks = leaderless && received.zxid >= 0;
-    lists_.emplace(message.from,
-                   List{std::move(*theirs), received.zabd.has_value(), looks ? std::optional(now) : std::nullopt});
+    lists_.emplace(message.from, List{std::move(*theirs), received.zabd.has_value(), !leaderless,
+                                      looks ? std::optional(now) : std::nullopt});
 }
 
 bool PeerMembers::elect(const std::set<ServerId>& voters, ServerId leader) const {
     if (const auto found = lists_.find(leader); found != lists_.end()) {
         const auto& theirs = found->second.members;
-        if (differ_by_one_voter(ours_, theirs)) return theirs.has_quorum(voters) || ours_.has_quorum(voters);
+        if (differ_by_one_voter(ours_, theirs)) {
+            auto supporters = voters;
+            if (found->second.established) supporters.merge(only_in(theirs, ours_));
+            return theirs.has_quorum(supporters) || ours_.has_quorum(voters);
+        }
         const bool unknown = !theirs.votes(self_) && !theirs.observers().contains(self_);
         if (unknown && ours_.votes(self_) && found->second.zabd) return false;
     }
@@ -51,7 +58,7 @@ std::set<ServerId> PeerMembers::unlisted(Instant since) const {
     std::set<ServerId> servers;
     for (const auto& [voter, list] : lists_)
         if (list.looked_at >= since && differ_by_one_voter(ours_, list.members))
-            std::ranges::set_difference(ours_.voters(), list.members.voters(), std::inserter(servers, servers.end()));
+            servers.merge(only_in(ours_, list.members));
     return servers;
 }
 

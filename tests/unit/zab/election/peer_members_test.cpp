@@ -25,6 +25,18 @@ TEST_CASE("a leader with one voter less is elected by its own quorum", "[zab][el
     CHECK(members.unlisted(Instant(Millis(1))).empty());
 }
 
+TEST_CASE("an established leader with one voter more is joined without hearing that voter", "[zab][election]") {
+    const Membership four({kOne, kTwo, kThree, kFour});
+    PeerMembers members(kFour, four);
+    auto vote = vote_with_three_lines();
+    vote.notification.config.insert(0, "server.4=d:1:2\nserver.5=e:1:2\n");
+    const bool established = GENERATE(false, true);
+    vote.notification.zabd->established = established;
+    members.on({}, vote, "");
+    CHECK(members.elect({kOne, kTwo}, kTwo) == established);
+    CHECK_FALSE(members.elect({kTwo}, kTwo));
+}
+
 TEST_CASE("one of two new voters takes no history from a leader that lists neither", "[zab][election]") {
     const Membership five({kOne, kTwo, kThree, kFour, ServerId{5}});
     PeerMembers members(kFour, five);
