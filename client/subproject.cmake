@@ -46,7 +46,7 @@ zabd_library(testing client/testing/*.cpp)
 target_link_libraries(zabd_testing PUBLIC zabd_client)
 
 if(nlohmann_json_FOUND)
-    zabd_library(recipes recipes/*.cpp)
+    zabd_library(recipes recipes/*.cpp recipes/subtree/*.cpp)
     target_link_libraries(zabd_recipes PUBLIC zabd_client PRIVATE nlohmann_json::nlohmann_json)
 
     file(GLOB sources CONFIGURE_DEPENDS recipes/simple/*.cpp)

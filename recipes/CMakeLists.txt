@@ -1,7 +1,8 @@
-# The lock, and the parsers of the recipes' node names: all that the server and zabctl use. Link lines for earlier
-# releases name this library.
+# The lock, subtrees, and the parsers of the recipes' node names: all that the server and zabctl use. Link lines for
+# earlier releases name this library.
 set(lock_sources attempts.cpp contenders.cpp grant.cpp grant_monitor.cpp lock.cpp lock_algorithm.cpp lock_queue.cpp
-    own_node.cpp paths.cpp queue_entries.cpp sequence_reset.cpp waiting.cpp within.cpp)
+    own_node.cpp paths.cpp queue_entries.cpp sequence_reset.cpp waiting.cpp within.cpp
+    subtree/removal.cpp subtree/transaction.cpp subtree/walk.cpp)
 add_library(zabd_contenders STATIC ${lock_sources})
 target_link_libraries(zabd_contenders PUBLIC zabd_client)
 zabd_group_files(zabd_contenders)

@@ -2,7 +2,7 @@
 
 #include "base/text.hpp"
 #include "ops/past/change_list.hpp"
-#include "ops/subtree/transaction.hpp"
+#include "ops/subtree/node_steps.hpp"
 #include "storage/backup/replay.hpp"
 #include "storage/backup/time_search.hpp"
 #include "wire/jute.hpp"

@@ -35,12 +35,12 @@ void add_undo_step(const UndoStep& step, subtree::Transaction& part) {
     const auto& then = step.then;
     const subtree::ExportedNode node{then.path, then.data, then.acl, znode::kind_of(then.owner),
                                      znode::ttl_of(then.owner)};
-    if (step.action == UndoStep::Action::kCreate) part.create(node);
+    if (step.action == UndoStep::Action::kCreate) subtree::add_create(part, node);
     if (step.action == UndoStep::Action::kDelete) part.remove(node.path, {step.now.stat.version, step.now.stat.czxid});
-    if (step.action == UndoStep::Action::kSetData) part.set(node, step.now.stat.version);
+    if (step.action == UndoStep::Action::kSetData) part.set(node.path, node.data, step.now.stat.version);
     if (step.action != UndoStep::Action::kAdvance) return;
     const auto child = (node.path == "/" ? "" : node.path) + "/zabd-undo";
-    part.create({child, "", client::open_acl()});
+    subtree::add_create(part, {child, "", client::open_acl()});
     part.remove(child);
 }
 

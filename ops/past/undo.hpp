@@ -7,7 +7,7 @@
 #pragma once
 
 #include "ops/past/undo_plan.hpp"
-#include "ops/subtree/transaction.hpp"
+#include "ops/subtree/node_steps.hpp"
 
 #include <boost/asio/awaitable.hpp>
 

@@ -1,6 +1,6 @@
 #include "ops/past/undo_plan.hpp"
 
-#include "ops/subtree/transaction.hpp"
+#include "ops/subtree/node_steps.hpp"
 #include "znode/path.hpp"
 
 #include <fmt/format.h>

@@ -2,6 +2,7 @@
 
 #include "client/as_value.hpp"
 #include "client/client.hpp"
+#include "recipes/subtree/removal.hpp"
 #include "wire/hidden_digests.hpp"
 #include "znode/path.hpp"
 
@@ -17,16 +18,6 @@ namespace {
 namespace asio = boost::asio;
 using client::Errc;
 using client::kAsValue;
-
-/// `effect` describes the `done` steps that are certain. The failed transaction had `tried` more.
-Failure failure_of(const Transaction::Outcome& failed, std::size_t done, std::size_t tried, std::string effect) {
-    if (client::may_have_been_applied(failed.error)) {
-        effect += fmt::format("; the next {} writes were applied all together or not at all", tried);
-    } else if (done == 0) {
-        effect.clear();
-    }
-    return {failed.error, failed.path, "", std::move(effect)};
-}
 
 Failure concurrent_change(const std::string& path, std::string effect = {}) {
     return {Errc::kBadVersion, path, fmt::format("somebody else has changed {} meanwhile", path), std::move(effect)};
@@ -53,15 +44,6 @@ bool exists(const FoundNode& node, const std::string& effect = {}) {
 void require(const FoundNode& node, const Condition& condition = {}) {
     if (node.error) throw Failure{node.error, node.path};
     if (condition.czxid && condition.czxid != node.stat.czxid) throw concurrent_change(node.path);
-}
-
-/// A server closes the connection if a request exceeds its jute.maxbuffer, which no client can ask for. True: continue
-/// from `begin` with the smaller `bounds`.
-asio::awaitable<bool> shrink_after_loss(Tree& tree, const Transaction& lost, std::size_t begin, Bounds& bounds) {
-    const auto steps = lost.end() - begin;
-    if (steps == 1) co_return false;
-    bounds.steps = (steps + 3) / 4;
-    co_return co_await lost.is_safe_to_retry(tree.writer());
 }
 
 /// A move creates every copy first, and then deletes a node only if it is still the one that was copied:
@@ -167,7 +149,7 @@ private:
         auto effect = fmt::format("{} of {} nodes were copied to {}", written_.nodes, count, wanted_.to);
         if (wanted_.moves)
             effect += done > count ? fmt::format(", and {} were deleted", done - count) : ", and nothing was deleted";
-        const auto stop = failure_of(failed, done, tried, effect);
+        const auto stop = failed.failure(done, tried, effect);
         const bool raced =
             stop.error == Errc::kBadVersion || stop.error == Errc::kNotEmpty || stop.error == Errc::kNoNode;
         return raced ? concurrent_change(stop.path == pin_ ? wanted_.from : stop.path, stop.effect) : stop;
@@ -175,7 +157,7 @@ private:
 
     [[nodiscard]] Transaction cut(std::size_t begin, std::size_t end) const {
         return Transaction::cut(begin, end, tree_.bounds(), [&](std::size_t step, Transaction& part) {
-            if (step < copies_.size()) return part.create(copies_[step]);
+            if (step < copies_.size()) return add_create(part, copies_[step]);
             if (step == std::max(begin, copies_.size())) {
                 part.check(wanted_.from, {.czxid = copies_[0].stat.czxid});
                 if (!pin_.empty()) part.check(pin_);
@@ -188,7 +170,7 @@ private:
             // All ancestors, because a parent that was replaced may have the same count again.
             for (auto up = parent_of(path); counts_.contains(up) && !part.parents_checked().contains(up);
                  up = parent_of(up))
-                part.check_creations(up, counts_.at(up));
+                part.check_creations(up, znode::sequence_suffix(static_cast<std::int32_t>(counts_.at(up))));
         });
     }
 
@@ -220,10 +202,10 @@ public:
                 continue;
             }
             if (outcome.error == Errc::kConnectionLoss) {
-                const bool retry = co_await shrink_after_loss(tree_, part, done, bounds);
+                const bool retry = co_await part.shrink_after_loss(tree_.writer(), done, bounds);
                 if (retry) continue;
             }
-            if (outcome.error) throw failure_of(outcome, written_.nodes, part.size(), effect());
+            if (outcome.error) throw outcome.failure(written_.nodes, part.size(), effect());
             for (; done < part.end(); ++done)
                 ++(plans_[done].exists && !overwrites() ? written_.skipped : written_.nodes);
         }
@@ -275,8 +257,8 @@ private:
     }
 
     void add(std::size_t step, Transaction& part) const {
-        if (!plans_[step].exists) return part.create(nodes_[step]);
-        if (overwrites()) part.set(nodes_[step]);
+        if (!plans_[step].exists) return add_create(part, nodes_[step]);
+        if (overwrites()) part.set(nodes_[step].path, nodes_[step].data);
     }
 
     [[nodiscard]] bool overwrites() const { return existing_ == Existing::kOverwrite; }
@@ -287,82 +269,6 @@ private:
     std::vector<Plan> plans_;  // one for each node
     Existing existing_;
     Written& written_;
-};
-
-/// Follows what other clients create and delete in the subtree meanwhile.
-class Remover {
-public:
-    /// `paths`: children first, and so the root last.
-    Remover(Tree& tree, std::vector<std::string> paths, Condition condition)
-        : tree_(tree), paths_(std::move(paths)), root_(paths_.back()), condition_(condition), bounds_(tree.bounds()) {}
-
-    asio::awaitable<std::size_t> run() {
-        while (done_ < paths_.size()) {
-            const auto part = Transaction::cut(done_, paths_.size(), bounds_, std::bind_front(&Remover::add, this));
-            const auto outcome = co_await part.commit(tree_.writer());
-            if (outcome.error == Errc::kNoNode && outcome.path == root_) break;
-            if (!outcome.error) {
-                done_ = part.end();
-                continue;
-            }
-            const bool retry = co_await recover(part, outcome);
-            if (!retry) throw failure_of(outcome, done_, part.end() - done_, effect());
-        }
-        co_return done_;
-    }
-
-private:
-    static constexpr std::size_t kRacesMax = 3;  // after so many, a large transaction is unlikely ever to succeed
-    static constexpr std::size_t kRacingSteps = 64;
-    static constexpr std::size_t kListingsMax = 32;  // then the others create nodes faster than we delete them
-
-    void add(std::size_t step, Transaction& part) const {
-        if (part.empty() && paths_.size() > 1) part.check(root_, condition_);
-        part.remove(paths_[step], paths_[step] == root_ ? condition_ : Condition());
-    }
-
-    asio::awaitable<bool> recover(const Transaction& part, const Transaction::Outcome& failed) {
-        if (failed.error == Errc::kConnectionLoss) co_return co_await shrink_after_loss(tree_, part, done_, bounds_);
-        if (++races_ == kRacesMax) bounds_.steps = std::min(bounds_.steps, kRacingSteps);
-        if (failed.error == Errc::kNotEmpty && ++listings_ <= kListingsMax)
-            co_return co_await add_children(failed.path);
-        if (failed.error != Errc::kNoNode) co_return false;
-        std::vector<std::string> untried(place(failed.step + 1), place(part.end()));
-        const auto found = co_await tree_.look_up(std::move(untried));
-        auto kept = place(failed.step);
-        for (const auto& node : found)
-            if (exists(node, effect())) *kept++ = node.path;
-        paths_.erase(kept, place(part.end()));
-        co_return true;
-    }
-
-    asio::awaitable<bool> add_children(std::string parent) {
-        const client::ReadOptions options;
-        const auto [error, children] = co_await tree_.writer().children(parent, options, kAsValue);
-        if (error) co_return error == Errc::kNoNode;
-        parent += '/';
-        std::set<std::string> unknown;
-        for (const auto& name : children.names) unknown.insert(parent + name);
-        for (auto path = place(done_); path != paths_.end(); ++path) unknown.erase(*path);
-        paths_.insert(place(done_), unknown.begin(), unknown.end());
-        co_return true;
-    }
-
-    std::vector<std::string>::iterator place(std::size_t step) {
-        return paths_.begin() + static_cast<std::ptrdiff_t>(step);
-    }
-    [[nodiscard]] std::string effect() const {
-        return fmt::format("{} of {} nodes were deleted", done_, paths_.size());
-    }
-
-    Tree& tree_;
-    std::vector<std::string> paths_;
-    std::string root_;
-    Condition condition_;
-    Bounds bounds_;
-    std::size_t done_ = 0;
-    std::size_t races_ = 0;
-    std::size_t listings_ = 0;
 };
 
 }  // namespace
@@ -387,10 +293,7 @@ asio::awaitable<std::size_t> remove_all(Tree& tree, std::string root, Condition 
         const auto now = co_await look_up_one(tree, root);
         require(now, condition);
     }
-    std::ranges::reverse(paths);
-    if (paths.empty()) co_return 0;
-    Remover remover(tree, std::move(paths), condition);
-    co_return co_await remover.run();
+    co_return co_await recipes::subtree::remove_listed(tree.writer(), std::move(paths), condition, tree.bounds());
 }
 
 }  // namespace zabd::ops::subtree

@@ -7,20 +7,11 @@
 //           The references must outlive the coroutines.
 #pragma once
 
-#include "ops/subtree/transaction.hpp"
+#include "ops/subtree/node_steps.hpp"
 
 #include <map>
 
 namespace zabd::ops::subtree {
-
-struct Failure {
-    /// The client's. With `why`, kRequestTooLarge means that a move needs in_parts, and kNoChildrenForEphemerals that
-    /// the source has an ephemeral.
-    std::error_code error;
-    std::string path;
-    std::string why{};     // if set, it replaces the usual text of `error`
-    std::string effect{};  // empty: nothing was changed
-};
 
 struct FoundNode : ExportedNode {  // with an absolute path
     wire::Stat stat{};
@@ -64,8 +55,7 @@ inline const std::map<std::string, Existing> kExistingNames{
 boost::asio::awaitable<void> import_nodes(Tree& tree, std::vector<ExportedNode> nodes, Existing existing,
                                           Written& written);
 
-/// Returns the number of deleted nodes. Nodes that others delete meanwhile are not an error, and do not count. Those
-/// that others create meanwhile are deleted too.
+/// Lists the subtree, and deletes it as recipes/subtree/removal.hpp describes.
 boost::asio::awaitable<std::size_t> remove_all(Tree& tree, std::string root, Condition condition);
 
 }  // namespace zabd::ops::subtree

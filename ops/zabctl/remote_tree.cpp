@@ -2,8 +2,9 @@
 
 #include "base/number.hpp"
 #include "client/as_value.hpp"
+#include "client/completion.hpp"
 #include "ops/zabctl/concurrently.hpp"
-#include "ops/zabctl/subtree.hpp"
+#include "recipes/subtree/walk.hpp"
 #include "wire/owner_query.hpp"
 
 #include <fmt/format.h>
@@ -24,7 +25,11 @@ asio::awaitable<RemoteTree::Nodes> RemoteTree::read(std::string root) {
 }
 
 asio::awaitable<std::vector<std::string>> RemoteTree::list(std::string root) {
-    return all_paths(client_, std::move(root));
+    try {
+        co_return co_await recipes::subtree::all_paths(client_, std::move(root));
+    } catch (const ops::subtree::Failure& unread) {
+        throw failure_of(client::for_handler(unread.error), unread.path);
+    }
 }
 
 asio::awaitable<RemoteTree::Nodes> RemoteTree::fetch(std::vector<std::string> paths, client::Client* root_client) {

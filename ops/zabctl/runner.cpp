@@ -1,5 +1,8 @@
 #include "ops/zabctl/runner.hpp"
 
+#include "client/completion.hpp"
+#include "recipes/subtree/failure.hpp"
+
 #include <boost/system/system_error.hpp>
 
 namespace zabd::zabctl {
@@ -49,6 +52,8 @@ Failure failure_of(const std::exception_ptr& exception) {
         return failure;
     } catch (const boost::system::system_error& error) {
         return failure_of(error.code(), "");
+    } catch (const recipes::subtree::Failure& unread) {
+        return failure_of(client::for_handler(unread.error), unread.path);
     } catch (const std::exception& error) {
         return {kFailed, error.what()};
     }

@@ -68,7 +68,7 @@ const std::map<std::string, Folder> kFolders{
     {"ops", {.pure = false, .may_include = {"base", "wire", "zab", "client"}}},
     {"ops/scaling", {.pure = false, .may_include = {"base", "wire", "zab", "client", "ops"}}},
     {"ops/past", {.pure = false, .may_include = {"base", "wire", "znode", "storage/backup", "client", "ops/subtree"}}},
-    {"ops/subtree", {.pure = false, .may_include = {"base", "wire", "znode", "client"}}},
+    {"ops/subtree", {.pure = false, .may_include = {"base", "wire", "znode", "client", "recipes"}}},
     {"client/testing", {.pure = false, .may_include = {"client"}}},
     {"net/http", {.pure = false, .may_include = {"base", "net", "net/tls"}}},
     {"server/admin",
@@ -96,7 +96,7 @@ const std::set<std::string> kSubjectDirectories{
     "server/admin/audit",  "server/admin/commands", "server/admin/metrics", "server/admin/locks", "server/admin/page",
     "ops/zabctl/commands", "ops/zabctl/job",        "ops/zabctl/shell",     "zab/election",       "zab/leader",
     "zab/learner",         "server/clients",        "server/ensemble",      "server/data",        "server/memory",
-    "server/system",
+    "server/system",       "recipes/subtree",
 };
 
 const std::set<std::string> kStandardNotForPure{

@@ -1,6 +1,6 @@
 #include "ops/zabctl/command.hpp"
 #include "ops/zabctl/concurrently.hpp"
-#include "ops/zabctl/subtree.hpp"
+#include "recipes/subtree/walk.hpp"
 
 #include <fmt/format.h>
 
@@ -54,7 +54,7 @@ class SetAcl : public Command {
         const auto acl = parse_acl(words_);
         auto* client = co_await context.client();
         std::vector<std::string> paths{path_};
-        if (recursive_) paths = co_await all_paths(*client, path_);
+        if (recursive_) paths = co_await recipes::subtree::all_paths(*client, path_);
         client::VersionOptions options;
         options.version = version_;
         client::Stat stat;

@@ -1,7 +1,7 @@
 // `bench`: a light load to check an ensemble. Each session has one request in flight.
 #include "ops/zabctl/command.hpp"
 #include "ops/zabctl/concurrently.hpp"
-#include "ops/zabctl/subtree.hpp"
+#include "recipes/paths.hpp"
 
 #include <fmt/format.h>
 
@@ -77,7 +77,7 @@ class Bench : public Command {
         client::CreateOptions ephemeral;
         ephemeral.mode = client::CreateMode::kEphemeralSequential;
         const std::string data(data_bytes_, 'x');
-        const auto prefix = child_path(path_, "zabctl-bench-");
+        const auto prefix = recipes::child_of(path_, "zabctl-bench-");
         const auto node = co_await at(prefix, client.create(prefix, data, ephemeral));
         std::minstd_rand random{std::random_device{}()};
         std::uniform_int_distribution<unsigned> percent(0, 99);

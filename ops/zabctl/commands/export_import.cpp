@@ -12,7 +12,8 @@
 #include "ops/zabctl/concurrently.hpp"
 #include "ops/zabctl/output.hpp"
 #include "ops/zabctl/remote_tree.hpp"
-#include "ops/zabctl/subtree.hpp"
+#include "ops/zabctl/skipped_nodes.hpp"
+#include "recipes/subtree/walk.hpp"
 #include "wire/hidden_digests.hpp"
 #include "znode/path.hpp"
 
@@ -30,6 +31,8 @@ namespace zabd::zabctl {
 namespace {
 
 namespace asio = boost::asio;
+using recipes::subtree::Unreadable;
+using recipes::subtree::Walk;
 
 // --- export ---
 

@@ -2,7 +2,8 @@
 #include "client/as_value.hpp"
 #include "ops/zabctl/command.hpp"
 #include "ops/zabctl/concurrently.hpp"
-#include "ops/zabctl/subtree.hpp"
+#include "ops/zabctl/skipped_nodes.hpp"
+#include "recipes/subtree/walk.hpp"
 #include "znode/path.hpp"
 
 #include <fnmatch.h>
@@ -13,6 +14,8 @@ namespace zabd::zabctl {
 namespace {
 
 namespace asio = boost::asio;
+using recipes::subtree::Unreadable;
+using recipes::subtree::Walk;
 
 class Find : public Command {
     std::string path_ = "/";

@@ -4,7 +4,6 @@
 #include "ops/zabctl/command.hpp"
 #include "ops/zabctl/job/job.hpp"
 #include "ops/zabctl/job/job_signals.hpp"
-#include "ops/zabctl/subtree.hpp"
 #include "recipes/leader_latch.hpp"
 #include "recipes/lock.hpp"
 #include "recipes/paths.hpp"
@@ -196,7 +195,7 @@ class RunUnderLock : public Command {
             co_await pause.async_wait(asio::use_awaitable);
             const auto queue = co_await contenders(recipe);
             if (queue.empty()) continue;
-            const auto node = child_path(path_, queue.front().name);
+            const auto node = recipes::child_of(path_, queue.front().name);
             const auto stat = co_await client.exists(node);
             if (!stat || SessionId{stat->ephemeral_owner} == client.session_id()) continue;
             output.message(fmt::format("zabctl: waiting for {}, held by '{}' (session {}) since {}", path_,

@@ -1,6 +1,7 @@
 #include "base/base64.hpp"
 #include "ops/zabctl/command.hpp"
-#include "ops/zabctl/subtree.hpp"
+#include "ops/zabctl/skipped_nodes.hpp"
+#include "recipes/subtree/walk.hpp"
 
 #include <fmt/format.h>
 
@@ -10,6 +11,8 @@ namespace zabd::zabctl {
 namespace {
 
 namespace asio = boost::asio;
+using recipes::subtree::Unreadable;
+using recipes::subtree::Walk;
 
 client::ReadOptions read_options(Context& context, bool watch) {
     client::ReadOptions options;
@@ -58,7 +61,7 @@ class Ls : public Command {
     asio::awaitable<void> list_subtree(client::Client& client, const Output& output) {
         if (strict_) {
             ListOutput list(output);
-            for (const auto& path : co_await all_paths(client, path_)) list.add(path, path);
+            for (const auto& path : co_await recipes::subtree::all_paths(client, path_)) list.add(path, path);
             co_return list.end();
         }
         Walk walk(client, path_, Unreadable::kSkip);
@@ -158,7 +161,7 @@ class Tree : public Command {
         skipped.report();
     }
 
-    std::string draw(const Visit& visit) {
+    std::string draw(const recipes::subtree::Visit& visit) {
         ended_.resize(visit.depth + 1);
         ended_[visit.depth] = visit.last_sibling;
         std::string line;

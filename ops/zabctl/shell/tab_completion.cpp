@@ -3,8 +3,8 @@
 #include "client/as_value.hpp"
 #include "ops/zabctl/command_line.hpp"
 #include "ops/zabctl/shell/shell_words.hpp"
-#include "ops/zabctl/subtree.hpp"
 #include "ops/zabctl/zkcli_syntax.hpp"
+#include "recipes/paths.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -57,7 +57,7 @@ std::vector<std::string> first_choices_of(const CLI::App& parser) {
 asio::awaitable<void> list_children(client::Client& client, std::string parent, std::vector<std::string>& paths) {
     const client::ReadOptions options;
     const auto [error, children] = co_await client.children(parent, options, client::kAsValue);
-    for (const auto& name : children.names) paths.push_back(child_path(parent, name));
+    for (const auto& name : children.names) paths.push_back(recipes::child_of(parent, name));
 }
 
 std::string parent_of(std::string_view path) {

@@ -1,7 +1,7 @@
 // The parts of copy, move and import that the recursive delete and undo also use.
 #pragma once
 
-#include "ops/subtree/transaction.hpp"
+#include "ops/subtree/node_steps.hpp"
 #include "server/admin/router.hpp"
 #include "server/admin/services.hpp"
 

@@ -1,13 +1,12 @@
-#include "ops/subtree/transaction.hpp"
+#include "recipes/subtree/transaction.hpp"
 
-#include "base/assert.hpp"
 #include "client/as_value.hpp"
 #include "client/client.hpp"
-#include "znode/path.hpp"
+#include "recipes/paths.hpp"
 
 #include <algorithm>
 
-namespace zabd::ops::subtree {
+namespace zabd::recipes::subtree {
 namespace {
 
 constexpr std::size_t kPartBytes = 128 << 10;  // other clients wait while a transaction is applied
@@ -34,23 +33,16 @@ Transaction Transaction::cut(std::size_t begin, std::size_t end, Bounds bounds, 
     return filled(std::max(part.end_, begin + 2) - begin - 1, SIZE_MAX);  // without the step that did not fit
 }
 
-void Transaction::create(const ExportedNode& node) {
-    ZABD_ASSERT(node.kind != znode::Kind::kEphemeral);
-    client::CreateOptions options{.acl = &node.acl, .null_data = !node.data};
-    if (node.kind == znode::Kind::kContainer) options.mode = client::CreateMode::kContainer;
-    if (node.kind == znode::Kind::kTtl) {
-        options.mode = client::CreateMode::kPersistentTtl;
-        options.ttl = client::Millis(node.ttl_ms);
-    }
-    multi_.create(node.path, node.bytes(), options);
-    if (!probe_node_) probe_node_ = {node.path, false};
-    note(node.path, node.bytes().size());
-    for (const auto& entry : node.acl) bytes_ += kAclEntryBytes + entry.id.scheme.size() + entry.id.id.size();
+void Transaction::create(const std::string& path, std::string_view data, const client::CreateOptions& options) {
+    multi_.create(path, data, options);
+    if (!probe_node_) probe_node_ = {path, false};
+    note(path, data.size());
+    for (const auto& entry : *options.acl) bytes_ += kAclEntryBytes + entry.id.scheme.size() + entry.id.id.size();
 }
 
-void Transaction::set(const ExportedNode& node, std::int32_t version) {
-    node.data ? multi_.set(node.path, *node.data, version) : multi_.set_null(node.path, version);
-    note(node.path, node.bytes().size());
+void Transaction::set(const std::string& path, const std::optional<std::string>& data, std::int32_t version) {
+    data ? multi_.set(path, *data, version) : multi_.set_null(path, version);
+    note(path, data ? data->size() : 0);
 }
 
 void Transaction::remove(const std::string& path, const Condition& condition) {
@@ -64,11 +56,11 @@ void Transaction::check(const std::string& path, const Condition& condition) {
     note(path);
 }
 
-void Transaction::check_creations(const std::string& parent, std::int64_t count) {
-    const auto prefix = (parent == znode::kRootPath ? "" : parent) + "/zabd-move-";
+void Transaction::check_creations(const std::string& parent, const std::string& suffix) {
+    const auto prefix = child_of(parent, "zabd-move-");
     multi_.create(prefix, "", {.mode = client::CreateMode::kPersistentSequential});
     note(parent, kOperationBytes);
-    multi_.remove(prefix + znode::sequence_suffix(static_cast<std::int32_t>(count)));
+    multi_.remove(prefix + suffix);
     note(parent, kOperationBytes);
     parents_checked_.insert(parent);
 }
@@ -89,16 +81,24 @@ boost::asio::awaitable<Transaction::Outcome> Transaction::commit(client::Client&
     co_return outcome;
 }
 
-boost::asio::awaitable<bool> Transaction::is_safe_to_retry(client::Client& client) const {
+Failure Transaction::Outcome::failure(std::size_t done, std::size_t tried, std::string effect) const {
+    if (client::may_have_been_applied(error)) {
+        effect += "; the next " + std::to_string(tried) + " writes were applied all together or not at all";
+    } else if (done == 0) {
+        effect.clear();
+    }
+    return {error, path, "", std::move(effect)};
+}
+
+boost::asio::awaitable<bool> Transaction::shrink_after_loss(client::Client& client, std::size_t begin,
+                                                            Bounds& bounds) const {
+    const auto steps = end_ - begin;
+    if (steps == 1) co_return false;
+    bounds.steps = (steps + 3) / 4;
     if (!probe_node_) co_return true;
     const client::ReadOptions options{.linearizable = true};
     const auto [error, stat] = co_await client.exists(probe_node_->first, options, client::kAsValue);
     co_return !error && stat.has_value() == probe_node_->second;
 }
 
-std::int64_t creations_of(const wire::Stat& stat) {
-    // The cversion is negative from 2^30 creations on, and -1 in a new root.
-    return (static_cast<std::uint32_t>(stat.cversion) + static_cast<std::uint32_t>(stat.num_children)) / 2;
-}
-
-}  // namespace zabd::ops::subtree
+}  // namespace zabd::recipes::subtree

@@ -1,13 +1,14 @@
 // Walks a subtree depth first, siblings sorted by name. Reads ahead: one request lists the children of several nodes.
 //
 // Bounds    The walk keeps the names of the siblings of each ancestor, and of one batch per depth.
-// Errors    Failure: kNoNode only for the root; kNotAllowed for a node whose ACL forbids listing its children, unless
+// Errors    Failure: kNoNode only for the root; kNoAuth for a node whose ACL forbids listing its children, unless
 //           such nodes are to be skipped.
 //
 // The walk is not a snapshot: nodes deleted during the walk are skipped, and nodes created behind it are missed.
 #pragma once
 
 #include "client/client.hpp"
+#include "recipes/subtree/failure.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -18,7 +19,7 @@
 #include <string>
 #include <vector>
 
-namespace zabd::zabctl {
+namespace zabd::recipes::subtree {
 
 struct Visit {
     std::string path;
@@ -34,6 +35,7 @@ enum class Unreadable : std::uint8_t { kFail, kSkip };
 class Walk {
 public:
     static constexpr auto kNoLimit = std::numeric_limits<std::size_t>::max();
+    static constexpr std::size_t kBatch = 64;  // nodes per request
 
     /// Visits nodes down to the depth `depth_max`.
     Walk(client::Client& client, std::string root, Unreadable unreadable = Unreadable::kFail,
@@ -62,22 +64,7 @@ private:
     std::vector<Entry> stack_;  // nodes still to be visited; the next one is the last element
 };
 
-/// Collects the nodes that a command could not read, to report them at the end.
-class SkippedNodes {
-public:
-    void add(std::string path);
-    /// If there are such nodes, throws Failure (kNotAllowed) that names them.
-    void report() const;
-
-private:
-    std::vector<std::string> first_;
-    std::size_t count_ = 0;
-};
-
 /// All paths of the subtree, parents before their children.
 boost::asio::awaitable<std::vector<std::string>> all_paths(client::Client& client, std::string root);
 
-/// "/a" and "b" give "/a/b"; "/" and "b" give "/b".
-[[nodiscard]] std::string child_path(std::string_view parent, std::string_view name);
-
-}  // namespace zabd::zabctl
+}  // namespace zabd::recipes::subtree

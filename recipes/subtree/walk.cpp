@@ -1,23 +1,14 @@
-#include "ops/zabctl/subtree.hpp"
+#include "recipes/subtree/walk.hpp"
 
-#include "ops/zabctl/command_failure.hpp"
-
-#include <fmt/format.h>
-#include <fmt/ranges.h>
+#include "client/as_value.hpp"
+#include "recipes/paths.hpp"
 
 #include <algorithm>
 #include <utility>
 
-namespace zabd::zabctl {
+namespace zabd::recipes::subtree {
 
 namespace asio = boost::asio;
-
-namespace {
-
-constexpr std::size_t kBatch = 64;       // nodes per request
-constexpr std::size_t kNamedPaths = 20;  // of skipped nodes, in the error message
-
-}  // namespace
 
 Walk::Walk(client::Client& client, std::string root, Unreadable unreadable, std::size_t depth_max)
     : client_(client), unreadable_(unreadable), depth_max_(depth_max) {
@@ -44,7 +35,8 @@ asio::awaitable<void> Walk::fetch() {
         reads.children(stack_[i].path);
         places.push_back(i);
     }
-    auto results = co_await at(stack_.back().path, client_.multi_read(reads));
+    auto [error, results] = co_await client_.multi_read(reads, client::kAsValue);
+    if (error) throw Failure{error, stack_.back().path};
     for (std::size_t i = 0; i < places.size(); ++i) store(stack_[places[i]], results.at(i));
 }
 
@@ -53,7 +45,7 @@ void Walk::store(Entry& entry, client::MultiReadResult& result) const {
     entry.gone = result.error == client::Errc::kNoNode && entry.depth > 0;
     entry.readable = result.error != client::Errc::kNoAuth;
     const bool skipped = !entry.readable && entry.depth > 0 && unreadable_ == Unreadable::kSkip;
-    if (result.error && !entry.gone && !skipped) throw failure_of(result.error, entry.path);
+    if (result.error && !entry.gone && !skipped) throw Failure{result.error, entry.path};
     entry.names = std::move(result.names);
 }
 
@@ -62,20 +54,8 @@ void Walk::push_children(const Entry& entry) {
     std::sort(names.begin(), names.end(), std::greater<>());
     for (const auto& name : names) {
         stack_.push_back(
-            {.path = child_path(entry.path, name), .depth = entry.depth + 1, .last_sibling = &name == &names.front()});
+            {.path = child_of(entry.path, name), .depth = entry.depth + 1, .last_sibling = &name == &names.front()});
     }
-}
-
-void SkippedNodes::add(std::string path) {
-    if (++count_ <= kNamedPaths) first_.push_back(std::move(path));
-}
-
-void SkippedNodes::report() const {
-    if (count_ == 0) return;
-    const auto more = count_ > first_.size() ? fmt::format(" and {} more", count_ - first_.size()) : std::string();
-    throw Failure(kNotAllowed, fmt::format("skipped nodes whose ACL does not permit reading: {}{}; --auth "
-                                           "scheme:credentials or `addauth` adds an identity",
-                                           fmt::join(first_, ", "), more));
 }
 
 asio::awaitable<std::vector<std::string>> all_paths(client::Client& client, std::string root) {
@@ -85,9 +65,4 @@ asio::awaitable<std::vector<std::string>> all_paths(client::Client& client, std:
     co_return paths;
 }
 
-std::string child_path(std::string_view parent, std::string_view name) {
-    std::string path(parent == "/" ? "" : parent);
-    return path.append("/").append(name);
-}
-
-}  // namespace zabd::zabctl
+}  // namespace zabd::recipes::subtree

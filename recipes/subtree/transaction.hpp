@@ -2,7 +2,7 @@
 #pragma once
 
 #include "client/multi.hpp"
-#include "ops/subtree/export_reader.hpp"
+#include "recipes/subtree/failure.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -13,7 +13,7 @@ namespace zabd::client {
 class Client;
 }
 
-namespace zabd::ops::subtree {
+namespace zabd::recipes::subtree {
 
 struct Bounds {
     std::size_t request_bytes = 900'000;  // below the default jute.maxbuffer
@@ -34,27 +34,33 @@ public:
         std::error_code error;
         std::string path{};  // of the operation that failed; of the first one if the request failed as a whole
         std::size_t step = 0;
+
+        /// `effect` describes the `done` steps that are certain. The failed transaction had `tried` more.
+        [[nodiscard]] Failure failure(std::size_t done, std::size_t tried, std::string effect) const;
     };
 
     /// All steps, if `begin` is 0 and they fit. Otherwise a small part from `begin` on, of at least one step.
     [[nodiscard]] static Transaction cut(std::size_t begin, std::size_t end, Bounds bounds, const AddStep& add);
 
-    void create(const ExportedNode& node);
-    void set(const ExportedNode& node, std::int32_t version = client::kAnyVersion);
+    /// `options` must have an ACL.
+    void create(const std::string& path, std::string_view data, const client::CreateOptions& options);
+    void set(const std::string& path, const std::optional<std::string>& data,
+             std::int32_t version = client::kAnyVersion);
     void remove(const std::string& path, const Condition& condition = {});
     void check(const std::string& path, const Condition& condition = {});
-    /// Fails with NoNode unless exactly `count` children were ever created below `parent`, and adds one to that count.
-    /// It creates a sequential child, and deletes it by the expected name.
-    void check_creations(const std::string& parent, std::int64_t count);
+    /// Fails with NoNode unless the next sequential child of `parent` gets `suffix`, which counts the children that were
+    /// ever created. It creates such a child, and deletes it by the expected name.
+    void check_creations(const std::string& parent, const std::string& suffix);
 
     [[nodiscard]] bool empty() const { return multi_.empty(); }
     [[nodiscard]] std::size_t size() const { return multi_.size(); }
     [[nodiscard]] std::size_t end() const { return end_; }  // the first step that it lacks
     [[nodiscard]] const std::set<std::string>& parents_checked() const { return parents_checked_; }
     [[nodiscard]] boost::asio::awaitable<Outcome> commit(client::Client& client) const;
-    /// For a commit with an unknown outcome. True if a node that it creates is missing, if a node that it deletes still
-    /// exists, or if it neither creates nor deletes. False also if the server does not respond.
-    [[nodiscard]] boost::asio::awaitable<bool> is_safe_to_retry(client::Client& client) const;
+    /// For a commit that lost its connection, as one above the server's jute.maxbuffer does. No client can ask for that
+    /// limit. True: it had no effect, so continue from `begin` with the smaller `bounds`.
+    [[nodiscard]] boost::asio::awaitable<bool> shrink_after_loss(client::Client& client, std::size_t begin,
+                                                                 Bounds& bounds) const;
 
 private:
     void note(const std::string& path, std::size_t bytes_more = 0);
@@ -68,7 +74,4 @@ private:
     std::size_t end_ = 0;
 };
 
-/// How many children were ever created below a node. It is the number of the next sequential one.
-[[nodiscard]] std::int64_t creations_of(const wire::Stat& stat);
-
-}  // namespace zabd::ops::subtree
+}  // namespace zabd::recipes::subtree
