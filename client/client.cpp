@@ -187,5 +187,12 @@ Handle::executor_type Handle::get_executor() const {
 void Handle::drop_connection() const {
     if (const auto engine = engine_.lock()) engine->drop_connection();
 }
+void Handle::add_grants(int count) const {
+    if (const auto engine = engine_.lock()) engine->grants() += count;
+}
+bool Handle::holds_grants() const {
+    const auto engine = engine_.lock();
+    return engine && engine->grants() > 0;
+}
 
 }  // namespace zabd::client

@@ -354,6 +354,9 @@ public:
     /// Closes the connection as if the network had failed; the client then reconnects. For tests, and to move the
     /// client to another server.
     void drop_connection() const;
+    /// For the recipes, which count here the locks, leases and leaderships that this client holds.
+    void add_grants(int count) const;
+    [[nodiscard]] bool holds_grants() const;
 
 protected:
     using Weak = std::weak_ptr<Engine>;

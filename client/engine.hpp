@@ -80,6 +80,7 @@ public:
     [[nodiscard]] std::string connection_error() const { return report_.error(); }
     [[nodiscard]] Millis limit_of(Millis asked) const { return asked > Millis(0) ? asked : options_.operation_timeout; }
     [[nodiscard]] Counters counters() const;
+    [[nodiscard]] std::atomic<int>& grants() { return grants_; }
     /// Why the client cannot be used any more; no error if it can.
     [[nodiscard]] std::error_code end_reason() const;
     /// Whether this process was forked after the client had begun to connect.
@@ -136,6 +137,7 @@ private:
     boost::asio::steady_timer move_timer_;
     Instant timer_at_ = Instant::max();
     std::atomic<SessionId> resumable_ = SessionId::kNone;
+    std::atomic<int> grants_ = 0;
     bool established_ = false;  // the server has replied to the connect request, and this has been logged
     bool ended_ = false;        // keep_connected() has ended normally, after the client was closed
     bool write_waits_ = false;  // until the socket is writable again

@@ -49,7 +49,10 @@ const char* text_of(Errc code) {
     return nullptr;
 }
 
-class Category final : public std::error_category {
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wnon-virtual-dtor"  // of Boost's base class
+/// A category of Boost, because its error_code mixes the address of any other category into value().
+class Category final : public boost::system::error_category {
 public:
     [[nodiscard]] const char* name() const noexcept override { return "zookeeper"; }
     [[nodiscard]] std::string message(int code) const override {
@@ -57,11 +60,12 @@ public:
         return text ? text : "ZooKeeper error " + std::to_string(code);
     }
 };
+#pragma GCC diagnostic pop
 
 }  // namespace
 
 const std::error_category& category() noexcept {
-    static const auto& kCategory = immortal<Category>();
+    static const std::error_category& kCategory = immortal<Category>();
     return kCategory;
 }
 
@@ -75,7 +79,8 @@ bool is_retryable(const std::error_code& error) noexcept {
     constexpr std::array kRetryable{Errc::kConnectionLoss, Errc::kOperationTimeout, Errc::kSessionExpired,
                                     Errc::kNotSent,        Errc::kSessionMoved,     Errc::kNotReadOnly,
                                     Errc::kThrottled,      Errc::kTooManyRequests,  Errc::kSystemError};
-    return std::ranges::any_of(kRetryable, [&](Errc code) { return error == code; });
+    return error == std::errc::resource_unavailable_try_again ||  // how the recipes mark their retryable errors
+           std::ranges::any_of(kRetryable, [&](Errc code) { return error == code; });
 }
 
 }  // namespace zabd::client

@@ -1,7 +1,7 @@
 // The errors of operations: ZooKeeper's error codes and some of the client's own, as one std::error_code category.
 //
 // As with Asio, a completion handler gets a boost::system::error_code, and a thrown boost::system::system_error holds
-// one. It compares with Errc, and converts to std::error_code and back without loss:
+// one. Its value() is the number below. It compares with Errc, and converts to std::error_code and back without loss:
 //
 //     if (error == client::Errc::kNoNode) ...
 //
@@ -64,7 +64,7 @@ inline std::error_code make_error_code(Errc code) noexcept { return {static_cast
 bool may_have_been_applied(const std::error_code& error) noexcept;
 
 /// True if the same request may succeed later without a change: the cause was the connection, the session, a missing
-/// quorum, the load, or a full disk or limit of the server.
+/// quorum, the load, or a full disk or limit of the server. It knows the recipes' errors too.
 bool is_retryable(const std::error_code& error) noexcept;
 /// The name of earlier releases.
 inline bool may_pass(const std::error_code& error) noexcept { return is_retryable(error); }

@@ -34,6 +34,7 @@ GrantMonitor::GrantMonitor(const client::Handle& client, OwnNode node)
       changed_(client.get_executor(), Clock::time_point::max()) {}
 
 void GrantMonitor::start() {
+    client_.add_grants(1);
     const auto loop = [self = shared_from_this()] { return self->handle_events(); };
     asio::co_spawn(changed_.get_executor(), loop, asio::detached);
     if (client_.state() != State::kConnected) return set_uncertain();
@@ -44,7 +45,7 @@ void GrantMonitor::start() {
 }
 
 client::Watch GrantMonitor::end() {
-    ended_ = true;
+    if (!std::exchange(ended_, true)) client_.add_grants(-1);
     tick_.cancel();
     changed_.cancel();
     return std::move(watch_);

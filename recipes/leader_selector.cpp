@@ -56,7 +56,7 @@ asio::awaitable<void> LeaderSelector::run() {
             backoff.reset();
             continue;
         } catch (const system_error& failure) {
-            if (!is_retryable(failure.code()) && failure.code() != LockErrc::kContenderGone) throw;
+            if (!is_retryable(failure.code())) throw;
         }
         co_await pause_for(backoff.next());
         const auto [error] = co_await client_.connected({}, as_value);

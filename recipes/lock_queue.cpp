@@ -1,6 +1,7 @@
 #include "recipes/lock_queue.hpp"
 
 #include "client/process.hpp"
+#include "recipes/attempts.hpp"
 #include "recipes/lock_algorithm.hpp"
 #include "recipes/paths.hpp"
 #include "recipes/waiting.hpp"
@@ -20,7 +21,9 @@ using client::Handle;
 
 namespace {
 
-class LockCategory : public std::error_category {
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wnon-virtual-dtor"  // of Boost's base class
+class LockCategory final : public boost::system::error_category {
 public:
     const char* name() const noexcept override { return "zabd.recipes"; }
     std::string message(int code) const override {
@@ -33,7 +36,12 @@ public:
         }
         return "unknown";
     }
+    boost::system::error_condition default_error_condition(int code) const noexcept override {
+        if (static_cast<LockErrc>(code) != LockErrc::kContenderGone) return {code, *this};
+        return boost::system::errc::resource_unavailable_try_again;
+    }
 };
+#pragma GCC diagnostic pop
 
 std::string identifier_of(const LockOptions& options) {
     return options.identifier.empty() ? asio::ip::host_name() : options.identifier;
@@ -60,14 +68,16 @@ asio::awaitable<std::optional<OwnNode>> create_in_queue(Handle client, std::stri
 }  // namespace
 
 const std::error_category& lock_category() noexcept {
-    static const auto& category = client::immortal<LockCategory>();
+    static const std::error_category& category = client::immortal<LockCategory>();
     return category;
 }
 
 LockQueue::LockQueue(const Handle& client, std::string path, LockOptions options)
     : client_(client), path_(std::move(path)), options_(std::move(options)) {}
 
-asio::awaitable<Grant> LockQueue::win(Purpose purpose) { return value_of(win_until(purpose, kNever)); }
+asio::awaitable<Grant> LockQueue::win(Purpose purpose) {
+    return until_granted(client_, [this, purpose] { return win_until(purpose, kNever); });
+}
 
 asio::awaitable<std::optional<Grant>> LockQueue::try_win(Purpose purpose) { return win_until(purpose, kNoWait); }
 
@@ -100,7 +110,16 @@ asio::awaitable<bool> LockQueue::wait_in_queue(OwnNode& own, Deadline deadline) 
         if (former != own.twin()) fail(LockErrc::kContenderGone, own.twin());
         return own.replace_twin(std::move(twin), identifier_of(options_), options_.acl);
     };
-    const auto place = co_await await_turn(client_, own.path(), deadline, replace, await_deletion);
+    QueuePlace place;
+    for (;;) {
+        try {
+            place = co_await await_turn(client_, own.path(), deadline, replace, await_deletion);
+            break;
+        } catch (const system_error& failure) {
+            const bool unanswered = failure.code() == Errc::kOperationTimeout || failure.code() == Errc::kNotSent;
+            if (!unanswered || deadline != kNever) throw;
+        }
+    }
     if (place.state == QueuePlace::State::kMixed) fail(LockErrc::kMixedContenders, path_);
     if (place.state == QueuePlace::State::kGone) fail(LockErrc::kContenderGone, path_);
     if (place.twin != own.twin()) fail(LockErrc::kContenderGone, own.twin());
@@ -121,6 +140,25 @@ asio::awaitable<std::optional<OwnNode>> create_own(Handle client, std::string pa
 asio::awaitable<OwnNode> create_own(Handle client, std::string parent, std::string_view base,
                                     const LockOptions& options, CreateMode mode) {
     return value_of(create_own(std::move(client), std::move(parent), base, options, mode, kNever));
+}
+
+asio::awaitable<void> contend_until_granted(Handle client, std::function<asio::awaitable<void>()> contend) {
+    if (client.holds_grants()) co_return co_await contend();
+    const auto first_session = client.session_id();
+    bool requeues = false;
+    for (Backoff backoff;;) {
+        try {
+            co_return co_await contend();
+        } catch (const system_error& failure) {
+            requeues = requeues || failure.code() == LockErrc::kContenderGone ||
+                       failure.code() == Errc::kSessionExpired ||
+                       (first_session != SessionId::kNone && client.session_id() != first_session);
+            if (!requeues || !is_retryable(failure.code())) throw;
+        }
+        co_await pause_for(backoff.next());
+        const auto [error] = co_await client.connected({}, as_value);
+        if (error == Errc::kSessionExpired) fail(LockErrc::kContenderGone);  // the client opens no new session
+    }
 }
 
 template <class T>

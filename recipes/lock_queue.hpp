@@ -3,8 +3,13 @@
 // Format    <path>/<contender>: ephemeral sequential nodes with names of the chosen flavor (contenders.hpp) and the
 //           identifier as data. `path` is created as a container, which the server removes some time after its
 //           last contender; with kazoo's flavor it is a plain node.
-// Errors    Functions throw system_error with a LockErrc or an error of the client. If the session expires while
-//           waiting, the error is kContenderGone: try again in the client's next session.
+// Errors    Functions throw system_error with a LockErrc or an error of the client.
+// Rules     A waiting contender loses its place if its session expires or its node is deleted. It then queues again, at
+//           the end, and from then on retries after every retryable error. In three cases the call instead fails with
+//           kContenderGone, which is retryable:
+//           - It has a time limit.
+//           - The client held another grant when it began. The caller would otherwise go on as if it held both.
+//           - The client opens no new session (Options::renew_session).
 //
 // - Contenders win in the order in which the server created their nodes.
 // - Each contender watches only the node that it waits for. It uses getData for this, which sets no watch if the node
@@ -24,6 +29,7 @@
 #include <boost/asio/awaitable.hpp>
 
 #include <chrono>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -70,7 +76,7 @@ public:
     boost::asio::awaitable<Grant> win(Purpose purpose);
     /// As win(), but does not wait: if another contender is first, leaves the queue and returns nullopt.
     boost::asio::awaitable<std::optional<Grant>> try_win(Purpose purpose);
-    /// As win(), but waits for other contenders only until the deadline (waiting.hpp).
+    /// As win(), but waits for other contenders only until the deadline (waiting.hpp), and never queues again.
     boost::asio::awaitable<std::optional<Grant>> win_until(Purpose purpose, Deadline deadline);
     /// All contenders, in the queue's order.
     boost::asio::awaitable<std::vector<Participant>> participants();
@@ -95,6 +101,20 @@ boost::asio::awaitable<OwnNode> create_own(client::Handle client, std::string pa
 boost::asio::awaitable<std::optional<OwnNode>> create_own(client::Handle client, std::string parent,
                                                           std::string_view base, const LockOptions& options,
                                                           client::CreateMode mode, LockQueue::Deadline deadline);
+
+/// Calls `contend` again whenever it has lost its place: see Rules above.
+boost::asio::awaitable<void> contend_until_granted(client::Handle client,
+                                                   std::function<boost::asio::awaitable<void>()> contend);
+
+/// The same for a function that returns an optional grant. A recipe with several nodes passes its whole acquisition,
+/// because an expired session takes all of them.
+template <class Held = Grant>
+boost::asio::awaitable<Held> until_granted(client::Handle client, auto acquire) {
+    std::optional<Held> grant;
+    const auto contend = [&]() -> boost::asio::awaitable<void> { grant = co_await acquire(); };
+    co_await contend_until_granted(client, contend);
+    co_return *std::move(grant);
+}
 
 /// Awaits `waiting`. If that fails because the session of `own` has expired, throws kContenderGone instead.
 template <class T>  // void or bool

@@ -50,7 +50,9 @@ MultiLock::MultiLock(const client::Handle& client, std::vector<std::string> path
     for (auto& path : paths) locks_.emplace_back(client, std::move(path), options);
 }
 
-asio::awaitable<MultiGrant> MultiLock::acquire() { return value_of(acquire_until(kNever)); }
+asio::awaitable<MultiGrant> MultiLock::acquire() {
+    return until_granted<MultiGrant>(client_, [this] { return acquire_until(kNever); });
+}
 
 asio::awaitable<std::optional<MultiGrant>> MultiLock::acquire_within(client::Millis limit) {
     return acquire_with_limit(client_, limit, [this](Deadline end) { return acquire_until(end); });

@@ -52,7 +52,9 @@ Semaphore::Semaphore(const Handle& client, const std::string& path, std::size_t 
       leases_path_(leases_path(path, options.flavor)),
       lock_(client, lock_path(path, options.flavor), without_twins(options)) {}
 
-asio::awaitable<Grant> Semaphore::acquire() { return value_of(acquire_until(kNever)); }
+asio::awaitable<Grant> Semaphore::acquire() {
+    return until_granted(client_, [this] { return acquire_until(kNever); });
+}
 
 asio::awaitable<std::optional<Grant>> Semaphore::acquire_within(client::Millis limit) {
     return acquire_with_limit(client_, limit, [this](Deadline end) { return acquire_until(end); });

@@ -1,6 +1,7 @@
 #include "ops/zabctl/command_failure.hpp"
 
 #include "client/error.hpp"
+#include "recipes/lock_queue.hpp"
 
 #include <boost/asio/error.hpp>
 #include <fmt/format.h>
@@ -63,6 +64,10 @@ constexpr std::array kExplanations{
 Failure failure_of(const boost::system::error_code& error, const std::string& where) {
     if (error == boost::asio::error::operation_aborted) return {kInterrupted, "interrupted"};
     const std::string place = where.empty() ? "the server" : where;
+    if (error == recipes::LockErrc::kContenderGone)
+        return {
+            kCannotConnect,
+            fmt::format("the session expired during the wait for {}, or somebody deleted its node; try again", place)};
     for (const auto& [errc, code, text] : kExplanations) {
         if (error == errc) return {code, fmt::format(fmt::runtime(text), place)};
     }

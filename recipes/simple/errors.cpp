@@ -18,15 +18,16 @@ static_assert(same_number(Errc::kContenderGone, recipes::LockErrc::kContenderGon
 static_assert(same_number(Errc::kLimitDiffers, recipes::LockErrc::kLimitDiffers));
 static_assert(same_number(Errc::kFenced, recipes::LockErrc::kFenced));
 
-std::error_code code_of_client(Errc code) { return {std::to_underlying(code), client::category()}; }
+std::error_code inner_code(Errc code) {
+    const int number = std::to_underlying(code);
+    return {number, number < 0 ? client::category() : recipes::lock_category()};
+}
 
 }  // namespace
 
-bool Error::is_retryable() const noexcept {
-    return code_ == Errc::kContenderGone || client::is_retryable(code_of_client(code_));
-}
+bool Error::is_retryable() const noexcept { return client::is_retryable(inner_code(code_)); }
 
-bool Error::may_have_been_applied() const noexcept { return client::may_have_been_applied(code_of_client(code_)); }
+bool Error::may_have_been_applied() const noexcept { return client::may_have_been_applied(inner_code(code_)); }
 
 void rethrow_as_error(const boost::system::system_error& failure) {
     const std::error_code error = failure.code();

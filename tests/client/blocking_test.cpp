@@ -18,7 +18,7 @@ Errc code_of(const std::function<void()>& call) {
     try {
         call();
     } catch (const boost::system::system_error& error) {
-        return static_cast<Errc>(std::error_code(error.code()).value());
+        return static_cast<Errc>(error.code().value());
     }
     return Errc{0};
 }

@@ -245,14 +245,21 @@ TEST_CASE("who is cancelled leaves the queue, at whatever step", "[lock]") {
     });
 }
 
-TEST_CASE("who waits when its session ends is told, and may come again", "[lock]") {
+TEST_CASE("a wait that is bounded or under another lock fails when its session expires", "[lock]") {
+    const bool bounded = GENERATE(true, false);
     const Site site;
     run([&]() -> asio::awaitable<void> {
         auto contestants = co_await make_contestants(site, 2);
         auto held = co_await contestants[0]->lock.acquire();
         error_code outcome;
         const auto wait = [&]() -> asio::awaitable<void> {
-            outcome = co_await failure_of(contestants[1]->lock.acquire());
+            if (bounded) {
+                outcome = co_await failure_of(contestants[1]->lock.acquire_within(1h));
+            } else {
+                Lock outer(*contestants[1]->client, "/outer");
+                const auto first = co_await outer.acquire();
+                outcome = co_await failure_of(contestants[1]->lock.acquire());
+            }
         };
         Tasks tasks(co_await asio::this_coro::executor);
         tasks.start(wait());
@@ -261,9 +268,59 @@ TEST_CASE("who waits when its session ends is told, and may come again", "[lock]
         co_await site.expire(*contestants[1]->client);
         co_await tasks.join();
         CHECK(outcome == LockErrc::kContenderGone);
+        CHECK(client::is_retryable(outcome));
+        CHECK(outcome.value() == 2);
         co_await held.release();
         const auto grant = co_await contestants[1]->lock.acquire();
         CHECK(grant.held());
+    });
+}
+
+/// `make` returns a recipe with one grant. Its waiter is the second child of `queue`.
+template <class Make>
+asio::awaitable<void> expect_requeue(const Site& site, std::string queue, Make make) {
+    auto holder = co_await site.connect();
+    auto waiter = co_await site.connect();
+    auto first = make(holder);
+    auto second = make(waiter);
+    auto earlier = co_await second.acquire();
+    co_await earlier.release();
+    auto held = co_await first.acquire();
+    Tasks tasks(co_await asio::this_coro::executor);
+    const auto wait = [&]() -> asio::awaitable<void> {
+        const auto grant = co_await second.acquire();
+        CHECK(grant.held());
+        CHECK_FALSE(held.held());
+    };
+    tasks.start(wait());
+    co_await until_children(holder, queue, 2);
+    co_await site.expire(waiter);
+    co_await until_children(holder, queue, 2);
+    co_await held.release();
+    co_await tasks.join();
+}
+
+TEST_CASE("a waiter queues again when its session expires", "[lock]") {
+    const Site site;
+    const LockOptions options{.flavor = Flavor::kCurator};
+    run(expect_requeue(site, "/lock", [&](Client& client) { return Lock(client, "/lock", options); }));
+    run(expect_requeue(site, "/pool/leases", [](Client& client) { return Semaphore(client, "/pool", 1); }));
+    std::vector<std::string> paths{"/b"};  // the waiter gets /a, and loses it with its session
+    run(expect_requeue(site, "/b",
+                       [&](Client& client) { return MultiLock(client, std::exchange(paths, {"/a", "/b"}), options); }));
+}
+
+TEST_CASE("a waiter keeps its place if a read of the queue times out", "[lock]") {
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        Cable cable(co_await asio::this_coro::executor);
+        Client client(co_await asio::this_coro::executor, site.connection_string_at(cable.address()));
+        cable.refuse(wire::OpCode::kGetChildren2, wire::ErrorCode{std::to_underlying(client::Errc::kOperationTimeout)},
+                     2);
+        Lock lock(client, "/lock");
+        const auto grant = co_await lock.acquire();
+        CHECK(grant.path().ends_with("-0000000000"));
+        CHECK(cable.refusals_left() == 0);
     });
 }
 
