@@ -10,6 +10,7 @@ namespace {
 
 constexpr Duration kStepMax = seconds(8);         // two failed elections and a synchronisation
 constexpr Duration kHangNoticed = seconds(11);    // a checkpoint is due, and then overdue
+constexpr Duration kHysteresis = seconds(4);      // a follower whose own disk has just hung is trusted later (lag.hpp)
 constexpr Duration kFoundingTime = seconds(7);    // by then empty servers have given up on a silent one
 constexpr Duration kPriorityTaken = seconds(12);  // by then a leader has tried to transfer its leadership
 
@@ -162,11 +163,13 @@ void Administrator::hang_disk() {
     if (&hung != &leader) {
         stop(leader);
         start(leader);
+        if (world_.virtual_time() < lag_forgotten_at_) work_for(kHysteresis);
         await(running(&hung), "an election beside a hung disk");
     }
     work_for(kHangNoticed);
     await(running(&hung), "a disk began to hang", &hung);
     hung.hold_disk(Server::DiskHold::kNone);
+    lag_forgotten_at_ = world_.virtual_time() + minutes(1);
 }
 
 // --- steps -----------------------------------------------------------------------------------------------------------

@@ -64,6 +64,7 @@ private:
     std::string_view only_;
     Servers members_;
     Servers spares_;
+    Duration lag_forgotten_at_{0};
 };
 
 }  // namespace zabd::sim
