@@ -2,12 +2,23 @@
 
 #include "client/process.hpp"
 #include "recipes/grant_monitor.hpp"
+#include "recipes/waiting.hpp"
 
 #include <utility>
 
 namespace zabd::recipes {
 
 namespace asio = boost::asio;
+
+namespace {
+
+asio::awaitable<GrantState> state_after(std::shared_ptr<GrantMonitor> monitor, GrantState seen) {
+    if (monitor == nullptr) co_return GrantState::kLost;
+    while (monitor->state() == seen) co_await monitor->changed();
+    co_return monitor->state();
+}
+
+}  // namespace
 
 const char* name_of(GrantState state) {
     switch (state) {
@@ -16,6 +27,12 @@ const char* name_of(GrantState state) {
         case GrantState::kLost: return "lost";
     }
     return "unknown";
+}
+
+asio::awaitable<GrantState> GrantWatch::next() {
+    if (seen_ == GrantState::kLost) fail(client::Errc::kWatchClosed);
+    seen_ = co_await state_after(monitor_, seen_);
+    co_return seen_;
 }
 
 Grant::Grant() noexcept = default;
@@ -46,12 +63,7 @@ const std::string& Grant::path() const {
 
 GrantState Grant::state() const { return monitor_ ? monitor_->state() : GrantState::kLost; }
 
-asio::awaitable<GrantState> Grant::changed(GrantState seen) const {
-    const auto monitor = monitor_;
-    if (monitor == nullptr) co_return GrantState::kLost;
-    while (monitor->state() == seen) co_await monitor->changed();
-    co_return monitor->state();
-}
+asio::awaitable<GrantState> Grant::changed(GrantState seen) const { return state_after(monitor_, seen); }
 
 bool Grant::revocation_requested() const { return monitor_ && monitor_->revocation_requested(); }
 

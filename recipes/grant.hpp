@@ -28,6 +28,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace zabd::recipes {
 
@@ -39,6 +40,20 @@ inline constexpr std::string_view kRevocation = "__REVOKE__";
 
 enum class GrantState : std::uint8_t { kHeld, kUncertain, kLost };
 const char* name_of(GrantState state);
+
+/// Follows the state of a grant. It does not keep the grant, and may outlive it.
+class GrantWatch {
+public:
+    /// Waits until the state differs from the last result, or at first from kHeld. After kLost, throws kWatchClosed.
+    boost::asio::awaitable<GrantState> next();
+
+private:
+    friend class Grant;
+    explicit GrantWatch(std::shared_ptr<GrantMonitor> monitor) : monitor_(std::move(monitor)) {}
+
+    std::shared_ptr<GrantMonitor> monitor_;
+    GrantState seen_ = GrantState::kHeld;
+};
 
 class Grant {
 public:
@@ -60,6 +75,7 @@ public:
     [[nodiscard]] bool perhaps_held() const { return state() != GrantState::kLost; }
     /// Waits until the state differs from `seen`, and returns it. Returns at once if it differs already.
     [[nodiscard]] boost::asio::awaitable<GrantState> changed(GrantState seen) const;
+    [[nodiscard]] GrantWatch watch() const { return GrantWatch(monitor_); }
 
     [[nodiscard]] bool revocation_requested() const;
     /// Waits until another client asks for the release of this grant (request_revocation()). False: the grant was lost

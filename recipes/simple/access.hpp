@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <chrono>
 #include <memory>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -28,33 +29,35 @@ inline client::AclList inner_acl(const std::vector<Acl>& acl) {
     return list;
 }
 
-struct Client::Impl : client::BlockingClient {
-    Impl(std::string_view servers, const client::Options& options)
-        : BlockingClient(servers, options),
-          operation_timeout(options.operation_timeout),
-          on_callback_error(options.on_callback_error) {}
-
+/// What objects keep of their client. It does not keep the session alive.
+struct Origin {
+    std::shared_ptr<client::ClientThread> thread;
+    client::Handle handle;
     Millis operation_timeout;
     client::CallbackErrorHandler on_callback_error;
 };
 
-struct Grant::Impl : recipes::BlockingGrant {
-    Impl(recipes::BlockingGrant grant, Millis timeout) : BlockingGrant(std::move(grant)), release_timeout(timeout) {}
+struct Client::Impl : client::BlockingClient {
+    Impl(std::string_view servers, const client::Options& options);
 
-    Millis release_timeout;
+    Origin origin;
+    std::size_t chroot_bytes;
 };
+
+struct Cancellation::Impl : std::stop_source {};
 
 struct Access {
     /// Throws in a forked child.
-    static Client::Impl& inner(const Client& outer);
+    static const Origin& origin(const Client& client);
     static client::Multi inner(const Transaction& transaction);
-    static Grant grant(recipes::BlockingGrant grant, Millis release_timeout) {
-        return Grant(std::make_unique<Grant::Impl>(std::move(grant), release_timeout));
-    }
+    static std::stop_token inner(const Cancellation& cancellation) { return cancellation.impl_->get_token(); }
+    static Grant grant(const Origin& origin, recipes::Grant grant);
+    /// Runs `deliver` on the watch's thread. It must return once it is cancelled.
+    static Watch watch(const Origin& origin, std::function<void(const Cancellation&)> deliver);
     static Lock lock(const Client& client, std::string path, const LockOptions& options, recipes::Purpose purpose);
 };
 
-[[noreturn]] void rethrow_as_error(const boost::system::system_error& failure);
+[[nodiscard]] Error outer_error(const std::error_code& error, const std::string& text);
 
 /// Every call into the library goes through this, because a program cannot catch the types of our Boost.
 template <class Work>
@@ -62,8 +65,11 @@ auto translated(Work work) {
     try {
         return work();
     } catch (const boost::system::system_error& failure) {
-        rethrow_as_error(failure);
+        throw outer_error(failure.code(), failure.what());
     }
 }
+
+/// The result of `work`, or `otherwise` if it throws kClosed.
+bool unless_closed(bool otherwise, const std::function<bool()>& work);
 
 }  // namespace zabd::simple

@@ -1,11 +1,14 @@
-// Client, its transactions and its watches.
+// Client and its transactions.
+#include "client/hosts.hpp"
+#include "recipes/config_watch.hpp"
 #include "recipes/fence.hpp"
-#include "recipes/simple/access.hpp"
+#include "recipes/paths.hpp"
+#include "recipes/simple/watch.hpp"
+#include "recipes/subtree/removal.hpp"
+#include "recipes/subtree/walk.hpp"
 
 #include <algorithm>
-#include <atomic>
 #include <cstdint>
-#include <thread>
 #include <utility>
 
 namespace zabd::simple {
@@ -116,76 +119,19 @@ client::Multi Access::inner(const Transaction& transaction) {
     return multi;
 }
 
-// --- Watch -----------------------------------------------------------------------------------------------------------
-
-struct Watch::Impl {
-    /// The thread owns it too, because a callback may destroy its own Watch.
-    struct Shared {
-        client::OnClientThread<client::Watch> events;
-        std::function<void(const Event&)> callback;
-        std::string path;
-        client::CallbackErrorHandler on_error;
-        std::atomic<bool> stopped{false};
-    };
-
-    explicit Impl(std::shared_ptr<Shared> given)
-        : shared(std::move(given)), thread(client::start_thread([own = shared] { deliver(*own); })) {}
-    Impl(const Impl&) = delete;
-    Impl& operator=(const Impl&) = delete;
-    // post() throws only when memory is exhausted, and then the process may end.
-    ~Impl() {  // NOLINT(bugprone-exception-escape)
-        shared->stopped = true;
-        // Our thread does not exist in a forked child. It cannot end if the client's thread has called exit().
-        if (const auto& loop = *shared->events.thread(); loop.inherited() || loop.is_current()) {
-            client::immortal<std::thread>(std::move(thread));
-            return;
-        }
-        try {
-            shared->events.run([](client::Watch& watch) { watch.close(); });
-        } catch (const boost::system::system_error&) {  // NOLINT(bugprone-empty-catch): the client has ended it
-        }
-        thread.get_id() == std::this_thread::get_id() ? thread.detach() : thread.join();
-    }
-
-    static void deliver(const Shared& own) {
-        try {
-            for (;;) {
-                auto event = own.events.run([](client::Watch& watch) { return watch.next(); });
-                if (own.stopped) return;
-                call(own, outer_event(std::move(event)));
-            }
-        } catch (const boost::system::system_error&) {  // NOLINT(bugprone-empty-catch): no event can come any more
-        }
-    }
-
-    static void call(const Shared& own, const Event& event) {
-        const auto report = [&] { client::report_callback_error(own.on_error, "the watch of " + own.path); };
-        try {
-            own.callback(event);
-        } catch (const Error& error) {
-            if (error.code() != Errc::kClosed) report();  // no callback can avoid that one when the program ends
-        } catch (...) {
-            report();
-        }
-    }
-
-    std::shared_ptr<Shared> shared;
-    std::thread thread;
-};
-
-Watch::Watch(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
-Watch::Watch(Watch&&) noexcept = default;
-Watch& Watch::operator=(Watch&&) noexcept = default;
-Watch::~Watch() = default;
-
 // --- Client ----------------------------------------------------------------------------------------------------------
+
+Client::Impl::Impl(std::string_view servers, const client::Options& options)
+    : BlockingClient(servers, options),
+      origin{thread(), async(), options.operation_timeout, options.on_callback_error},
+      chroot_bytes(client::ConnectionString::parse(servers)->chroot.size()) {}
 
 Client::Client(std::string_view servers, const Options& options)
     : impl_(translated([&] { return std::make_shared<Impl>(servers, inner_options(options)); })) {}
 
-Client::Impl& Access::inner(const Client& outer) {
-    translated([&] { outer.impl_->thread()->refuse_forked_child(); });
-    return *outer.impl_;
+const Origin& Access::origin(const Client& client) {
+    translated([&] { client.impl_->thread()->refuse_forked_child(); });
+    return client.impl_->origin;
 }
 
 void Client::close() {
@@ -209,6 +155,18 @@ std::string Client::create(std::string_view path, std::string_view data, Mode mo
     return translated([&] { return impl_->create(path, data, {.mode = inner_mode(mode), .acl = &list}).path; });
 }
 
+std::string Client::create_with_parents(std::string_view path, std::string_view data, Mode mode,
+                                        const std::vector<Acl>& acl) {
+    for (const auto list = inner_acl(acl);;) {  // the server may delete an empty container at any time
+        try {
+            return create(path, data, mode, acl);
+        } catch (const Error& error) {
+            if (error.code() != Errc::kNoNode) throw;
+        }
+        translated([&] { impl_->run(recipes::ensure_parent(impl_->async(), path, list)); });
+    }
+}
+
 void Client::ensure_path(std::string_view path) {
     translated([&] { impl_->ensure_path(path); });
 }
@@ -223,6 +181,23 @@ void Client::set_acl(std::string_view path, const std::vector<Acl>& acl, std::in
 
 void Client::remove(std::string_view path, std::int32_t version) {
     translated([&] { impl_->remove(path, {.version = version}); });
+}
+
+std::size_t Client::remove_all(std::string_view path) {
+    namespace subtree = recipes::subtree;
+    if (path == "/") throw Error(Errc::kBadArguments, "remove_all /: the root cannot be deleted");
+    sync();
+    try {
+        return translated([&] {
+            auto paths = impl_->run(subtree::all_paths(impl_->async(), std::string(path)));
+            return impl_->run(
+                subtree::remove_listed(impl_->async(), std::move(paths), {}, {.chroot_bytes = impl_->chroot_bytes}));
+        });
+    } catch (const subtree::Failure& failure) {
+        if (failure.error == client::Errc::kNoNode) return 0;
+        const auto effect = failure.effect.empty() ? "nothing was deleted" : failure.effect;
+        throw outer_error(failure.error, "remove_all " + failure.path + ": " + failure.error.message() + "; " + effect);
+    }
 }
 
 std::vector<std::string> Client::commit(const Transaction& transaction) {
@@ -269,12 +244,22 @@ void Client::sync() {
 }
 
 Watch Client::watch(std::string_view path, std::function<void(const Event&)> callback, bool recursive) {
-    if (!callback) throw Error(Errc::kBadArguments, "watch " + std::string(path) + ": there is no callback");
-    auto events = translated([&] { return impl_->run(impl_->async().watch(std::string(path), recursive)); });
-    auto shared =
-        std::make_shared<Watch::Impl::Shared>(client::OnClientThread(impl_->thread(), std::move(events)),
-                                              std::move(callback), std::string(path), impl_->on_callback_error);
-    return Watch(std::make_unique<Watch::Impl>(std::move(shared)));
+    const std::string node(path);
+    require_callback(callback, node);
+    auto events = translated([&] { return impl_->run(impl_->async().watch(node, recursive)); });
+    auto call = [callback = std::move(callback)](client::Event event) { callback(outer_event(std::move(event))); };
+    return start_watch(impl_->origin, node, delivery_of(impl_->origin, std::move(events), std::move(call)));
+}
+
+Watch Client::watch_value(std::string_view path, std::function<void(const std::optional<Node>&)> callback) {
+    const std::string node(path);
+    require_callback(callback, node);
+    const auto& origin = Access::origin(*this);
+    auto values = translated([&] { return recipes::ConfigWatch(origin.handle, node); });
+    auto call = [callback = std::move(callback)](std::optional<client::NodeData> value) {
+        callback(value ? std::optional(Node{std::move(value->data), outer_stat(value->stat)}) : std::nullopt);
+    };
+    return start_with_current(origin, node, delivery_of(origin, std::move(values), std::move(call)));
 }
 
 }  // namespace zabd::simple

@@ -29,10 +29,18 @@ bool Error::is_retryable() const noexcept { return client::is_retryable(inner_co
 
 bool Error::may_have_been_applied() const noexcept { return client::may_have_been_applied(inner_code(code_)); }
 
-void rethrow_as_error(const boost::system::system_error& failure) {
-    const std::error_code error = failure.code();
+Error outer_error(const std::error_code& error, const std::string& text) {
     const bool ours = error.category() == client::category() || error.category() == recipes::lock_category();
-    throw Error(ours ? static_cast<Errc>(error.value()) : Errc::kSystemError, failure.what());
+    return {ours ? static_cast<Errc>(error.value()) : Errc::kSystemError, text};
+}
+
+bool unless_closed(bool otherwise, const std::function<bool()>& work) {
+    try {
+        return work();
+    } catch (const Error& error) {
+        if (error.code() != Errc::kClosed) throw;
+        return otherwise;
+    }
 }
 
 }  // namespace zabd::simple

@@ -14,7 +14,8 @@
 //           assigned or destroyed.
 //           Link zabd::simple in CMake, zabd-simple in pkg-config. The library exports nothing but this namespace.
 // Time      A recipe's time limit is for waiting for other clients. A free lock or lease is granted even with a limit
-//           of zero.
+//           of zero, which therefore waits for a server up to operation_timeout. With other limits, a call that no
+//           server answers ends at most a second late. To end a wait from another thread, pass it a Cancellation.
 #pragma once
 
 #include <chrono>
@@ -38,7 +39,8 @@ inline constexpr std::int32_t kAnyVersion = -1;
 
 // --- errors ----------------------------------------------------------------------------------------------------------
 
-/// Numbers from -1 to -999 are ZooKeeper's. Those of client/error.hpp that have no name here can occur too.
+/// The numbers are the same as in the Asio interface, and those from -1 to -999 are ZooKeeper's. Those of
+/// client/error.hpp that have no name here can occur too.
 enum class Errc {
     kSystemError = -1,       // refused, as on a full disk or at a limit of the server
     kConnectionLoss = -4,    // sent, but the connection broke before the reply
@@ -58,7 +60,7 @@ enum class Errc {
     kNotSent = -1001,  // the request was never sent, so it had no effect
     kRequestTooLarge = -1002,
     kMixedContenders = 1,  // clients of both Curator and kazoo use the lock, and ignore each other
-    kContenderGone = 2,    // the session expired during the wait for a grant, or its node was deleted
+    kContenderGone = 2,    // the session expired during the wait for a grant, or its node was deleted: see Lock
     kLimitDiffers = 4,     // other clients give the semaphore another number of leases; seen with Flavor::kKazoo only
     kFenced = 5,           // the write was refused, because its grant was lost
 };
@@ -78,6 +80,27 @@ public:
 
 private:
     Errc code_;
+};
+
+// --- cancellation ----------------------------------------------------------------------------------------------------
+
+/// Ends waits from another thread, for example at shutdown. A cancelled wait returns nullopt or false at once, even
+/// without a server, and leaves its queue in the background. A grant that arrives at the same moment is still returned.
+/// Copies share one state.
+class Cancellation {
+public:
+    Cancellation();
+
+    /// Ends all current and later waits that take this object. A signal handler must not call it: use sigwait().
+    void cancel();
+    [[nodiscard]] bool cancelled() const;
+    /// Sleeps for `time`, or until cancel(). False: it is cancelled.
+    bool sleep(Millis time) const;  // NOLINT(modernize-use-nodiscard): a loop may ask cancelled() instead
+
+private:
+    friend struct Access;
+    struct Impl;
+    std::shared_ptr<Impl> impl_;
 };
 
 // --- settings --------------------------------------------------------------------------------------------------------
@@ -188,6 +211,11 @@ struct Event {
 /// Calls its callback until it is destroyed, also in later sessions of the client. Each watch has a thread of its own,
 /// so a callback may take long and use the client. If it throws, the watch stays active, and any exception other than
 /// kClosed goes to Options::on_callback_error.
+///
+/// A watch of a value, a leader or a service begins with the current state. That first call runs on the caller's thread,
+/// before the function that creates the watch returns, and its exceptions go to the caller. Later calls may skip states,
+/// but never miss the last one. If a later read is refused, as by an ACL, on_callback_error gets the Error once, and the
+/// watch keeps trying.
 class Watch {
 public:
     Watch(Watch&&) noexcept;
@@ -196,7 +224,7 @@ public:
     ~Watch();
 
 private:
-    friend class Client;
+    friend struct Access;
     struct Impl;
     explicit Watch(std::unique_ptr<Impl> impl);
     std::unique_ptr<Impl> impl_;
@@ -219,11 +247,17 @@ public:
     /// Returns the path, with the number of a sequential node. An empty `acl` opens the node to everybody.
     std::string create(std::string_view path, std::string_view data = {}, Mode mode = Mode::kPersistent,
                        const std::vector<Acl>& acl = {});
+    /// The same, but first creates missing ancestors: persistent, without data, and with `acl`.
+    std::string create_with_parents(std::string_view path, std::string_view data = {}, Mode mode = Mode::kPersistent,
+                                    const std::vector<Acl>& acl = {});
     /// Creates the node and its ancestors, as far as they are missing.
     void ensure_path(std::string_view path);
     Stat set(std::string_view path, std::string_view data, std::int32_t version = kAnyVersion);
     void set_acl(std::string_view path, const std::vector<Acl>& acl, std::int32_t aversion = kAnyVersion);
     void remove(std::string_view path, std::int32_t version = kAnyVersion);
+    /// Deletes the node and all below it, and returns their number: 0 if it does not exist. Refuses "/". Up to 900 kB of
+    /// paths it is one transaction; above that, an error says how many nodes were deleted. Needs zabd, or ZooKeeper 3.6 or later.
+    std::size_t remove_all(std::string_view path);
     /// Returns an entry for each operation: the path that a create has made, else an empty text.
     std::vector<std::string> commit(const Transaction& transaction);
 
@@ -243,6 +277,8 @@ public:
     /// the call returns. Needs zabd, or ZooKeeper 3.6 or later.
     [[nodiscard]] Watch watch(std::string_view path, std::function<void(const Event&)> callback,
                               bool recursive = false);
+    /// Reports the node's current data, and then the new data after each change. nullopt: the node does not exist.
+    [[nodiscard]] Watch watch_value(std::string_view path, std::function<void(const std::optional<Node>&)> callback);
 
 private:
     friend struct Access;
@@ -274,6 +310,9 @@ public:
     [[nodiscard]] bool held() const { return state() == GrantState::kHeld; }
     /// Waits until the state differs from `seen`, for `limit` at most, and returns the state.
     [[nodiscard]] GrantState changed(GrantState seen, Millis limit) const;
+    /// Reports when the grant becomes uncertain, held again, or lost; at once if it is not held now. kLost is the last
+    /// call. It also comes if you release the grant while the watch exists.
+    [[nodiscard]] Watch watch(std::function<void(GrantState)> callback) const;
     /// Returns when the node is gone. Has no effect on a grant that is lost. After kOperationTimeout, for example if no
     /// server is reachable, the client keeps retrying in the background.
     void release();
@@ -300,6 +339,10 @@ struct LockOptions {
 using ContestOptions = LockOptions;
 
 /// A fair distributed lock. It is not re-entrant: each acquire() is a separate contender.
+///
+/// If the session expires during a wait, the contender queues again. But a wait with a time limit fails with the retryable
+/// kContenderGone. So does a wait that began while the client held another grant, because that one is lost too. The same
+/// holds for elections and semaphores.
 class Lock {
 public:
     Lock(const Client& client, std::string path, const LockOptions& options = {});
@@ -307,6 +350,7 @@ public:
     [[nodiscard]] Grant acquire();
     /// nullopt if it was not acquired within `limit`. Zero means try_acquire(), also for the classes below.
     [[nodiscard]] std::optional<Grant> acquire(Millis limit);
+    [[nodiscard]] std::optional<Grant> acquire(Cancellation& cancellation, std::optional<Millis> limit = {});
     /// Acquires the lock only if it is free; nullopt if it is not.
     [[nodiscard]] std::optional<Grant> try_acquire();
     /// The contenders' identifiers: the holders first, then those that wait, in their order.
@@ -314,6 +358,7 @@ public:
 
 private:
     friend struct Access;
+    friend class Election;
     struct Impl;
     explicit Lock(std::shared_ptr<Impl> impl);
     std::shared_ptr<Impl> impl_;
@@ -332,6 +377,11 @@ private:
     Lock write_;
 };
 
+struct Leader {
+    std::string identifier;   // see LockOptions
+    std::uint64_t token = 0;  // the fencing token of its grant
+};
+
 /// Leader election. The candidate that has waited longest leads, until it releases or loses its grant. Then call lead()
 /// again. Its nodes are those of Curator's LeaderLatch; Curator's LeaderSelector respects a Lock instead.
 class Election {
@@ -341,8 +391,13 @@ public:
     [[nodiscard]] Grant lead() { return queue_.acquire(); }
     /// nullopt if it does not lead within `limit`; it then is no candidate any more.
     [[nodiscard]] std::optional<Grant> lead(Millis limit) { return queue_.acquire(limit); }
+    [[nodiscard]] std::optional<Grant> lead(Cancellation& cancellation, std::optional<Millis> limit = {}) {
+        return queue_.acquire(cancellation, limit);
+    }
     /// The candidates' identifiers, the leader's first.
     std::vector<std::string> candidates() { return queue_.contenders(); }
+    /// Reports the current leader, and then each new one, without taking part. nullopt: there is no candidate.
+    [[nodiscard]] Watch watch(std::function<void(const std::optional<Leader>&)> callback) const;
 
 private:
     Lock queue_;
@@ -355,6 +410,7 @@ public:
 
     [[nodiscard]] Grant acquire();
     [[nodiscard]] std::optional<Grant> acquire(Millis limit);
+    [[nodiscard]] std::optional<Grant> acquire(Cancellation& cancellation, std::optional<Millis> limit = {});
 
 private:
     struct Impl;
@@ -375,6 +431,7 @@ public:
     void wait();
     /// False: it was still set after `limit`.
     [[nodiscard]] bool wait(Millis limit);
+    [[nodiscard]] bool wait(Cancellation& cancellation, std::optional<Millis> limit = {});
 
 private:
     struct Impl;
@@ -390,9 +447,69 @@ public:
     void enter();
     /// False: too few have arrived within `limit`, and this member withdraws.
     [[nodiscard]] bool enter(Millis limit);
+    [[nodiscard]] bool enter(Cancellation& cancellation, std::optional<Millis> limit = {});
     void leave();
     /// False: others were still inside after `limit`. This member is outside in any case.
     [[nodiscard]] bool leave(Millis limit);
+    [[nodiscard]] bool leave(Cancellation& cancellation, std::optional<Millis> limit = {});
+
+private:
+    struct Impl;
+    std::shared_ptr<Impl> impl_;
+};
+
+// --- presence and service discovery ----------------------------------------------------------------------------------
+
+/// An ephemeral node that is created again after an expired session, or when somebody deletes it. The destructor deletes
+/// it in the background. It replaces an ephemeral node of another session, such as that of its crashed predecessor. An
+/// object whose node is replaced like that gives up: present() stays false, and set() fails with kNodeExists.
+///
+/// After kOperationTimeout from set() or remove(), the client keeps retrying in the background.
+class EphemeralNode {
+public:
+    /// Waits until the node exists. Creates missing ancestors.
+    EphemeralNode(const Client& client, std::string path, std::string data = {}, const std::vector<Acl>& acl = {});
+    EphemeralNode(EphemeralNode&&) noexcept;
+    EphemeralNode& operator=(EphemeralNode&&) noexcept;
+    ~EphemeralNode();
+
+    [[nodiscard]] const std::string& path() const;
+    /// False also while the connection is down.
+    [[nodiscard]] bool present() const;
+    /// A node that is created again gets these data too.
+    void set(std::string data);
+    /// Deletes the node for good, and returns when it is gone.
+    void remove();
+
+private:
+    friend class ServiceRegistry;
+    struct Impl;
+    explicit EphemeralNode(std::unique_ptr<Impl> impl);
+    std::unique_ptr<Impl> impl_;
+};
+
+struct ServiceInstance {
+    std::string name{};     // of the service
+    std::string id{};       // unique in the service; empty: announce() chooses a random one
+    std::string address{};  // host name or IP address
+    std::optional<std::int32_t> port{};
+    std::optional<std::int32_t> ssl_port{};
+    std::string payload = "null";  // JSON
+};
+
+/// Service discovery, with the nodes of Curator's: base/name/id. Lists of instances are ordered by id.
+class ServiceRegistry {
+public:
+    ServiceRegistry(const Client& client, std::string base, const std::vector<Acl>& acl = {});
+
+    /// Registers the instance for as long as the result lives, also in later sessions.
+    [[nodiscard]] EphemeralNode announce(const ServiceInstance& instance);
+    /// The names of all services, including those without instances.
+    std::vector<std::string> services();
+    std::vector<ServiceInstance> instances(const std::string& service);
+    /// Reports the current instances, and then the new list after each change. Needs zabd, or ZooKeeper 3.6 or later.
+    [[nodiscard]] Watch watch(const std::string& service,
+                              std::function<void(const std::vector<ServiceInstance>&)> callback);
 
 private:
     struct Impl;

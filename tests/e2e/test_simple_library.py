@@ -1,14 +1,19 @@
 """The installed <zabd/zabd.hpp> in programs with another Boost or none, and what the other headers say to those."""
 
+import contextlib
 import re
+import signal
 import subprocess
 
 import pytest
 
 import harness
 from compiling import build_program, other_boost, pkg_config
+from ensemble import Ensemble
 from secured import JAAS, digest_section, secure_port, secure_settings, written
 from simple_programs import PROJECT, ROOT, built_by_cmake, check_exports, check_program
+from test_zabctl import PATIENT, binary
+from waiting import SECONDS, eventually
 
 pytestmark = pytest.mark.full
 
@@ -68,6 +73,64 @@ def test_the_example_runs_each_job_once(build_project, server):
     copies = [subprocess.Popen(command, stdout=subprocess.PIPE, text=True) for _ in range(2)]
     printed = [line for copy in copies for line in copy.communicate(timeout=120)[0].splitlines()]
     assert sorted(printed) == sorted(f"job {number}" for number in range(1, 21))
+
+
+def test_three_copies_of_the_service_go_on_through_kills_and_an_expired_session(prefix, tmp_path):
+    build_program(ROOT / "examples/simple/service.cpp", tmp_path / "service", prefix)
+    copies = {}
+
+    def said(name, topic):
+        lines = (tmp_path / name).read_text().split("\n")[:-1]
+        return [line.split()[1:] for line in lines if line.startswith(topic)]
+
+    def agreed(topic, names):
+        last = {(said(name, topic) or [[None]])[-1][0] for name in names}
+        return last.pop() if len(last) == 1 else None
+
+    def working_leader(names, config):
+        """Waits until these copies know each other, and one of them writes."""
+        before = {name: len(said(name, "wrote")) for name in names}
+
+        def leader():
+            name = agreed("leader", names)
+            writes = name in names and config in [text for _, _, text in said(name, "wrote")[before[name]:]]
+            return writes and agreed("peers", names) == str(len(names)) and agreed("config", names) == config and name
+
+        return eventually(leader)
+
+    with Ensemble(tmp_path / "ensemble") as ensemble, contextlib.ExitStack() as stack:
+        def zabctl(*words):
+            return harness.run(binary(), "--server", ensemble.hosts(), *PATIENT, *words)
+
+        for name in "abc":
+            with (tmp_path / name).open("w") as output:
+                copies[name] = stack.enter_context(
+                    subprocess.Popen([tmp_path / "service", ensemble.hosts(), name], stdout=output))
+            stack.callback(copies[name].kill)
+        first = working_leader(copies, "daily")
+        ensemble.kill(ensemble.await_leader())
+        working_leader(copies, "daily")
+        ensemble.kill_all()
+        eventually(lambda: said(first, "grant")[-1:] in ([["uncertain"]], [["lost"]]))
+        ensemble.launch(1, 2, 3)
+
+        survivor = min(copies.keys() - {working_leader(copies, "daily")})
+        for name in copies.keys() - {survivor}:     # the sessions of the leader and of a candidate expire
+            copies[name].send_signal(signal.SIGSTOP)
+        zabctl("create", "/reporter/config", "weekly")
+        working_leader({survivor}, "weekly")
+        for copy in copies.values():
+            copy.send_signal(signal.SIGCONT)
+        copies.pop(working_leader(copies, "weekly")).kill()
+        last = working_leader(copies, "weekly")
+        eventually(lambda: "waits" in zabctl("elect", "/reporter/leader"))
+        for name in sorted(copies, key=lambda name: name == last):
+            copies[name].terminate()
+            assert copies[name].wait(SECONDS) == 0
+        assert zabctl("find", "--ephemeral") == ""
+    writes = sorted((int(version), int(token)) for name in "abc" for version, token, _ in said(name, "wrote"))
+    tokens = [token for _, token in writes]
+    assert tokens == sorted(tokens) and len(set(tokens)) >= 3
 
 
 def test_beside_another_boost_with_cmake_and_gcc(prefix, server, tmp_path):

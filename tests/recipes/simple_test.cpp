@@ -2,6 +2,7 @@
 #include "recipes/simple/zabd.hpp"
 #include "tests/recipes/support.hpp"
 
+#include <array>
 #include <condition_variable>
 #include <future>
 #include <mutex>
@@ -21,6 +22,11 @@ std::optional<Errc> refusal_of(Work work) {
         return error.code();
     }
     return std::nullopt;
+}
+
+bool comes_true(const std::function<bool()>& holds) {
+    boost::asio::io_context idle;
+    return waiting::run_until(idle, holds);
 }
 
 class Heard {
@@ -174,6 +180,138 @@ TEST_CASE("simple: barriers hold and open", "[simple]") {
     CHECK(refusal_of([&] { own.enter(); }) == Errc::kBadArguments);
     CHECK(own.leave(kTimeMax));
     CHECK(other.get());
+}
+
+TEST_CASE("simple: parents are created, and a subtree is deleted", "[simple]") {
+    const Site site;
+    Client client(site.connection_string());
+    CHECK(client.create_with_parents("/a/b/n-", "x", Mode::kEphemeralSequential) == "/a/b/n-0000000000");
+    CHECK(refusal_of([&] { client.create_with_parents("/a/b"); }) == Errc::kNodeExists);
+    client.create("/a/kept", "", Mode::kPersistent, {{1 | 4 | 16, "world", "anyone"}});
+    client.create("/a/kept/c");
+    CHECK_THROWS_WITH(client.remove_all("/a"), "remove_all /a/kept/c: no permission; nothing was deleted");
+    client.set_acl("/a/kept", {{31, "world", "anyone"}});
+    CHECK(refusal_of([&] { client.remove_all("/"); }) == Errc::kBadArguments);
+    CHECK(client.remove_all("/a") == 5);
+    CHECK(client.remove_all("/a") == 0);
+}
+
+TEST_CASE("simple: a cancellation ends every kind of wait, and leaves no node", "[simple]") {
+    const Site site;
+    Client client(site.connection_string());
+    Lock lock(client, "/lock");
+    Election election(client, "/leader");
+    Semaphore semaphore(client, "/pool", 1);
+    Barrier barrier(client, "/barrier");
+    DoubleBarrier round(client, "/round", 2);
+    client.create("/round");
+    Cancellation stop;
+    const std::array grants{lock.acquire(stop).value(), election.lead(stop).value(), semaphore.acquire(stop).value()};
+    barrier.set();
+    CHECK_FALSE(lock.acquire(stop, 1ms));
+    const auto begin = [](auto wait) { return std::async(std::launch::async, [wait] { return bool(wait()); }); };
+    std::array waits{begin([&] { return lock.acquire(stop, 1h); }),  begin([&] { return election.lead(stop); }),
+                     begin([&] { return semaphore.acquire(stop); }), begin([&] { return barrier.wait(stop); }),
+                     begin([&] { return round.enter(stop); }),       begin([&] { return stop.sleep(1h); })};
+    const auto nodes = [&] {
+        return lock.contenders().size() + election.candidates().size() + client.children("/pool/leases").size() +
+               client.children("/round").size();
+    };
+    CHECK(comes_true([&] { return nodes() == 7; }));
+    stop.cancel();
+    for (auto& wait : waits) CHECK_FALSE(wait.get());
+    CHECK(comes_true([&] { return nodes() == 3; }));
+    for (const auto& grant : grants) CHECK(grant.held());
+    CHECK_FALSE(Lock(client, "/free").acquire(stop));
+
+    DoubleBarrier alone(client, "/alone", 1);
+    alone.enter();
+    static_cast<void>(alone.leave(stop));
+    CHECK(alone.enter(kTimeMax));
+}
+
+TEST_CASE("simple: the watch of a grant reports its loss", "[simple]") {
+    const Site site;
+    std::optional<Client> client(std::in_place, site.connection_string());
+    std::optional grant = Lock(*client, "/lock").acquire();
+    Heard heard;
+    const auto watch = grant->watch([&](GrantState state) {
+        if (state == GrantState::kLost) heard.add("lost");
+    });
+    SECTION("its node is deleted") { client->remove(grant->path()); }
+    SECTION("it is destroyed") { grant.reset(); }
+    SECTION("its client is destroyed") { client.reset(); }
+    CHECK(heard.await(1).size() == 1);
+}
+
+TEST_CASE("simple: an observer follows the leaders, and writes nothing", "[simple]") {
+    const Site site;
+    Client client(site.connection_string());
+    Heard heard;
+    const auto watch = Election(client, "/leader").watch([&](const std::optional<Leader>& leader) {
+        heard.add(leader ? leader->identifier + std::to_string(leader->token) : "none");
+    });
+    CHECK(heard.await(0).at(0) == "none");
+    CHECK_FALSE(client.exists("/leader"));
+    auto first = Election(client, "/leader", {"a"}).lead();
+    CHECK(heard.await(2).at(1) == "a" + std::to_string(first.token()));
+    Election other(client, "/leader", {"b"});
+    auto waiting = std::async(std::launch::async, [&] { return other.lead(); });
+    CHECK(comes_true([&] { return other.candidates().size() == 2; }));
+    first.release();
+    auto second = waiting.get();
+    CHECK(heard.await(3).at(2) == "b" + std::to_string(second.token()));
+    second.release();
+    CHECK(heard.await(4).at(3) == "none");
+}
+
+TEST_CASE("simple: a watched value begins with the current one", "[simple]") {
+    const Site site;
+    Client client(site.connection_string());
+    client.create("/value", "one");
+    Heard heard;
+    const auto note = [&](const std::optional<Node>& node) { heard.add(node ? node->data : "none"); };
+    CHECK(refusal_of([&] { return client.watch_value("no path", note); }) == Errc::kBadArguments);
+    const auto watch = client.watch_value("/value", note);
+    CHECK(heard.await(0).at(0) == "one");
+    client.remove("/value");
+    CHECK(heard.await(2).at(1) == "none");
+    client.create("/value", "two");
+    CHECK(heard.await(3).at(2) == "two");
+}
+
+TEST_CASE("simple: an ephemeral node comes back with its latest data", "[simple]") {
+    const Site site;
+    Client client(site.connection_string());
+    EphemeralNode node(client, "/status/db", "starting");
+    CHECK(node.present());
+    node.set("ready");
+    client.remove(node.path());
+    CHECK(comes_true([&] { return client.exists("/status/db").has_value(); }));
+    CHECK(client.get("/status/db").data == "ready");
+    node.remove();
+    CHECK_FALSE(client.exists("/status/db"));
+    CHECK(refusal_of([&] { return EphemeralNode(client, "/status"); }) == Errc::kNodeExists);
+}
+
+TEST_CASE("simple: an instance is found while it is announced", "[simple]") {
+    const Site site;
+    ServiceRegistry closed(Client(site.connection_string()), "/services");
+    CHECK(refusal_of([&] { return closed.announce({"web"}); }) == Errc::kClosed);
+    const Client client(site.connection_string());
+    ServiceRegistry registry(client, "/services");
+    CHECK(refusal_of([&] { return registry.announce({}); }) == Errc::kBadArguments);
+    CHECK(refusal_of([&] { return registry.announce({.name = "web", .payload = "{"}); }) == Errc::kBadArguments);
+    Heard heard;
+    const auto watch =
+        registry.watch("web", [&](const auto& all) { heard.add(all.empty() ? "none" : all[0].address); });
+    {
+        const auto announced = registry.announce({"web", "", "10.0.0.7", 8080});
+        CHECK(registry.services() == std::vector<std::string>{"web"});
+        CHECK(registry.instances("web").at(0).port == 8080);
+        heard.await(2);
+    }
+    CHECK(heard.await(3) == std::vector<std::string>{"none", "10.0.0.7", "none"});
 }
 
 TEST_CASE("simple: all objects may outlive their client", "[simple]") {
