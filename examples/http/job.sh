@@ -86,7 +86,6 @@ job_result() {
     local code=0
     wait "$job" || code=$?
     if ((code <= 128)); then daemons_spared=yes && notify_watchdog; fi
-    if signal_job 0; then sleep 0.5 || true; fi     # for a `tee` to write its last lines
     trap - INT
     if [[ $interrupted ]] && ((code == 130)); then kill -INT $$; fi       # only then does a calling script end too
     return "$code"

@@ -3,6 +3,7 @@
 #
 # ZABD_URLS    the members' HTTP endpoints, separated by blanks
 # ZABD_TOKEN   an operator's token
+# ZABD_LINGER  seconds for which processes may outlive the command, such as those of a process substitution; default 10
 read -ra members <<< "${ZABD_URLS:-http://127.0.0.1:8080}"
 : "${ZABD_TOKEN:?must be the token of an operator}"
 member=0 secret='' attempts=20 granted=''
@@ -97,7 +98,18 @@ while_session_lives() {
     start_job "$@"
     while kill -0 "$job" 2> /dev/null && keep_session; do sleep 0.2 || true; done
     lease_lasts || return 75
-    job_result
+    local code=0 until=$((SECONDS + ${ZABD_LINGER:-10}))
+    job_result || code=$?
+    ((code <= 128)) || until=$SECONDS
+    while signal_job 0 && ((SECONDS <= until)); do
+        keep_session || return 75
+        sleep 0.1 || true
+    done
+    if signal_job 0; then
+        echo "${0##*/}: stopping processes that outlived the command; let it wait for them, or raise ZABD_LINGER" >&2
+        revoke_lease
+    fi
+    return "$code"
 }
 
 # await_answer PATH: asks for a grant, renews the session meanwhile, and sets status and answer. Fails if the renewals

@@ -84,7 +84,7 @@ class Holder:
             ["env", "--default-signal", "setsid", *["--ctty"] * terminal, "bash", "-c", caller, "bash", *words,
              "sh", "-c", script], stdin=stdin, stdout=stdout, stderr=stdout, cwd=server.directory,
             env={**os.environ, "ZABD_URLS": f"http://127.0.0.1:{port or server.admin_port}",
-                 "ZABD_TOKEN": admin.OPERATOR, "TMPDIR": str(server.directory)})
+                 "ZABD_TOKEN": admin.OPERATOR, "TMPDIR": str(server.directory), "ZABD_LINGER": str(int(kill_after))})
         os.close(stdin)
         os.close(stdout)
 

@@ -4,7 +4,6 @@
 #include "ops/zabctl/command.hpp"
 #include "ops/zabctl/job/job.hpp"
 #include "ops/zabctl/job/job_signals.hpp"
-#include "recipes/leader_latch.hpp"
 #include "recipes/lock.hpp"
 #include "recipes/paths.hpp"
 #include "recipes/within.hpp"
@@ -74,11 +73,16 @@ asio::awaitable<int> run_under(const client::Client& client, const Grant& grant,
         output.message("zabctl: the lock is lost; sending SIGTERM to the command");
         co_await job.ended();
     }
-    const auto code = job.result();
-    if (!code && !revoked)
+    const auto report = job.result();
+    if (report.lost && !revoked)
         output.message(
             "zabctl: the lock is lost: no server confirmed it in time (--session-timeout); stopped the command");
-    co_return code.value_or(kLockLost);
+    if (report.stopped[0] != 0)
+        output.message(
+            fmt::format("zabctl: stopped processes that outlived the command: {}; let the command wait for them, or "
+                        "raise --kill-after",
+                        printable(report.stopped.data())));
+    co_return report.lost ? kLockLost : report.exit_code;
 }
 
 /// Waits at most for --timeout, and not beyond the end of the session.
@@ -96,8 +100,7 @@ asio::awaitable<void> release_in_time(const client::Client& client, Grant& grant
     context.output.message("zabctl: " + cause + "; the lock ends with the session");
 }
 
-/// Recipe is recipes::Lock for `lock` and recipes::LeaderLatch for `elect`.
-template <class Recipe>
+template <recipes::Purpose kPurpose>
 class RunUnderLock : public Command {
     std::string path_;
     std::string program_;
@@ -127,8 +130,9 @@ class RunUnderLock : public Command {
                        "Timeout for acquiring the lock or the leadership: 5m, 1h, or a number of seconds")
             ->transform(time_in_seconds())
             ->type_name(kTimeType);
-        app.add_option("--kill-after", kill_after_seconds_,
-                       "Maximum grace period between SIGTERM and SIGKILL when the job is stopped (default: 10s)")
+        app.add_option(
+               "--kill-after", kill_after_seconds_,
+               "Grace period for processes that outlive the command, and between SIGTERM and SIGKILL (default: 10s)")
             ->transform(time_in_seconds())
             ->type_name(kTimeType);
         // Collect the program's arguments unparsed: a vector option of CLI11 would split an argument like [a,b].
@@ -140,15 +144,16 @@ class RunUnderLock : public Command {
                                            .flavor = flavor(),
                                            .acl = acl_ ? parse_acl(*acl_) : client::AclList(),
                                            .container_parents = container_parents_};
-        auto* client = co_await context.client();
-        Recipe recipe(*client, path_, of_lock);
         const auto words = command_words();
+        std::optional<JobSignals> signals;
+        if (!words.empty()) signals.emplace();
+        auto* client = co_await context.client();
+        recipes::Lock recipe(*client, path_, of_lock, kPurpose);
         if (words.empty()) {
             co_await list(*client, recipe, context.output);
             co_return;
         }
         using namespace asio::experimental::awaitable_operators;
-        const JobSignals signals;
         co_await (contend(recipe) || report_holder(recipe, *client, context.output));
         if (failure_) std::rethrow_exception(failure_);
         auto grant = *std::move(grant_);
@@ -173,7 +178,7 @@ class RunUnderLock : public Command {
     }
 
     /// Does not throw, because || would then wait for the other operation.
-    asio::awaitable<void> contend(Recipe& recipe) {
+    asio::awaitable<void> contend(recipes::Lock& recipe) {
         try {
             grant_.emplace(co_await acquire(recipe));
         } catch (const boost::system::system_error& error) {
@@ -188,12 +193,12 @@ class RunUnderLock : public Command {
 
     /// Says once who holds the lock, and then waits to be cancelled. Following the holders would make every waiting
     /// client read the whole queue at every release.
-    asio::awaitable<void> report_holder(Recipe& recipe, client::Client& client, const Output& output) {
+    asio::awaitable<void> report_holder(recipes::Lock& recipe, client::Client& client, const Output& output) {
         asio::steady_timer pause(client.get_executor());
         for (client::Millis time(50);; time *= 2) {
             pause.expires_after(time);
             co_await pause.async_wait(asio::use_awaitable);
-            const auto queue = co_await contenders(recipe);
+            const auto queue = co_await recipe.contenders();
             if (queue.empty()) continue;
             const auto node = recipes::child_of(path_, queue.front().name);
             const auto stat = co_await client.exists(node);
@@ -207,33 +212,18 @@ class RunUnderLock : public Command {
         co_await pause.async_wait(asio::use_awaitable);
     }
 
-    asio::awaitable<Grant> acquire(Recipe& recipe) {
-        if (!wait_seconds_) co_return co_await win(recipe);
+    asio::awaitable<Grant> acquire(recipes::Lock& recipe) {
+        if (!wait_seconds_) co_return co_await recipe.acquire();
         const auto limit = client::Millis(static_cast<std::int64_t>(*wait_seconds_ * 1000));
-        auto grant = co_await win_within(recipe, limit);
+        auto grant = co_await recipe.acquire_within(limit);
         if (!grant) throw Failure(kTimeout, fmt::format("{} is held by another client; --wait expired", path_));
         co_return *std::move(grant);
     }
 
-    static asio::awaitable<Grant> win(recipes::Lock& lock) { return lock.acquire(); }
-    static asio::awaitable<Grant> win(recipes::LeaderLatch& latch) { return latch.lead(); }
-    static asio::awaitable<std::optional<Grant>> win_within(recipes::Lock& lock, client::Millis limit) {
-        return lock.acquire_within(limit);
-    }
-    static asio::awaitable<std::optional<Grant>> win_within(recipes::LeaderLatch& latch, client::Millis limit) {
-        return latch.lead_within(limit);
-    }
-    static asio::awaitable<std::vector<recipes::Participant>> contenders(recipes::Lock& lock) {
-        return lock.contenders();
-    }
-    static asio::awaitable<std::vector<recipes::Participant>> contenders(recipes::LeaderLatch& latch) {
-        return latch.participants();
-    }
-
-    asio::awaitable<void> list(client::Handle client, Recipe& recipe, const Output& output) {
+    asio::awaitable<void> list(client::Handle client, recipes::Lock& recipe, const Output& output) {
         auto values = Json::array();
         std::vector<std::vector<std::string>> rows{{"", "WHO", "NODE"}};
-        for (const auto& [name, identifier] : co_await at(path_, contenders(recipe))) {
+        for (const auto& [name, identifier] : co_await at(path_, recipe.contenders())) {
             const bool holds = values.empty();
             values.push_back({{"id", identifier}, {"node", name}, {"holds", holds}, {"fencing_token", nullptr}});
             if (holds) {
@@ -251,8 +241,8 @@ class RunUnderLock : public Command {
 CommandFamily lock_commands() {
     return {"Coordination",
             {
-                entry<RunUnderLock<recipes::Lock>>("lock", "Runs a command while holding a lock"),
-                entry<RunUnderLock<recipes::LeaderLatch>>(
+                entry<RunUnderLock<recipes::Purpose::kLock>>("lock", "Runs a command while holding a lock"),
+                entry<RunUnderLock<recipes::Purpose::kLatch>>(
                     "elect", "Joins a leader election, and runs a command while this client is the leader"),
             }};
 }

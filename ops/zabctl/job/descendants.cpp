@@ -1,82 +1,120 @@
 #include "ops/zabctl/job/descendants.hpp"
 
-#include "ops/zabctl/command_failure.hpp"
+#include "ops/zabctl/job/processes.hpp"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <charconv>
+#include <algorithm>
 #include <csignal>
-#include <filesystem>
-#include <fstream>
-#include <map>
-#include <sstream>
-#include <string>
 
 namespace zabd::zabctl {
+namespace {
 
-Descendants::Descendants() : shared_group_(::getpgrp()), sessions_{::getsid(0)} {
-    std::error_code error;
-    if (std::filesystem::read_symlink("/proc/self", error) != std::to_string(::getpid()))
-        throw Failure(kCannotRun, "cannot supervise the command: /proc does not show this process; mount it");
+/// While it holds, the id cannot belong to a stranger.
+bool has_child(idtype_t kind, pid_t id) {
+    siginfo_t info{};
+    return id != 0 && ::waitid(kind, static_cast<id_t>(id), &info, WEXITED | WNOHANG | WNOWAIT) == 0;
+}
+
+}  // namespace
+
+Descendants::Descendants()
+    : shared_group_(::getpgrp()),
+      shared_input_(input_of(::getpid())),
+      sessions_{::getsid(0)},
+      earlier_(children_of(::getpid())) {
     ::prctl(PR_SET_CHILD_SUBREAPER, 1);
-    for (const auto& process : find()) earlier_.insert(process.id);
 }
 
 Descendants::~Descendants() { ::prctl(PR_SET_CHILD_SUBREAPER, 0); }
 
-void Descendants::spare_daemons(pid_t command) {
-    daemons_spared_ = true;
-    sessions_.insert(command);  // a session has the id of its first process
+void Descendants::set_command(pid_t command, pid_t group) {
+    command_ = command;
+    job_group_ = group;
 }
 
-void Descendants::send(int signal) {
-    std::set<pid_t> targets;
+void Descendants::spare_daemons() {
+    daemons_spared_ = true;
+    sessions_.insert(command_);  // a session has the id of its first process
+}
+
+std::string Descendants::names() const {
+    std::set<std::string> names;
     for (const auto& process : find()) {
-        sessions_.insert(process.session);
-        // A signal to a group also reaches what was forked since the search.
-        const bool own_group = process.group != shared_group_ && process.group > 1;  // -1 means every process
-        targets.insert(own_group ? -process.group : process.id);
+        const auto name = process_name(process.id);
+        names.insert(name.empty() ? fmt::format("process group {}", process.group) : name);
     }
+    return fmt::to_string(fmt::join(names, ", "));
+}
+
+bool Descendants::draining() const {
+    return std::ranges::any_of(children(), [&](const Process& child) {
+        return input_of(child.id) != shared_input_ && input_has_ended(child.id);
+    });
+}
+
+void Descendants::terminate(Reached reached) {
+    const auto processes = find();
+    for (const auto& process : processes) {
+        sessions_.insert(process.session);
+        if (reached == Reached::kAll || (reached == Reached::kSharedGroup && process.group == shared_group_)) continue;
+        unwarned_.insert(process.id);
+    }
+    send_sigterm(processes);
+    send_to_all(processes, SIGCONT);  // a stopped process runs no handler
+}
+
+/// A signal to a group also reaches its hidden members, and what was forked since the search.
+void Descendants::send_sigterm(const std::vector<Process>& processes) {
+    std::set<pid_t> mixed{shared_group_};  // groups with members that must not get it
+    for (const auto& process : processes)
+        if (process.wrapped || !unwarned_.contains(process.id)) mixed.insert(process.group);
+    std::set<pid_t> targets;
+    for (const auto& process : processes)
+        if (!process.wrapped && unwarned_.erase(process.id) != 0)
+            targets.insert(mixed.contains(process.group) || process.group <= 1 ? process.id : -process.group);
+    for (const pid_t target : targets) ::kill(target, SIGTERM);
+}
+
+void Descendants::send_to_all(const std::vector<Process>& processes, int signal) const {
+    std::set<pid_t> targets;
+    for (const auto& process : processes)  // -1 would mean every process
+        targets.insert(process.group == shared_group_ || process.group <= 1 ? process.id : -process.group);
     for (const pid_t target : targets) ::kill(target, signal);
 }
 
-std::vector<Descendants::Process> Descendants::find() const {
-    siginfo_t info{};
-    const bool has_children = ::waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == 0;
-    if (!has_children) return {};
-    std::map<pid_t, std::vector<Process>> children;
-    for (const pid_t id : numbered_entries("/proc")) {
-        std::string text;
-        std::getline(std::ifstream("/proc/" + std::to_string(id) + "/stat"), text, '\0');
-        std::istringstream fields(text.substr(text.rfind(')') + 1));  // after the name, which may have any character
-        Process process{.id = id, .supervisor = text.contains(kSupervisorName)};
-        char state = 0;
-        if (fields >> state >> process.parent >> process.group >> process.session)
-            children[process.parent].push_back(process);
+std::vector<Descendants::Process> Descendants::children() const {
+    auto ids = children_of(::getpid());
+    if (ids.empty() && has_child(P_PID, command_)) ids.push_back(command_);
+    std::vector<Process> found;
+    for (const pid_t id : ids) {
+        const Process child{id, ::getpgid(id), ::getsid(id)};
+        const bool spared =
+            daemons_spared_ && !sessions_.contains(child.session) && process_name(id) != kSupervisorName;
+        if (!spared && std::ranges::count(earlier_, id) == 0) found.push_back(child);
     }
-    auto found = children[::getpid()];
-    std::erase_if(found, [&](const Process& child) {
-        const bool daemon = !child.supervisor && !sessions_.contains(child.session);
-        return earlier_.contains(child.id) || (daemon && daemons_spared_);
-    });
-    for (std::size_t i = 0; i < found.size(); ++i) {
-        const auto& next = children[found[i].id];
-        found.insert(found.end(), next.begin(), next.end());
-    }
+    for (const pid_t group : {job_group_, command_})
+        if (std::ranges::count(found, group, &Process::group) == 0 && has_child(P_PGID, group))
+            found.push_back({-group, group});
     return found;
 }
 
-std::vector<int> numbered_entries(const char* directory) {
-    std::vector<int> numbers;
-    for (const auto& entry : std::filesystem::directory_iterator(directory)) {
-        const auto name = entry.path().filename().string();
-        int number = 0;
-        if (std::from_chars(name.data(), name.data() + name.size(), number).ec == std::errc())
-            numbers.push_back(number);
+std::vector<Descendants::Process> Descendants::find() const {
+    auto found = children();
+    for (std::size_t i = 0; i < found.size(); ++i) {
+        const auto parent = found[i];
+        for (const pid_t id : children_of(parent.id)) {
+            Process child{id, ::getpgid(id), ::getsid(id)};
+            const bool made_group = parent.group == parent.id || child.group == child.id;
+            child.wrapped = parent.wrapped || (made_group && !is_shell(parent.id));
+            found.push_back(child);
+        }
     }
-    return numbers;
+    return found;
 }
 
 }  // namespace zabd::zabctl

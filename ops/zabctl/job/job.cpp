@@ -38,7 +38,7 @@ Job::Job(const asio::any_io_executor& executor, const JobOptions& options)
     ::sigfillset(&all);
     ::pthread_sigmask(SIG_SETMASK, &all, &before);
     supervisor_ = ::fork();
-    if (supervisor_ == 0) supervise(supervisor_end.get(), options);
+    if (supervisor_ == 0) supervise(supervisor_end.get(), options, terminal_);
     const int error = errno;
     if (supervisor_ > 0) JobSignals::forward_to(supervisor_, ends[0]);
     ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
@@ -46,27 +46,28 @@ Job::Job(const asio::any_io_executor& executor, const JobOptions& options)
 }
 
 Job::~Job() {
-    JobSignals::forward_to(0, -1);
     ::kill(supervisor_, SIGKILL);
+    JobSignals::forward_to(0, -1);
     while (::waitpid(supervisor_, nullptr, 0) < 0 && errno == EINTR) {
     }
-    while (!reported_ && !processes_.empty()) {
-        processes_.send(SIGKILL);
+    while (!report_ && !processes_.empty()) {
+        processes_.kill();
         std::this_thread::sleep_for(Millis(20));
         while (::waitpid(-1, nullptr, WNOHANG) > 0) {
         }
     }
+    terminal_.restore(!report_ || report_->lost || report_->exit_code > 128);
 }
 
 asio::awaitable<void> Job::ended() { co_await socket_.async_wait(socket_.wait_read, asio::use_awaitable); }
 
-std::optional<int> Job::result() {
+JobReport Job::result() {
     JobReport report;
     if (::recv(socket_.native_handle(), &report, sizeof report, MSG_DONTWAIT) != sizeof report)
         throw Failure(kFailed, fmt::format("killed {}, because its supervisor has died", program_));
     if (report.start_error != 0) throw cannot_run(program_, report.start_error);
-    reported_ = true;
-    return report.lost ? std::nullopt : std::optional(report.exit_code);
+    report_ = report;
+    return report;
 }
 
 void Job::send(const JobMessage& message) { message.send(socket_.native_handle()); }

@@ -29,18 +29,18 @@ public:
 
     /// May be called again after it was cancelled.
     boost::asio::awaitable<void> ended();
-    /// Call it once, after ended(). Returns the command's exit code, or nullopt if the lease ended first. Throws
-    /// Failure if the command did not start, or the supervisor was killed.
-    [[nodiscard]] std::optional<int> result();
+    /// Call it once, after ended(). Throws Failure if the command did not start, or the supervisor was killed.
+    [[nodiscard]] JobReport result();
 
 private:
     void send(const JobMessage& message);
 
     std::string program_;
+    JobTerminal terminal_;
     Descendants processes_;
     boost::asio::posix::stream_descriptor socket_;
     pid_t supervisor_ = 0;
-    bool reported_ = false;  // the supervisor has seen the last process end
+    std::optional<JobReport> report_;  // the supervisor has seen the last process end
 };
 
 }  // namespace zabd::zabctl

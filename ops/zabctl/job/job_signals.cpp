@@ -2,6 +2,9 @@
 
 #include "ops/zabctl/job/supervisor.hpp"
 
+#include <sys/wait.h>
+#include <unistd.h>
+
 #include <array>
 #include <atomic>
 #include <cerrno>
@@ -49,15 +52,27 @@ void handle_job_signal(int signal, siginfo_t* info, void*) {
         JobMessage{.kind = typed ? JobMessage::Kind::kTerminalSignal : JobMessage::Kind::kStop, .signal = signal}.send(
             socket);
     } else {
+        if (::getpid() == 1) signal = SIGTERM;
         const auto handler = signals_before_job.handler(signal);
         handler == SIG_DFL ? end_by(signal) : handler(signal);
     }
     errno = error;
 }
 
-void continue_supervisor(int) {
+void forward_continue(int) {
     const int error = errno;
-    if (const pid_t id = supervisor_id; id > 0) ::kill(id, SIGCONT);
+    JobMessage{.kind = JobMessage::Kind::kTerminalSignal, .signal = SIGCONT}.send(supervisor_socket);
+    errno = error;
+}
+
+void handle_child(int) {
+    const int error = errno;
+    const pid_t supervisor = supervisor_id;
+    if (supervisor > 0) ::kill(supervisor, SIGCONT);
+    for (siginfo_t ended{}; ::waitid(P_ALL, 0, &ended, WEXITED | WNOHANG | WNOWAIT) == 0;) {
+        if (ended.si_pid == 0 || ended.si_pid == supervisor) break;  // ~Job() reaps that one
+        ::waitpid(ended.si_pid, nullptr, WNOHANG);
+    }
     errno = error;
 }
 
@@ -71,7 +86,8 @@ JobSignals::JobSignals() {
     for (const int signal : {SIGINT, SIGTERM, SIGHUP, SIGQUIT})
         if (signals_before_job.handler(signal) != SIG_IGN) ::sigaction(signal, &action, nullptr);
     std::signal(SIGPIPE, SIG_IGN);
-    std::signal(SIGCHLD, continue_supervisor);
+    std::signal(SIGCONT, forward_continue);
+    std::signal(SIGCHLD, handle_child);
     sigset_t child;
     ::sigemptyset(&child);
     ::sigaddset(&child, SIGCHLD);

@@ -2,9 +2,11 @@
 // the job gets too, from a SIGINT that was sent to zabctl alone.
 //
 // - While there is a job, SIGINT, SIGTERM, SIGHUP and SIGQUIT are forwarded to the supervisor, unless they are ignored.
-// - Without a job, these signals act as before.
+// - Without a job, these signals act as before. PID 1 cannot die of them, so there all act as SIGTERM does.
+// - SIGCONT is forwarded too, for `bg` (terminal.hpp).
 // - SIGPIPE is ignored: a warning that nobody reads must not end the job.
-// - SIGCHLD continues the supervisor, which cannot block SIGSTOP.
+// - SIGCHLD continues the supervisor, which cannot block SIGSTOP. It also reaps all other children, such as the
+//   orphans that PID 1 inherits.
 #pragma once
 
 #include <sys/types.h>

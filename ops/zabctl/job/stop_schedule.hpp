@@ -5,12 +5,15 @@
 // - Whatever else happens, the job gets both signals by the times of its latest lease.
 // - While the lease is renewed, a command that is asked once to stop may take any time. In all other cases SIGKILL
 //   comes at most `grace` after SIGTERM.
+// - The job gets SIGTERM once. systemd signals all processes of a unit, and a shell all of a group, one after the other.
+//   So a request to stop waits for kSettle, and then reached() tells who has the signal already.
 #pragma once
 
 #include "base/time.hpp"
 
 #include <algorithm>
 #include <csignal>
+#include <cstdint>
 #include <utility>
 
 namespace zabd::zabctl {
@@ -29,10 +32,14 @@ struct JobLease {
     }
 };
 
+/// The processes that got SIGTERM from somebody else. The shared group is that of zabctl.
+enum class Reached : std::uint8_t { kNone, kSharedGroup, kAll };
+
 class StopSchedule {
 public:
-    /// After the command, the time for a `tee` to write its last lines, or for a daemon to detach.
+    /// After the command, the least time for a `tee` to write its last lines, or for a daemon to detach.
     static constexpr Millis kLinger{500};
+    static constexpr Millis kSettle{100};
 
     StopSchedule(JobLease lease, Millis grace) : lease_(lease), grace_(grace) {}
 
@@ -42,13 +49,30 @@ public:
         lost_ = true;
         end(now, std::min(grace_, lease_.kill_at - lease_.terminate_at));
     }
-    void request_stop(Instant now) {
-        if (std::exchange(asked_, true)) end(now, grace_);
-        terminate(now);
+    /// The same signal again within kSettle is no second request: timeout(1) signals its child, and then its group.
+    void request_stop(Instant now, int signal) {
+        const bool echo = signal == asked_by_ && now <= asked_at_ + kSettle;
+        if (std::exchange(asked_by_, signal) != 0 && !echo) kill_at_ = std::min(kill_at_, now + kSettle + grace_);
+        if (!echo) asked_at_ = now;
+        terminate(now + kSettle);
     }
-    void terminate(Instant at) { terminate_at_ = std::min(terminate_at_, at); }
+    /// SIGTERM has reached the supervisor, which is alone in its group. It may be a job's `kill $PPID`.
+    void supervisor_signalled(Instant now) {
+        supervisor_signalled_ = true;
+        terminate(now + kSettle);
+    }
+    /// SIGTERM has reached the witness, a process in zabctl's group that nobody would signal by itself.
+    void witness_signalled(Instant now) { witness_counts_until_ = now + 10 * kSettle; }
     void wrapper_ended(Instant now) { end(now, grace_); }
-    void command_ended(Instant now) { end(now + kLinger, grace_); }
+    /// The remaining processes have `grace` to end by themselves. A further call begins that time anew.
+    void linger(Instant now) {
+        if (!terminated_) linger_until_ = now + std::max(grace_, kLinger);
+    }
+    void command_ended(Instant now) {
+        command_ended_ = true;
+        linger_until_ = now + kLinger;
+        if (terminated_) end(linger_until_, grace_);
+    }
 
     /// The signal to send now, or 0. SIGTERM is due once, and SIGKILL at every call from its time on.
     [[nodiscard]] int poll_signal(Instant now) {
@@ -56,16 +80,23 @@ public:
             lost_ = true;
             end(now, grace_);
         }
+        if (command_ended_ && !terminated_ && now >= std::min(terminate_at_, linger_until_)) end(now, grace_);
         if (now >= std::min(kill_at_, lease_.kill_at)) return SIGKILL;
         return now >= terminate_at_ && !std::exchange(terminated_, true) ? SIGTERM : 0;
     }
     [[nodiscard]] Instant next_signal_at() const {
-        return std::min(terminated_ ? kill_at_ : terminate_at_, lost_ ? lease_.kill_at : lease_.terminate_at);
+        return std::min(terminated_ ? kill_at_ : std::min(terminate_at_, linger_until_),
+                        lost_ ? lease_.kill_at : lease_.terminate_at);
+    }
+    [[nodiscard]] Reached reached() const {
+        if (terminate_at_ > witness_counts_until_) return Reached::kNone;
+        return supervisor_signalled_ ? Reached::kAll : Reached::kSharedGroup;
     }
     /// The lease was revoked, or has run out.
     [[nodiscard]] bool lost() const { return lost_; }
 
 private:
+    void terminate(Instant at) { terminate_at_ = std::min(terminate_at_, at); }
     void end(Instant at, Millis grace) {
         terminate(at);
         kill_at_ = std::min(kill_at_, at + grace);
@@ -75,7 +106,12 @@ private:
     Millis grace_;
     Instant terminate_at_ = Instant::max();
     Instant kill_at_ = Instant::max();
-    bool asked_ = false;
+    Instant linger_until_ = Instant::max();
+    Instant witness_counts_until_ = Instant::min();
+    Instant asked_at_{};
+    int asked_by_ = 0;  // a signal
+    bool supervisor_signalled_ = false;
+    bool command_ended_ = false;
     bool terminated_ = false;
     bool lost_ = false;
 };

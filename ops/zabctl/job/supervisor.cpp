@@ -1,7 +1,6 @@
 #include "ops/zabctl/job/supervisor.hpp"
 
 #include "base/arguments.hpp"
-#include "base/system/descriptor.hpp"
 #include "ops/zabctl/exit_code.hpp"
 #include "ops/zabctl/job/descendants.hpp"
 #include "ops/zabctl/job/job_signals.hpp"
@@ -17,12 +16,13 @@
 #include <array>
 #include <cerrno>
 #include <optional>
+#include <set>
 #include <system_error>
 
 namespace zabd::zabctl {
 namespace {
 
-/// Polling interval for a job's remaining processes, because no event reports that a daemon has detached.
+/// Polling interval, because no event reports that a process has a new parent, group or session.
 constexpr Millis kSearchPause{100};
 
 Instant monotonic_now() { return instant_of(std::chrono::steady_clock::now()); }
@@ -32,7 +32,31 @@ int or_throw(int result) {
     return result;
 }
 
-bool has_terminal() { return Descriptor(::open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC)).valid(); }
+void close_all_except(const std::set<int>& kept) {
+    const int last = *kept.rbegin();
+    const bool closed_rest = ::close_range(static_cast<unsigned>(last) + 1, ~0U, 0) == 0;  // needs Linux 5.9
+    const auto end = closed_rest ? last : std::min(::sysconf(_SC_OPEN_MAX), 1L << 16);
+    for (int descriptor = 0; descriptor < end; ++descriptor)
+        if (!kept.contains(descriptor)) ::close(descriptor);
+}
+
+/// See supervisor.hpp. It reads a pipe that never ends. If there is no `cat`, it exits at once.
+pid_t start_witness() {
+    const pid_t supervisor = ::getpid();
+    if (const pid_t witness = or_throw(::fork()); witness != 0) return witness;
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    close_all_except({-1});
+    std::array<int, 2> input_and_output{};
+    if (::getppid() == supervisor && ::pipe(input_and_output.data()) == 0) {
+        std::signal(SIGTERM, SIG_DFL);
+        sigset_t blocked;
+        ::sigfillset(&blocked);
+        ::sigdelset(&blocked, SIGTERM);
+        ::pthread_sigmask(SIG_SETMASK, &blocked, nullptr);
+        ::execl("/bin/cat", "cat", nullptr);
+    }
+    ::_exit(kOk);
+}
 
 /// The group's leader is a zombie. If the command led it, setsid(2) would fail there, and setsid(1) would not wait.
 pid_t new_process_group() {
@@ -70,12 +94,20 @@ void kill_on_exit(pid_t target) {
 /// Its descriptors are closed by the end of the process.
 class Supervisor {
 public:
-    Supervisor(int socket, const JobOptions& options) : socket_(socket), schedule_(options.lease, options.grace) {}
+    Supervisor(int socket, const JobOptions& options, const JobTerminal& terminal)
+        : socket_(socket), terminal_(terminal), schedule_(options.lease, options.grace) {}
+    Supervisor(const Supervisor&) = delete;
+    Supervisor& operator=(const Supervisor&) = delete;
+    ~Supervisor() {
+        if (witness_ != 0 && ::kill(witness_, SIGKILL) == 0) ::waitpid(witness_, nullptr, 0);
+    }
 
     JobReport run(std::vector<std::string>& words) {
         if (schedule_.poll_signal(monotonic_now()) != 0) return {.lost = true};
         start(words);
         while (!report_ || !processes_.empty()) {
+            if (!report_) terminal_.lend_to(command_);
+            if (report_ && report_->exit_code == 0 && processes_.draining()) schedule_.linger(monotonic_now());
             send_due_signal();
             wait();
             read_messages();
@@ -89,7 +121,7 @@ private:
     /// The command starts only after every mechanism that can kill it is in place.
     void start(std::vector<std::string>& words) {
         std::signal(SIGCHLD, SIG_DFL);
-        const pid_t group = has_terminal() ? 0 : new_process_group();
+        const pid_t group = terminal_.descriptor() >= 0 ? 0 : new_process_group();
         std::array<int, 2> gate{};
         or_throw(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, gate.data()));
         gate_ = gate[0];
@@ -99,10 +131,12 @@ private:
             become_command(gate[1], words);
         }
         if (group != 0) or_throw(::setpgid(command_, group));
-        or_throw(::setsid());
-        for (const int descriptor : numbered_entries("/proc/self/fd"))
-            if (descriptor != socket_ && descriptor != gate_) ::close(descriptor);
+        processes_.set_command(command_, group);
+        // A parent in the job's session makes Ctrl-Z stop the job, even if there is no shell to continue it.
+        or_throw(terminal_.may_lend() ? ::setpgid(0, 0) : ::setsid());
+        close_all_except({socket_, gate_, terminal_.may_lend() ? terminal_.descriptor() : -1});
         kill_on_exit(command_);
+        kill_on_exit(-command_);
         if (group != 0) kill_on_exit(-group);
         sigset_t signals;
         ::sigemptyset(&signals);
@@ -113,14 +147,20 @@ private:
 
     void send_due_signal() {
         const int signal = schedule_.poll_signal(monotonic_now());
-        if (signal != 0) processes_.send(signal);
-        if (signal == SIGTERM) processes_.send(SIGCONT);  // a stopped process runs no handler
-        killed_ = signal == SIGKILL;
+        if (signal != 0 && report_ && report_->stopped[0] == 0) {
+            processes_.names().copy(report_->stopped.data(), report_->stopped.size() - 1);
+            if (last_signal_ == 0) report_->lost = schedule_.lost();
+        }
+        if (signal == SIGTERM) processes_.terminate(schedule_.reached());
+        if (signal == SIGKILL) processes_.kill();
+        if (signal != 0) last_signal_ = signal;
+        processes_.terminate_orphans();
     }
 
     void wait() const {
-        auto time = killed_ ? kSearchPause : std::max(schedule_.next_signal_at() - monotonic_now(), Millis(0));
-        if (report_) time = std::min(time, kSearchPause);
+        auto time =
+            last_signal_ == SIGKILL ? kSearchPause : std::max(schedule_.next_signal_at() - monotonic_now(), Millis(0));
+        if (report_ || last_signal_ != 0 || terminal_.may_lend()) time = std::min(time, kSearchPause);
         std::array<pollfd, 2> inputs{{{socket_, POLLIN, 0}, {signals_, POLLIN, 0}}};
         ::poll(inputs.data(), inputs.size(), static_cast<int>(time.count()));
     }
@@ -143,33 +183,48 @@ private:
         switch (message.kind) {
             case JobMessage::Kind::kRenew: return schedule_.renew(message.lease);
             case JobMessage::Kind::kRevoke: return schedule_.revoke(monotonic_now());
-            case JobMessage::Kind::kStop: return schedule_.request_stop(monotonic_now());
+            case JobMessage::Kind::kStop: return schedule_.request_stop(monotonic_now(), message.signal);
             case JobMessage::Kind::kTerminalSignal:
                 // The command has got it too, unless it has made a group of its own, as timeout(1) does.
                 if (!report_) ::kill(-command_, message.signal);
+                if (report_ && message.signal != SIGCONT) schedule_.request_stop(monotonic_now(), message.signal);
         }
     }
 
     void read_signals() {
         for (signalfd_siginfo info{}; ::read(signals_, &info, sizeof info) > 0;)
-            if (info.ssi_signo == SIGTERM) schedule_.terminate(monotonic_now());  // a job's `kill $PPID`
+            if (info.ssi_signo == SIGTERM) schedule_.supervisor_signalled(monotonic_now());
         int status = 0;
-        for (pid_t child = 0; (child = ::waitpid(-1, &status, WNOHANG)) > 0;) {
-            if (child != command_) continue;
-            report_ = {.exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status),
-                       .lost = schedule_.lost()};
-            if (WIFEXITED(status)) processes_.spare_daemons(command_);
-            schedule_.command_ended(monotonic_now());
+        for (pid_t child = 0; (child = ::waitpid(-1, &status, WNOHANG | WUNTRACED)) > 0;) {
+            if (WIFSTOPPED(status)) {
+                if (child == command_) terminal_.suspend_with(command_);
+            } else if (child == command_) {
+                command_ended(status);
+            } else if (child == witness_) {
+                witness_ = 0;
+                if (WIFSIGNALED(status) && WTERMSIG(status) == SIGTERM) schedule_.witness_signalled(monotonic_now());
+            }
         }
+    }
+
+    void command_ended(int status) {
+        report_ = {.exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status),
+                   .lost = schedule_.lost()};
+        schedule_.command_ended(monotonic_now());
+        if (!WIFEXITED(status)) return;
+        processes_.spare_daemons();
+        schedule_.linger(monotonic_now());
     }
 
     int socket_;  // -1: zabctl has ended
     int gate_ = -1;
     int signals_ = -1;
+    const JobTerminal& terminal_;
     StopSchedule schedule_;
+    pid_t witness_ = start_witness();  // before processes_, which then ignores it; 0: it has ended
     Descendants processes_;
     pid_t command_ = 0;
-    bool killed_ = false;
+    int last_signal_ = 0;
     std::optional<JobReport> report_;  // once the command has ended
 };
 
@@ -177,12 +232,12 @@ private:
 
 void JobMessage::send(int socket) const { ::send(socket, this, sizeof *this, MSG_DONTWAIT | MSG_NOSIGNAL); }
 
-void supervise(int socket, JobOptions options) noexcept {
+void supervise(int socket, JobOptions options, const JobTerminal& terminal) noexcept {
     ::prctl(PR_SET_NAME, kSupervisorName);  // so that `killall zabctl` does not kill the supervisor
     ::prctl(PR_SET_PDEATHSIG, SIGCONT);     // in case it is stopped then
     JobReport report;
     try {
-        report = Supervisor(socket, options).run(options.words);
+        report = Supervisor(socket, options, terminal).run(options.words);
     } catch (const std::system_error& error) {
         report.start_error = error.code().value();
     } catch (...) {
