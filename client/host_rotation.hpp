@@ -2,7 +2,8 @@
 //
 // Effects   none. The time is an argument, and random choices follow from the seed.
 //
-// - The client tries the servers round-robin. After each full round without success, it backs off.
+// - The client tries the servers round-robin. After each full round without success, it backs off: for at most a
+//   quarter of its time without a server, and at most a quarter of the session timeout.
 // - The members in /zookeeper/config replace the servers of the connection string. Those are added again after a failed
 //   round, because all known members may have been replaced while the client was disconnected.
 #pragma once

@@ -1,5 +1,10 @@
 // The client's use of TLS and SASL. A project that builds the library from its sources has them only if it asks for
 // them (subproject.cmake); else encrypt() and begin_login() fail and say so.
+//
+// A server that resumes a TLS session presents no certificate. So the client offers a ticket only if all of this holds:
+// - The certificate of the server that issued it still verifies, with its chain.
+// - That certificate is valid for the host that is dialled now, or for Tls::server_name (RFC 8446, 4.6.1).
+// - The client's own certificate and CA files are unchanged, and no handshake has ended with a TLS error since.
 #pragma once
 
 #include "base/result.hpp"
