@@ -1,6 +1,7 @@
 #include "net/sasl/jaas.hpp"
 
 #include "base/number.hpp"
+#include "base/system/text_file.hpp"
 #include "base/text.hpp"
 
 #include <pwd.h>
@@ -8,9 +9,7 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <optional>
-#include <sstream>
 #include <utility>
 
 namespace zabd::sasl {
@@ -202,12 +201,9 @@ std::string file_named_by(std::string flag_value) {
 
 Result<Jaas> read_jaas(std::string file) {
     file = file_named_by(std::move(file));
-    const std::ifstream in(file);
-    if (!in)
-        return failure(ErrorKind::kBadConfig, printable(file) + ": cannot be read by this user, or does not exist");
-    std::ostringstream text;
-    text << in.rdbuf();
-    return parse_jaas(text.str(), printable(file));
+    const auto text = read_text(file);
+    if (!text) return failure(ErrorKind::kBadConfig, printable(file) + ": " + text.error().where);
+    return parse_jaas(*text, printable(file));
 }
 
 }  // namespace zabd::sasl

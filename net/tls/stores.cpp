@@ -1,5 +1,6 @@
 #include "net/tls/stores.hpp"
 
+#include "base/system/text_file.hpp"
 #include "net/tls/certificate.hpp"
 #include "net/tls/store_contents.hpp"
 
@@ -8,9 +9,7 @@
 #include <sys/stat.h>
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
-#include <cstdio>
 #include <memory>
 #include <utility>
 
@@ -23,22 +22,11 @@ std::unexpected<Error> refused(const fs::path& file, const std::string& why) {
     return failure(ErrorKind::kBadConfig, file.string() + ": " + why);
 }
 
-Result<std::string> read(const fs::path& file) {
-    // Not an ifstream, which lacks close-on-exec: a program that another thread starts would get the private key.
-    const std::unique_ptr<std::FILE, int (*)(std::FILE*)> in(std::fopen(file.c_str(), "re"), std::fclose);
-    std::string bytes;
-    std::array<char, 4096> part{};
-    while (in && std::ferror(in.get()) == 0) {
-        if (std::feof(in.get()) != 0) return bytes;
-        bytes.append(part.data(), std::fread(part.data(), 1, part.size(), in.get()));
-    }
-    return refused(file, "cannot be read by this user, or does not exist");
-}
-
 Result<StoreContents> read_contents(const fs::path& file, const Store& store) {
-    const auto bytes = ZABD_TRY(read(file));
+    const auto bytes = read_bytes(file);
+    if (!bytes) return refused(file, bytes.error().where);
     const auto password = ZABD_TRY(password_of(store));
-    auto contents = parse_store(bytes, password);
+    auto contents = parse_store(*bytes, password);
     if (!contents) return refused(file, contents.error().where);
     return contents;
 }
@@ -90,8 +78,8 @@ std::vector<Identity> identities_in(const StoreContents& contents) {
 /// Uses only the first line of a password file, because such files usually end with a newline.
 Result<std::string> password_of(const Store& store) {
     if (store.password_file.empty()) return store.password;
-    auto text = read(store.password_file);
-    if (text) text->resize(std::min(text->find_first_of("\r\n"), text->size()));
+    auto text = read_first_line(store.password_file);
+    if (!text) return refused(store.password_file, text.error().where);
     return text;
 }
 

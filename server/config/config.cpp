@@ -1,6 +1,7 @@
 #include "server/config/config.hpp"
 
 #include "base/properties.hpp"
+#include "base/system/text_file.hpp"
 #include "base/text.hpp"
 #include "server/config/config_file.hpp"
 #include "server/config/ensemble_checks.hpp"
@@ -16,12 +17,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <cstdint>
-#include <cstring>
-#include <fstream>
 #include <optional>
-#include <sstream>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -259,11 +256,9 @@ ConfigReading parse_with_flags(std::string_view text, const std::string& name, c
 namespace {
 
 Result<std::string> config_file_text(const std::filesystem::path& file) {
-    std::ifstream stream{file};
-    std::ostringstream text;
-    if (stream) text << stream.rdbuf();
-    if (stream && !std::filesystem::is_directory(file)) return text.str();
-    return failure(ErrorKind::kBadConfig, file.string() + ": cannot be read: " + std::strerror(errno));
+    auto text = read_text(file);
+    if (!text) text.error().where.insert(0, file.string() + ": ");
+    return text;
 }
 
 }  // namespace

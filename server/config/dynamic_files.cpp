@@ -1,6 +1,7 @@
 #include "server/config/dynamic_files.hpp"
 
 #include "base/properties.hpp"
+#include "base/system/text_file.hpp"
 #include "base/text.hpp"
 #include "server/config/key_values.hpp"
 #include "storage/disk/file.hpp"
@@ -12,9 +13,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <fstream>
 #include <set>
-#include <sstream>
 
 namespace zabd::server {
 namespace {
@@ -22,11 +21,9 @@ namespace {
 namespace fs = std::filesystem;
 
 Result<std::string> text_in(const fs::path& file) {
-    const std::ifstream stream(file);
-    if (!stream) return std::unexpected(storage::system_error(errno, file, "read"));
-    std::ostringstream text;
-    text << stream.rdbuf();
-    return text.str();
+    auto text = read_text(file);
+    if (!text) text.error().where.insert(0, file.string() + ": ");
+    return text;
 }
 
 /// zoo.cfg may hold passwords, so nobody else can read the new file before it has the owner and mode of `like`.
@@ -135,7 +132,7 @@ Result<void> write_config_files(const Config& config, const EnsembleLines& lines
     const auto has = [&](const std::string& key) { return std::ranges::count(properties, key, &Property::key) != 0; };
     if (const fs::path backup = fs::path(dynamic_file).replace_extension().replace_extension("bak");
         !fs::exists(backup, error))
-        ZABD_TRY(replace_like(backup, text, target));
+        ZABD_TRY(replace_like(backup, read_bytes(target).value_or(text), target));
     auto rewritten = without_lines(text, dropped);
     for (const auto& [key, in_line, port, address] : port_keys_of(config)) {
         if (in_line || has(key) || port == 0) continue;

@@ -1,5 +1,6 @@
 #include "server/config/ensemble_checks.hpp"
 
+#include "base/system/text_file.hpp"
 #include "base/text.hpp"
 #include "server/config/dynamic_files.hpp"
 #include "server/config/key_values.hpp"
@@ -7,7 +8,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <fstream>
 #include <map>
 #include <utility>
 
@@ -15,15 +15,14 @@ namespace zabd::server {
 
 Result<ServerId> read_myid(const std::filesystem::path& data_dir) {
     const auto file = data_dir / "myid";
-    std::ifstream stream{file};
-    std::string line;
-    if (!stream || !std::getline(stream, line)) {
+    const auto line = read_first_line(file);
+    if (!line || line->empty()) {
         return failure(
             ErrorKind::kBadConfig,
-            file.string() +
-                ": cannot be read. The file must contain the number of this server, the N of its line server.N");
+            fmt::format("{}: {}. The file must contain the number of this server, the N of its line server.N",
+                        file.string(), line ? "its first line is empty" : line.error().where));
     }
-    const auto text = trimmed(line, " \t\r");
+    const auto text = trimmed(*line);
     const auto number = wire::parse_server_number(text);
     if (number) return *number;
     return failure(ErrorKind::kBadConfig,

@@ -3,12 +3,12 @@
 #include "base/base64.hpp"
 #include "base/config_number.hpp"
 #include "base/host_port.hpp"
+#include "base/system/text_file.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <fstream>
 
 namespace zabd::server {
 
@@ -179,7 +179,6 @@ namespace {
 constexpr std::size_t kTokenBytesMin = 16;   // shorter tokens can be guessed
 constexpr std::size_t kTokenBytesMax = 512;  // the token must fit into a request's header
 constexpr std::size_t kSha1Base64Bytes = 28;
-constexpr std::size_t kPasswordFileBytesMax = 4096;
 
 /// Characters that the header "Authorization: Bearer TOKEN" allows.
 bool is_token_byte(char c) { return c > ' ' && c < 0x7f; }
@@ -206,13 +205,9 @@ bool readable_by_others(const std::filesystem::path& file) {
 /// Reads the token from the file's only line. Messages never contain it.
 KeyOutcome set_token_file(std::string& token, std::string_view value) {
     const std::filesystem::path file{value};
-    std::ifstream stream{file};
-    std::string text(kPasswordFileBytesMax, '\0');
-    stream.read(text.data(), static_cast<std::streamsize>(text.size()));
-    if (!stream.is_open() || stream.bad()) return error("cannot be read");
-    text.resize(static_cast<std::size_t>(stream.gcount()));
-    text.erase(text.find_last_not_of(" \t\r\n") + 1);
-    auto outcome = set_token(token, text);
+    const auto text = read_text(file);
+    if (!text) return error(text.error().where);
+    auto outcome = set_token(token, trimmed(*text, " \t\r\n"));
     if (outcome.kind == KeyOutcome::Kind::kAccepted && readable_by_others(file)) {
         return warning("can be read by other users. Restrict it with chmod 600");
     }

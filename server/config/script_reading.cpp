@@ -1,5 +1,6 @@
 #include "server/config/script_reading.hpp"
 
+#include "base/system/text_file.hpp"
 #include "base/text.hpp"
 #include "server/config/shell_tokens.hpp"
 
@@ -7,7 +8,6 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <fstream>
 #include <initializer_list>
 #include <iterator>
 #include <set>
@@ -255,17 +255,19 @@ private:
 }  // namespace
 
 Result<std::optional<std::string>> read_script_file(const std::filesystem::path& file) {
-    const auto refuse = [&](const char* why) { return failure(ErrorKind::kBadConfig, printable(file.string()) + why); };
+    const auto refuse = [&](const std::string& why) {
+        return failure(ErrorKind::kBadConfig, printable(file.string()) + why);
+    };
     std::error_code error;
     const auto status = std::filesystem::status(file, error);
     const bool absent = status.type() == std::filesystem::file_type::not_found;
     if (absent && std::filesystem::is_symlink(file, error)) return refuse(" is a link to a file that does not exist");
     if (absent || is_directory(status) || is_character_file(status)) return std::nullopt;
-    std::ifstream stream;
-    if (is_regular_file(status)) stream.open(file);
-    if (!stream.is_open()) return refuse(" cannot be read by this user");
+    if (!is_regular_file(status)) return refuse(" cannot be read by this user");
     if (std::filesystem::file_size(file, error) > kScriptBytesMax) return refuse(" has more than 1 MiB");
-    return std::string(std::istreambuf_iterator<char>(stream), {});
+    auto text = read_text(file);
+    if (!text) return refuse(" " + text.error().where);
+    return *std::move(text);
 }
 
 Result<void> analyze_script(const std::filesystem::path& file, ScriptVariables& variables, const ReadScript& read) {

@@ -1,6 +1,7 @@
 #include "server/config/special_values.hpp"
 
 #include "base/config_number.hpp"
+#include "base/system/text_file.hpp"
 #include "server/config/config.hpp"
 #include "znode/acl_rules.hpp"
 
@@ -11,7 +12,7 @@
 #include <algorithm>
 #include <cctype>
 #include <cerrno>
-#include <fstream>
+#include <sstream>
 
 namespace zabd::server {
 namespace {
@@ -109,11 +110,13 @@ KeyValue as_auth_provider(std::set<std::string>& field) {
 
 KeyValue as_users_file(std::map<std::string, std::string>& passwords) {
     const auto parse = [&passwords](KeyInput input) {
-        std::ifstream file{std::string(input.value)};
-        if (!file) return error("cannot be read");
+        const auto content = read_text(input.value);
+        if (!content) return error(content.error().where);
+        std::istringstream file(*content);
         std::size_t count = 0;
         for (std::string text; std::getline(file, text);) {
-            const auto line = trimmed(++count == 1 ? without_byte_order_mark(text) : std::string_view(text), " \t\r");
+            ++count;
+            const auto line = trimmed(text, " \t\r");
             if (line.empty() || line.starts_with('#')) continue;
             const auto colon = line.find(':');
             if (colon == 0 || colon >= line.size() - 1)

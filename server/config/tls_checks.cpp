@@ -1,6 +1,7 @@
 #include "server/config/tls_checks.hpp"
 
 #include "base/properties.hpp"
+#include "base/system/text_file.hpp"
 #include "net/sasl/jaas.hpp"
 #include "net/tls/endpoint.hpp"
 #include "server/config/key_values.hpp"
@@ -10,7 +11,6 @@
 #include <algorithm>
 #include <fstream>
 #include <iterator>
-#include <sstream>
 #include <utility>
 
 namespace zabd::server {
@@ -94,9 +94,8 @@ namespace {
 
 /// The first key in a file of Java's security properties that switches off protocols, ciphers or keys. Empty: none.
 std::string java_restriction_in(const std::string& file) {
-    std::ostringstream text;
-    text << std::ifstream(file).rdbuf();
-    for (const auto& property : parse_properties(text.str(), file).value_or(std::vector<Property>()))
+    const auto text = read_text(file).value_or("");
+    for (const auto& property : parse_properties(text, file).value_or(std::vector<Property>()))
         if (property.key.starts_with("jdk.") && property.key.contains(".disabled") && !property.value.empty())
             return property.key;
     return {};

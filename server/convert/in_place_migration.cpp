@@ -1,6 +1,7 @@
 #include "server/convert/in_place_migration.hpp"
 
 #include "base/properties.hpp"
+#include "base/system/text_file.hpp"
 #include "storage/data_dir.hpp"
 #include "storage/disk/crc32c.hpp"
 #include "storage/disk/file.hpp"
@@ -51,9 +52,7 @@ bool is_configured_for(const fs::path& process, const fs::path& data_dir) {
     };
     std::error_code ignored;
     if (fs::file_size(as_it_sees(word), ignored) > kZooCfgBytesMax) return false;  // also if it is no regular file
-    std::ostringstream text;
-    text << std::ifstream(as_it_sees(word)).rdbuf();
-    const auto lines = parse_properties(text.str(), word);
+    const auto lines = parse_properties(read_text(as_it_sees(word)).value_or(""), word);
     return lines && std::ranges::any_of(*lines, [&](const Property& line) {
                return line.key == "dataDir" && fs::equivalent(as_it_sees(line.value), data_dir, ignored);
            });

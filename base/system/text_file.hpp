@@ -1,0 +1,21 @@
+// Reads whole files that people provide: configuration, scripts, tokens and certificates. Pipes work too.
+//
+// Errors    kBadConfig. The text continues the file's name, as in "cannot be read: Permission denied", and never shows
+//           its content.
+#pragma once
+
+#include "base/result.hpp"
+
+#include <filesystem>
+#include <string>
+
+namespace zabd {
+
+/// At most 256 MiB.
+[[nodiscard]] Result<std::string> read_bytes(const std::filesystem::path& file);
+/// The same, through the TextDecoder.
+[[nodiscard]] Result<std::string> read_text(const std::filesystem::path& file);
+/// The first line of that text, without its end.
+[[nodiscard]] Result<std::string> read_first_line(const std::filesystem::path& file);
+
+}  // namespace zabd
