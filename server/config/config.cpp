@@ -9,6 +9,7 @@
 #include "server/config/key_values.hpp"
 #include "server/config/keys.hpp"
 #include "server/config/listeners.hpp"
+#include "server/config/mistakes.hpp"
 #include "server/config/monitoring_checks.hpp"
 #include "server/config/sasl_checks.hpp"
 #include "server/config/tls_checks.hpp"
@@ -82,7 +83,8 @@ Result<void> apply(const ConfigLine& line, const KeyTable& keys, ConfigDraft& dr
     auto& warnings = draft.config.warnings;
     if (line.before.empty() && line.key.starts_with(kPropertyPrefix)) return check_prefixed_key(line, warnings);
     const auto* key = keys.find(line.key);
-    if (key == nullptr) {
+    const auto is_misspelt = [&] { return key->name.ends_with('*') && !keys.similar_to(line.key).empty(); };
+    if (key == nullptr || (!key->has_effect() && is_misspelt())) {
         warnings.push_back(unknown_key(line));
         return {};
     }
@@ -93,10 +95,15 @@ Result<void> apply(const ConfigLine& line, const KeyTable& keys, ConfigDraft& dr
     const auto intended = intended_restriction(line.key, line.value);
     const auto outcome =
         key->value.parse({.value = intended ? *intended : line.value, .suffix = key_suffix(*key, line.key)});
+    if (outcome.unknown_key && is_misspelt()) {
+        warnings.push_back(unknown_key(line));
+        return {};
+    }
     const auto value = outcome.secret ? "***" : line.value;
     const auto shown = fmt::format("{}: {}={} ", line.place, line.key_shown(), printable(value));
     const bool comment = line.value.contains(" #") || line.value.contains("\t#");
-    const std::string advice = comment ? ". Put the comment on a line of its own" : "";
+    const auto mistake = comment ? "Put the comment on a line of its own" : likely_mistake(line.value, outcome.secret);
+    const auto advice = mistake.empty() ? "" : ". " + mistake;
     if (outcome.kind == KeyOutcome::Kind::kError) return failure(ErrorKind::kBadConfig, shown + outcome.text + advice);
     if (outcome.kind == KeyOutcome::Kind::kWarning) warnings.push_back(shown + outcome.text + advice);
     if (intended) {
@@ -105,6 +112,8 @@ Result<void> apply(const ConfigLine& line, const KeyTable& keys, ConfigDraft& dr
                                        printable(*intended), comment ? advice : ". Write it that way"));
     } else if (comment && !outcome.secret && outcome.kind == KeyOutcome::Kind::kAccepted) {
         warnings.push_back(shown + "includes the text after #. If that is a comment, put it on a line of its own");
+    } else if (!comment && !mistake.empty() && outcome.kind == KeyOutcome::Kind::kAccepted) {
+        warnings.push_back(shown + "is taken literally" + advice);
     }
     draft.given.insert_or_assign(line.key, GivenValue{.value = intended.value_or(value), .place = line.place});
     return {};
@@ -192,6 +201,7 @@ Result<void> read_into(ConfigDraft& draft, std::string_view text, const std::str
                        std::span<const JvmFlag> flags) {
     const auto properties = ZABD_TRY(parse_properties(text, name));
     draft.java_properties = java_properties(properties, flags);
+    warn_of_repeated_servers(properties, name, draft.config.warnings);
     const auto keys = keys_of(draft);
     Result<void> outcome;
     for (const auto& line : effective_lines(properties, name, flags, draft.config.warnings)) {

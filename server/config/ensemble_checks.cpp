@@ -1,5 +1,6 @@
 #include "server/config/ensemble_checks.hpp"
 
+#include "base/host_port.hpp"
 #include "base/system/text_file.hpp"
 #include "base/text.hpp"
 #include "server/config/dynamic_files.hpp"
@@ -29,7 +30,38 @@ Result<ServerId> read_myid(const std::filesystem::path& data_dir) {
                    fmt::format("{}: '{}' is not a number from 0 to {}", file.string(), printable(text), kIntMax));
 }
 
+void warn_of_repeated_servers(const std::vector<Property>& lines, const std::string& name,
+                              std::vector<std::string>& warnings) {
+    std::map<std::string, std::size_t> seen;
+    for (const auto& [key, value, line] : lines) {
+        if (!key.starts_with("server.")) continue;
+        if (const auto earlier = std::exchange(seen[key], line); earlier != 0)
+            warnings.push_back(
+                fmt::format("{}:{}: {} is repeated, so line {} has no effect. Give each member its own number", name,
+                            line, printable(key), earlier));
+    }
+}
+
 namespace {
+
+void warn_of_shared_addresses(const std::string& name, ConfigDraft& draft) {
+    std::map<Endpoint, ServerId> owners;
+    for (const auto& [id, server] : draft.ensemble.servers) {
+        auto endpoints = server.quorum_endpoints();
+        std::ranges::copy(server.election_endpoints(), std::back_inserter(endpoints));
+        if (server.client && wire::is_wildcard(server.client->host))
+            endpoints.push_back({server.host, server.client->port});
+        for (const auto& [host, port] : endpoints) {
+            const auto owner = owners.try_emplace({lowered(host), port}, id).first->second;
+            if (owner == id) continue;
+            draft.config.warnings.push_back(
+                fmt::format("{}: {} and {} share the address {}. Give each member its own host or ports",
+                            draft.place(wire::server_key(id), name), wire::server_key(owner), wire::server_key(id),
+                            printable(host_port_text(host, port))));
+            break;
+        }
+    }
+}
 
 /// A single server is standalone, unless standaloneEnabled=false and it has initLimit, syncLimit and myid.
 bool is_ensemble(const ConfigDraft& draft) {
@@ -50,6 +82,8 @@ Result<void> add_dynamic_file(const std::string& name, ConfigDraft& draft) {
     auto lines = read_dynamic_file(draft.dynamic_file);
     if (!lines) return failure(ErrorKind::kBadConfig, place + ": " + lines.error().where);
     draft.ensemble = std::move(*lines);
+    if (const auto written = parse_properties(read_text(draft.dynamic_file).value_or(""), draft.dynamic_file))
+        warn_of_repeated_servers(*written, draft.dynamic_file, draft.config.warnings);
     return {};
 }
 
@@ -69,6 +103,7 @@ Result<void> check_servers(const std::string& name, ConfigDraft& draft) {
         return failure(ErrorKind::kBadConfig,
                        name + ": a server line has several addresses. Set multiAddress.enabled=true on all members");
     }
+    warn_of_shared_addresses(name, draft);
     const auto voters = draft.ensemble.voters().size();
     if (voters == 1 && !draft.ensemble.observers().empty() && draft.config.standalone_enabled) {
         return failure(ErrorKind::kBadConfig,

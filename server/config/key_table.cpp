@@ -1,7 +1,8 @@
 #include "server/config/key_table.hpp"
 
+#include "base/suggestions.hpp"
+
 #include <algorithm>
-#include <numeric>
 
 namespace zabd::server {
 namespace {
@@ -10,21 +11,6 @@ bool matches(std::string_view pattern, std::string_view name) {
     if (!pattern.ends_with('*')) return pattern == name;
     pattern.remove_suffix(1);
     return name.size() > pattern.size() && name.starts_with(pattern);
-}
-
-/// The edit distance: how many characters to change, insert or delete.
-std::size_t edit_distance(std::string_view from, std::string_view to) {
-    std::vector<std::size_t> row(to.size() + 1);
-    std::iota(row.begin(), row.end(), std::size_t{0});
-    for (std::size_t i = 0; i < from.size(); ++i) {
-        auto diagonal = std::exchange(row[0], i + 1);
-        for (std::size_t j = 0; j < to.size(); ++j) {
-            const auto changed = diagonal + (from[i] == to[j] ? 0 : 1);
-            diagonal = row[j + 1];
-            row[j + 1] = std::min({changed, row[j] + 1, diagonal + 1});
-        }
-    }
-    return row.back();
 }
 
 }  // namespace
@@ -62,14 +48,15 @@ bool KeyTable::has(std::string_view name, bool KeyTraits::* trait) const {
     return false;
 }
 
-std::string_view KeyTable::similar_to(std::string_view name) const {
-    constexpr std::size_t kEditsMax = 2;
+std::string KeyTable::similar_to(std::string_view name) const {
     constexpr std::size_t kNameMin = 5;  // shorter names are similar to too many keys
-    constexpr std::size_t kNameMax = 100;
-    if (name.size() < kNameMin || name.size() > kNameMax) return {};
-    const auto edits = [&](const ConfigKey& key) { return edit_distance(name, key.name); };
-    const auto nearest = std::ranges::min_element(rows_, {}, edits);
-    return nearest != rows_.end() && edits(*nearest) <= kEditsMax ? nearest->name : std::string_view();
+    if (name.size() < kNameMin) return {};
+    std::vector<std::string> names;
+    for (const auto& key : rows_)
+        if (!matches(key.name, name)) names.emplace_back(key.name);
+    for (const auto& [pattern, traits] : marks_)
+        if (!pattern.ends_with('*') && pattern != name) names.push_back(pattern);
+    return closest_name(name, names);
 }
 
 }  // namespace zabd::server

@@ -57,8 +57,8 @@ public:
     /// nullptr: the key is unknown.
     [[nodiscard]] const ConfigKey* find(std::string_view name) const;
     [[nodiscard]] bool has(std::string_view name, bool KeyTraits::* trait) const;
-    /// A known key with a similar spelling; empty: there is none.
-    [[nodiscard]] std::string_view similar_to(std::string_view name) const;
+    /// Another row or mark with a similar spelling; empty: there is none.
+    [[nodiscard]] std::string similar_to(std::string_view name) const;
 
 private:
     std::string_view section_;

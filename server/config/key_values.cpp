@@ -3,12 +3,15 @@
 #include "base/base64.hpp"
 #include "base/config_number.hpp"
 #include "base/host_port.hpp"
+#include "base/number.hpp"
 #include "base/system/text_file.hpp"
+#include "server/config/mistakes.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <map>
 
 namespace zabd::server {
 
@@ -42,15 +45,39 @@ KeyValue as_checked(KeyValue::Check check) {
 
 // --- numbers and durations -------------------------------------------------------------------------------------------
 
+namespace {
+
+/// For a number with a unit, such as 2s or 4MB.
+std::string unit_advice(std::string_view value, std::string_view unit) {
+    using Units = std::map<std::string, std::int64_t>;
+    const Units times{{"ms", 1}, {"s", 1000}, {"seconds", 1000}, {"m", 60'000}, {"min", 60'000}, {"h", 3'600'000}};
+    const Units sizes{{"bytes", 1},     {"k", 1 << 10}, {"kb", 1 << 10}, {"m", 1 << 20},  {"mb", 1 << 20},
+                      {"mib", 1 << 20}, {"g", 1 << 30}, {"gb", 1 << 30}, {"gib", 1 << 30}};
+    const auto digits = value.substr(0, value.find_first_not_of("0123456789"));
+    const auto count = parse_number<std::int32_t>(digits);
+    const auto written = lowered(trimmed(value.substr(digits.size())));
+    const auto wanted = lowered(unit);
+    for (const auto& units : {times, sizes})
+        if (count && units.contains(written) && units.contains(wanted))
+            return fmt::format(". Write it without a unit: {}", *count * units.at(written) / units.at(wanted));
+    return {};
+}
+
+}  // namespace
+
 KeyValue as_number(const NumberField& field, const Range& range) {
     const std::int64_t scale = range.unit == "MiB" ? 1 << 20 : range.unit == "KB" ? 1 << 10 : 1;
     const auto parse = [field, range, scale](KeyInput input) {
         if (input.value.empty() && range.property) return warning("is empty, so the default applies");
         const auto number = config_number(input.value, range.property ? Octal::kAfterZero : Octal::kNever);
-        if (!number) return error(fmt::format("is not a number{}{}", range.unit.empty() ? "" : " of ", range.unit));
+        if (!number)
+            return error(fmt::format("is not a number{}{}", range.unit.empty() ? "" : " of ", range.unit) +
+                         unit_advice(input.value, range.unit));
         const bool in_range = (*number >= range.min && *number <= range.max) || (range.or_zero && input.value == "0");
         if (!in_range) return error(fmt::format("is out of range ({} to {})", range.min, range.max));
         field.set(std::clamp(*number, range.raised_to, range.lowered_to) * scale);
+        if (*number > 0 && *number < range.usual_min)
+            return warning(fmt::format("counts in ms. For seconds, write {}", *number * 1000));
         return accepted();
     };
     return {parse, [field, scale] { return field.get() ? std::to_string(*field.get() / scale) : ""; }};
@@ -118,12 +145,26 @@ KeyValue as_path(std::filesystem::path& field, const char* remedy) {
     return {parse, [&field] { return field.string(); }};
 }
 
+KeyValue as_data_directory(std::filesystem::path& field, const char* remedy) {
+    return as_path(field, remedy).checked_by([](std::string_view value) {
+        if (const auto meant = data_directory_meant(value))
+            return error(fmt::format("does not exist, but {} has data", printable(meant->string())));
+        if (value.starts_with('/') || value.starts_with('.')) return accepted();
+        std::error_code ignored;
+        return warning("is a relative path, which now means " +
+                       printable(std::filesystem::absolute(value, ignored).string()));
+    });
+}
+
 KeyValue as_list(std::vector<std::string>& field, KeyValue::Check check) {
     const auto parse = [&field, check](KeyInput input) {
         field = comma_list(input.value);
-        if (check == nullptr) return accepted();
         for (const auto& item : field)
-            if (auto outcome = check(item); outcome.kind != KeyOutcome::Kind::kAccepted) return outcome;
+            if (auto outcome = check ? check(item) : accepted(); outcome.kind != KeyOutcome::Kind::kAccepted)
+                return outcome;
+        if (std::ranges::any_of(field,
+                                [](const std::string& item) { return item.contains(' ') && !item.contains('#'); }))
+            return warning("has an item with a blank. Separate the items with commas");
         return accepted();
     };
     return {parse, [&field] { return fmt::format("{}", fmt::join(field, ",")); }};
@@ -215,8 +256,14 @@ KeyOutcome set_token_file(std::string& token, std::string_view value) {
 }
 
 KeyOutcome check_digest(std::string_view value) {
-    const bool usable = value.empty() || value.contains(':');
-    return usable ? accepted() : error("is not of the form user:base64(SHA-1(user:password))");
+    constexpr std::size_t kHashBytesMin = 16;  // of any digestAlg
+    if (value.empty()) return accepted();
+    if (!value.contains(':')) return error("is not of the form user:base64(SHA-1(user:password))");
+    const auto hash = from_base64(value.substr(value.find(':') + 1)).value_or("");
+    if (hash.size() >= kHashBytesMin && hash.size() % 4 == 0) return accepted();
+    return warning(
+        "matches nobody, because it has no hash. In place of the password, write the output of: printf %s "
+        "USER:PASSWORD | openssl sha1 -binary | base64");
 }
 
 KeyOutcome check_listed_digest(std::string_view item) {
@@ -230,7 +277,14 @@ KeyOutcome check_listed_digest(std::string_view item) {
 
 KeyValue as_digest(std::string& field) { return as_text(field).checked_by(check_digest).secret(); }
 
-KeyValue as_digests(std::vector<std::string>& field) { return as_list(field, check_listed_digest).secret(); }
+KeyValue as_digests(std::vector<std::string>& field) {
+    const auto check_filled = [](std::string_view value) {
+        if (!comma_list(value).empty()) return accepted();
+        return warning(
+            "is empty, so it restricts nobody and counts as a missing line. List the users, or remove the line");
+    };
+    return as_list(field, check_listed_digest).checked_by(check_filled).secret();
+}
 
 KeyValue as_token(std::string& field) {
     return KeyValue{[&field](KeyInput input) { return set_token(field, input.value); }, as_text(field).show}.secret();

@@ -26,8 +26,9 @@ namespace zabd::server {
 /// The result of applying a value.
 struct KeyOutcome {
     enum class Kind { kAccepted, kWarning, kError } kind = Kind::kAccepted;
-    std::string text;     // follows "zoo.cfg:12: key=value " in the message
-    bool secret = false;  // messages show *** instead of the value
+    std::string text;          // follows "zoo.cfg:12: key=value " in the message
+    bool secret = false;       // messages show *** instead of the value
+    bool unknown_key = false;  // the row's * has matched a name that means nothing
 };
 
 inline KeyOutcome accepted() { return {}; }
@@ -78,6 +79,7 @@ struct Range {
     std::int64_t raised_to = kIntMin;     // replaces a smaller number of the range
     std::int64_t lowered_to = INT64_MAX;  // replaces a greater one
     bool property = false;                // ZooKeeper reads the key with Integer.getInteger or Long.getLong
+    std::int64_t usual_min = 0;           // of ms: a smaller number above 0 was probably meant as seconds
 };
 
 /// A reference to an integer, an optional integer or a duration, so that one function serves them all.
@@ -137,6 +139,8 @@ struct Flag {
 /// An empty value is an error, whose message ends with `remedy`.
 [[nodiscard]] KeyValue as_path(std::filesystem::path& field,
                                const char* remedy = "Write a file name or remove the line");
+/// The same for a directory with the server's data, where a wrong path would start an empty server.
+[[nodiscard]] KeyValue as_data_directory(std::filesystem::path& field, const char* remedy);
 /// Each item must pass `check`, if there is one.
 [[nodiscard]] KeyValue as_list(std::vector<std::string>& field, KeyValue::Check check = nullptr);
 /// For a key with a *: each value that is not empty adds an item.

@@ -1,8 +1,10 @@
 #include "server/config/keys.hpp"
 
+#include "base/properties.hpp"
 #include "server/config/special_values.hpp"
 #include "server/config/tls_checks.hpp"
 
+#include <algorithm>
 #include <string>
 #include <string_view>
 
@@ -99,6 +101,9 @@ void add_tls_keys(KeyTable& keys, ConfigDraft& draft) {
     keys.add("com.sun.net.ssl.checkRevocation", as_flag(draft.java_checks_revocation),
              "with TLS, `true` needs `ssl.crl` or `ssl.quorum.crl` to be set", {.bare_flag = true, .checked = true});
     for (const std::string prefix : {"ssl.", "ssl.quorum.", "metricsProvider.ssl."}) {
+        for (const auto& store : {prefix + "keyStore.", prefix + "trustStore."})
+            for (const auto* part : {"location", "password", "passwordPath", "type"}) keys.mark(store + part, {});
+        for (const auto* name : {"clientAuth", "enabledProtocols", "protocol"}) keys.mark(prefix + name, {});
         keys.mark(prefix + "ciphersuites", {.allow_list = true});
         for (const auto* flag :
              {"hostnameVerification", "clientHostnameVerification", "crl", "ocsp", "need.client.auth"})
@@ -108,9 +113,11 @@ void add_tls_keys(KeyTable& keys, ConfigDraft& draft) {
 
 void add_data_keys(KeyTable& keys, Config& config) {
     keys.begin_section("Data");
-    keys.add("dataDir", as_path(config.data_dir, "Set the directory for the data, such as dataDir=/var/lib/zabd"),
+    keys.add("dataDir",
+             as_data_directory(config.data_dir, "Set the directory for the data, such as dataDir=/var/lib/zabd"),
              "directory of the checkpoint and `myid`", {.no_prefixed_flag = true, .default_text = "required"});
-    keys.add("dataLogDir", as_path(config.log_dir, "Set a directory, or remove the line to keep the log in dataDir"),
+    keys.add("dataLogDir",
+             as_data_directory(config.log_dir, "Set a directory, or remove the line to keep the log in dataDir"),
              "directory of the transaction log (WAL). A dedicated disk makes writes faster. Existing data must be "
              "[moved](operations.md#move-the-transaction-log-to-a-dedicated-disk)",
              {.no_prefixed_flag = true, .derived = true, .default_text = "as `dataDir`"});
@@ -145,12 +152,12 @@ void add_data_keys(KeyTable& keys, Config& config) {
 void add_session_keys(KeyTable& keys, Config& config) {
     auto& core = config.core;
     keys.begin_section("Sessions and requests");
-    keys.add("tickTime", as_millis(core.zab.tick, {.min = 1}), "length of a tick. Sessions expire at multiples of it",
-             {.no_prefixed_flag = true});
+    keys.add("tickTime", as_millis(core.zab.tick, {.min = 1, .usual_min = 10}),
+             "length of a tick. Sessions expire at multiples of it", {.no_prefixed_flag = true});
     keys.add("minSessionTimeout", as_millis(core.sessions.timeout_min, {.min = -1}),
              "bounds of the [session timeout](operations.md#session-timeouts) that clients negotiate",
              {.no_prefixed_flag = true, .derived = true, .default_text = "2 ticks"});
-    keys.add("maxSessionTimeout", as_millis(core.sessions.timeout_max, {.min = -1}), kAsAbove,
+    keys.add("maxSessionTimeout", as_millis(core.sessions.timeout_max, {.min = -1, .usual_min = 100}), kAsAbove,
              {.no_prefixed_flag = true, .derived = true, .default_text = "20 ticks"});
     keys.add("globalOutstandingLimit",
              as_number(core.outstanding_max, {.min = 1, .unit = "requests", .property = true}),
@@ -256,7 +263,7 @@ void add_ensemble_keys(KeyTable& keys, ConfigDraft& draft) {
     auto& core = config.core;
     keys.begin_section("Ensemble");
     keys.add("server.*", as_ensemble_line(draft.ensemble, "server."),
-             "[members and quorums](#server-lines-groups-and-weights)", {.no_prefixed_flag = true});
+             "[members and quorums](configuration.md#server-lines-groups-and-weights)", {.no_prefixed_flag = true});
     keys.add("group.*", as_ensemble_line(draft.ensemble, "group."), kAsAbove, {.no_prefixed_flag = true});
     keys.add("weight.*", as_ensemble_line(draft.ensemble, "weight."), kAsAbove, {.no_prefixed_flag = true});
     keys.add("peerType", as_peer_type(draft.peer_type_observer), "participant or observer; the server line wins",
@@ -294,9 +301,13 @@ void add_ensemble_keys(KeyTable& keys, ConfigDraft& draft) {
              "300. A shorter `syncLimit` comes first; 0: only `syncLimit` counts");
     keys.add("zabd.leaderPriority", as_number(core.zab.priority, {.max = 255}),
              "up to 255; [the highest leads](operations.md#preferred-leader)");
-    keys.add("zabd.holdMs", as_millis(core.hold_max),
-             "how long a member without a leader [keeps its clients connected](#hold-time-without-a-leader)",
-             {.derived = true, .default_text = "half the session timeout"});
+    const auto hold_time = [&core] {
+        return core.holds_half_timeout ? "half the session timeout" : std::to_string(core.hold_max.count());
+    };
+    keys.add(
+        "zabd.holdMs", as_millis(core.hold_max).shown_by(hold_time),
+        "how long a member without a leader [keeps its clients connected](configuration.md#hold-time-without-a-leader)",
+        {.derived = true, .default_text = "half the session timeout"});
     keys.add("zabd.linearizableReads", as_bool(core.linearizable_reads),
              "a quorum confirms every read, as after `sync`");
     keys.add("zabd.log.retainMiB", as_number(config.log.retain_bytes, {.unit = "MiB"}),
@@ -411,7 +422,7 @@ void add_backup_keys(KeyTable& keys, Config& config) {
     keys.add("zabd.archive.backlogMaxMiB", as_number(backup.log_mebibytes_max, {.min = 1}),
              "maximum transaction log to retain for an archive or a backup that lags");
     keys.add("zabd.scrub.intervalSeconds", as_number(backup.scrub_interval),
-             "time between [corruption checks](backup.md#consistency-checks-and-self-repair) of the files; 0: never");
+             "time between [corruption checks](storage.md#consistency-checks) of the files; 0: never");
     keys.add("zabd.scrub.MiBPerSecond", as_number(backup.scrub_mebibytes_per_second, {.min = 1}),
              "rate limit for these checks");
     keys.add("zabd.scrub.repair", as_bool(config.core.zab.repairs),
@@ -425,8 +436,8 @@ void add_process_keys(KeyTable& keys, Config& config) {
     keys.add("zabd.logFormat", as_log_format(config.log_as_json),
              "`json`: log [JSON lines](operations.md#logging-and-the-log-level)");
     keys.add("zabd.takeOverTimeoutMs", as_millis(config.hot_restart_timeout, {.min = 100}),
-             "timeout for a [hot restart](operations.md#hot-restart), and again for its preload. A value below 10000 "
-             "also shortens the timeouts of the old process's steps");
+             "timeout for a [hot restart](operations.md#hot-restart), and again for its preload. Raise it if a large "
+             "tree takes longer to load");
 }
 
 void add_ignored_keys(KeyTable& keys) {
@@ -524,6 +535,29 @@ std::vector<Setting> settings_of(const Config& config, const GivenValues& given,
         if (key == nullptr || key->is_always_shown() || key->traits.checked) continue;
         settings.push_back({.key = name, .value = line.value, .source = line.place});
     }
+    return settings;
+}
+
+std::vector<Setting> settings_in_force(const Config& at_start, const zab::Configuration& members,
+                                       const MemoryBudget& budget) {
+    auto settings = at_start.settings;
+    const auto correct = [&](const std::string& key, const std::string& value, const char* source) {
+        const auto found = std::ranges::find(settings, key, &Setting::key);
+        if (found == settings.end() && !value.empty()) return settings.push_back({key, value, source});
+        if (found != settings.end() && found->value != value) *found = {key, value, source};
+    };
+    correct("zabd.checkpoint.memoryMiB", std::to_string(budget.checkpoint.bytes >> 20), "derived");
+    if (!at_start.ensemble || !at_start.is_from_reconfig(members.version())) return settings;
+    std::erase_if(settings, [](const Setting& one) {
+        return one.key.starts_with("server.") || one.key.starts_with("group.") || one.key.starts_with("weight.");
+    });
+    for (const auto& line : parse_properties(lines_text_of(members.lines), "").value_or(std::vector<Property>()))
+        correct(line.key, line.value, "reconfig");
+    auto now = at_start;
+    now.set_members(members);
+    correct("clientPort", as_port(now.client_port).show(), "reconfig");
+    correct("clientPortAddress", now.client_address, "reconfig");
+    correct("secureClientPort", as_port(now.secure_port).show(), "reconfig");
     return settings;
 }
 

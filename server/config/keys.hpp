@@ -1,9 +1,10 @@
-// All keys of zoo.cfg. One row parses, validates and displays a key, and gives its line in docs/configuration.md.
+// All keys of zoo.cfg. One row parses, validates and displays a key, and gives its line in docs/reference/keys.md.
 //
 // Use       To add a key, give its module's options a field with the default, and add a row to keys.cpp. Then run the
 //           unit tests "[config]" with ZABD_REWRITE=1, which updates the manual.
 #pragma once
 
+#include "server/config/budgets.hpp"
 #include "server/config/draft.hpp"
 #include "server/config/key_table.hpp"
 
@@ -20,5 +21,9 @@ namespace zabd::server {
 /// the other keys that are set. A secret is shown as "***", or empty if it is not set.
 [[nodiscard]] std::vector<Setting> settings_of(const Config& config, const GivenValues& given,
                                                const Overrides& overrides);
+
+/// The settings of the start, with what a reconfiguration and the memory limit have changed since.
+[[nodiscard]] std::vector<Setting> settings_in_force(const Config& at_start, const zab::Configuration& members,
+                                                     const MemoryBudget& budget);
 
 }  // namespace zabd::server

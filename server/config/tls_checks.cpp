@@ -22,7 +22,9 @@ constexpr std::string_view kStoreTypes[] = {"", "PEM", "PKCS12", "JKS"};
 
 /// It may be a misspelt key of a password.
 KeyOutcome unknown_tls_key() {
-    return with_secret_value(warning("has no effect: it is for Java's side of TLS, or zabd does not know it"));
+    auto outcome = with_secret_value(warning("has no effect: it is for Java's side of TLS, or zabd does not know it"));
+    outcome.unknown_key = true;
+    return outcome;
 }
 
 KeyOutcome set_password_file(tls::Store& store, std::string_view file) {

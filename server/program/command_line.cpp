@@ -1,6 +1,7 @@
 #include "server/program/command_line.hpp"
 
 #include "base/host_port.hpp"
+#include "base/suggestions.hpp"
 #include "server/config/config_file.hpp"
 #include "server/config/keys.hpp"
 #include "server/config/listeners.hpp"
@@ -24,7 +25,8 @@ constexpr auto kAbout =
 constexpr auto kExitCodes =
     "Exit codes:\n"
     "  0  stopped by SIGTERM or SIGINT; or --help, --version, --check, --status or a subcommand succeeded\n"
-    "  1  unexpected error, such as a port that is in use; or --status found no server that serves\n"
+    "  1  unexpected error, such as a port in use, a log disk that is not mounted, or a failed hot restart; or "
+    "--status found no server that serves; or recover was not confirmed\n"
     "  2  invalid arguments or configuration\n"
     "  3  the data cannot be used: no access, corrupt, or in use by another process; or verify found a problem";
 
@@ -127,12 +129,6 @@ std::string shown_address(const server::Config& config) {
     return any ? "127.0.0.1" : config.client_address;
 }
 
-std::string shell_quoted(std::string_view word) {
-    std::string text = "'";
-    for (const char letter : word) text += letter == '\'' ? std::string(R"('\'')") : std::string(1, letter);
-    return text + "'";
-}
-
 }  // namespace
 
 Result<Command> parse_command_line(int argument_count, const char* const* arguments,
@@ -177,12 +173,14 @@ std::string greeting(const server::Config& config, std::uint16_t port, const Adm
                            : host_port_text(listener->address, port) + (listener->plain ? "" : " (TLS)");
     const auto data = std::filesystem::absolute(config.data_dir).lexically_normal().string();
     auto text = fmt::format("zabd {} listens on {}, data directory {}\n", server::zabd_version(), where, data);
+    if (const auto& ensemble = config.ensemble)
+        text += fmt::format("This is member {} of the ensemble\n", std::to_underlying(ensemble->self));
     if (!admin.url.empty()) text += fmt::format("The admin page is at {}\n", admin.url);
     if (!admin.url.empty() && !admin.token_file.empty()) {
         text += fmt::format(
             "To make changes there or with curl, sign in with the operator token. zabctl finds it by itself:\n"
             "  cat {}\n",
-            shell_quoted(admin.token_file));
+            shell_word(admin.token_file));
     }
     if (!config.file.empty()) return text;
     const auto address = shown_address(config);

@@ -1,5 +1,4 @@
 #include "server/config/config.hpp"
-#include "server/config/listeners.hpp"
 #include "server/convert/export.hpp"
 #include "server/convert/import.hpp"
 #include "server/hot_restart/processes.hpp"
@@ -68,7 +67,7 @@ int print_check(const server::Config& config) {
     if (!check.data) return fail(check.data.error(), kExitNoData);
     if (!check.listening) return fail(check.listening.error(), kExitUnexpected);
     if (server::log_level() <= server::LogLevel::kInfo)
-        std::fputs(listeners_text(current_config(config)).c_str(), stdout);
+        std::fputs(summary_text(current_config(config)).c_str(), stdout);
     std::fputs("the configuration is valid\n", stdout);
     return kExitNormal;
 }

@@ -1,5 +1,6 @@
 #include "server/program/start_check.hpp"
 
+#include "base/text.hpp"
 #include "net/listening_sockets.hpp"
 #include "server/clients/security_shell.hpp"
 #include "server/config/listeners.hpp"
@@ -10,6 +11,7 @@
 #include "storage/data_dir.hpp"
 #include "storage/hard_state.hpp"
 
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -102,6 +104,22 @@ bool client_port_is_used(const server::Config& config) {
     return std::ranges::any_of(listeners_of(config), [](const server::Listener& one) {
         return one.is_for_clients() && net::check_listening(one.address, one.port).in_use;
     });
+}
+
+std::string summary_text(const server::Config& config) {
+    auto text = listeners_text(config);
+    const auto add = [&](std::string_view name, const std::string& value) {
+        text += fmt::format("{:<26} {}\n", name, printable(value));
+    };
+    for (const auto& [key, directory] : {std::pair("dataDir", config.data_dir), {"dataLogDir", config.log_dir}}) {
+        std::error_code ignored;
+        const bool used = exists(directory / "zabd", ignored) || exists(directory / "version-2", ignored);
+        add(key, absolute(directory, ignored).lexically_normal().string() + (used ? "" : " (no data yet)"));
+    }
+    add("myid", config.ensemble ? std::to_string(std::to_underlying(config.ensemble->self)) : "none (standalone)");
+    if (config.ensemble)
+        for (const auto& [id, server] : config.ensemble->servers) add("member", wire::server_line(id, server));
+    return text;
 }
 
 StartCheck check_start(const server::Config& config, bool is_hot_restart) {

@@ -30,4 +30,7 @@ Result<std::vector<server::PortProblem>> check_ports(const server::Config& confi
 Result<void> check_mounts(const server::Config& config);
 [[nodiscard]] bool client_port_is_used(const server::Config& config);
 
+/// What a start would understand: the ports, the directories, the id and the members.
+[[nodiscard]] std::string summary_text(const server::Config& config);
+
 }  // namespace zabd::program

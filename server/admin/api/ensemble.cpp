@@ -299,7 +299,9 @@ asio::awaitable<http::Response> step_down(Services& services, Call call) {
         return Answer::kDone;
     };
     switch (co_await ask(services.queries, std::move(query))) {
-        case Answer::kNotLeader: co_return error_reply(409, "NotLeader", "this server is not the leader");
+        case Answer::kNotLeader:
+            co_return error_reply(409, "NotLeader",
+                                  "this server is not the leader. zabctl step-down finds the leader by itself");
         case Answer::kNoFollower:
             co_return error_reply(409, "NoFollower",
                                   "no follower that can become leader is in sync, so leadership cannot be transferred");

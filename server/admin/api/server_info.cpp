@@ -5,6 +5,7 @@
 #include "server/admin/metrics/stages.hpp"
 #include "server/admin/reply.hpp"
 #include "server/admin/services.hpp"
+#include "server/config/keys.hpp"
 #include "server/monitor/server_log.hpp"
 #include "server/system/process.hpp"
 
@@ -99,12 +100,21 @@ asio::awaitable<http::Response> stages(Services& services, Call) {
 // --- settings --------------------------------------------------------------------------------------------------------
 // GET /api/v1/config, GET and PUT /api/v1/log-level, GET /api/v1/whoami.
 
-json config_json(const server::Config& config) {
+asio::awaitable<http::Response> settings_reply(Services& services) {
+    auto query = [](server::QueryContext& context) {
+        return std::pair(context.core().inspect().members().committed(), context.stats().memory_bytes_max);
+    };
+    const auto [members, memory_bytes] = co_await ask(services.queries, std::move(query));
+    const auto& config = services.config;
     auto settings = json::array();
-    for (const auto& setting : config.settings) {
+    for (const auto& setting :
+         server::settings_in_force(config, members, server::memory_budget(config, {memory_bytes, ""}))) {
         settings.push_back({{"key", setting.key}, {"value", setting.value}, {"source", setting.source}});
     }
-    return {{"file", config.file.string()}, {"settings", std::move(settings)}};
+    json body;
+    body["file"] = config.file.string();
+    body["settings"] = std::move(settings);
+    co_return json_reply(body);
 }
 
 json level_json() { return {{"level", server::log_level_name(server::log_level())}}; }
@@ -144,8 +154,8 @@ void add_server_info_routes(Router& router, Services& services) {
     add("/api/v1/storage", storage);
     add("/api/v1/stages", stages);
     const auto* config = &services.config;
-    router.add({"GET", "/api/v1/config", AccessRole::kReader,
-                [config](Call) -> awaitable<http::Response> { co_return json_reply(config_json(*config)); }});
+    router.add(
+        {"GET", "/api/v1/config", AccessRole::kReader, [&services](const Call&) { return settings_reply(services); }});
     router.add({"GET", "/api/v1/log-level", AccessRole::kReader,
                 [](Call) -> awaitable<http::Response> { co_return json_reply(level_json()); }});
     router.add({"PUT", "/api/v1/log-level", AccessRole::kOperator,

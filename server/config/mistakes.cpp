@@ -1,0 +1,53 @@
+#include "server/config/mistakes.hpp"
+
+#include "base/properties.hpp"
+
+#include <cctype>
+#include <cstdlib>
+#include <utility>
+
+namespace zabd::server {
+namespace {
+
+std::string_view without_quotes(std::string_view value) {
+    constexpr std::pair<std::string_view, std::string_view> kQuotes[] = {
+        {"\"", "\""}, {"'", "'"}, {"\u201c", "\u201d"}, {"\u2018", "\u2019"}};
+    for (const auto& [open, close] : kQuotes)
+        if (value.starts_with(open) && value.find(close, open.size()) == value.size() - close.size())
+            return value.substr(open.size(), value.size() - open.size() - close.size());
+    return value;
+}
+
+bool has_variable(std::string_view value) {
+    for (auto at = value.find('$'); at != value.npos && at + 1 < value.size(); at = value.find('$', at + 1))
+        if (const unsigned char next = value[at + 1]; std::isalpha(next) != 0 || next == '{' || next == '(')
+            return true;
+    return value.contains("{{");
+}
+
+}  // namespace
+
+std::string likely_mistake(std::string_view value, bool secret) {
+    if (without_quotes(value) != value) return "The quotes are part of the value: remove them";
+    const bool is_placeholder = (value.starts_with("${") || value.starts_with("{{")) && value.ends_with('}');
+    if (secret ? is_placeholder : has_variable(value)) return "Variables are not expanded here: write the value itself";
+    if (secret) return {};
+    if (value.starts_with('~')) return "A ~ is not expanded here: write the absolute path";
+    for (const auto* invisible : {"\u00a0", "\u200b", "\ufeff"})
+        if (value.contains(invisible)) return "It has an invisible character, such as a no-break space: type it again";
+    return {};
+}
+
+std::optional<std::filesystem::path> data_directory_meant(std::string_view written) {
+    std::string meant(without_quotes(without_trailing_comment(written)));
+    if (const char* home = std::getenv("HOME"))
+        for (const std::string_view name : {"~/", "$HOME/", "${HOME}/"})
+            if (meant.starts_with(name)) meant.replace(0, name.size() - 1, home);
+    std::error_code ignored;
+    if (std::filesystem::exists(written, ignored)) return std::nullopt;
+    for (const auto* files : {"/zabd", "/version-2"})
+        if (std::filesystem::is_directory(meant + files, ignored)) return meant;
+    return std::nullopt;
+}
+
+}  // namespace zabd::server
