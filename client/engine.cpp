@@ -148,7 +148,12 @@ void Engine::end_session() {
 }
 
 void Engine::close_if_inherited() {
-    if (!inherited() || protocol_.state() == State::kClosed) return;
+    if (!owner_.inherited() || protocol_.state() == State::kClosed) return;
+    if (owner_.succeeds()) {
+        owner_.claim();
+        if (protocol_.established()) disconnect();
+        return;
+    }
     protocol_.close(nullptr, now());
     disconnect();
 }

@@ -83,8 +83,8 @@ public:
     [[nodiscard]] std::atomic<int>& grants() { return grants_; }
     /// Why the client cannot be used any more; no error if it can.
     [[nodiscard]] std::error_code end_reason() const;
-    /// Whether this process was forked after the client had begun to connect.
-    [[nodiscard]] bool inherited() const { return owner_.inherited(); }
+    /// Whether this process was forked after the client had begun to connect, and is no daemon that continues it.
+    [[nodiscard]] bool inherited() const { return owner_.inherited() && !owner_.succeeds(); }
 
 private:
     /// The steps of a move to another member.
@@ -111,7 +111,8 @@ private:
     void set_timer();
     void finish_waiters();
     void end_session();
-    /// In a forked child, closes the client and sends nothing: the session is the parent's.
+    /// In a forked child, closes the client and sends nothing: the session is the parent's. A daemon instead
+    /// resumes the session on a new connection.
     void close_if_inherited();
 
     /// Destroys all waiting handlers without calling them. They may be coroutines that own the Client, which would keep

@@ -1,12 +1,17 @@
 #include "client/process.hpp"
 
 #include "base/assert.hpp"
+#include "base/system/descriptor.hpp"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <pthread.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <cstdio>
 #include <mutex>
 #include <vector>
@@ -25,6 +30,14 @@ void replace_by_unconnected_socket(int descriptor) {
     ::close(unconnected);
 }
 
+bool ends_soon(pid_t process) {
+    constexpr int kWaitMs = 500;
+    const Descriptor end(static_cast<int>(::syscall(SYS_pidfd_open, process, 0)));
+    if (!end.valid()) return errno == ESRCH;
+    pollfd ended{end.get(), POLLIN, 0};
+    return TEMP_FAILURE_RETRY(::poll(&ended, 1, kWaitMs)) == 1;
+}
+
 /// What fork() changes in the child.
 class ForkState {
 public:
@@ -39,6 +52,22 @@ public:
     }
 
     [[nodiscard]] std::uint32_t generation() const { return generation_; }
+    /// See ProcessOwner::heir_. nullptr: there is no memory for it.
+    std::atomic<pid_t>* heir() {
+        const std::scoped_lock lock(mutex_);
+        if (heir_ != nullptr) return heir_;
+        void* shared = ::mmap(nullptr, sizeof *heir_, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+        if (shared != MAP_FAILED) heir_ = new (shared) std::atomic<pid_t>(::getpid());
+        return heir_;
+    }
+    /// A process that has seen the owner live on is an ordinary child, and stays one.
+    bool succeed(std::atomic<pid_t>& heir) {
+        const std::scoped_lock lock(mutex_);
+        pid_t owner = heir;
+        if (owner == ::getpid()) return true;
+        ordinary_child_ = ordinary_child_ || !ends_soon(owner) || !heir.compare_exchange_strong(owner, ::getpid());
+        return !ordinary_child_;
+    }
     int add(const std::function<int()>& open) {
         const std::scoped_lock lock(mutex_);
         const int descriptor = open();
@@ -53,6 +82,7 @@ public:
 private:
     void begin_child() {
         ++generation_;
+        heir_ = nullptr;
         for (const int descriptor : descriptors_) replace_by_unconnected_socket(descriptor);
         descriptors_.clear();  // a daemon closes them all, uses the numbers for its own files, and forks again
         mutex_.unlock();
@@ -65,6 +95,8 @@ private:
     std::uint32_t generation_ = 1;  // changes only while the process has one thread
     std::mutex mutex_;              // held during fork()
     std::vector<int> descriptors_;
+    std::atomic<pid_t>* heir_ = nullptr;
+    bool ordinary_child_ = false;
 };
 
 void print_current_exception(std::string_view callback) {
@@ -103,7 +135,12 @@ int open_private(const std::function<int()>& open) { return ForkState::get().add
 
 void forget_private(int descriptor) { ForkState::get().remove(descriptor); }
 
-void ProcessOwner::claim() { generation_ = ForkState::get().generation(); }
+void ProcessOwner::claim() {
+    heir_ = ForkState::get().heir();
+    generation_ = ForkState::get().generation();
+}
+
+bool ProcessOwner::succeeds() const { return heir_ != nullptr && ForkState::get().succeed(*heir_); }
 
 bool ProcessOwner::inherited() const { return generation_ != 0 && generation_ != ForkState::get().generation(); }
 

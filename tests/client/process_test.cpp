@@ -6,12 +6,14 @@
 #include "tests/client/support.hpp"
 
 #include <boost/asio/post.hpp>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <csignal>
 #include <future>
 #include <optional>
+#include <set>
 
 using namespace zabd::client;
 using namespace zabd::client::tests;
@@ -71,6 +73,28 @@ TEST_CASE("a forked child cannot use, take or end its parent's session", "[proce
     CHECK(wait_status(fork_to(only_destroys)) == 0);
     CHECK(!sync_on(*context, *client));
     CHECK(client->counters().connections == 1);
+}
+
+TEST_CASE("one daemon continues the session of its parent, which has exited", "[process]") {
+    const bool notifies = GENERATE(true, false);
+    ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+    const auto parent = fork_to([&] {
+        asio::io_context context;
+        const Client client(context, server_address(), {.session_timeout = kOutOfReach});
+        if (sync_on(context, client)) return false;
+        const auto session = client.session_id();
+        const auto daemon = [&, launcher = ::getpid()] {
+            while (::getppid() == launcher) ::sched_yield();
+            if (notifies) context.notify_fork(asio::io_context::fork_child);
+            return client.session_id() == session && !sync_on(context, client) && client.session_id() == session;
+        };
+        fork_to(daemon);
+        fork_to(daemon);
+        ::_exit(0);
+    });
+    CHECK(wait_status(parent) == 0);
+    CHECK(std::set{wait_status(-1), wait_status(-1)} == std::set{W_EXITCODE(0, 0), W_EXITCODE(1, 0)});
+    ::prctl(PR_SET_CHILD_SUBREAPER, 0);
 }
 
 TEST_CASE("a client that has not run yet works in a forked child", "[process]") {
