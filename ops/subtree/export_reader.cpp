@@ -1,12 +1,14 @@
 #include "ops/subtree/export_reader.hpp"
 
 #include "base/base64.hpp"
+#include "base/suggestions.hpp"
 #include "base/text.hpp"
 #include "wire/acl_text.hpp"
 #include "znode/path.hpp"
 
 #include <boost/algorithm/hex.hpp>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
@@ -95,7 +97,22 @@ void read_kind(const json& line, ExportedNode& node) {
     }
 }
 
+/// All fields but the path have a default, so a misspelt one would empty the node or open it to everybody.
+void check_fields(const json& line) {
+    static const std::vector<std::string> kFields{"path", "data", "data_base64", "null", "acl", "kind", "ttl_ms"};
+    for (const auto& field : line.items()) {
+        if (std::ranges::count(kFields, field.key()) != 0) continue;
+        const auto meant = field.key() == "value" ? "data" : closest_name(field.key(), kFields);
+        throw BadLine(fmt::format(
+            "unknown field \"{}\": {}", printable(field.key()),
+            meant.empty() ? fmt::format("the fields are {}", fmt::join(kFields, ", ")) : "write \"" + meant + '"'));
+    }
+    if (line.contains("data") && line.contains("data_base64")) throw BadLine(R"(give either "data" or "data_base64")");
+    if (line.contains("ttl_ms") && !line.contains("kind")) throw BadLine(R"("ttl_ms" needs "kind":"ttl")");
+}
+
 ExportedNode node_of_zabctl(const json& line) {
+    check_fields(line);
     ExportedNode node{
         .path = string_of(line, "path"), .data = "", .acl = {{wire::kAllPermissions, {"world", "anyone"}}}};
     if (node.path == "/") node.path.clear();
@@ -103,6 +120,8 @@ ExportedNode node_of_zabctl(const json& line) {
     if (line.contains("data")) node.data = string_of(line, "data");
     if (line.contains("data_base64")) node.data = decoded(string_of(line, "data_base64"), "base64");
     if (flag_of(line, "null") && node.data->empty()) node.data.reset();
+    node.lacks_data = node.data && !line.contains("data") && !line.contains("data_base64");
+    node.lacks_acl = !line.contains("acl");
     if (line.contains("acl")) node.acl = acl_in(line, acl_of_word);
     if (line.contains("kind")) read_kind(line, node);
     return node;

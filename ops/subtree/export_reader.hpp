@@ -5,7 +5,7 @@
 //           The other one is what GET /api/v1/tree/PATH?recursive=true&data=true&acl=true and the admin UI produce.
 //           Paths are absolute, and the last line is {"end":true,"nodes":N}. Of an export of "/", /zookeeper is left
 //           out, as zabctl does.
-// Errors    The reader refuses a malformed line, no node at all, a missing end line, a wrong count, and a node whose
+// Errors    The reader refuses a malformed line, an unknown field, no node at all, a missing end line, a wrong count, and a node whose
 //           data or ACL the export lacks or has only in part. Errors are kMalformed, and begin with "line N: " if one
 //           line is at fault.
 // Effects   none.
@@ -31,6 +31,8 @@ struct ExportedNode {
     /// An import leaves out kEphemeral: such nodes belong to their sessions.
     znode::Kind kind = znode::Kind::kPersistent;
     std::int64_t ttl_ms = 0;  // above 0 for kTtl
+    bool lacks_data = false;  // its line has none, so an existing node keeps its data
+    bool lacks_acl = false;   // which stands for an open one
 
     [[nodiscard]] std::string_view bytes() const { return data ? std::string_view(*data) : ""; }
     /// Where the node goes if the exported root goes to `root`.

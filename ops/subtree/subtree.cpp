@@ -214,6 +214,7 @@ public:
             const auto& node = nodes_[i];
             const auto [error, stat] = co_await tree_.writer().set_acl(node.path, node.acl, kAsValue);
             if (error) throw Failure{error, node.path, "", effect() + ", but not the ACLs from this node on"};
+            if (node.lacks_acl) ++written_.opened;
         }
     }
 
@@ -258,7 +259,7 @@ private:
 
     void add(std::size_t step, Transaction& part) const {
         if (!plans_[step].exists) return add_create(part, nodes_[step]);
-        if (overwrites()) part.set(nodes_[step].path, nodes_[step].data);
+        if (overwrites() && !nodes_[step].lacks_data) part.set(nodes_[step].path, nodes_[step].data);
     }
 
     [[nodiscard]] bool overwrites() const { return existing_ == Existing::kOverwrite; }

@@ -15,13 +15,14 @@ namespace {
 client::Acl parse_entry(const std::string& word) {
     const auto parts = wire::split_acl_word(word);
     if (!parts) {
-        throw Failure(kUsage,
-                      fmt::format("'{}' is not an ACL; expected scheme:id:cdrwa, such as world:anyone:r", word));
+        throw Failure(kUsage, fmt::format("'{}' is not an ACL; expected scheme:id:cdrwa, such as world:anyone:r", word),
+                      {word + " does not have the form scheme:id:perm"});
     }
     const auto permissions = wire::parse_permissions(parts->letters);
     if (!permissions) {
         const char unknown = parts->letters.at(parts->letters.find_first_not_of(wire::kPermissionLetters));
-        throw Failure(kUsage, fmt::format("'{}' in '{}' is not one of the permissions cdrwa", unknown, word));
+        throw Failure(kUsage, fmt::format("'{}' in '{}' is not one of the permissions cdrwa", unknown, word),
+                      {fmt::format("Unknown perm type: {}", unknown)});
     }
     return {*permissions, parts->id};
 }

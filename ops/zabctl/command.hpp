@@ -74,7 +74,8 @@ CommandEntry multi_command();
 CommandEntry top_command();
 // Belongs to the family of quotas.
 CommandEntry limits_command();
-// Belongs to the family of the ensemble.
+// Belong to the family of the ensemble.
+CommandEntry step_down_command();
 CommandEntry members_command();
 // Belong to the family of backup.
 CommandEntry at_command();

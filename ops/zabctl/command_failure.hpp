@@ -8,6 +8,7 @@
 #include <boost/asio/awaitable.hpp>
 #include <boost/system/system_error.hpp>
 
+#include <memory>
 #include <stdexcept>
 #include <string>
 #include <utility>
@@ -16,11 +17,28 @@ namespace zabd::zabctl {
 
 class Failure : public std::runtime_error {
 public:
+    /// What ZooKeeper's zkCli.sh prints for it, and its exit code.
+    struct ZkCli {
+        std::string text;
+        int code = kFailed;
+        bool to_stdout = false;
+    };
+
     Failure(ExitCode code, const std::string& message) : std::runtime_error(message), code_(code) {}
+    Failure(ExitCode code, const std::string& message, ZkCli zkcli)
+        : std::runtime_error(message), code_(code), zkcli_(std::make_shared<const ZkCli>(std::move(zkcli))) {}
+
     [[nodiscard]] ExitCode code() const { return code_; }
+    /// nullptr: zkCli.sh has no words of its own for it.
+    [[nodiscard]] const ZkCli* zkcli() const { return zkcli_.get(); }
+    /// The same failure with a more exact message.
+    [[nodiscard]] Failure reworded(const std::string& message) const {
+        return zkcli_ ? Failure(code_, message, *zkcli_) : Failure(code_, message);
+    }
 
 private:
     ExitCode code_;
+    std::shared_ptr<const ZkCli> zkcli_;  // shared, so that a copy never throws
 };
 
 /// `where` is the path of the request, or empty.

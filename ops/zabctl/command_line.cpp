@@ -1,5 +1,6 @@
 #include "ops/zabctl/command_line.hpp"
 
+#include "base/suggestions.hpp"
 #include "ops/zabctl/version.hpp"
 #include "ops/zabctl/zkcli_syntax.hpp"
 
@@ -26,6 +27,12 @@ CLI::Option* duration_option(CLI::App& app, const char* name, std::int64_t& ms, 
 /// How to avoid the surplus word `extra`; empty if unknown.
 std::string hint_for(const std::string& extra, const CLI::App* parser) {
     if (extra.starts_with('#')) return " (write a comment on a line of its own)";
+    if (parser != nullptr && extra.starts_with("--")) {
+        std::vector<std::string> names;
+        for (const auto* option : parser->get_options()) names.push_back(option->get_name());
+        if (const auto meant = closest_name(extra, names); meant.starts_with("--"))
+            return " (did you mean " + meant + "?)";
+    }
     if (!parser || !parser->get_option_no_throw("data")) return {};
     if (extra.starts_with('-')) return " (put -- before data that begins with a dash)";
     return " (quote data that contains blanks: 'a b')";
@@ -90,6 +97,21 @@ void CommandLine::declare_commands(Place place) {
     }
 }
 
+std::optional<ZkCliCall> CommandLine::zkcli_call(const std::vector<std::string>& typed) const {
+    const auto at = command_index(typed);
+    if (!settings_.zkcli || settings_.json || at == typed.size()) return std::nullopt;
+    return ZkCliCall::of({typed.begin() + static_cast<std::ptrdiff_t>(at), typed.end()});
+}
+
+Output CommandLine::output_for(const std::vector<std::string>& typed, std::size_t line) const {
+    const bool json = settings_.json || (stage_ != Stage::kDone && std::ranges::count(typed, kJsonFlag) != 0);
+    Output output(json, line);
+    // An error in the settings is not one of the command.
+    if (auto call = zkcli_call(typed); settings_.zkcli && !json && (call || stage_ != Stage::kDone))
+        output.imitate_zkcli(stage_ == Stage::kSettings ? std::nullopt : std::move(call));
+    return output;
+}
+
 Invocation CommandLine::parse(const std::vector<std::string>& typed) {
     const auto words = translate_zkcli(typed);
     if (const auto at = command_index(words); at < words.size() && !find(words[at])) throw unknown_command(words, at);
@@ -103,8 +125,15 @@ Invocation CommandLine::parse(const std::vector<std::string>& typed) {
     if (version_) return {settings_, nullptr, fmt::format("zabctl {}\n", version())};
     settings_.timeout = client::Millis(timeout_ms_);
     settings_.session_timeout = client::Millis(session_timeout_ms_);
+    if (const auto call = zkcli_call(typed)) {
+        call->require_arguments();
+        if (const auto notice = call->deprecation(); !notice.empty()) Output(false).message(notice);
+    }
+    stage_ = Stage::kSettings;
     if (place_ == Place::kProcess) add_stored_settings();
     for (const auto& word : identity_words_) settings_.identities.push_back(parse_identity(word));
+    if (settings_.zkcli) static_cast<void>(parse_server(settings_.server));
+    stage_ = Stage::kDone;
     Invocation invocation{settings_, nullptr, {}};
     for (std::size_t i = 0; i < parsers_.size(); ++i) {
         if (parsers_[i]->parsed()) invocation.command = std::move(commands_[i]);
@@ -147,16 +176,17 @@ Failure CommandLine::unknown_command(const std::vector<std::string>& words, std:
     const auto meant = suggest_command(name, names);
     const auto question = meant.empty() ? std::string() : fmt::format("; did you mean `{}`?", meant);
     return {kUsage,
-            fmt::format("there is no command '{}'{} `help` lists all commands", name, meant.empty() ? ";" : question)};
+            fmt::format("there is no command '{}'{} `help` lists all commands", name, meant.empty() ? ";" : question),
+            zkcli_unknown_command(name)};
 }
 
 Failure CommandLine::usage_failure(const CLI::ParseError& error) {
     const auto chosen = app_.get_subcommands();
     const auto* parser = chosen.empty() ? nullptr : chosen.front();
     const auto extras = app_.remaining(true);
-    return {kUsage, fmt::format("{}{}; `help{}` shows the usage", error.what(),
+    return {kUsage, fmt::format("{}{}; `{}help{}` shows the usage", error.what(),
                                 extras.empty() ? "" : hint_for(extras.front(), parser),
-                                parser ? " " + parser->get_name() : "")};
+                                place_ == Place::kProcess ? "zabctl " : "", parser ? " " + parser->get_name() : "")};
 }
 
 }  // namespace zabd::zabctl

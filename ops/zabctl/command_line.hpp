@@ -31,6 +31,8 @@ public:
     CommandLine(const CommandLine&) = delete;  // the parser has pointers to the members
     CommandLine& operator=(const CommandLine&) = delete;
 
+    /// After parse() of these words: the output for their command, or for the error. `line` is that of a script, or 0.
+    [[nodiscard]] Output output_for(const std::vector<std::string>& typed, std::size_t line = 0) const;
     /// Call it once per object. Also accepts the syntax of zkCli.sh (zkcli_syntax.hpp). Throws Failure (kUsage).
     [[nodiscard]] Invocation parse(const std::vector<std::string>& typed);
 
@@ -43,6 +45,7 @@ public:
 private:
     void declare_json(CLI::App& parser);
     void declare_settings();
+    [[nodiscard]] std::optional<ZkCliCall> zkcli_call(const std::vector<std::string>& typed) const;
     void add_stored_settings();
     void declare_commands(Place place);
     [[nodiscard]] Failure unknown_command(const std::vector<std::string>& words, std::size_t at);
@@ -50,6 +53,7 @@ private:
 
     CLI::App app_;
     Place place_;
+    enum class Stage : std::uint8_t { kWords, kSettings, kDone } stage_ = Stage::kWords;  // of parse()
     Settings settings_;
     std::vector<std::string> identity_words_;
     std::string config_file_;

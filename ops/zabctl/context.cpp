@@ -55,7 +55,8 @@ Context::Context(asio::any_io_executor executor, Settings given)
 
 asio::awaitable<client::Client*> Context::client() {
     if (!client_) {
-        if (closed_) throw Failure(kCannotConnect, "not connected; `connect host:port` connects");
+        if (closed_)
+            throw Failure(kCannotConnect, "not connected; `connect host:port` connects", {"Not connected", kOk, true});
         connect(settings.server);
     }
     return ready(*client_, identities_sent_);

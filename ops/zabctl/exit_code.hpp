@@ -1,4 +1,4 @@
-// The exit codes of zabctl. Scripts depend on them. `zabctl help --markdown` and docs/zabctl.md list this table.
+// The exit codes of zabctl. Scripts depend on them. `zabctl help --markdown` and docs/reference list this table.
 #pragma once
 
 #include <array>
@@ -30,7 +30,7 @@ struct ExitCodeMeaning {
 inline constexpr std::array kExitCodes{
     ExitCodeMeaning{kOk, "success"},
     ExitCodeMeaning{kFailed, "the command failed for a reason that has no code of its own"},
-    ExitCodeMeaning{kUsage, "invalid command line; no request was sent"},
+    ExitCodeMeaning{kUsage, "invalid command line, or an argument that the server refused; nothing was changed"},
     ExitCodeMeaning{kCannotConnect, "no session could be opened, or the connection or the session was lost"},
     ExitCodeMeaning{kTimeout, "no reply within --timeout (a write may have been applied); lock, elect: --wait expired"},
     ExitCodeMeaning{kNoNode, "the node does not exist"},

@@ -273,7 +273,7 @@ asio::awaitable<void> http_read(HttpEndpoint endpoint, std::string target,
         const auto bytes = co_await connection.receive();
         const auto body = response.read(bytes);
         if (bytes.empty() || !body) break;
-        if (response.status() == 200) {
+        if (response.status() / 100 == 2) {
             on_body(*body);
         } else {
             refusal += *body;
@@ -281,7 +281,7 @@ asio::awaitable<void> http_read(HttpEndpoint endpoint, std::string target,
     }
     if (response.status() == 0)
         throw http_failure(kCannotConnect, endpoint, "no HTTP response. Set the server's HTTP endpoint with --http");
-    if (response.status() != 200) throw refusal_of(endpoint, response.status(), refusal);
+    if (response.status() / 100 != 2) throw refusal_of(endpoint, response.status(), refusal);
 }
 
 asio::awaitable<Json> http_get(HttpEndpoint endpoint, std::string target) {
@@ -300,9 +300,9 @@ CLI::Option* http_option(CLI::App& app, std::string& given) {
         ->type_name("HOST:PORT");
 }
 
-asio::awaitable<HttpEndpoint> http_endpoint(Context& context, std::string given) {
+asio::awaitable<HttpEndpoint> http_endpoint(Context& context, std::string given, std::vector<client::Host> servers) {
     if (!given.empty()) co_return given_endpoint(context.settings, given);
-    const auto servers = servers_to_ask(context);
+    if (servers.empty()) servers = servers_to_ask(context);
     for (const auto& server : servers) {
         const auto answer = co_await ask_admn(context, server);
         if (!answer) continue;

@@ -9,6 +9,7 @@
 #include <clocale>
 #include <cstddef>
 #include <cstdio>
+#include <filesystem>
 #include <string>
 #include <vector>
 
@@ -36,12 +37,12 @@ void hide_credentials(const std::vector<std::string>& words, char** arguments) {
     }
 }
 
-int run_program(const std::vector<std::string>& words) {
+int run_program(CommandLine& command_line, const std::vector<std::string>& words) {
     if (!words.empty() && words.front() == kComplete) return print_completions(words);
-    CommandLine command_line(CommandLine::Place::kProcess, Settings{});
     const auto invocation = command_line.parse(words);
     EventLoop loop;
     Context context(loop.io().get_executor(), invocation.settings);
+    context.output = command_line.output_for(words);
     const bool wants_shell = !invocation.command && invocation.answer.empty();
     const int code = wants_shell ? Shell(loop, context).run() : run_invocation(loop, context, invocation);
     loop.complete(context.close());
@@ -58,12 +59,12 @@ int main(int argument_count, char** arguments) {  // NOLINT(bugprone-exception-e
     std::setlocale(LC_ALL, "");  // the terminal's encoding, for the line editor
     const std::vector<std::string> words(arguments + 1, arguments + argument_count);
     hide_credentials(words, arguments + 1);
+    Settings defaults;
+    defaults.zkcli = std::filesystem::path(arguments[0]).stem() == "zkCli";
+    CommandLine command_line(CommandLine::Place::kProcess, defaults);
     try {
-        return run_program(words);
+        return run_program(command_line, words);
     } catch (...) {
-        const auto failure = failure_of(std::current_exception());
-        const bool json = std::find(words.begin(), words.end(), "--json") != words.end();
-        Output(json).failure(failure);
-        return failure.code();
+        return command_line.output_for(words).failure(failure_of(std::current_exception()));
     }
 }

@@ -9,11 +9,6 @@
 namespace zabd::zabctl {
 namespace {
 
-bool prints_to_terminal() {
-    static const bool kTerminal = ::isatty(STDOUT_FILENO) == 1;
-    return kTerminal;
-}
-
 /// Names of lock holders, ids of ACLs and messages may have bytes that are not UTF-8.
 std::string dumped(const Json& value) { return value.dump(-1, ' ', false, Json::error_handler_t::replace); }
 
@@ -23,6 +18,11 @@ constexpr auto kRedrawn = 200ms;
 constexpr const char* kWipe = "\r\x1b[K";
 
 }  // namespace
+
+bool prints_to_terminal() {
+    static const bool kTerminal = ::isatty(STDOUT_FILENO) == 1;
+    return kTerminal;
+}
 
 std::string one_line(std::string_view text) {
     return prints_to_terminal() ? line_for_terminal(text) : std::string(text);
@@ -54,14 +54,26 @@ void Output::message(std::string_view text) const {
     std::fwrite(line.data(), 1, line.size(), stderr);  // fmt::print would throw if nobody reads
 }
 
-void Output::failure(const Failure& failure) const {
+void Output::warning(std::string_view text) const { message(fmt::format("{}warning: {}", prefix(), text)); }
+
+int Output::failure(const Failure& failure) const {
+    if (zkcli_ && (call_ || failure.zkcli() != nullptr)) {
+        const auto [text, code, to_stdout] = call_ ? call_->translate(failure) : *failure.zkcli();
+        if (to_stdout) show({}, text);
+        if (!to_stdout) std::fprintf(stderr, "%s\n", (messages_to_terminal() ? for_terminal(text) : text).c_str());
+        return code;
+    }
     if (json_) {
-        const Json value{{"error", failure.what()}, {"exit_code", static_cast<int>(failure.code())}};
+        Json value{{"error", failure.what()}, {"exit_code", static_cast<int>(failure.code())}};
+        if (line_ != 0) value["line"] = line_;
         message(messages_to_terminal() ? json_for_terminal(dumped(value)) : dumped(value));
     } else {
-        message(fmt::format("zabctl: {}", failure.what()));
+        message(prefix() + failure.what());
     }
+    return failure.code();
 }
+
+std::string Output::prefix() const { return line_ == 0 ? "zabctl: " : fmt::format("zabctl: line {}: ", line_); }
 
 std::string table_text(std::vector<std::vector<std::string>> rows) {
     std::vector<std::size_t> widths;

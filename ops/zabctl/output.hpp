@@ -7,6 +7,7 @@
 #include "ops/zabctl/command_failure.hpp"
 #include "ops/zabctl/reply_text.hpp"
 #include "ops/zabctl/terminal_text.hpp"
+#include "ops/zabctl/zkcli_dialect.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -18,9 +19,16 @@ namespace zabd::zabctl {
 
 class Output {
 public:
-    explicit Output(bool json) : json_(json) {}
+    /// `line`: that of a script, which errors and warnings then name; 0: none.
+    explicit Output(bool json, std::size_t line = 0) : json_(json), line_(line) {}
+    /// Speaks as zkCli.sh from now on. nullopt: the command is unknown.
+    void imitate_zkcli(std::optional<ZkCliCall> call) {
+        zkcli_ = true;
+        call_ = std::move(call);
+    }
 
     [[nodiscard]] bool json() const { return json_; }
+    [[nodiscard]] bool zkcli() const { return zkcli_; }
     /// Whether standard error is a terminal, on which progress may be shown.
     [[nodiscard]] bool messages_to_terminal() const;
 
@@ -32,13 +40,20 @@ public:
     void raw(std::string_view bytes) const;
     /// Prints a hint or a warning of one line to standard error.
     void message(std::string_view text) const;
-    /// Prints the error; with --json as {"error": text, "exit_code": n}.
-    void failure(const Failure& failure) const;
+    void warning(std::string_view text) const;
+    /// Prints the error, and returns the exit code; with --json as {"error": text, "exit_code": n}.
+    [[nodiscard]] int failure(const Failure& failure) const;
 
 private:
+    [[nodiscard]] std::string prefix() const;
+
     bool json_;
+    std::size_t line_;
+    bool zkcli_ = false;
+    std::optional<ZkCliCall> call_;
 };
 
+[[nodiscard]] bool prints_to_terminal();
 /// Format a one-line text or a JSON value for standard output, with escapes if that is a terminal.
 [[nodiscard]] std::string one_line(std::string_view text);
 [[nodiscard]] std::string printed_json(const Json& value);

@@ -75,7 +75,7 @@ Failure failure_of(const ops::subtree::Failure& stopped, std::string_view verb) 
     auto why = stopped.why.empty() ? usual.what() : stopped.why;
     if (stopped.error == client::Errc::kNotEmpty) why = stopped.path + " got a new child meanwhile";
     if (stopped.error == client::Errc::kRequestTooLarge && !stopped.why.empty()) why += ": add --in-parts";
-    return {usual.code(), why + "; " + (stopped.effect.empty() ? fmt::format("nothing was {}", verb) : stopped.effect)};
+    return usual.reworded(why + "; " + (stopped.effect.empty() ? fmt::format("nothing was {}", verb) : stopped.effect));
 }
 
 }  // namespace zabd::zabctl

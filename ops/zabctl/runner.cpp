@@ -10,7 +10,7 @@ namespace {
 
 namespace asio = boost::asio;
 
-/// Outside the shell, a command with -w waits for the watch's event.
+/// Outside the shell, a command with -w waits for the watch's event. That of zkCli.sh does not.
 asio::awaitable<void> print_first_event(Context& context) {
     while (const auto event = co_await context.watches.next()) {
         if (event->type == client::EventType::kState) {
@@ -25,22 +25,20 @@ asio::awaitable<void> print_first_event(Context& context) {
 
 asio::awaitable<void> run(Context& context, Command& command) {
     co_await command.run(context);
-    if (!context.shell && !context.watches.armed().empty()) co_await print_first_event(context);
+    if (!context.shell && !context.output.zkcli() && !context.watches.armed().empty())
+        co_await print_first_event(context);
 }
 
 }  // namespace
 
 int run_invocation(EventLoop& loop, Context& context, const Invocation& invocation) {
-    context.output = Output(invocation.settings.json);
     context.exit_code = kOk;
     if (!invocation.answer.empty()) context.output.raw(invocation.answer);
     if (!invocation.command) return kOk;
     try {
         loop.complete(run(context, *invocation.command));
     } catch (...) {
-        const auto failure = failure_of(std::current_exception());
-        context.output.failure(failure);
-        context.exit_code = failure.code();
+        context.exit_code = context.output.failure(failure_of(std::current_exception()));
     }
     return context.exit_code;
 }

@@ -2,22 +2,27 @@
 
 #include "base/config_number.hpp"
 #include "base/properties.hpp"
+#include "base/suggestions.hpp"
+#include "base/system/text_file.hpp"
 #include "base/text.hpp"
 #include "net/sasl/jaas.hpp"
 #include "ops/zabctl/command_failure.hpp"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <cstdlib>
-#include <fstream>
 #include <map>
 #include <sstream>
 
 namespace zabd::zabctl {
 namespace {
 
-constexpr std::string_view kOwnKeys[] = {"server",        "auth",         "tls-ca",          "tls-cert",
-                                         "tls-key",       "tls-password", "tls-server-name", "sasl-user",
-                                         "sasl-password", "kerberos",     "keytab",          "server-principal"};
+const std::vector<std::string> kOwnKeys{"server",        "auth",         "tls-ca",          "tls-cert",
+                                        "tls-key",       "tls-password", "tls-server-name", "sasl-user",
+                                        "sasl-password", "kerberos",     "keytab",          "server-principal"};
 
 std::string variable(const char* name) {
     const char* value = std::getenv(name);
@@ -41,21 +46,22 @@ public:
                 values_[word.substr(2, equals - 2)] = word.substr(equals + 1);
     }
 
-    /// False: it cannot be read.
-    bool add_file(const std::string& file) {
-        const std::ifstream in(file);
-        if (!in) return false;
-        std::ostringstream text;
-        text << in.rdbuf();
-        const auto properties = parse_properties(without_byte_order_mark(text.view()), file);
+    void add_file(const std::string& file) {
+        const auto text = read_text(file);
+        if (!text) throw Failure(kUsage, file + ": " + text.error().where);
+        const auto properties = parse_properties(*text, file);
         if (!properties) throw Failure(kUsage, properties.error().where);
         for (const auto& [key, value, line] : *properties) {
             const bool for_java = key.contains('.');
-            if (!for_java && std::ranges::find(kOwnKeys, key) == std::end(kOwnKeys))
-                throw Failure(kUsage, file + ':' + std::to_string(line) + ": unknown key");
+            if (!for_java && std::ranges::count(kOwnKeys, key) == 0) {  // not shown: it may be a stray password
+                const auto meant = closest_name(key, kOwnKeys);
+                throw Failure(kUsage,
+                              fmt::format("{}:{}: unknown key; {}", file, line,
+                                          meant.empty() ? fmt::format("the keys are {}", fmt::join(kOwnKeys, ", "))
+                                                        : "did you mean " + meant + "?"));
+            }
             values_[key] = value;
         }
-        return true;
     }
 
     [[nodiscard]] std::string get(const std::string& key, const std::string& otherwise = {}) const {
@@ -78,9 +84,9 @@ private:
 std::string password_of(const StoredKeys& keys, const std::string& store) {
     const auto file = keys.get(store + ".passwordPath");
     if (file.empty()) return keys.get(store + ".password");
-    std::string line;
-    if (!std::getline(std::ifstream(file), line)) throw Failure(kUsage, file + ": cannot be read, or is empty");
-    return std::string(trimmed(line, "\r"));
+    const auto line = read_first_line(file);
+    if (!line) throw Failure(kUsage, file + ": " + line.error().where);
+    return *line;
 }
 
 std::optional<client::Tls> tls_of(const StoredKeys& keys) {
@@ -143,8 +149,8 @@ AuthArguments parse_identity(const std::string& word) {
 Settings stored_settings(const std::string& file, const std::map<std::string, std::string>& given) {
     StoredKeys keys;
     keys.add_flags(variable("CLIENT_JVMFLAGS"));
-    if (!keys.add_file(file.empty() ? default_config_file() : file) && !file.empty())
-        throw Failure(kUsage, file + ": cannot be read");
+    if (!file.empty()) keys.add_file(file);
+    if (file.empty() && ::access(default_config_file().c_str(), R_OK) == 0) keys.add_file(default_config_file());
     for (const auto& [key, value] : given)
         if (!value.empty()) keys.add(key, value);
     if (const auto kerberos = keys.get("java.security.krb5.conf"); !kerberos.empty())

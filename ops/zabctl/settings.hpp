@@ -28,6 +28,7 @@ struct Settings {
     std::vector<AuthArguments> identities;
     bool read_only = false;  // also use a server without a quorum
     bool json = false;
+    bool zkcli = false;                                                   // the program was called as zkCli.sh
     std::size_t request_bytes_max = client::Options{}.request_bytes_max;  // jute.maxbuffer raises it
     std::optional<client::Tls> tls;
     std::optional<client::Sasl> sasl;

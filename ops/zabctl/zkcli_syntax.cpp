@@ -1,6 +1,7 @@
 #include "ops/zabctl/zkcli_syntax.hpp"
 
 #include "base/number.hpp"
+#include "base/suggestions.hpp"
 #include "ops/zabctl/command_failure.hpp"
 
 #include <boost/algorithm/string/case_conv.hpp>
@@ -8,7 +9,6 @@
 #include <algorithm>
 #include <array>
 #include <map>
-#include <numeric>
 #include <utility>
 
 namespace zabd::zabctl {
@@ -19,7 +19,6 @@ using WordList = std::vector<std::string>;
 constexpr std::array<std::string_view, 9> kSettingsWithValue{"--server",   "--timeout", "--session-timeout",
                                                              "--auth",     "--config",  "--tls-ca",
                                                              "--tls-cert", "--tls-key", "--tls-server-name"};
-constexpr std::size_t kEditDistanceMax = 2;
 
 // Settings of zkCli.sh and ours. Its -timeout is the session timeout in ms. An empty text drops the setting.
 const std::map<std::string_view, std::string_view> kZkCliSettings{{"-server", "--server"},
@@ -68,26 +67,14 @@ WordList translate_command(WordList words) {
     return words;
 }
 
-/// The Levenshtein distance.
-std::size_t edit_distance(std::string_view one, std::string_view other) {
-    std::vector<std::size_t> row(other.size() + 1);
-    std::iota(row.begin(), row.end(), 0);
-    for (std::size_t i = 1; i <= one.size(); ++i) {
-        auto diagonal = std::exchange(row[0], i);
-        for (std::size_t j = 1; j <= other.size(); ++j) {
-            const auto changed = diagonal + (one[i - 1] == other[j - 1] ? 0 : 1);
-            diagonal = std::exchange(row[j], std::min({row[j] + 1, row[j - 1] + 1, changed}));
-        }
-    }
-    return row.back();
-}
-
 }  // namespace
 
 std::size_t command_index(const WordList& words) {
     std::size_t at = 0;
     while (at < words.size() && words[at].starts_with('-')) {
-        at += std::ranges::find(kSettingsWithValue, words[at]) != kSettingsWithValue.end() ? 2 : 1;
+        const auto name =
+            kZkCliSettings.contains(words[at]) ? kZkCliSettings.at(words[at]) : std::string_view(words[at]);
+        at += std::ranges::find(kSettingsWithValue, name) != kSettingsWithValue.end() ? 2 : 1;
     }
     return std::min(at, words.size());
 }
@@ -112,15 +99,7 @@ std::string suggest_command(std::string_view unknown, const WordList& names) {
     const auto typed = boost::to_lower_copy(std::string(unknown));
     if (const auto known = kOtherShellsCommands.find(typed); known != kOtherShellsCommands.end())
         return std::string(known->second);
-    std::string best;
-    std::size_t fewest = std::min(kEditDistanceMax, typed.size() / 2) + 1;
-    for (const auto& name : names) {
-        const auto typos = edit_distance(typed, boost::to_lower_copy(name));
-        if (typos >= fewest) continue;
-        fewest = typos;
-        best = name;
-    }
-    return best;
+    return closest_name(unknown, names);
 }
 
 }  // namespace zabd::zabctl

@@ -5,7 +5,7 @@
 #include "base/utf8.hpp"
 #include "ops/zabctl/command.hpp"
 #include "ops/zabctl/command_failure.hpp"
-#include "ops/zabctl/commands/operations.hpp"
+#include "ops/zabctl/input.hpp"
 #include "ops/zabctl/runner.hpp"
 
 #include <boost/asio/any_io_executor.hpp>

@@ -2,14 +2,15 @@
 #include "base/text.hpp"
 #include "client/as_value.hpp"
 #include "ops/zabctl/command.hpp"
-#include "ops/zabctl/commands/operations.hpp"
 #include "ops/zabctl/ensemble_status.hpp"
+#include "ops/zabctl/input.hpp"
 #include "wire/server_lines.hpp"
 #include "zab/configuration.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <sstream>
 
 namespace zabd::zabctl {
 namespace {
@@ -35,7 +36,9 @@ StatusTexts texts_of(const ServerStatus& server) {
     const auto text = [](const std::optional<std::uint64_t>& count) { return count ? std::to_string(*count) : ""; };
     return {.role = reported.role,
             .zxid = reported.zxid ? hex(*reported.zxid) : "",
-            .epoch = reported.zxid ? std::to_string(reported.zxid->epoch()) : "",
+            .epoch = reported.health && reported.in_quorum() ? std::to_string(reported.health->epoch)
+                     : reported.zxid                         ? std::to_string(reported.zxid->epoch())
+                                                             : "",
             .latency = reported.latency_ms.value_or(""),
             .connections = text(reported.connections),
             .nodes = text(reported.nodes),
@@ -45,9 +48,11 @@ StatusTexts texts_of(const ServerStatus& server) {
 
 class Status : public Command {
     bool named_only_ = false;
+    bool wide_ = prints_to_terminal();
 
     void declare(CLI::App& app) override {
         app.add_flag("--named", named_only_, "Query only the servers in --server, not all members of the ensemble");
+        app.add_flag("--wide", wide_, "Also show each member's id, and round the latencies; the default on a terminal");
     }
 
     asio::awaitable<void> run(Context& context) override {
@@ -97,10 +102,13 @@ class Status : public Command {
         co_return wire::readable_server_lines(node.data);
     }
 
-    static void show(const std::vector<ServerStatus>& servers, const std::string& summary, const Output& output) {
+    /// Scripts read columns by their number, or the last one. So the wide form adds its column before the last.
+    void show(const std::vector<ServerStatus>& servers, const std::string& summary, const Output& output) const {
         auto values = Json::array();
-        std::vector<std::vector<std::string>> rows{
-            {"SERVER", "ROLE", "ZXID", "EPOCH", "LATENCY ms", "CONNECTIONS", "NODES", "VERSION"}};
+        std::vector<std::vector<std::string>> rows{{"SERVER", "ROLE", "ZXID", "EPOCH",
+                                                    wide_ ? "MIN/AVG/MAX ms" : "LATENCY ms", "CONNECTIONS", "NODES",
+                                                    "VERSION"}};
+        if (wide_) rows[0].insert(rows[0].end() - 1, "ID");
         for (const auto& server : servers) {
             values.push_back(json_of(server));
             rows.push_back(row_of(server));
@@ -108,13 +116,18 @@ class Status : public Command {
         output.show(values, table_text(rows) + summary);
     }
 
-    static std::vector<std::string> row_of(const ServerStatus& server) {
+    [[nodiscard]] std::vector<std::string> row_of(const ServerStatus& server) const {
         const auto problem = problem_of(server.probe);
         if (!server.serves())
             return {text_of(server.host), (server.probe.error.empty() ? "NOT SERVING: " : "UNREACHABLE: ") + problem};
-        const auto reported = texts_of(server);
+        auto reported = texts_of(server);
+        const auto& answer = *server.probe.answer;
+        if (const auto first = reported.latency.find('/') + 1; wide_ && answer.latency_avg_ms)
+            reported.latency.replace(first, reported.latency.rfind('/') - first,
+                                     fmt::format("{:.1f}", *answer.latency_avg_ms));
         std::vector row{text_of(server.host), reported.role,        reported.zxid,  reported.epoch,
                         reported.latency,     reported.connections, reported.nodes, reported.version};
+        if (wide_) row.insert(row.end() - 1, answer.id ? std::to_string(std::to_underlying(*answer.id)) : "-");
         if (!problem.empty()) row.push_back("NO WRITES: " + problem);
         return row;
     }
@@ -193,6 +206,8 @@ class Config : public Command {
         const auto node = co_await at(path, client->get(path, options));
         if (watch_) context.watches.add({client::WatcherType::kData, path});
         auto text = client_form_ ? client_form(node.data, context.client_options().tls.has_value()) : node.data;
+        if (client_form_ && context.output.zkcli())
+            text.insert(0, (node.data.empty() ? "" : wire::version_text(wire::version_in(node.data))) + " ");
         Json value{{"config", text}};
         if (with_stat_) {
             value["stat"] = json_of(node.stat);
@@ -232,7 +247,7 @@ class ReconfigCommand : public Command {
     }
 
     asio::awaitable<void> run(Context& context) override {
-        if (!members_file_.empty()) change_.members = joined_lines(read_file(members_file_));
+        if (!members_file_.empty()) change_.members = joined_lines(read_lines(members_file_));
         if (change_.joining.empty() && change_.leaving.empty() && change_.members.empty()) {
             throw Failure(kUsage, "reconfig needs --add, --remove, --members or --file");
         }
@@ -244,7 +259,8 @@ class ReconfigCommand : public Command {
         auto* client = co_await context.root_client();
         const auto [error, node] = co_await client->reconfig(change_, kAsValue);
         if (error == client::Errc::kBadArguments)
-            throw Failure(kFailed, "the new members are invalid; the leader's log says why");
+            throw Failure(kFailed, "the new members are invalid; the leader's log says why",
+                          {"Arguments are not valid : "});
         if (error) throw failure_of(error, kConfigPath);
         Json value{{"config", node.data}};
         auto text = "Committed new configuration:\n" + node.data;
@@ -255,10 +271,13 @@ class ReconfigCommand : public Command {
         context.output.show(value, text);
     }
 
-    static std::string joined_lines(std::string text) {
-        while (text.ends_with('\n')) text.pop_back();
-        std::replace(text.begin(), text.end(), '\n', ',');
-        return text;
+    static std::string joined_lines(const std::string& text) {
+        std::string joined;
+        std::istringstream lines(text);
+        for (std::string line; std::getline(lines, line);)
+            if (const auto member = trimmed(line); !member.empty() && !member.starts_with('#'))
+                joined.append(joined.empty() ? "" : ",").append(member);
+        return joined;
     }
 };
 
@@ -269,6 +288,7 @@ CommandFamily ensemble_commands() {
             {
                 entry<Status>("status", "Shows the role and health of each server of the ensemble"),
                 entry<Config>("config", "Prints the configuration of the ensemble"),
+                step_down_command(),
                 members_command(),
                 entry<ReconfigCommand>("reconfig", "Sends a single dynamic reconfiguration request, as in zkCli.sh"),
             }};

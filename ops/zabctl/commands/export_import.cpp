@@ -6,6 +6,7 @@
 // empty, with "null": true. Containers and TTL nodes have "kind", and the latter "ttl_ms".
 // Memory holds one batch of nodes and the names that a Walk keeps, however large the tree is.
 // `import` also reads the export of the HTTP endpoint. It reads its input twice, first only to check it.
+#include "base/text_decoder.hpp"
 #include "ops/subtree/export_reader.hpp"
 #include "ops/zabctl/command.hpp"
 #include "ops/zabctl/commands/atomic_file.hpp"
@@ -20,6 +21,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
 #include <cstring>
 #include <fstream>
@@ -158,13 +160,14 @@ public:
         in_->clear();
         in_->seekg(start);
         reader_ = {};
+        decoder_ = {};
         checked_ = true;
     }
 
     /// nullopt: the end.
     std::optional<ops::subtree::ExportedNode> next() {
-        for (std::string line; std::getline(*in_, line);) {
-            auto node = reader_.read_line(line);
+        while (const auto line = next_line()) {
+            auto node = reader_.read_line(*line);
             if (!node) refuse(node.error().where);
             if (*node) return std::move(*node);
         }
@@ -174,6 +177,21 @@ public:
     }
 
 private:
+    std::optional<std::string> next_line() {
+        for (bool whole = text_.contains('\n'); !whole && *in_;) {
+            std::array<char, 4096> bytes{};
+            in_->read(bytes.data(), bytes.size());
+            const auto more = decoder_.feed({bytes.data(), static_cast<std::size_t>(in_->gcount())}, !*in_);
+            if (!more) refuse("the export " + more.error().where);
+            text_ += *more;
+            whole = more->contains('\n');
+        }
+        if (text_.empty()) return std::nullopt;
+        auto line = text_.substr(0, text_.find('\n'));
+        text_.erase(0, line.size() + 1);
+        return line;
+    }
+
     [[noreturn]] void refuse(const std::string& why) const {
         throw Failure(kFailed,
                       why + (checked_ ? "; the file has changed during the import" : "; nothing was imported"));
@@ -182,6 +200,8 @@ private:
     std::ifstream file_;
     std::stringstream copy_;
     std::istream* in_ = nullptr;
+    TextDecoder decoder_;
+    std::string text_;  // decoded, and not read yet
     ops::subtree::ExportReader reader_;
     bool checked_ = false;
 };
@@ -226,6 +246,9 @@ class Import : public Command {
         }
         context.output.show({{"path", path_}, {"imported", written.nodes}, {"skipped", written.skipped}},
                             fmt::format("{} nodes imported, {} skipped", written.nodes, written.skipped));
+        if (written.opened != 0)
+            context.output.warning(fmt::format(
+                "{} existing nodes are now open to everybody, because their lines have no \"acl\"", written.opened));
         if (written.ephemerals != 0)
             context.output.message(fmt::format("zabctl: {} ephemeral nodes were left out", written.ephemerals));
         if (acls_hidden_ != 0) {

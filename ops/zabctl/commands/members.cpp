@@ -72,11 +72,14 @@ class MembersCommand : public Command {
                                {"client", host ? Json(text_of(*host)) : Json()},
                                {"state", member_state(survey, id)}});
         }
-        const auto table = json_table(members, {{"id", "ID"},
-                                                {"role", "ROLE"},
-                                                {"addresses", "FOR MEMBERS"},
-                                                {"client", "FOR CLIENTS"},
-                                                {"state", "STATE"}});
+        std::vector<Column> columns{{"id", "ID"},
+                                    {"role", "ROLE"},
+                                    {"addresses", "FOR MEMBERS"},
+                                    {"client", "FOR CLIENTS"},
+                                    {"state", "STATE"}};
+        // Some scripts read the state as the fifth field, and older ones the client address as the last.
+        if (!prints_to_terminal()) columns.push_back({"client", "FOR CLIENTS"});
+        const auto table = json_table(members, columns);
         context.output.show(members, members.empty() ? "no members: the server is standalone" : table);
     }
 

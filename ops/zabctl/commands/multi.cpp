@@ -4,7 +4,9 @@
 #include "client/as_value.hpp"
 #include "ops/zabctl/command.hpp"
 #include "ops/zabctl/commands/operations.hpp"
+#include "ops/zabctl/input.hpp"
 #include "ops/zabctl/shell/shell_words.hpp"
+#include "znode/path.hpp"
 
 #include <fmt/format.h>
 
@@ -23,10 +25,12 @@ namespace asio = boost::asio;
 struct Part {
     std::string name;
     std::function<std::string(const std::string& created)> result_text;
+    std::function<Failure(const boost::system::error_code&)> explain;
+    std::string place{};  // "line 3: " in a file
 };
 
 template <class Operation>
-Part add_as(client::Multi& multi, std::vector<std::string> words) {
+Part add_as(const Context& context, client::Multi& multi, std::vector<std::string> words) {
     CLI::App parser;
     Operation operation;
     operation.declare(parser);
@@ -36,27 +40,26 @@ Part add_as(client::Multi& multi, std::vector<std::string> words) {
     } catch (const CLI::ParseError& error) {
         throw Failure(kUsage, fmt::format("multi: {}: {}", name, error.what()));
     }
+    auto whole_path = operation.path;
+    if constexpr (std::is_same_v<Operation, CreateOperation>) whole_path += operation.sequential ? "0" : "";
+    if (!znode::valid_path(whole_path)) throw operation.explain(make_error_code(client::Errc::kBadArguments));
+    if constexpr (std::is_same_v<Operation, SetOperation>) operation.check_data(context);
     operation.add_to(multi);
-    return {name, [operation](const std::string& created) { return operation.result_text(created); }};
+    return {name, [operation](const std::string& created) { return operation.result_text(created); },
+            [operation](const auto& error) { return operation.explain(error); }};
 }
 
-Part add(client::Multi& multi, std::vector<std::string> words) {
-    using Add = Part (*)(client::Multi&, std::vector<std::string>);
+Part add(const Context& context, client::Multi& multi, std::vector<std::string> words) {
+    using Add = Part (*)(const Context&, client::Multi&, std::vector<std::string>);
     static const std::vector<std::pair<std::string, Add>> kOperations{{"create", add_as<CreateOperation>},
                                                                       {"set", add_as<SetOperation>},
                                                                       {"delete", add_as<DeleteOperation>},
                                                                       {"check", add_as<CheckOperation>}};
     for (const auto& [name, add_operation] : kOperations) {
-        if (words.front() == name) return add_operation(multi, std::move(words));
+        if (words.front() == name) return add_operation(context, multi, std::move(words));
     }
     throw Failure(kUsage,
                   fmt::format("multi: unknown operation '{}'; expected create, set, delete or check", words.front()));
-}
-
-std::vector<std::vector<std::string>> parsed(std::string_view text, LineEnd line_end) {
-    auto [operations, open_quote] = split_operations(text, line_end);
-    if (open_quote) throw Failure(kUsage, std::string("multi: ") + kOpenQuote);
-    return std::move(operations);
 }
 
 /// Splits command-line arguments, which the system's shell has separated, at each argument that is ";".
@@ -79,10 +82,12 @@ Failure failure_of_part(const boost::system::error_code& error, const std::vecto
                         const std::vector<Part>& parts) {
     for (std::size_t i = 0; i < std::min(results.size(), parts.size()); ++i) {
         if (!results[i].error || results[i].error == client::Errc::kRuntimeInconsistency) continue;
-        const auto failure = failure_of(results[i].error, fmt::format("operation {} ({})", i + 1, parts[i].name));
-        return {failure.code(), fmt::format("{}; nothing was applied", failure.what())};
+        const auto failure = parts[i].explain(results[i].error);
+        return {failure.code(), fmt::format("{}operation {} ({}): {}; nothing was applied", parts[i].place, i + 1,
+                                            parts[i].name, failure.what())};
     }
-    return failure_of(error, "multi");
+    return error == client::Errc::kBadArguments ? Failure(kFailed, "multi: invalid arguments")
+                                                : failure_of(error, "multi");
 }
 
 class MultiCommand : public Command {
@@ -91,7 +96,7 @@ public:
     boost::asio::awaitable<void> run(Context& context) override;
 
 private:
-    [[nodiscard]] std::vector<std::vector<std::string>> operation_words() const;
+    [[nodiscard]] Operations operation_words() const;
 
     std::vector<std::string> words_;
     std::string file_;
@@ -108,15 +113,27 @@ void MultiCommand::declare(CLI::App& app) {
     app.prefix_command()->fallthrough(false)->callback([this, &app] { words_ = app.remaining(); });
 }
 
-std::vector<std::vector<std::string>> MultiCommand::operation_words() const {
-    if (!file_.empty()) return parsed(read_file(file_), LineEnd::kSeparator);
-    return words_.size() == 1 ? parsed(words_.front(), LineEnd::kBlank) : operations_of(words_);
+Operations MultiCommand::operation_words() const {
+    if (!file_.empty() && !words_.empty())
+        throw Failure(kUsage, "multi: give the operations either with -f or as arguments");
+    if (!file_.empty()) return split_operations(read_lines(file_), LineEnd::kSeparator);
+    return words_.size() == 1 ? split_operations(words_.front(), LineEnd::kBlank)
+                              : Operations{operations_of(words_), {}};
 }
 
 asio::awaitable<void> MultiCommand::run(Context& context) {
     client::Multi multi;
     std::vector<Part> parts;
-    for (auto& words : operation_words()) parts.push_back(add(multi, std::move(words)));
+    auto [operations, lines, open_quote] = operation_words();
+    for (std::size_t i = 0; i < operations.size(); ++i) {
+        const auto place = file_.empty() ? "" : fmt::format("line {}: ", lines[i]);
+        try {
+            if (open_quote && i + 1 == operations.size()) throw Failure(kUsage, std::string("multi: ") + kOpenQuote);
+            parts.emplace_back(add(context, multi, std::move(operations[i]))).place = place;
+        } catch (const Failure& failure) {
+            throw failure.reworded(place + failure.what());
+        }
+    }
     if (parts.empty()) throw Failure(kUsage, "multi: no operations; `help multi` shows the syntax");
 
     auto* client = co_await context.client();

@@ -1,32 +1,44 @@
 #include "ops/zabctl/commands/operations.hpp"
 
+#include "base/suggestions.hpp"
 #include "ops/zabctl/command.hpp"
 #include "ops/zabctl/command_failure.hpp"
+#include "ops/zabctl/input.hpp"
+#include "ops/zabctl/shell/shell.hpp"
+#include "recipes/paths.hpp"
+#include "znode/owner.hpp"
+#include "znode/path.hpp"
 
 #include <fmt/format.h>
-
-#include <cerrno>
-#include <cstring>
-#include <fstream>
-#include <iostream>
-#include <iterator>
 
 namespace zabd::zabctl {
 namespace {
 
-std::string read_all(std::istream& in) { return {std::istreambuf_iterator<char>(in), {}}; }
+/// The ACL of the parent decides about creating and deleting a node.
+Failure failure_of_child(const boost::system::error_code& error, const std::string& path) {
+    const auto usual = failure_of(error, path);
+    return error == client::Errc::kNoAuth
+               ? usual.reworded(
+                     failure_of(error, fmt::format("{}, the parent of {},", recipes::parent_of(path), path)).what())
+               : usual;
+}
 
 }  // namespace
 
 void DataArgument::declare(CLI::App& app) {
-    auto* argument =
-        app.add_option("data", data, "Data of the node; put -- before data that begins with a dash")->type_name("TEXT");
-    app.add_option("-f,--file", file, "Read the data from a file; - means standard input")
+    // Bound to an optional, CLI11 would take an empty word for none.
+    auto* argument = app.add_option_function<std::string>(
+                            "data", [this](const std::string& word) { data = word; },
+                            "Data of the node; put -- before data that begins with a dash")
+                         ->type_name("TEXT");
+    app.add_option_function<std::string>(
+           "-f,--file", [this](const std::string& word) { file = word; },
+           "Read the data from a file; - means standard input")
         ->type_name("FILE")
         ->excludes(argument);
 }
 
-std::string DataArgument::read() const { return file.empty() ? data : read_file(file); }
+std::string DataArgument::read() const { return file ? read_file(*file) : data.value_or(""); }
 
 void CreateOperation::declare(CLI::App& app) {
     path_argument(app, path);
@@ -68,6 +80,24 @@ void CreateOperation::add_to(client::Multi& multi) const {
     multi.create(path, data.read(), options(acl));
 }
 
+Failure CreateOperation::explain(const boost::system::error_code& error) const {
+    using client::Errc;
+    auto usual = failure_of_child(error, path);
+    if (error == Errc::kNoNode)
+        return usual.reworded(fmt::format("no such node: {}, the parent of {}; `create -p` creates missing parents",
+                                          recipes::parent_of(path), path));
+    if (error == Errc::kUnimplemented && ttl_ms > 0)
+        return usual.reworded("TTL nodes need extendedTypesEnabled=true on all servers");
+    if (error == Errc::kInvalidAcl)
+        return {kFailed, usual.what(), {"KeeperErrorCode = InvalidACL for " + path + "\n" + usual.zkcli()->text}};
+    if (error != Errc::kBadArguments) return usual;
+    if (ttl_ms > znode::kTtlMsMax) return usual.reworded(fmt::format("the longest TTL is {} ms", znode::kTtlMsMax));
+    if (!sequential || !znode::valid_path(path + "0")) return usual;
+    return usual.reworded(
+        fmt::format("the sequence counter of {} is exhausted; delete that node when it is empty, and create it again",
+                    recipes::parent_of(path)));
+}
+
 void SetOperation::declare(CLI::App& app) {
     path_argument(app, path);
     data.declare(app);
@@ -75,6 +105,20 @@ void SetOperation::declare(CLI::App& app) {
 }
 
 void SetOperation::add_to(client::Multi& multi) const { multi.set(path, data.read(), version); }
+
+void SetOperation::check_data(const Context& context) const {
+    if (!data.missing()) return;
+    const auto command = fmt::format("{}set {}", context.shell ? "" : "zabctl ", shell_word(path));
+    if (context.output.zkcli() || (context.shell && context.shell->interactive()))
+        throw Failure(kUsage, fmt::format("the data is missing; `{} ''` empties the node", command));
+    if (!context.shell && input_is_piped(context.settings.timeout))
+        throw Failure(kUsage, fmt::format("the data is missing, so nothing was changed; `{0} -f -` reads it from "
+                                          "standard input, and `{0} ''` empties the node",
+                                          command));
+    context.output.warning(fmt::format("without data, this empties the node; write `{} ''` if you mean that", command));
+}
+
+Failure DeleteOperation::explain(const boost::system::error_code& error) const { return failure_of_child(error, path); }
 
 void DeleteOperation::declare(CLI::App& app) {
     path_argument(app, path);
@@ -89,12 +133,5 @@ void CheckOperation::declare(CLI::App& app) {
 }
 
 void CheckOperation::add_to(client::Multi& multi) const { multi.check(path, version); }
-
-std::string read_file(const std::string& name) {
-    if (name == "-") return read_all(std::cin);
-    std::ifstream file(name, std::ios::binary);
-    if (!file) throw Failure(kFailed, fmt::format("cannot read {}: {}", name, std::strerror(errno)));
-    return read_all(file);
-}
 
 }  // namespace zabd::zabctl

@@ -3,11 +3,13 @@
 
 #include "client/multi.hpp"
 #include "client/types.hpp"
+#include "ops/zabctl/context.hpp"
 
 #include <CLI/CLI.hpp>
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,10 +17,11 @@ namespace zabd::zabctl {
 
 /// Data given as an argument or read from a file ("-": standard input).
 struct DataArgument {
-    std::string data;
-    std::string file;
+    std::optional<std::string> data;
+    std::optional<std::string> file;
 
     void declare(CLI::App& app);
+    [[nodiscard]] bool missing() const { return !data && !file; }
     /// Throws Failure if the file cannot be read.
     [[nodiscard]] std::string read() const;
 };
@@ -36,6 +39,7 @@ struct CreateOperation {
     /// The options point to `acl`, which must outlive them. Throws Failure (kUsage) if the ACL is malformed.
     [[nodiscard]] client::CreateOptions options(client::AclList& acl) const;
     void add_to(client::Multi& multi) const;
+    [[nodiscard]] Failure explain(const boost::system::error_code& error) const;
     [[nodiscard]] std::string result_text(const std::string& created) const { return "Created " + created; }
 };
 
@@ -46,6 +50,9 @@ struct SetOperation {
 
     void declare(CLI::App& app);
     void add_to(client::Multi& multi) const;
+    /// Without data, the node would be emptied. That is allowed, with a warning, only where scripts of earlier releases do it.
+    void check_data(const Context& context) const;
+    [[nodiscard]] Failure explain(const boost::system::error_code& error) const { return failure_of(error, path); }
     [[nodiscard]] std::string result_text(const std::string&) const { return "Set " + path; }
 };
 
@@ -55,6 +62,7 @@ struct DeleteOperation {
 
     void declare(CLI::App& app);
     void add_to(client::Multi& multi) const;
+    [[nodiscard]] Failure explain(const boost::system::error_code& error) const;
     [[nodiscard]] std::string result_text(const std::string&) const { return "Deleted " + path; }
 };
 
@@ -64,10 +72,8 @@ struct CheckOperation {
 
     void declare(CLI::App& app);
     void add_to(client::Multi& multi) const;
+    [[nodiscard]] Failure explain(const boost::system::error_code& error) const { return failure_of(error, path); }
     [[nodiscard]] std::string result_text(const std::string&) const { return "Checked " + path; }
 };
-
-/// Reads a whole file, or standard input for "-". Throws Failure.
-[[nodiscard]] std::string read_file(const std::string& name);
 
 }  // namespace zabd::zabctl

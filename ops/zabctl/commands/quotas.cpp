@@ -2,6 +2,8 @@
 #include "client/as_value.hpp"
 #include "ops/zabctl/command.hpp"
 #include "ops/zabctl/reply_text.hpp"
+#include "recipes/paths.hpp"
+#include "recipes/subtree/walk.hpp"
 
 #include <fmt/format.h>
 
@@ -60,8 +62,10 @@ Quota parse_quota(std::string_view text) {
             .bytes_hard = number_after(text, "byteHardLimit=")};
 }
 
-std::string quota_text(const Quota& quota) {
+std::string quota_text(const Quota& quota, bool with_unset = false) {
     auto text = fmt::format("count={},bytes={}", quota.count, quota.bytes);
+    if (with_unset)
+        return text + fmt::format("=;byteHardLimit={};countHardLimit={}", quota.bytes_hard, quota.count_hard);
     if (quota.bytes_hard != Quota::kUnset || quota.count_hard != Quota::kUnset) {
         text += '=';  // clients older than hard limits stop parsing here
         if (quota.bytes_hard != Quota::kUnset) text += fmt::format(";byteHardLimit={}", quota.bytes_hard);
@@ -108,30 +112,35 @@ asio::awaitable<std::optional<Quota>> read_quota(client::Client& client, std::st
 asio::awaitable<void> refuse_nested(client::Client& client, const std::string& path) {
     for (auto above = path.substr(0, path.rfind('/')); !above.empty(); above.resize(above.rfind('/'))) {
         if (co_await read_quota(client, limits_path(above))) {
-            throw Failure(kFailed, fmt::format("{} already has a quota, and quotas cannot be nested", above));
+            throw Failure(kFailed, fmt::format("{} already has a quota, and quotas cannot be nested", above),
+                          {fmt::format("{} has a parent {} which has a quota", path, above)});
         }
     }
     const auto tree = quota_path(path);
-    const client::ReadOptions options;
-    const auto [error, children] = co_await client.children(tree, options, kAsValue);
-    if (error && error != client::Errc::kNoNode) throw failure_of(error, tree);
-    for (const auto& name : children.names) {
-        if (!name.starts_with("zookeeper_")) {
-            throw Failure(kFailed,
-                          fmt::format("a node below {} already has a quota, and quotas cannot be nested", path));
-        }
+    const auto exists = co_await at(tree, client.exists(tree));
+    if (!exists) co_return;
+    for (const auto& node : co_await recipes::subtree::all_paths(client, tree)) {
+        if (!node.ends_with("/zookeeper_limits") || node == limits_path(path)) continue;
+        const auto below = recipes::parent_of(node).substr(kQuotaRoot.size());
+        throw Failure(kFailed,
+                      fmt::format("a node below {} already has a quota, and quotas cannot be nested: {}", path, below),
+                      {fmt::format("{} has a child {} which has a quota", path, below)});
     }
 }
 
 void warn_if_exceeded(const Output& output, const Quota& limits, const Quota& usage) {
-    if (limits.count >= 0 && usage.count > limits.count) {
-        output.message(
-            fmt::format("zabctl: warning: the subtree has {} nodes already, more than the soft limit", usage.count));
-    }
-    if (limits.bytes >= 0 && usage.bytes > limits.bytes) {
-        output.message(
-            fmt::format("zabctl: warning: the subtree has {} bytes already, more than the soft limit", usage.bytes));
-    }
+    const auto check = [&](const char* name, const char* unit, std::int64_t used, std::int64_t soft,
+                           std::int64_t hard) {
+        const bool above_soft = soft >= 0 && used > soft;
+        if (!above_soft && (hard < 0 || used <= hard)) return;
+        if (output.zkcli())
+            return output.show(
+                {}, fmt::format("[Warning]: the {0} quota you create is less than the existing {0}:{1}", name, used));
+        output.warning(fmt::format("the subtree has {} {} already, more than the {} limit", used, unit,
+                                   above_soft ? "soft" : "hard"));
+    };
+    check("count", "nodes", usage.count, limits.count, limits.count_hard);
+    check("bytes", "bytes", usage.bytes, limits.bytes, limits.bytes_hard);
 }
 
 class SetQuota : public Command {
@@ -149,13 +158,17 @@ class SetQuota : public Command {
     }
 
     asio::awaitable<void> run(Context& context) override {
-        if (wanted_ == Quota{}) throw Failure(kUsage, "setquota needs at least one of -n, -b, -N, -B");
+        if (wanted_ == Quota{})
+            throw Failure(kUsage, "setquota needs at least one of -n, -b, -N, -B",
+                          {"org.apache.commons.cli.MissingOptionException: Missing required option: [-n num soft "
+                           "quota, -b bytes soft quota, -N num hard quota, -B bytes hard quota]"});
         auto* client = co_await context.root_client();
         const auto path = context.chroot() + path_;
         if (path == "/" || path == "/zookeeper" || path.starts_with("/zookeeper/")) {
             throw Failure(kFailed, fmt::format("{} cannot have a quota", path_));
         }
-        if (!co_await at(path_, client->exists(path))) throw failure_of(make_error_code(client::Errc::kNoNode), path_);
+        if (!co_await at(path_, client->exists(path)))
+            throw Failure(kNoNode, "no such node: " + path_, {path_ + " does not exist."});
         co_await refuse_nested(*client, path);
         co_await write(*client, path);
         const auto usage = co_await read_quota(*client, stats_path(path));
@@ -191,6 +204,12 @@ class ListQuota : public Command {
         const auto limits = co_await read_quota(*client, limits_path(path));
         const auto usage = co_await read_quota(*client, stats_path(path));
         auto text = fmt::format("absolute path is {}", limits_path(path));
+        if (context.output.zkcli()) {
+            context.output.message(text);
+            if (!limits || !usage) co_return context.output.message(fmt::format("quota for {} does not exist.", path_));
+            co_return context.output.show({}, fmt::format("Output quota for {0} {1}\nOutput stat for {0} {2}", path_,
+                                                          quota_text(*limits, true), quota_text(*usage)));
+        }
         if (limits) text += fmt::format("\nOutput quota for {} {}", path_, quota_text(*limits));
         if (limits && usage) text += fmt::format("\nOutput stat for {} {}", path_, quota_text(*usage));
         if (!limits) text += fmt::format("\nquota for {} does not exist.", path_);
@@ -215,7 +234,9 @@ class DeleteQuota : public Command {
         const auto path = context.chroot() + path_;
         const auto limits = limits_path(path);
         auto present = co_await read_quota(*client, limits);
-        if (!present) throw Failure(kNoNode, fmt::format("{} has no quota", path_));
+        if (!present)
+            throw Failure(kNoNode, fmt::format("{} has no quota", path_),
+                          {"Quota does not exist for " + path_, kOk, true});
         for (std::size_t i = 0; i < chosen_.size(); ++i) {
             if (chosen_[i]) *present->limits()[i] = Quota::kUnset;
         }

@@ -1,11 +1,14 @@
 #include "base/base64.hpp"
 #include "ops/zabctl/command.hpp"
 #include "ops/zabctl/skipped_nodes.hpp"
+#include "recipes/paths.hpp"
 #include "recipes/subtree/walk.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
+#include <span>
 
 namespace zabd::zabctl {
 namespace {
@@ -59,6 +62,7 @@ class Ls : public Command {
     }
 
     asio::awaitable<void> list_subtree(client::Client& client, const Output& output) {
+        if (output.zkcli()) co_return co_await list_as_zkcli(client, output);
         if (strict_) {
             ListOutput list(output);
             for (const auto& path : co_await recipes::subtree::all_paths(client, path_)) list.add(path, path);
@@ -74,13 +78,42 @@ class Ls : public Command {
         list.end();
         skipped.report();
     }
+
+    /// zkCli.sh lists all children of a node before it descends.
+    asio::awaitable<void> list_as_zkcli(client::Client& client, const Output& output) {
+        const auto paths = co_await recipes::subtree::all_paths(client, path_);
+        std::map<std::string_view, std::string> lines_below;
+        for (const auto& path : std::span(paths).subspan(1)) lines_below[recipes::parent_of(path)] += path + '\n';
+        output.raw(path_ + '\n');
+        for (const auto& path : paths) output.raw(lines_below[path]);
+    }
 };
+
+/// In the layout of zkCli.sh.
+std::string hex_dump(std::string_view data) {
+    constexpr std::size_t kRowBytes = 16;
+    if (data.empty()) return {};
+    const auto rule = fmt::format("+{0:-<8}+{0:-<49}+{0:-<16}+", "");
+    auto text =
+        fmt::format("{0:9}+{0:-<49}+\n{0:9}|  0  1  2  3  4  5  6  7  8  9  a  b  c  d  e  f |\n{1}\n", "", rule);
+    for (std::size_t at = 0; at < data.size(); at += kRowBytes) {
+        std::string digits;
+        std::string letters;
+        for (const char byte : data.substr(at, kRowBytes)) {
+            digits += fmt::format(" {:02x}", static_cast<unsigned char>(byte));
+            letters += byte >= ' ' && byte <= '~' ? byte : '.';
+        }
+        text += fmt::format("|{:08x}|{:<49}|{:<16}|\n", at, digits, letters);
+    }
+    return text + rule;
+}
 
 class Get : public Command {
     std::string path_;
     bool with_stat_ = false;
     bool watch_ = false;
     bool base64_ = false;
+    bool hex_ = false;
     bool raw_ = false;
 
     void declare(CLI::App& app) override {
@@ -88,6 +121,7 @@ class Get : public Command {
         stat_flag(app, with_stat_);
         watch_flag(app, watch_);
         app.add_flag("-b,--base64", base64_, "Print the data as base64");
+        app.add_flag("-x,--hex", hex_, "Print the data as a hex dump");
         app.add_flag("-r,--raw", raw_, "Print only the bytes, without a newline at the end")
             ->excludes("--base64")
             ->excludes("--stat");
@@ -95,7 +129,8 @@ class Get : public Command {
 
     asio::awaitable<void> run(Context& context) override {
         auto* client = co_await context.client();
-        const auto node = co_await at(path_, client->get(path_, read_options(context, watch_)));
+        const auto found = co_await at(path_, client->get_nullable(path_, read_options(context, watch_)));
+        const client::NodeData node{found.data.value_or(context.output.zkcli() && !raw_ ? "null" : ""), found.stat};
         if (watch_) context.watches.add({client::WatcherType::kData, path_});
         if (raw_) {
             context.output.raw(node.data);
@@ -111,7 +146,7 @@ class Get : public Command {
         } else {
             put_data(value, node.data);
         }
-        std::string text = base64_ ? base64_of(node.data) : node.data;
+        std::string text = hex_ ? hex_dump(node.data) : base64_ ? base64_of(node.data) : node.data;
         if (with_stat_) {
             value["stat"] = json_of(node.stat);
             text += "\n" + text_of(node.stat);

@@ -46,7 +46,7 @@ std::string section_of(const CommandEntry& entry, const CLI::App& parser) {
     return text + "\n";
 }
 
-/// The reference of all commands in Markdown, generated from their declarations. docs/zabctl.md ends with it.
+/// The reference of all commands in Markdown, generated from their declarations. docs/reference is made from it.
 std::string markdown_reference() {
     CommandLine parsers(CommandLine::Place::kShell, Settings{});
     std::string text = "## Exit codes\n\n| code | meaning |\n| --- | --- |\n";
@@ -67,7 +67,7 @@ class Help : public Command {
 
     void declare(CLI::App& app) override {
         app.add_option("command", name_, "Command to explain (default: all commands)")->type_name(kCommandType);
-        app.add_flag("--markdown", markdown_, "Print the reference of all commands in Markdown, as in docs/zabctl.md");
+        app.add_flag("--markdown", markdown_, "Print the reference of all commands in Markdown, with all options");
     }
 
     asio::awaitable<void> run(Context& context) override {
@@ -90,7 +90,9 @@ class Version : public Command {
     void declare(CLI::App&) override {}
 
     asio::awaitable<void> run(Context& context) override {
-        context.output.show({{"version", version()}}, fmt::format("zabctl {}", version()));
+        context.output.show(
+            {{"version", version()}},
+            fmt::format("{}{}", context.output.zkcli() ? "ZooKeeper CLI version: 3.9-zabd-" : "zabctl ", version()));
         co_return;
     }
 };
@@ -111,6 +113,7 @@ class Connect : public Command {
         const auto present = context.settings.server;
         context.connect(server_.empty() ? present : server_);
         auto* client = co_await context.client();
+        if (context.output.zkcli()) co_return;
         const auto session = hex(client->session().id);
         context.output.show({{"server", client->server()}, {"session", session}},
                             fmt::format("connected to {}, session {}", client->server(), session));
@@ -163,7 +166,8 @@ class Redo : public Command {
     asio::awaitable<void> run(Context& context) override {
         const auto& lines = context.shell->history();
         if (number_ + 1 >= lines.size())
-            throw Failure(kUsage, fmt::format("redo: there is no line {} in the history", number_));
+            throw Failure(kUsage, fmt::format("redo: there is no line {} in the history", number_),
+                          {"Command index out of range"});
         context.shell->redo(lines[number_]);
         co_return;
     }

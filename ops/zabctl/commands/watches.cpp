@@ -100,6 +100,7 @@ class RemoveWatches : public Command {
         app.add_flag("-p,--persistent", persistent_, "Remove only persistent watches");
         app.add_flag("-r,--recursive", recursive_, "Remove only persistent recursive watches");
         app.add_flag("-a,--any", any_, "Remove watches of all kinds; this is the default");
+        app.add_flag("-l")->description("Accepted as in zkCli.sh; has no effect");
     }
 
     asio::awaitable<void> run(Context& context) override {
@@ -132,6 +133,7 @@ class PrintWatches : public Command {
 
     asio::awaitable<void> run(Context& context) override {
         if (!wanted_.empty()) context.shell->set_prints_events(wanted_ == "on");
+        if (!wanted_.empty() && context.output.zkcli()) co_return;
         const bool on = context.shell->prints_events();
         context.output.show(on, on ? "printwatches is on" : "printwatches is off");
         co_return;

@@ -1,5 +1,8 @@
+#include "base/base64.hpp"
+#include "client/as_value.hpp"
 #include "ops/zabctl/command.hpp"
 #include "ops/zabctl/commands/operations.hpp"
+#include "ops/zabctl/input.hpp"
 #include "ops/zabctl/remote_tree.hpp"
 
 namespace zabd::zabctl {
@@ -18,13 +21,18 @@ class Create : public Command {
 
     asio::awaitable<void> run(Context& context) override {
         client::AclList acl;
-        const auto options = operation_.options(acl);
+        auto options = operation_.options(acl);
+        options.null_data = context.output.zkcli() && operation_.data.missing();
+        if (operation_.data.missing() && !context.shell && !context.output.zkcli() && input_is_piped({}))
+            context.output.warning("the node is created without data; -f - reads it from standard input");
         const auto data = operation_.data.read();
         auto* client = co_await context.client();
         const auto& path = operation_.path;
         const auto parent = path.substr(0, path.rfind('/'));
         if (parents_ && !parent.empty()) co_await at(parent, client->ensure_path(parent));
-        const auto created = co_await at(path, client->create(path, data, options));
+        const auto [error, created] = co_await client->create(path, data, options, client::kAsValue);
+        if (error) throw operation_.explain(error);
+        if (context.output.zkcli()) co_return context.output.message(operation_.result_text(created.path));
         context.output.show({{"path", created.path}, {"stat", json_of(created.stat)}},
                             operation_.result_text(created.path));
         if (operation_.ephemeral && !context.shell) {
@@ -36,18 +44,22 @@ class Create : public Command {
 class Set : public Command {
     SetOperation operation_;
     bool with_stat_ = false;
+    bool base64_ = false;
 
     void declare(CLI::App& app) override {
         operation_.declare(app);
         stat_flag(app, with_stat_);
+        app.add_flag("-b,--base64", base64_, "The data is given as base64");
     }
 
     asio::awaitable<void> run(Context& context) override {
-        const auto data = operation_.data.read();
+        operation_.check_data(context);
+        const auto data = base64_ ? from_base64(operation_.data.read()) : operation_.data.read();
+        if (!data) throw Failure(kUsage, "with -b, the data must be base64");
         client::VersionOptions options;
         options.version = operation_.version;
         auto* client = co_await context.client();
-        const auto stat = co_await at(operation_.path, client->set(operation_.path, data, options));
+        const auto stat = co_await at(operation_.path, client->set(operation_.path, *data, options));
         const Json value{{"path", operation_.path}, {"stat", json_of(stat)}};
         if (with_stat_) {
             context.output.show(value, text_of(stat));
@@ -66,7 +78,8 @@ class Delete : public Command {
         client::VersionOptions options;
         options.version = operation_.version;
         auto* client = co_await context.client();
-        co_await at(operation_.path, client->remove(operation_.path, options));
+        const auto [error] = co_await client->remove(operation_.path, options, client::kAsValue);
+        if (error) throw operation_.explain(error);
         context.output.show({{"path", operation_.path}});
     }
 };
@@ -83,6 +96,8 @@ class DeleteAll : public Command {
     }
 
     asio::awaitable<void> run(Context& context) override {
+        // It could never succeed, but in a large tree it would fail only after many parts. "/$EMPTY" gives it.
+        if (context.chroot() + path_ == "/") throw failure_of(make_error_code(client::Errc::kBadArguments), path_);
         auto* client = co_await context.client();
         RemoteTree tree(context, *client, batch_);
         const ops::subtree::Condition any;

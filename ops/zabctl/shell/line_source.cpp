@@ -1,12 +1,14 @@
 #include "ops/zabctl/shell/line_source.hpp"
 
+#include "base/text_decoder.hpp"
 #include "client/as_value.hpp"
+#include "ops/zabctl/command_failure.hpp"
 #include "ops/zabctl/shell/line_editor.hpp"
 
 #include <boost/asio/posix/stream_descriptor.hpp>
-#include <boost/asio/read_until.hpp>
 #include <unistd.h>
 
+#include <array>
 #include <cstdio>
 
 namespace zabd::zabctl {
@@ -40,17 +42,27 @@ public:
 
 private:
     asio::awaitable<void> read_line(std::optional<std::string>& line) {
-        auto buffer = asio::dynamic_buffer(pending_, kLineBytesMax);
-        const auto [error, size] = co_await asio::async_read_until(input_, buffer, '\n', client::kAsValue);
-        if (error && pending_.empty()) co_return;
-        const auto end = error ? pending_.size() : size;  // the last line may have no newline
-        line = pending_.substr(0, error ? end : end - 1);
-        pending_.erase(0, end);
+        std::array<char, 16384> bytes{};
+        for (bool whole = pending_.contains('\n'); !whole && !ended_;) {
+            if (pending_.size() > kLineBytesMax) throw Failure(kUsage, "a line of standard input has more than 16 MiB");
+            const auto [error, size] = co_await input_.async_read_some(asio::buffer(bytes), client::kAsValue);
+            if (error && error != asio::error::eof) co_return;  // half a line may be another command
+            ended_ = error.failed();
+            const auto text = decoder_.feed({bytes.data(), size}, ended_);
+            if (!text) throw Failure(kUsage, "standard input " + text.error().where);
+            pending_ += *text;
+            whole = text->contains('\n');
+        }
+        if (pending_.empty()) co_return;
+        line = pending_.substr(0, pending_.find('\n'));  // the last line may have no newline
+        pending_.erase(0, line->size() + 1);
     }
 
     EventLoop& loop_;
     asio::posix::stream_descriptor input_;
+    TextDecoder decoder_;
     std::string pending_;
+    bool ended_ = false;
 };
 
 }  // namespace

@@ -33,6 +33,7 @@ Shell::~Shell() { context_.shell = nullptr; }
 int Shell::run() {
     connect();
     while (!quit_) {
+        if (next_line_.empty() && !interactive()) ++line_number_;
         auto line = next_line_.empty() ? source_->read(prompt()) : std::exchange(next_line_, {});
         if (!line) break;
         const auto begin = line->find_first_not_of(" \t\r");
@@ -47,7 +48,7 @@ void Shell::connect() {
         context_.connect(context_.settings.server);
         loop_.complete(await_session(context_));
     } catch (...) {  // the client keeps trying, so let the user continue
-        context_.output.failure(failure_of(std::current_exception()));
+        static_cast<void>(context_.output.failure(failure_of(std::current_exception())));
     }
 }
 
@@ -57,15 +58,20 @@ void Shell::run_line(const std::string& line) {
     if (!secret) source_->remember(line);
     history_.push_back(line);
     const auto words = split_command(line);
+    const int previous_code = context_.exit_code;
+    CommandLine command_line(CommandLine::Place::kShell, context_.settings);
     try {
         if (words.open_quote) throw Failure(kUsage, kOpenQuote);
-        CommandLine command_line(CommandLine::Place::kShell, context_.settings);
-        run_invocation(loop_, context_, command_line.parse(words.words));
+        const auto invocation = command_line.parse(words.words);
+        context_.output = command_line.output_for(words.words, line_number_);
+        run_invocation(loop_, context_, invocation);
+        if (quit_ && context_.output.zkcli()) context_.exit_code = previous_code;
     } catch (const Failure& failure) {
-        context_.output.failure(failure);
-        context_.exit_code = failure.code();
+        context_.exit_code = command_line.output_for(words.words, line_number_).failure(failure);
     }
 }
+
+bool Shell::interactive() const { return source_->interactive(); }
 
 void Shell::print_event(const client::Event& event) {
     const bool first_connection = is_first_connection(event, connection_lost_);
@@ -73,6 +79,8 @@ void Shell::print_event(const client::Event& event) {
     if (first_connection || !prints_events_) return;
     if (context_.settings.json) {
         source_->print(printed_json(json_of(event)));
+    } else if (context_.settings.zkcli) {
+        source_->print("\nWATCHER::\n\n" + one_line(zkcli_text_of(event)));
     } else {
         source_->print("WATCHER: " + one_line(text_of(event)));
     }

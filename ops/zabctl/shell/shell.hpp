@@ -29,6 +29,7 @@ public:
 
     // --- for commands ---
 
+    [[nodiscard]] bool interactive() const;
     void print_event(const client::Event& event);
     void set_prints_events(bool on) { prints_events_ = on; }
     [[nodiscard]] bool prints_events() const { return prints_events_; }
@@ -47,6 +48,7 @@ private:
     std::unique_ptr<LineSource> source_;
     std::vector<std::string> history_;  // lines of this shell, not of earlier ones
     std::string next_line_;
+    std::size_t line_number_ = 0;  // in a script
     bool prints_events_ = true;
     bool connection_lost_ = false;  // according to the last state event
     bool quit_ = false;

@@ -183,6 +183,8 @@ Operations split_operations(std::string_view text, LineEnd line_end) {
     WordReader reader(text, line_end == LineEnd::kSeparator ? ";\n" : ";");
     Operations result;
     std::vector<std::string> operation;
+    std::size_t line = 1;
+    std::size_t counted = 0;  // the bytes whose line ends are in `line`
     const auto end_operation = [&] {
         if (!operation.empty()) result.operations.push_back(std::exchange(operation, {}));
     };
@@ -192,6 +194,8 @@ Operations split_operations(std::string_view text, LineEnd line_end) {
         } else if (operation.empty() && reader.next() == '#') {
             reader.skip_line();
         } else {
+            for (; counted < reader.at(); ++counted) line += text[counted] == '\n' ? 1 : 0;
+            if (operation.empty()) result.lines.push_back(line);
             operation.push_back(reader.read());
         }
     }

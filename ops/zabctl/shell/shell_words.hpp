@@ -35,6 +35,7 @@ struct Words {
 
 struct Operations {
     std::vector<std::vector<std::string>> operations;  // the words of each operation, at least one
+    std::vector<std::size_t> lines;                    // where each begins, from 1
     bool open_quote = false;
 };
 

@@ -1,0 +1,42 @@
+#include "ops/zabctl/input.hpp"
+
+#include "base/system/text_file.hpp"
+#include "base/text_decoder.hpp"
+#include "ops/zabctl/command_failure.hpp"
+#include "ops/zabctl/job/processes.hpp"
+
+#include <poll.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <iostream>
+#include <iterator>
+
+namespace zabd::zabctl {
+
+std::string read_file(const std::string& name) {
+    if (name == "-") return {std::istreambuf_iterator<char>(std::cin), {}};
+    auto bytes = read_bytes(name);
+    if (!bytes) throw Failure(kFailed, "'" + name + "' " + bytes.error().where);
+    return *std::move(bytes);
+}
+
+std::string read_lines(const std::string& name) {
+    auto text = decode_text(read_file(name));
+    if (!text) throw Failure(kFailed, name + " " + text.error().where);
+    return *std::move(text);
+}
+
+bool input_is_piped(std::chrono::milliseconds patience) {
+    if (::isatty(STDIN_FILENO) == 1) return false;
+    const auto own = input_of(::getpid());
+    const bool passed_on = !own.empty() && own == input_of(::getppid());
+    if (passed_on) patience = std::min(patience, std::chrono::milliseconds(1000));
+    pollfd input{STDIN_FILENO, POLLIN, 0};
+    if (::poll(&input, 1, static_cast<int>(patience.count())) != 1) return !passed_on;
+    int bytes = 0;
+    return ::ioctl(STDIN_FILENO, FIONREAD, &bytes) == 0 && bytes > 0;
+}
+
+}  // namespace zabd::zabctl
