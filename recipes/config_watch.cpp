@@ -1,6 +1,6 @@
 #include "recipes/config_watch.hpp"
 
-#include "recipes/waiting.hpp"
+#include "recipes/recheck.hpp"
 
 namespace zabd::recipes {
 
@@ -19,8 +19,8 @@ asio::awaitable<std::optional<NodeData>> ConfigWatch::next() {
                 co_return node;
             }
         }
-        const bool stale = co_await wait_until_stale(watch_, kNever);
-        armed_ = !stale;
+        co_await wait_for_recheck(client_, watch_);
+        armed_ = false;
     }
 }
 

@@ -1,7 +1,7 @@
 #include "recipes/group_membership.hpp"
 
 #include "recipes/paths.hpp"
-#include "recipes/waiting.hpp"
+#include "recipes/recheck.hpp"
 
 #include <algorithm>
 #include <span>
@@ -48,8 +48,8 @@ asio::awaitable<Group::Members> Group::next() {
                 co_return map_values(nodes, [](const client::NodeData& node) { return node.data; });
             }
         }
-        const bool stale = co_await wait_until_stale(watch_, kNever);
-        armed_ = !stale;
+        co_await wait_for_recheck(client_, watch_);
+        armed_ = false;
     }
 }
 

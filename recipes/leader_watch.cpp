@@ -2,7 +2,7 @@
 
 #include "recipes/lock_algorithm.hpp"
 #include "recipes/paths.hpp"
-#include "recipes/waiting.hpp"
+#include "recipes/recheck.hpp"
 
 namespace zabd::recipes {
 
@@ -17,7 +17,7 @@ asio::awaitable<std::optional<Leader>> LeaderWatch::next() {
             auto leader = co_await read(watch);
             const auto token = leader ? leader->token : Zxid{};
             if (std::exchange(last_token_, token) != token) co_return leader;
-            co_await wait_until_stale(watch, kNever);
+            co_await wait_for_recheck(client_, watch);
             continue;
         } catch (const boost::system::system_error& failure) {
             error = failure.code();

@@ -116,13 +116,19 @@ asio::awaitable<void> PersistentEphemeral::Keeper::established() {
 
 asio::awaitable<void> PersistentEphemeral::Keeper::set_data(std::string data) {
     const auto self = shared_from_this();
-    data_ = std::move(data);
+    auto former = std::exchange(data_, std::move(data));
     written_ = false;
     Backoff backoff;
     while (present_ && !written_) {
         const auto error = co_await outcome_of(write_data());
         if (!error || error == Errc::kNoNode) break;  // run() creates a missing node with the new data
-        if (!is_retryable(error)) throw_if(error, path_);
+        if (!is_retryable(error)) {
+            if (!client::may_have_been_applied(error)) {  // a new node must not get data that are refused
+                data_ = std::move(former);
+                written_ = true;
+            }
+            fail(error, path_);
+        }
         co_await pause_for(backoff.next());
     }
     co_await established();
@@ -181,7 +187,8 @@ asio::awaitable<void> PersistentEphemeral::Keeper::establish() {
         if (owns(*stat)) break;
         const bool replaced = session_ == client_.session_id();
         if (stat->ephemeral_owner == 0 || replaced) fail(Errc::kNodeExists, path_);
-        if (leftover_ == Leftover::kReplace) {
+        const bool of_successor = session_ != SessionId::kNone && session_ != SessionId{stat->ephemeral_owner};
+        if (leftover_ == Leftover::kReplace && !of_successor) {
             co_await replace(stat->version);
         } else {
             co_await wait_until_stale(watch_, kNever);

@@ -19,7 +19,8 @@
 //
 // If another session owns the node at `path`, this object assumes that it is left over from its own former session and
 // would vanish with it. So it replaces the node in one transaction; with Leftover::kWait it waits for the node's end
-// instead. Two living objects must not use the same path: the one whose node is replaced while its session lives stops
+// instead. It also waits if a successor has taken the path while this object's session was expired.
+// Two living objects must not use the same path: the one whose node is replaced while its session lives stops
 // with kNodeExists. So does an object that finds a node which is not ephemeral.
 #pragma once
 

@@ -36,7 +36,7 @@ private:
     std::string text_;
 };
 
-/// Call it before other threads start, so that they inherit the mask.
+/// Call it before you start threads, so that they inherit the mask. The library's threads block signals anyway.
 void cancel_on_signal(Cancellation stop) {
     sigset_t signals;
     sigemptyset(&signals);
@@ -66,7 +66,7 @@ void lead(Client& client, const Grant& leadership, Config& config, const Cancell
     }
 }
 
-void serve(Client client, const std::string& name, Cancellation& stop) {
+void serve(Client& client, const std::string& name, Cancellation& stop) {
     client.ensure_path("/reporter/latest");
     Config config;
     const auto settings =
@@ -87,14 +87,15 @@ void serve(Client client, const std::string& name, Cancellation& stop) {
             stop.sleep(1s);
         }
     }
-}  // the session ends here, and with it the registration and the candidacy
+}
 
 }  // namespace
 
 int main(int argc, char** argv) try {
+    Client client(argc > 1 ? argv[1] : "127.0.0.1:2181");  // first, so that a signal still ends this wait
     Cancellation stop;
     cancel_on_signal(stop);
-    serve(Client(argc > 1 ? argv[1] : "127.0.0.1:2181"), argc > 2 ? argv[2] : "first", stop);
+    serve(client, argc > 2 ? argv[2] : "first", stop);
 } catch (const std::exception& error) {
     std::cerr << error.what() << '\n';
     return 1;

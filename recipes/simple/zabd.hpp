@@ -215,7 +215,7 @@ struct Event {
 /// A watch of a value, a leader or a service begins with the current state. That first call runs on the caller's thread,
 /// before the function that creates the watch returns, and its exceptions go to the caller. Later calls may skip states,
 /// but never miss the last one. If a later read is refused, as by an ACL, on_callback_error gets the Error once, and the
-/// watch keeps trying.
+/// watch keeps trying. A change that an ACL has hidden is noticed within three session timeouts.
 class Watch {
 public:
     Watch(Watch&&) noexcept;
@@ -439,7 +439,8 @@ private:
 };
 
 /// Members start together once `members` of them have arrived, and finish together once all have left. One object is
-/// one member: entering twice, leaving from outside, or two calls at a time fail with kBadArguments.
+/// one member: entering twice, leaving from outside, or two calls at a time fail with kBadArguments. If the session
+/// expires during enter(), that fails with kSessionExpired.
 class DoubleBarrier {
 public:
     DoubleBarrier(const Client& client, std::string path, std::size_t members, const std::vector<Acl>& acl = {});
@@ -463,6 +464,7 @@ private:
 /// An ephemeral node that is created again after an expired session, or when somebody deletes it. The destructor deletes
 /// it in the background. It replaces an ephemeral node of another session, such as that of its crashed predecessor. An
 /// object whose node is replaced like that gives up: present() stays false, and set() fails with kNodeExists.
+/// It also gives up if an ACL or a quota refuses the new node. set() then throws that error.
 ///
 /// After kOperationTimeout from set() or remove(), the client keeps retrying in the background.
 class EphemeralNode {

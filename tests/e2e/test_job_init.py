@@ -96,6 +96,19 @@ def test_sigterm_reaches_a_group_whose_parent_does_not_pass_it_on(server, script
         assert holder.code() == 128 + signal.SIGTERM and not holder.alive()
 
 
+def test_a_worker_that_timeout_has_signalled_gets_no_second_signal_as_an_orphan(server):
+    worker = python("""
+signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGTERM})
+print(os.getpid())      # echo $$
+while True:
+    print(signal.sigwaitinfo({signal.SIGTERM}).si_pid)""")
+    with Holder(server, "lock", f"exec timeout 600 sh -c {shlex.quote(worker + '; :')}") as holder:
+        holder.await_job()
+        supervisor = holder.supervisor()
+        holder.process.terminate()
+        assert str(supervisor) not in holder.until("zabctl: stopped").split()
+
+
 @needs_namespaces
 @pytest.mark.parametrize("mount, script, terminal", [
     ("-t tmpfs", FAMILY, False), ("-t tmpfs", f"exec timeout 600 sh -c {shlex.quote(STUBBORN)}", False),
@@ -125,10 +138,11 @@ def test_processes_that_outlive_the_command_finish_under_the_lock(server, zk, wr
 
 
 @both_wrappers
-def test_processes_that_had_to_be_stopped_are_reported(server, wrapper):
-    with Holder(server, wrapper, "sleep 600 & exit 7") as holder:
+@pytest.mark.parametrize("script, code", [("sleep 600 & exit 7", 7), ("echo | sleep 600 &", 0)])
+def test_processes_that_had_to_be_stopped_are_reported(server, wrapper, script, code):
+    with Holder(server, wrapper, script) as holder:
         holder.until("processes that outlived the command")
-        assert holder.code() == 7
+        assert holder.code() == code
 
 
 def test_a_lock_that_is_lost_before_the_last_process_ends_is_a_failure(server, zk):

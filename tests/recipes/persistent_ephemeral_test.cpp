@@ -1,5 +1,6 @@
 #include "recipes/persistent_ephemeral.hpp"
 
+#include "tests/recipes/cable.hpp"
 #include "tests/recipes/expect.hpp"
 #include "tests/recipes/support.hpp"
 
@@ -180,6 +181,31 @@ TEST_CASE("of two that live at one path the first gives way, and says so", "[per
         co_await older.close();
         co_await expect(own_data(second), "newer");
         co_await newer.close();
+    });
+}
+
+TEST_CASE("one whose session has expired does not evict its successor", "[persistent_ephemeral]") {
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        const auto executor = co_await asio::this_coro::executor;
+        Cable cable(executor);
+        Client first(executor, site.connection_string_at(cable.address()));
+        PersistentEphemeral former(first, kKeptPath, "old");
+        co_await former.established();
+        const client::Options of_first{.session = first.session()};
+        cable.cut();
+        auto closer = co_await site.connect(of_first);
+        co_await closer.close();
+        auto second = co_await site.connect();
+        PersistentEphemeral successor(second, kKeptPath, "new");
+        co_await successor.established();
+        cable.mend();
+        co_await eventually(
+            [&] { return first.session_id() != of_first.session->id && first.state() == client::State::kConnected; });
+        co_await until_idle(first);
+        co_await until_own(second, "new");
+        co_await successor.close();
+        co_await until_own(first, "old");
     });
 }
 

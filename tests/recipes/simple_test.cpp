@@ -280,12 +280,26 @@ TEST_CASE("simple: a watched value begins with the current one", "[simple]") {
     CHECK(heard.await(3).at(2) == "two");
 }
 
+TEST_CASE("simple: a watched value catches up with a change that an ACL has hidden", "[simple]") {
+    const Site site;
+    Client writer(site.connection_string());
+    writer.create("/value", "one");
+    Client reader(site.connection_string(), {.session_timeout = 1s});
+    Heard heard;
+    const auto watch = reader.watch_value("/value", [&](const auto& node) { heard.add(node->data); });
+    writer.set_acl("/value", {{2 | 16, "world", "anyone"}});
+    writer.set("/value", "two");
+    writer.set_acl("/value", {{31, "world", "anyone"}});
+    CHECK(heard.await(2).at(1) == "two");
+}
+
 TEST_CASE("simple: an ephemeral node comes back with its latest data", "[simple]") {
     const Site site;
     Client client(site.connection_string());
     EphemeralNode node(client, "/status/db", "starting");
     CHECK(node.present());
     node.set("ready");
+    CHECK(refusal_of([&] { node.set(std::string(2 << 20, 'x')); }) == Errc::kRequestTooLarge);
     client.remove(node.path());
     CHECK(comes_true([&] { return client.exists("/status/db").has_value(); }));
     CHECK(client.get("/status/db").data == "ready");

@@ -53,7 +53,8 @@ std::string Descendants::names() const {
 
 bool Descendants::draining() const {
     return std::ranges::any_of(children(), [&](const Process& child) {
-        return input_of(child.id) != shared_input_ && input_has_ended(child.id);
+        const bool in_background = ignores_sigquit(child.id) && !ignores_sigquit(::getpid());
+        return !in_background && input_of(child.id) != shared_input_ && input_has_ended(child.id);
     });
 }
 
@@ -62,7 +63,7 @@ void Descendants::terminate(Reached reached) {
     for (const auto& process : processes) {
         sessions_.insert(process.session);
         if (reached == Reached::kAll || (reached == Reached::kSharedGroup && process.group == shared_group_)) continue;
-        unwarned_.insert(process.id);
+        unwarned_[process.id] = process.wrapped;
     }
     send_sigterm(processes);
     send_to_all(processes, SIGCONT);  // a stopped process runs no handler
@@ -70,12 +71,18 @@ void Descendants::terminate(Reached reached) {
 
 /// A signal to a group also reaches its hidden members, and what was forked since the search.
 void Descendants::send_sigterm(const std::vector<Process>& processes) {
+    std::set<pid_t> unwrapped{0};
+    for (const auto& process : processes)
+        if (process.wrapped == 0) unwrapped.insert(process.id);
+    const auto is_due = [&](const Process& process) {
+        return process.wrapped == 0 && unwarned_.contains(process.id) && unwrapped.contains(unwarned_.at(process.id));
+    };
     std::set<pid_t> mixed{shared_group_};  // groups with members that must not get it
     for (const auto& process : processes)
-        if (process.wrapped || !unwarned_.contains(process.id)) mixed.insert(process.group);
+        if (!is_due(process)) mixed.insert(process.group);
     std::set<pid_t> targets;
     for (const auto& process : processes)
-        if (!process.wrapped && unwarned_.erase(process.id) != 0)
+        if (is_due(process) && unwarned_.erase(process.id) != 0)
             targets.insert(mixed.contains(process.group) || process.group <= 1 ? process.id : -process.group);
     for (const pid_t target : targets) ::kill(target, SIGTERM);
 }
@@ -110,7 +117,7 @@ std::vector<Descendants::Process> Descendants::find() const {
         for (const pid_t id : children_of(parent.id)) {
             Process child{id, ::getpgid(id), ::getsid(id)};
             const bool made_group = parent.group == parent.id || child.group == child.id;
-            child.wrapped = parent.wrapped || (made_group && !is_shell(parent.id));
+            child.wrapped = parent.wrapped == 0 && made_group && !is_shell(parent.id) ? id : parent.wrapped;
             found.push_back(child);
         }
     }

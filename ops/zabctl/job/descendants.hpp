@@ -5,13 +5,14 @@
 // - A daemon is an orphan in another session (setsid) that was not there at terminate(). The supervisor of a nested
 //   zabctl never counts as one.
 // - A wrapper is a program, other than a shell, that makes a process group for itself or its child: timeout, tini, sudo,
-//   zabctl. It passes SIGTERM on. So its children get that signal from us only if they outlive it.
+//   zabctl. It passes SIGTERM on. So we signal its child, and those below it, only if that child outlives it.
 #pragma once
 
 #include "ops/zabctl/job/stop_schedule.hpp"
 
 #include <sys/types.h>
 
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -52,7 +53,7 @@ private:
         pid_t id = 0;  // or the negated id of a group whose members are unknown
         pid_t group = 0;
         pid_t session = 0;
-        bool wrapped = false;  // a wrapper is among its ancestors
+        pid_t wrapped = 0;  // the uppermost child of a wrapper among itself and its ancestors; 0: none
     };
 
     [[nodiscard]] std::vector<Process> find() const;
@@ -66,8 +67,8 @@ private:
     pid_t job_group_ = 0;
     bool daemons_spared_ = false;
     std::set<pid_t> sessions_;
-    std::vector<pid_t> earlier_;  // children, such as the logger of `zabctl > >(logger)`
-    std::set<pid_t> unwarned_;    // were there at terminate(), and have not got SIGTERM from us
+    std::vector<pid_t> earlier_;       // children, such as the logger of `zabctl > >(logger)`
+    std::map<pid_t, pid_t> unwarned_;  // those that terminate() has left to a wrapper, each with its `wrapped`
 };
 
 }  // namespace zabd::zabctl

@@ -4,6 +4,8 @@
 
 #include <poll.h>
 
+#include <csignal>
+#include <cstdint>
 #include <filesystem>
 #include <fstream>
 #include <set>
@@ -45,6 +47,14 @@ bool is_shell(pid_t process) {
     const std::set<std::string> shells{"sh", "ash", "bash", "busybox", "dash", "ksh93", "mksh", "zsh"};
     const auto program = link_target(proc_entry(process, "exe")).filename().string();
     return shells.contains(program.substr(0, program.find(" (deleted)")));
+}
+
+bool ignores_sigquit(pid_t process) {
+    std::ifstream status(proc_entry(process, "status"));
+    std::uint64_t ignored = 0;
+    for (std::string word; status >> word;)
+        if (word == "SigIgn:") status >> std::hex >> ignored;
+    return (ignored >> (SIGQUIT - 1) & 1) != 0;
 }
 
 std::string input_of(pid_t process) { return link_target(proc_entry(process, "fd/0")); }

@@ -147,7 +147,8 @@ private:
 
     void send_due_signal() {
         const int signal = schedule_.poll_signal(monotonic_now());
-        if (signal != 0 && report_ && report_->stopped[0] == 0) {
+        const bool ours = signal == SIGKILL || (signal == SIGTERM && schedule_.reached() == Reached::kNone);
+        if (ours && report_ && report_->stopped[0] == 0) {
             processes_.names().copy(report_->stopped.data(), report_->stopped.size() - 1);
             if (last_signal_ == 0) report_->lost = schedule_.lost();
         }
