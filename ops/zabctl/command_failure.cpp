@@ -113,6 +113,10 @@ Failure bad_arguments(const std::string& path) {
 Failure failure_of(const boost::system::error_code& error, const std::string& where) {
     if (error == boost::asio::error::operation_aborted) return {kInterrupted, "interrupted"};
     if (error == Errc::kBadArguments) return bad_arguments(where);
+    if (error == Errc::kNoNode && where.starts_with('/') && !znode::valid_path(where)) {  // as servers answer a read
+        const auto invalid = bad_arguments(where);
+        return {kNoNode, invalid.what(), *invalid.zkcli()};
+    }
     const std::string place = where.empty() ? "the server" : where;
     if (error == recipes::LockErrc::kContenderGone)
         return {

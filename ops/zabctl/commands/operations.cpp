@@ -83,6 +83,7 @@ void CreateOperation::add_to(client::Multi& multi) const {
 Failure CreateOperation::explain(const boost::system::error_code& error) const {
     using client::Errc;
     auto usual = failure_of_child(error, path);
+    if (!znode::valid_path(sequential ? path + "0" : path)) return usual;
     if (error == Errc::kNoNode)
         return usual.reworded(fmt::format("no such node: {}, the parent of {}; `create -p` creates missing parents",
                                           recipes::parent_of(path), path));
@@ -92,7 +93,7 @@ Failure CreateOperation::explain(const boost::system::error_code& error) const {
         return {kFailed, usual.what(), {"KeeperErrorCode = InvalidACL for " + path + "\n" + usual.zkcli()->text}};
     if (error != Errc::kBadArguments) return usual;
     if (ttl_ms > znode::kTtlMsMax) return usual.reworded(fmt::format("the longest TTL is {} ms", znode::kTtlMsMax));
-    if (!sequential || !znode::valid_path(path + "0")) return usual;
+    if (!sequential) return usual;
     return usual.reworded(
         fmt::format("the sequence counter of {} is exhausted; delete that node when it is empty, and create it again",
                     recipes::parent_of(path)));

@@ -44,7 +44,7 @@ TEST_CASE("a job gets SIGTERM once, and SIGKILL before its session can expire", 
     StopSchedule schedule(lease_from(0), Millis(20'000));
     int terminated_ms = kNever;
     int killed_ms = kNever;
-    for (const auto event : c.events) event(schedule, at(1'000));
+    for (const auto& event : c.events) event(schedule, at(1'000));
     for (int ms = 1'000; ms < 60'000 && killed_ms == kNever; ms += 100) {
         if (c.renewed) schedule.renew(lease_from(ms));
         if (at(ms) < schedule.next_signal_at()) continue;

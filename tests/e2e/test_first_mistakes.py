@@ -1,0 +1,134 @@
+"""What people type and save is understood or refused, and a message names the one cause."""
+
+import os
+import re
+import subprocess
+
+import pytest
+
+import admin
+import test_zabctl
+from admin_ensemble import AdminEnsemble
+from test_configuration import check
+from test_zabctl import FAILED, NO_NODE, USAGE, binary
+from waiting import SECONDS
+
+server, zk, base, ask = test_zabctl.server, test_zabctl.zk, test_zabctl.base, test_zabctl.ask
+
+each_encoding = pytest.mark.parametrize("encoding, newline", [("utf-8-sig", "\r\n"), ("utf-16", "\r\n"), ("utf-8", "\r")])
+MEMBERS = "".join(f"server.{n}=127.0.0.{n}:28881:38881\n" for n in (1, 2, 3))
+
+
+def checked(directory, lines, **environment):
+    (directory / "myid").write_text("1")
+    (directory / "zoo.cfg").write_text(f"dataDir={directory}\nclientPort=0\ninitLimit=9\nsyncLimit=5\n{lines}\n")
+    return check(directory / "zoo.cfg", **environment)
+
+
+# --- zabd -------------------------------------------------------------------------------------------------------------
+
+@each_encoding
+def test_the_files_of_a_server_may_come_from_any_editor(tmp_path, certificates, encoding, newline):
+    files = {"myid": "2\n", "dynamic": MEMBERS, "token": admin.OPERATOR + "\n", "users": "ann:secret\n",
+             "key.pem": certificates.server.pem.read_text(), "java.env": "JVMFLAGS=-Dzookeeper.ssl.clientAuth=none\n",
+             "zoo.cfg": f"clientPortAddress=127.0.0.9\nclientPort=0\ndataDir={tmp_path}\ninitLimit=9\nsyncLimit=5\n"
+                        f"dynamicConfigFile={tmp_path}/dynamic\nzabd.admin.operatorTokenFile={tmp_path}/token\n"
+                        f"zabd.sasl.usersFile={tmp_path}/users\nclient.portUnification=true\n"
+                        f"ssl.keyStore.location={tmp_path}/key.pem\n"}
+    for name, text in files.items():
+        (tmp_path / name).write_text(text, encoding, newline=newline)
+    done = check(tmp_path / "zoo.cfg")
+    assert done.returncode == 0, done.stderr
+    summary = re.sub(" +", " ", done.stdout)
+    for line in ("127.0.0.9:0 TLS or plain", f"dataDir {tmp_path} (no data yet)", "myid 2", "member server.1=127.0.0.1:28881"):
+        assert line in summary
+
+
+@pytest.mark.parametrize("line, code, words", [
+    ('dataDir="/new"', 0, "quotes are part"), ("dataDir=~/new", 0, "~ is not expanded"), ("dataLogDir=log", 0, "relative"),
+    ("zabd.audit.file=${LOGS}/audit", 0, "Variables are not"), ("ssl.keyStore.password='secret'", 0, "quotes are part"),
+    ("tickTime=2s", 2, "without a unit: 2000"), ("jute.maxbuffer=4MB", 2, "unit: 4194304"), ("tickTime=2", 0, "write 2000"),
+    ("clientPort=2181\u00a0", 2, "invisible character"), ("zabd.admin.readers=", 0, "restricts nobody"),
+    ("DigestAuthenticationProvider.superDigest=super:secret", 0, "has no hash"), ("ensembleAuthName=a b", 0, "with commas"),
+    ("admin.forceHTTPS=true", 0, "mean admin.forceHttps?"), ("audit.enabled=true", 0, "mean audit.enable?"),
+    ("ssl.qourum.keystore.password=secret", 0, "mean ssl.quorum.keyStore.password?"),
+    (MEMBERS + "server.3=127.0.0.4:1:2", 0, "server.3 is repeated"),
+    (MEMBERS + "server.4=127.0.0.3:28881:38881", 0, "server.3 and server.4 share the address 127.0.0.3:28881")])
+def test_a_likely_mistake_is_named(tmp_path, line, code, words):
+    done = checked(tmp_path, line)
+    assert done.returncode == code and words in done.stderr and "secret" not in done.stderr, done.stderr
+
+
+@pytest.mark.parametrize("value", ['"{}/data"', "~/data", "$HOME/data", "{}/data # the data"])
+def test_no_server_starts_empty_beside_the_directory_that_was_meant(tmp_path, value):
+    (tmp_path / "data/zabd").mkdir(parents=True)
+    done = checked(tmp_path, "dataDir=" + value.format(tmp_path), HOME=str(tmp_path))
+    assert done.returncode == 2 and f"{tmp_path}/data has data" in done.stderr
+
+
+def test_status_and_settings_show_the_present(ask, tmp_path):
+    with AdminEnsemble(tmp_path, config={"reconfigEnabled": "true", "skipACL": "yes", "zabd.memoryMaxMiB": 640}) as three:
+        former = three.await_leader()
+        moved = ask("step-down", "--json", server=three.hosts(three.followers()[0]), ZABD_TOKEN=admin.OPERATOR).json
+        leader = three.await_all_in()
+        assert moved == {"former_leader": former, "leader": leader} and leader != former
+        rows = [line.split() for line in ask("status", "--named", "--wide", server=three.hosts()).out.splitlines()[1:4]]
+        epoch = re.search(r"Epoch: (\d+)", three[leader].word("hlth"))[1]
+        assert [(row[3], row[-2]) for row in rows] == [(epoch, number) for number in "123"]
+        assert re.fullmatch(r"\d+/\d+\.\d/\d+", rows[0][4])
+
+        ask("reconfig", "--remove", str(former), server=three.hosts(leader))
+        settings = {one["key"]: one["value"] for one in three.admin(leader).get("/api/v1/config")[1]["settings"]}
+        assert f"server.{former}" not in settings and f"server.{leader}" in settings
+        assert (settings["zabd.holdMs"], settings["zabd.checkpoint.memoryMiB"]) == ("half the session timeout", "32")
+
+
+# --- zabctl -----------------------------------------------------------------------------------------------------------
+
+@each_encoding
+def test_scripts_and_imports_may_come_from_any_editor(ask, zk, base, encoding, newline):
+    for name, words, text in [("a", [], f"create {base}/a\nset {base}/a é\n"),
+                              ("b", ["multi", "-f", "-"], f"create {base}/b\nset {base}/b é\n"),
+                              ("c", ["import", f"{base}/c"], '{"path": "", "data": "é"}\n{"path": "/d"}\n')]:
+        ask(*words, stdin=text.replace("\n", newline).encode(encoding))
+        assert zk.get(f"{base}/{name}")[0].decode() == "é"
+
+
+def test_set_empties_a_node_only_if_no_data_was_offered(ask, server, zk, base):
+    zk.set(base, b"old")
+    assert f"`zabctl set {base} -f -`" in ask("set", base, stdin=b"new", code=USAGE).err
+    ask("multi", "set", base, stdin=b"new", code=USAGE)
+    ask("set", base, "-f", "", code=FAILED)
+    reader, slow_writer = os.pipe()
+    with open(reader) as pipe, open(slow_writer, "w"):
+        assert subprocess.call([binary(), "--server", server.address, "--timeout", "100", "set", base], stdin=pipe,
+                               timeout=SECONDS) == USAGE
+    assert zk.get(base)[0] == b"old"
+    assert "warning" in ask("set", base).err and zk.get(base)[0] == b""
+    assert ask("set", base, "", stdin=b"unrelated").err == ""
+
+
+def test_an_import_loses_nothing_by_a_misspelt_or_missing_field(ask, zk, base):
+    zk.set(base, b"old")
+    overwrite = ("import", base, "--existing", "overwrite")
+    assert '"value": write "data"' in ask(*overwrite, stdin=b'{"path": "", "value": "x"}', code=FAILED).err
+    assert '"acls": write "acl"' in ask(*overwrite, stdin=b'{"path": "", "acls": []}', code=FAILED).err
+    ask(*overwrite, stdin=b'{"path": "", "acl": ["world:anyone:ra"]}')
+    assert "open to everybody" in ask(*overwrite, stdin=b'{"path": ""}').err
+    assert zk.get(base)[0] == b"old"
+
+
+@pytest.mark.parametrize("words, code, cause", [
+    ("ls app", FAILED, "as in /app"), ("get /a/", FAILED, "at its end"), ("get /a//b", NO_NODE, "empty name"),
+    ("get /a/..", NO_NODE, "whole path"), ("create /\U0001F600", FAILED, "U+1F600"), ("multi delete a", FAILED, "as in /a"),
+    ("delete /zookeeper", FAILED, "belongs to the server"), ("deleteall / --batch 1", FAILED, "belongs to the server"),
+    ("create /no/b", NO_NODE, "/no, the parent"), ("ls / --recursiv", USAGE, "mean --recursive?"),
+    ("step-down", FAILED, "standalone")])
+def test_an_error_names_its_cause(ask, zk, base, words, code, cause):
+    assert cause in ask(*words.split(), code=code).err and zk.exists(base)
+
+
+@pytest.mark.parametrize("words", [[], ["multi", "-f", "-"]])
+@pytest.mark.parametrize("line, code", [("delete /none", NO_NODE), ("delet /a", USAGE), ("set /a 'x", USAGE)])
+def test_an_error_in_a_script_has_its_line(ask, base, words, line, code):
+    assert "zabctl: line 4: " in ask(*words, stdin=f"# first\n\nset {base} x\n{line}\n".encode(), code=code).err
