@@ -79,7 +79,9 @@ void PeerAuthentication::handle_input() {
 }
 
 void PeerAuthentication::handle_without_sasl() {
-    options_.sasl.required ? fail("the peer does not authenticate, and quorum.auth.serverRequireSasl is set")
+    options_.sasl.required ? fail(
+                                 "the peer does not authenticate, and quorum.auth.serverRequireSasl is set. Set "
+                                 "quorum.auth.learnerRequireSasl=true there")
                            : succeed();
 }
 

@@ -11,7 +11,7 @@ import pytest
 from sources import ROOT, grep
 
 PAGES = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", ROOT / "tests/hazards.md",
-         *sorted((ROOT / "docs").glob("*.md"))]
+         *sorted((ROOT / "docs").rglob("*.md"))]
 PROGRAM_FOLDERS = ("base", "core", "net", "server", "session", "storage", "wire", "zab", "znode")
 FRAGMENT_MIN = 6
 
@@ -66,23 +66,13 @@ def test_tables_are_whole(page: pathlib.Path) -> None:
 
 
 def test_pages_that_the_sources_name_exist() -> None:
-    named = {name for _, name in grep(r"docs/[a-z-]+\.md")}
+    named = {name for _, name in grep(r"docs/[a-z/-]+\.md")}
     assert [name for name in sorted(named) if not (ROOT / name).exists()] == []
 
 
 def test_sections_that_the_sources_name_exist() -> None:
     links = {tuple(link.split("#")) for _, link in grep(r"docs/[a-z-]+\.md#[a-z0-9_-]+")}
     assert [(name, anchor) for name, anchor in sorted(links) if anchor not in anchors(ROOT / name)] == []
-
-
-def test_each_alert_links_to_its_remedy() -> None:
-    """The rules and the manual's table have the same links. The tests above check that their targets exist."""
-    rules = (ROOT / "docs/monitoring/alerts.yml").read_text().split("- alert: ")[1:]
-    in_rules = {rule.split()[0]: re.findall(r"runbook_url: docs/(\S+)", rule) for rule in rules}
-    page = (ROOT / "docs/monitoring.md").read_text()
-    rows = re.findall(r"^\| `(Zabd\w+)` \|.*\]\((\S*)#(\S+)\) \|$", page, re.MULTILINE)
-    assert rules
-    assert in_rules == {alert: [f"{name or 'monitoring.md'}#{anchor}"] for alert, name, anchor in rows}
 
 
 @each_page

@@ -1,8 +1,9 @@
-// Generates the table of keys in docs/configuration.md, and compares the page with it. With ZABD_REWRITE=1 in the
+// Generates the table of keys in docs/reference/keys.md, and compares the page with it. With ZABD_REWRITE=1 in the
 // environment, the test updates the page instead.
 #include "server/config/keys.hpp"
 #include "tests/catch.hpp"
 
+#include <boost/algorithm/string/replace.hpp>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -48,29 +49,28 @@ std::string line_on_page(std::span<const ConfigKey> keys) {
         if (const auto own = default_on_page(key); own != defaults) defaults.append(", ").append(own);
     }
     if (!defaults.empty()) defaults += ' ';
-    return fmt::format("| `{}` | {} | {}| {} |\n", fmt::join(names, "` `"), verdict_on_page(first), defaults,
-                       first.meaning);
+    return fmt::format("| `{}` | {}| {} |\n", fmt::join(names, "` `"), defaults, first.meaning);
 }
 
 std::string table_on_page(std::span<const ConfigKey> keys) {
     std::string table;
     std::string_view section;
     while (!keys.empty()) {
-        if (section != keys.front().section) table += fmt::format("| **{}** | | | |\n", keys.front().section);
+        if (section != keys.front().section) table += fmt::format("| **{}** | | |\n", keys.front().section);
         section = keys.front().section;
         std::size_t count = 1;
         while (count < keys.size() && keys[count].meaning.empty()) ++count;
         table += line_on_page(keys.first(count));
         keys = keys.subspan(count);
     }
-    return table;
+    return boost::replace_all_copy(table, "](", "](../");
 }
 
 }  // namespace
 
-TEST_CASE("docs/configuration.md has the table that the keys generate", "[server][config]") {
-    const auto* file = ZABD_SOURCE_DIR "/docs/configuration.md";
-    const std::string_view head = "| key | verdict | default | meaning |\n| --- | --- | --- | --- |\n";
+TEST_CASE("docs/reference/keys.md has the table that the keys generate", "[server][config]") {
+    const auto* file = ZABD_SOURCE_DIR "/docs/reference/keys.md";
+    const std::string_view head = "| key | default | meaning |\n| --- | --- | --- |\n";
     std::ostringstream text;
     text << std::ifstream(file).rdbuf();
     auto page = text.str();
@@ -88,7 +88,7 @@ TEST_CASE("docs/configuration.md has the table that the keys generate", "[server
     CHECK(page.substr(begin, size) == table);
 }
 
-TEST_CASE("docs/configuration.md has the defaults that count", "[server][config]") {
+TEST_CASE("docs/reference/keys.md has the defaults that count", "[server][config]") {
     auto draft = draft_with_defaults();
     const auto keys = keys_of(draft);
     for (const auto& setting : draft.config.settings) {
