@@ -39,6 +39,7 @@ Result<std::string> TextDecoder::take_utf16(bool last) {
         return encoding_ == Encoding::kUtf16Big ? first * 256U + second : second * 256U + first;
     };
     const auto is_low_surrogate = [](char32_t unit) { return unit >= 0xdc00 && unit < 0xe000; };
+    if (last && encoding_ == Encoding::kUtf16Little && undecoded_.ends_with('\n')) return broken();  // after echo >>
     std::string text;
     std::size_t at = 0;
     for (; at + 2 <= undecoded_.size(); at += 2) {

@@ -78,7 +78,9 @@ wire::AclList acl_in(const json& line, wire::Acl (*parse)(const json&)) {
 }
 
 void check_path(const std::string& path) {
-    if (!znode::valid_path(path)) throw BadLine(fmt::format("'{}' is not a valid path", printable(path)));
+    if (!znode::valid_path(path))
+        throw BadLine(fmt::format("'{}' is not a valid path{}", printable(path),
+                                  path.starts_with('/') ? "" : ": it must begin with /"));
 }
 
 znode::Kind kind_named(const std::string& name) {
@@ -169,7 +171,9 @@ Result<std::optional<ExportedNode>> ExportReader::read_line(std::string_view lin
 
 std::optional<ExportedNode> ExportReader::node_in(std::string_view text) {
     const auto line = json::parse(text, nullptr, false);
-    if (!line.is_object()) throw BadLine("not a JSON object: the export is cut off, or this is not an export");
+    if (!line.is_object())
+        throw BadLine(
+            "not a JSON object: the export is cut off, or this is not an export, which has one object per line");
     if (ended_) throw BadLine("there is more after the end line");
     if (http_root_ && flag_of(line, "end")) {
         const auto count = member_of(line, "nodes", json::value_t::number_unsigned).get<std::size_t>();

@@ -1,5 +1,6 @@
 #include "ops/zabctl/command.hpp"
 
+#include "base/base64.hpp"
 #include "ops/zabctl/command_failure.hpp"
 #include "wire/acl_text.hpp"
 
@@ -24,6 +25,11 @@ client::Acl parse_entry(const std::string& word) {
         throw Failure(kUsage, fmt::format("'{}' in '{}' is not one of the permissions cdrwa", unknown, word),
                       {fmt::format("Unknown perm type: {}", unknown)});
     }
+    const auto& [scheme, id] = parts->id;
+    if (scheme == "digest" && from_base64(id.substr(id.find(':') + 1)).value_or("").size() < 16)
+        Output(false).warning(
+            "a digest entry matches nobody unless it has a hash in place of the password; with --auth, auth::cdrwa "
+            "stands for your own");
     return {*permissions, parts->id};
 }
 
@@ -49,7 +55,8 @@ CLI::Option* optional_path_argument(CLI::App& app, std::string& path) {
 CLI::Option* version_option(CLI::App& app, std::int32_t& version) {
     return app
         .add_option("-v,--version", version, "Apply only if the node's data version is N; -1 matches any version")
-        ->type_name("N");
+        ->type_name("N")
+        ->check(not_empty());
 }
 
 CLI::Option* stat_flag(CLI::App& app, bool& with_stat) {
@@ -66,6 +73,10 @@ CLI::Validator above_zero() {
         return CLI::PositiveNumber(text).empty() ? "" : fmt::format("{} is not a number above 0", text);
     };
     return {check, ""};
+}
+
+CLI::Validator not_empty() {
+    return {[](const std::string& text) { return text.empty() ? "it is empty" : ""; }, ""};
 }
 
 CLI::Validator from_to(std::int64_t least, std::int64_t most) {

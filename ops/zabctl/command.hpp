@@ -99,6 +99,8 @@ CLI::Option* stat_flag(CLI::App& app, bool& with_stat);
 CLI::Option* watch_flag(CLI::App& app, bool& watch);
 /// Validators for numbers. Unlike those of CLI11, they add nothing to the type name in the help.
 CLI::Validator above_zero();
+/// An empty word, as from an unset variable, would count as 0 or as no argument.
+CLI::Validator not_empty();
 CLI::Validator from_to(std::int64_t least, std::int64_t most);
 /// Converts "500ms", "10s", "2m", "12h", "7d" or a plain number of milliseconds to milliseconds, for an integer option.
 CLI::AsNumberWithUnit time_in_ms();

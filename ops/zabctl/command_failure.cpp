@@ -61,8 +61,10 @@ constexpr std::array kExplanations{
         "too few members of the new configuration are up to date to form a quorum; the leader's log names the others",
         "No quorum of new config is connected and up-to-date with the leader of last commmitted config - try invoking "
         "reconfiguration after new servers are connected and synced"},
-    Explanation{Errc::kAuthFailed, kNotAllowed, "the server rejected the credentials of --auth or addauth",
-                "KeeperErrorCode = AuthFailed for {}"},
+    Explanation{
+        Errc::kAuthFailed, kNotAllowed,
+        "the server rejected the credentials of --auth or addauth; they begin with a scheme, as in digest:bob:secret",
+        "KeeperErrorCode = AuthFailed for {}"},
     Explanation{Errc::kRequestTooLarge, kFailed,
                 "the request for {} exceeds zabctl's size limit; if the server allows more, set its jute.maxbuffer in "
                 "zabctl.conf too"},

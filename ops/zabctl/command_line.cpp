@@ -1,5 +1,6 @@
 #include "ops/zabctl/command_line.hpp"
 
+#include "base/number.hpp"
 #include "base/suggestions.hpp"
 #include "ops/zabctl/version.hpp"
 #include "ops/zabctl/zkcli_syntax.hpp"
@@ -33,6 +34,9 @@ std::string hint_for(const std::string& extra, const CLI::App* parser) {
         if (const auto meant = closest_name(extra, names); meant.starts_with("--"))
             return " (did you mean " + meant + "?)";
     }
+    if (parser != nullptr && parser->get_name() == "import") return " (put -f before the file)";
+    if (parser != nullptr && parser->get_name() == "set" && parse_number<unsigned>(extra))
+        return " (put -v before a version, or quote data that contains blanks)";
     if (!parser || !parser->get_option_no_throw("data")) return {};
     if (extra.starts_with('-')) return " (put -- before data that begins with a dash)";
     return " (quote data that contains blanks: 'a b')";
@@ -86,7 +90,9 @@ void CommandLine::declare_settings() {
 void CommandLine::declare_commands(Place place) {
     for (const auto& family : command_families()) {
         for (const auto& entry : family.commands) {
-            if (entry.use == CommandUse::kShellOnly && place == Place::kProcess) continue;
+            if (entry.use == CommandUse::kShellOnly && place == Place::kProcess &&
+                !(settings_.zkcli && entry.name == "quit"))
+                continue;
             auto* parser = app_.add_subcommand(std::string(entry.name), std::string(entry.summary));
             parser->group(std::string(family.title))->ignore_case()->fallthrough();
             commands_.push_back(entry.make());
@@ -167,7 +173,9 @@ Failure CommandLine::unknown_command(const std::vector<std::string>& words, std:
     for (const auto& family : command_families()) {
         for (const auto& entry : family.commands) {
             if (entry.name == name)
-                return {kUsage, fmt::format("`{}` works only in the shell; `help` lists all other commands", name)};
+                return {kUsage,
+                        fmt::format("`{}` works only in the shell; `help` lists all other commands", name),
+                        {name + " works only in the shell"}};
         }
     }
     std::vector<std::string> names;

@@ -35,6 +35,9 @@ asio::awaitable<Failure> explain(std::string server, client::Millis timeout) {
         // A TLS port never answers: "srvr" is shorter than the record header that it waits for.
         if (answer.error == asio::error::timed_out) text += " (if this is a port for TLS, give --tls-ca)";
     }
+    if (timeout < client::Millis(100)) text += fmt::format(". For seconds, write --timeout {}s", timeout.count());
+    if (std::ranges::any_of(answers, [](const auto& answer) { return !answer.error; }))
+        co_return Failure(kCannotConnect, text);
     co_return Failure(kCannotConnect, text + fmt::format(". Set the servers with --server or {}", kServerVariable));
 }
 

@@ -9,7 +9,6 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <iostream>
 #include <iterator>
 
@@ -32,7 +31,7 @@ bool input_is_piped(std::chrono::milliseconds patience) {
     if (::isatty(STDIN_FILENO) == 1) return false;
     const auto own = input_of(::getpid());
     const bool passed_on = !own.empty() && own == input_of(::getppid());
-    if (passed_on) patience = std::min(patience, std::chrono::milliseconds(1000));
+    if (::lseek(STDIN_FILENO, 0, SEEK_CUR) > 0) return false;  // the list of a `while read` loop
     pollfd input{STDIN_FILENO, POLLIN, 0};
     if (::poll(&input, 1, static_cast<int>(patience.count())) != 1) return !passed_on;
     int bytes = 0;

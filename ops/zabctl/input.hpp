@@ -13,8 +13,8 @@ namespace zabd::zabctl {
 /// Lines that a person wrote (base/text_decoder.hpp).
 [[nodiscard]] std::string read_lines(const std::string& name);
 
-/// Whether standard input is a pipe or a file with data. Reads nothing. A pipe that was made for this process may be
-/// slow, so it counts unless it ends within `patience`. An idle one that the caller has only passed on does not count.
+/// Whether standard input is a pipe with data, or a file that nobody has begun to read. Reads nothing. A pipe that is
+/// still silent after `patience` counts too, unless it is the caller's own input, as under ssh.
 [[nodiscard]] bool input_is_piped(std::chrono::milliseconds patience);
 
 }  // namespace zabd::zabctl

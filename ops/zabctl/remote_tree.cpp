@@ -73,6 +73,9 @@ asio::awaitable<void> RemoteTree::fill(ops::subtree::FoundNode& node, client::Cl
 Failure failure_of(const ops::subtree::Failure& stopped, std::string_view verb) {
     const auto usual = failure_of(stopped.error, stopped.path);
     auto why = stopped.why.empty() ? usual.what() : stopped.why;
+    if (stopped.error == client::Errc::kNoNode && verb == "imported")
+        why =
+            "the parent of " + stopped.path + R"( is missing; parents come first, beginning with the root {"path":""})";
     if (stopped.error == client::Errc::kNotEmpty) why = stopped.path + " got a new child meanwhile";
     if (stopped.error == client::Errc::kRequestTooLarge && !stopped.why.empty()) why += ": add --in-parts";
     return usual.reworded(why + "; " + (stopped.effect.empty() ? fmt::format("nothing was {}", verb) : stopped.effect));

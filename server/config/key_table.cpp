@@ -56,7 +56,10 @@ std::string KeyTable::similar_to(std::string_view name) const {
         if (!matches(key.name, name)) names.emplace_back(key.name);
     for (const auto& [pattern, traits] : marks_)
         if (!pattern.ends_with('*') && pattern != name) names.push_back(pattern);
-    return closest_name(name, names);
+    auto closest = closest_name(name, names);
+    const auto number = name.substr(name.find_last_not_of("0123456789") + 1);
+    if (closest.ends_with('*') && !number.empty()) closest.replace(closest.size() - 1, 1, number);
+    return closest;
 }
 
 }  // namespace zabd::server

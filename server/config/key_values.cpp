@@ -4,6 +4,7 @@
 #include "base/config_number.hpp"
 #include "base/host_port.hpp"
 #include "base/number.hpp"
+#include "base/suggestions.hpp"
 #include "base/system/text_file.hpp"
 #include "server/config/mistakes.hpp"
 
@@ -60,7 +61,7 @@ std::string unit_advice(std::string_view value, std::string_view unit) {
     for (const auto& units : {times, sizes})
         if (count && units.contains(written) && units.contains(wanted))
             return fmt::format(". Write it without a unit: {}", *count * units.at(written) / units.at(wanted));
-    return {};
+    return value.empty() ? ". Write one, or remove the line" : "";
 }
 
 }  // namespace
@@ -77,7 +78,8 @@ KeyValue as_number(const NumberField& field, const Range& range) {
         if (!in_range) return error(fmt::format("is out of range ({} to {})", range.min, range.max));
         field.set(std::clamp(*number, range.raised_to, range.lowered_to) * scale);
         if (*number > 0 && *number < range.usual_min)
-            return warning(fmt::format("counts in ms. For seconds, write {}", *number * 1000));
+            return warning(range.unit == "ms" ? fmt::format("counts in ms. For seconds, write {}", *number * 1000)
+                                              : fmt::format("counts in {}, and is too small to work", range.unit));
         return accepted();
     };
     return {parse, [field, scale] { return field.get() ? std::to_string(*field.get() / scale) : ""; }};
@@ -149,10 +151,14 @@ KeyValue as_data_directory(std::filesystem::path& field, const char* remedy) {
     return as_path(field, remedy).checked_by([](std::string_view value) {
         if (const auto meant = data_directory_meant(value))
             return error(fmt::format("does not exist, but {} has data", printable(meant->string())));
-        if (value.starts_with('/') || value.starts_with('.')) return accepted();
         std::error_code ignored;
-        return warning("is a relative path, which now means " +
-                       printable(std::filesystem::absolute(value, ignored).string()));
+        const auto whole = std::filesystem::absolute(value, ignored);
+        const bool mistaken = value.contains(" #") || !likely_mistake(value, false).empty();
+        if (mistaken && exists(whole / "zabd", ignored))
+            return warning("has put the data into " + printable(shell_word(whole.string())) +
+                           ". Stop the server and move that directory before you correct the line");
+        if (value.starts_with('/') || value.starts_with('.')) return accepted();
+        return warning("is a relative path, which now means " + printable(whole.string()));
     });
 }
 

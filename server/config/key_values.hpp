@@ -79,7 +79,7 @@ struct Range {
     std::int64_t raised_to = kIntMin;     // replaces a smaller number of the range
     std::int64_t lowered_to = INT64_MAX;  // replaces a greater one
     bool property = false;                // ZooKeeper reads the key with Integer.getInteger or Long.getLong
-    std::int64_t usual_min = 0;           // of ms: a smaller number above 0 was probably meant as seconds
+    std::int64_t usual_min = 0;           // a smaller number above 0 was probably meant in a larger unit
 };
 
 /// A reference to an integer, an optional integer or a duration, so that one function serves them all.

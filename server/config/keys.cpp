@@ -29,7 +29,8 @@ void add_client_keys(KeyTable& keys, ConfigDraft& draft) {
              "maximum connections from one IP address; 0: no limit", {.no_prefixed_flag = true});
     keys.add("maxCnxns", as_number(config.net.connections_max, {.min = kIntMin, .raised_to = 0, .property = true}),
              "maximum connections in total; 0: as [file descriptors](limits.md#file-descriptors) allow");
-    keys.add("jute.maxbuffer", as_number(config.net.frame_bytes_max, {.min = 1, .unit = "bytes", .property = true}),
+    keys.add("jute.maxbuffer",
+             as_number(config.net.frame_bytes_max, {.min = 1, .unit = "bytes", .property = true, .usual_min = 64}),
              "maximum request size in bytes, which also limits the [size of a "
              "znode](limits.md#maximum-sizes-and-jutemaxbuffer). [In a mixed ensemble](migration.md#mixed-ensembles), "
              "only `-Djute.maxbuffer` raises it for writes",

@@ -44,12 +44,14 @@ struct Arguments {
 };
 
 void declare(CLI::App& app, Arguments& arguments) {
-    app.add_option("zoo.cfg", arguments.file, "Configuration file in ZooKeeper's format");
+    const auto not_empty = [](const std::string& word) { return word.empty() ? "it is empty" : ""; };
+    app.add_option("zoo.cfg", arguments.file, "Configuration file in ZooKeeper's format")->check(not_empty);
     app.add_option("-p,--port", arguments.overrides.client_port, "Port for clients (0: choose a free port)");
     app.add_option("-a,--address", arguments.overrides.client_address,
                    "Address for clients (0.0.0.0, :: or '': all IPv4 and IPv6 addresses)");
     app.add_option("-d,--data-dir", arguments.overrides.data_dir,
-                   "Directory for zabd's data: checkpoint and transaction log");
+                   "Directory for zabd's data: checkpoint and transaction log")
+        ->check(not_empty);
     app.add_option("-l,--log-level", arguments.log_level, "Lowest level of messages to log to standard error")
         ->check(CLI::IsMember({"trace", "debug", "info", "warn", "warning", "error", "off"}))
         ->capture_default_str();

@@ -125,16 +125,19 @@ Result<std::string> restore_into(NewDirectories& directories, const RestoreOptio
     report += archived->notes + notes_of(history, *archived) + NewHistory::kLockAdvice;
     if (replay.header().members.empty()) return report;
     report += "if you start over, do not reuse the options below: each attempt needs an id of its own\n";
-    const auto same =
-        fmt::format("--zxid {} --epoch {} --id {} --history {}", hex(zxid), options.epoch.value_or(history.epoch()),
-                    history_text(history.marks().lineage.id), history_text(parent.id()));
-    report += fmt::format("further members get the same with {}. The members were:\n{}", same,
+    // Scripts search the sentence for its options. The command writes them with =, so that they are found once.
+    const auto same = [&](char separator) {
+        return fmt::format("--zxid{0}{1} --epoch{0}{2} --id{0}{3} --history{0}{4}", separator, hex(zxid),
+                           options.epoch.value_or(history.epoch()), history_text(history.marks().lineage.id),
+                           history_text(parent.id()));
+    };
+    report += fmt::format("further members get the same with {}. The members were:\n{}", same(' '),
                           members_text(replay.header().members));
     return report +
            fmt::format(
                "on each further member, with its own directories, run:\n  zabd restore --from {} --to {}{} {}\n",
                shell_word(options.from.string()), shell_word(options.to.front().string()),
-               options.log_to.empty() ? "" : " --log-to " + shell_word(options.log_to.front().string()), same);
+               options.log_to.empty() ? "" : " --log-to " + shell_word(options.log_to.front().string()), same('='));
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <array>
 #include <csignal>
 #include <future>
 #include <optional>
@@ -83,10 +84,15 @@ TEST_CASE("one daemon continues the session of its parent, which has exited", "[
         const Client client(context, server_address(), {.session_timeout = kOutOfReach});
         if (sync_on(context, client)) return false;
         const auto session = client.session_id();
+        std::array<int, 2> both_asked{};  // one that ended early could be succeeded in turn
+        if (::pipe(both_asked.data()) != 0) return false;
         const auto daemon = [&, launcher = ::getpid()] {
             while (::getppid() == launcher) ::sched_yield();
             if (notifies) context.notify_fork(asio::io_context::fork_child);
-            return client.session_id() == session && !sync_on(context, client) && client.session_id() == session;
+            const bool continues = !sync_on(context, client) && client.session_id() == session;
+            ::close(both_asked[1]);
+            char none = 0;
+            return ::read(both_asked[0], &none, 1) == 0 && continues;
         };
         fork_to(daemon);
         fork_to(daemon);

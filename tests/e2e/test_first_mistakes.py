@@ -2,6 +2,7 @@
 
 import os
 import re
+import shlex
 import subprocess
 
 import pytest
@@ -15,7 +16,8 @@ from waiting import SECONDS
 
 server, zk, base, ask = test_zabctl.server, test_zabctl.zk, test_zabctl.base, test_zabctl.ask
 
-each_encoding = pytest.mark.parametrize("encoding, newline", [("utf-8-sig", "\r\n"), ("utf-16", "\r\n"), ("utf-8", "\r")])
+each_encoding = pytest.mark.parametrize("encoding, newline", [
+    ("utf-8-sig", "\r\n"), ("utf-16", "\r\n"), ("utf-8", "\r")])
 MEMBERS = "".join(f"server.{n}=127.0.0.{n}:28881:38881\n" for n in (1, 2, 3))
 
 
@@ -40,16 +42,21 @@ def test_the_files_of_a_server_may_come_from_any_editor(tmp_path, certificates, 
     done = check(tmp_path / "zoo.cfg")
     assert done.returncode == 0, done.stderr
     summary = re.sub(" +", " ", done.stdout)
-    for line in ("127.0.0.9:0 TLS or plain", f"dataDir {tmp_path} (no data yet)", "myid 2", "member server.1=127.0.0.1:28881"):
+    for line in ("127.0.0.9:0 TLS or plain", f"dataDir {tmp_path} (no data yet)", "myid 2",
+                 "member server.1=127.0.0.1:28881"):
         assert line in summary
 
 
 @pytest.mark.parametrize("line, code, words", [
-    ('dataDir="/new"', 0, "quotes are part"), ("dataDir=~/new", 0, "~ is not expanded"), ("dataLogDir=log", 0, "relative"),
+    ('dataDir="/new"', 0, "quotes are part"), ("dataDir=~/new", 0, "~ is not expanded"),
+    ("dataLogDir=log", 0, "relative"),
     ("zabd.audit.file=${LOGS}/audit", 0, "Variables are not"), ("ssl.keyStore.password='secret'", 0, "quotes are part"),
-    ("tickTime=2s", 2, "without a unit: 2000"), ("jute.maxbuffer=4MB", 2, "unit: 4194304"), ("tickTime=2", 0, "write 2000"),
+    ("tickTime=2s", 2, "without a unit: 2000"), ("jute.maxbuffer=4MB", 2, "unit: 4194304"),
+    ("tickTime=2", 0, "write 2000"),
+    ("jute.maxbuffer=4", 0, "too small"), ("server1=a:1:2", 0, "mean server.1?"),
     ("clientPort=2181\u00a0", 2, "invisible character"), ("zabd.admin.readers=", 0, "restricts nobody"),
-    ("DigestAuthenticationProvider.superDigest=super:secret", 0, "has no hash"), ("ensembleAuthName=a b", 0, "with commas"),
+    ("DigestAuthenticationProvider.superDigest=super:secret", 0, "has no hash"),
+    ("ensembleAuthName=a b", 0, "with commas"),
     ("admin.forceHTTPS=true", 0, "mean admin.forceHttps?"), ("audit.enabled=true", 0, "mean audit.enable?"),
     ("ssl.qourum.keystore.password=secret", 0, "mean ssl.quorum.keyStore.password?"),
     (MEMBERS + "server.3=127.0.0.4:1:2", 0, "server.3 is repeated"),
@@ -66,8 +73,14 @@ def test_no_server_starts_empty_beside_the_directory_that_was_meant(tmp_path, va
     assert done.returncode == 2 and f"{tmp_path}/data has data" in done.stderr
 
 
+def test_a_mistaken_directory_that_has_data_is_to_be_moved(tmp_path):
+    (tmp_path / "$NAME/zabd").mkdir(parents=True)
+    assert "move that directory before" in checked(tmp_path, f"dataDir={tmp_path}/$NAME").stderr
+
+
 def test_status_and_settings_show_the_present(ask, tmp_path):
-    with AdminEnsemble(tmp_path, config={"reconfigEnabled": "true", "skipACL": "yes", "zabd.memoryMaxMiB": 640}) as three:
+    config = {"reconfigEnabled": "true", "skipACL": "yes", "zabd.memoryMaxMiB": 640}
+    with AdminEnsemble(tmp_path, config=config) as three:
         former = three.await_leader()
         moved = ask("step-down", "--json", server=three.hosts(three.followers()[0]), ZABD_TOKEN=admin.OPERATOR).json
         leader = three.await_all_in()
@@ -98,6 +111,7 @@ def test_set_empties_a_node_only_if_no_data_was_offered(ask, server, zk, base):
     zk.set(base, b"old")
     assert f"`zabctl set {base} -f -`" in ask("set", base, stdin=b"new", code=USAGE).err
     ask("multi", "set", base, stdin=b"new", code=USAGE)
+    ask("set", base, "-", stdin=b"new", code=USAGE)
     ask("set", base, "-f", "", code=FAILED)
     reader, slow_writer = os.pipe()
     with open(reader) as pipe, open(slow_writer, "w"):
@@ -106,6 +120,13 @@ def test_set_empties_a_node_only_if_no_data_was_offered(ask, server, zk, base):
     assert zk.get(base)[0] == b"old"
     assert "warning" in ask("set", base).err and zk.get(base)[0] == b""
     assert ask("set", base, "", stdin=b"unrelated").err == ""
+
+
+def test_a_loop_over_a_list_still_empties_its_nodes(server, zk, base, tmp_path):
+    (tmp_path / "list").write_text("".join(zk.create(f"{base}/{name}", b"old") + "\n" for name in "ab"))
+    subprocess.run(["bash", "-ec", 'while read path; do "$@" set $path; done < list', "loop", binary(), "--server",
+                    server.address, *test_zabctl.PATIENT], cwd=tmp_path, check=True)
+    assert zk.get(f"{base}/a")[0] == b""
 
 
 def test_an_import_loses_nothing_by_a_misspelt_or_missing_field(ask, zk, base):
@@ -120,12 +141,16 @@ def test_an_import_loses_nothing_by_a_misspelt_or_missing_field(ask, zk, base):
 
 @pytest.mark.parametrize("words, code, cause", [
     ("ls app", FAILED, "as in /app"), ("get /a/", FAILED, "at its end"), ("get /a//b", NO_NODE, "empty name"),
-    ("get /a/..", NO_NODE, "whole path"), ("create /\U0001F600", FAILED, "U+1F600"), ("multi delete a", FAILED, "as in /a"),
+    ("get /a/..", NO_NODE, "whole path"), ("create /\U0001F600", FAILED, "U+1F600"),
+    ("multi delete a", FAILED, "as in /a"),
     ("delete /zookeeper", FAILED, "belongs to the server"), ("deleteall / --batch 1", FAILED, "belongs to the server"),
     ("create /no/b", NO_NODE, "/no, the parent"), ("ls / --recursiv", USAGE, "mean --recursive?"),
+    ("create /s x ''", USAGE, "is empty"), ("delete /s -v ''", USAGE, "is empty"),
+    ("lock '' -- true", FAILED, "is empty"),
+    ("lock /l --", USAGE, "is missing"), ("reconfig --remove server.3", USAGE, "only the ids"),
     ("step-down", FAILED, "standalone")])
 def test_an_error_names_its_cause(ask, zk, base, words, code, cause):
-    assert cause in ask(*words.split(), code=code).err and zk.exists(base)
+    assert cause in ask(*shlex.split(words), code=code).err and zk.exists(base)
 
 
 @pytest.mark.parametrize("words", [[], ["multi", "-f", "-"]])

@@ -18,7 +18,7 @@ from waiting import eventually
 server, zk = test_jobs.server, test_jobs.zk
 
 needs_namespaces = pytest.mark.skipif(
-    subprocess.run(["unshare", "--pid", "--fork", "--mount-proc", "true"], capture_output=True, check=False).returncode != 0,
+    subprocess.call(["unshare", "--pid", "--fork", "--mount-proc", "true"]) != 0,
     reason="needs PID and mount namespaces")
 
 
@@ -59,7 +59,8 @@ child.wait()""")
 @pytest.mark.parametrize("inner", ["zabctl", "forwarder"])
 def test_only_the_innermost_wrapper_signals_the_job(server, inner, terminal):
     nested = shlex.join([str(binary()), "--server", server.address, *PATIENT, "lock", "/inner", "--"])
-    with Holder(server, "lock", f"exec {nested if inner == 'zabctl' else FORWARDER} {REPORTER}", terminal=terminal) as holder:
+    wrapper = nested if inner == "zabctl" else FORWARDER
+    with Holder(server, "lock", f"exec {wrapper} {REPORTER}", terminal=terminal) as holder:
         holder.await_job()
         parent = stat(holder.pids[0])[1]
         holder.process.terminate()

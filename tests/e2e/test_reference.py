@@ -1,5 +1,5 @@
-"""Generates docs/reference from the programs and the alert rules, and compares the pages with it. With ZABD_REWRITE=1 it
-updates them instead. The page of keys comes from tests/unit/server/config/configuration_page_test.cpp."""
+"""Generates docs/reference from the programs and the alert rules, and compares the pages with it. With ZABD_REWRITE=1
+it updates them instead. The page of keys comes from tests/unit/server/config/configuration_page_test.cpp."""
 
 import os
 import re
@@ -23,7 +23,7 @@ def assert_current(name, text):
 
 
 def test_commands():
-    text = "# Commands of zabctl\n\n`zabctl help COMMAND` explains the options. This page is generated from that help.\n"
+    text = "# Commands of zabctl\n\n`zabctl help COMMAND` explains the options. This page is generated from it.\n"
     for family in harness.run(binary(), "help", "--markdown").split("\n### ")[1:]:
         rows = re.findall(r"^#### (.*)\n\n(.*)$", family, re.MULTILINE)
         text += f"\n## {family.splitlines()[0]}\n\n" + table(["command", "purpose"], rows)
@@ -54,7 +54,8 @@ def test_metrics(only_zabd, certificates, tmp_path):
               "zabd.archive.directory": tmp_path / "archive"}
     with AdminEnsemble(tmp_path / "ensemble", config=config) as ensemble:
         scrapes = "".join(ensemble.admin(number).http("GET", "/metrics").text for number in ensemble.members)
-    rows = {(f"`{name}`", kind, text) for name, text, kind in re.findall(r"# HELP (\S+) (.*)\n# TYPE \S+ (.*)", scrapes)}
-    assert_current("metrics.md", "# Metrics\n\n[Monitoring](../monitoring.md#prometheus-metrics) explains how to read them. "
-                   "This page is generated from `/metrics` of a leader and its followers.\n\n"
+    described = re.findall(r"# HELP (\S+) (.*)\n# TYPE \S+ (.*)", scrapes)
+    rows = {(f"`{name}`", kind, text) for name, text, kind in described}
+    assert_current("metrics.md", "# Metrics\n\n[Monitoring](../monitoring.md#prometheus-metrics) explains how to "
+                   "read them. This page is generated from `/metrics` of a leader and its followers.\n\n"
                    + table(["metric", "type", "meaning"], sorted(rows)))

@@ -1,7 +1,7 @@
 """Every command of zabctl prints what it printed in each release, as text and as JSON: tests/releases/*/output.json.
 
-A script reads a line's fields by their number, or its last one. So a line may gain only fields that keep both. A JSON object
-may gain members. To record a release, run this with ZABD_RECORD=RELEASE and that release's zabctl in ZABCTL_BINARY.
+A script reads a line's fields by their number, or its last one. So a line may gain only fields that keep both. A JSON
+object may gain members. To record a release, run this with ZABD_RECORD=RELEASE and its zabctl in ZABCTL_BINARY.
 """
 
 import json
@@ -22,13 +22,15 @@ from waiting import SECONDS, eventually
 # With a < it is a line for the shell.
 CALLS = """create -p /app/db one; create -s /app/n- two; ls /app; ls -s /app; ls -R /app; get /app/db; get -s /app/db
     stat /app/db; tree /app; find /app db; getAllChildrenNumber /app; getEphemerals; set -s /app/db three; sync
-    multi create /app/m x; delete /app/m; getAcl /app; setAcl -s /app world:anyone:cdrwa; addauth digest ann:secret; whoami
+    multi create /app/m x; delete /app/m; getAcl /app; setAcl -s /app world:anyone:cdrwa; addauth digest ann:secret
+    whoami
     setquota -n 9 /app; listquota /app; delquota /app; limits; export /app; export /app -o tree; import /new -f tree
     cp /new /copy; mv /copy /moved; edit /new/db; deleteall /new; status; config; config -c; members list
     members remove 1 --dry-run; reconfig --add {line}; lock /held; elect /held; lock /free -- echo ran; locks /held
     sessions -n 1; session show {session}; backup backups {http}; archive now {http}; at {zxid} get /past {http}
     undo /past --to {zxid} --yes {http}; top {http}; bench --seconds 0.1 --clients 1; watch /ticks -n 1; version
-    <addWatch /app; <watches; <printwatches; <connect; <close; <history; <redo 0; <removewatches /app/db; <quit; <exit"""
+    <addWatch /app; <watches; <printwatches; <connect; <close; <history; <redo 0; <removewatches /app/db; <quit
+    <exit"""
 UNRECORDED = {"help", "step-down"}      # for people; in no release yet
 HEAD_ONLY = ("top",)                    # the further lines depend on the load
 
@@ -111,8 +113,12 @@ def test_every_command_is_called(outputs):
 @folders_with("output.json")
 def test_each_command_prints_what_it_printed(release, outputs):
     recorded = json.loads((release / "output.json").read_text())
-    if release.name == "0.4.0":     # it ended the line with a new column; the releases before it keep the last field
+    # In two places the releases contradict each other. The output is that of the other three.
+    if release.name == "0.4.0":     # the state was the last field
         assert all(map(str.startswith, outputs["members list"], recorded.pop("members list")[:-1]))
+    if release.name == "0.1.0":     # there was no line after the table, and numbers were strings
+        assert recorded.pop("status")[:-1] == outputs["status"][:-2]
+        assert recorded.pop("--json status")[0][0].keys() <= outputs["--json status"][0][0].keys()
     changed = {call: (then, outputs[call]) for call, then in recorded.items()
                if len(then) != len(outputs[call]) or not all(map(line_holds, then, outputs[call]))}
     assert not changed, "\n".join(f"{call}\n  {then}\n  {now}" for call, (then, now) in changed.items())

@@ -242,7 +242,8 @@ class ReconfigCommand : public Command {
         file->excludes(add)->excludes(remove)->excludes(members);
         app.add_option("-v,--version", version_,
                        "Apply only if the current configuration has this version (hexadecimal)")
-            ->type_name("HEX");
+            ->type_name("HEX")
+            ->check(not_empty());
         stat_flag(app, with_stat_);
     }
 
@@ -251,6 +252,8 @@ class ReconfigCommand : public Command {
         if (change_.joining.empty() && change_.leaving.empty() && change_.members.empty()) {
             throw Failure(kUsage, "reconfig needs --add, --remove, --members or --file");
         }
+        if (change_.leaving.contains("server"))
+            throw Failure(kUsage, "--remove takes only the ids, as in --remove 3,5");
         if (!version_.empty()) {
             const auto version = parse_number<std::int64_t>(version_.substr(version_.starts_with("0x") ? 2 : 0), 16);
             if (!version) throw Failure(kUsage, fmt::format("--version {} is not a hexadecimal number", version_));

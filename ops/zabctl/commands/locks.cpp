@@ -118,7 +118,8 @@ class RunUnderLock : public Command {
         path_argument(app, path_);
         app.add_option("command", program_,
                        "Program to run, after --; without it, list the holder and the waiting clients")
-            ->type_name("-- PROGRAM ARGUMENTS...");
+            ->type_name("-- PROGRAM ARGUMENTS...")
+            ->check(not_empty());
         app.add_option("--id", identifier_, "Name of this client in the list of contenders (default: the host name)")
             ->type_name("TEXT");
         app.add_option("--layout", layout_, "Client libraries that the lock nodes are compatible with (default: both)")
@@ -145,6 +146,8 @@ class RunUnderLock : public Command {
                                            .acl = acl_ ? parse_acl(*acl_) : client::AclList(),
                                            .container_parents = container_parents_};
         const auto words = command_words();
+        if (path_.empty()) throw failure_of(make_error_code(client::Errc::kBadArguments), path_);
+        if (words.empty() && !arguments_.empty()) throw Failure(kUsage, "the program after -- is missing");
         std::optional<JobSignals> signals;
         if (!words.empty()) signals.emplace();
         auto* client = co_await context.client();

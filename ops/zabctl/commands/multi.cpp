@@ -134,7 +134,9 @@ asio::awaitable<void> MultiCommand::run(Context& context) {
             throw failure.reworded(place + failure.what());
         }
     }
-    if (parts.empty()) throw Failure(kUsage, "multi: no operations; `help multi` shows the syntax");
+    if (parts.empty())
+        throw Failure(kUsage,
+                      "multi: no operations; -f - reads them from standard input, and `help multi` shows the syntax");
 
     auto* client = co_await context.client();
     const client::CallOptions options;

@@ -43,7 +43,9 @@ std::string DataArgument::read() const { return file ? read_file(*file) : data.v
 void CreateOperation::declare(CLI::App& app) {
     path_argument(app, path);
     data.declare(app);
-    app.add_option("acl", acl_words, "ACL as scheme:id:cdrwa,... (default: world:anyone:cdrwa)")->type_name("ACL");
+    app.add_option("acl", acl_words, "ACL as scheme:id:cdrwa,... (default: world:anyone:cdrwa)")
+        ->type_name("ACL")
+        ->check(not_empty());
     app.add_flag("-s,--sequential", sequential, "Sequential node: the server appends an increasing number to the name");
     auto* of_session = app.add_flag("-e,--ephemeral", ephemeral, "Ephemeral node: deleted when the session ends");
     auto* of_children =
@@ -95,7 +97,7 @@ Failure CreateOperation::explain(const boost::system::error_code& error) const {
     if (ttl_ms > znode::kTtlMsMax) return usual.reworded(fmt::format("the longest TTL is {} ms", znode::kTtlMsMax));
     if (!sequential) return usual;
     return usual.reworded(
-        fmt::format("the sequence counter of {} is exhausted; delete that node when it is empty, and create it again",
+        fmt::format("{}: the sequence counter is exhausted; delete that node when it is empty, and create it again",
                     recipes::parent_of(path)));
 }
 
@@ -108,6 +110,8 @@ void SetOperation::declare(CLI::App& app) {
 void SetOperation::add_to(client::Multi& multi) const { multi.set(path, data.read(), version); }
 
 void SetOperation::check_data(const Context& context) const {
+    if (data.data == "-" && !context.shell && input_is_piped({}))
+        throw Failure(kUsage, "nothing was changed; write -f - to read the data from standard input");
     if (!data.missing()) return;
     const auto command = fmt::format("{}set {}", context.shell ? "" : "zabctl ", shell_word(path));
     if (context.output.zkcli() || (context.shell && context.shell->interactive()))

@@ -150,9 +150,7 @@ class SetQuota : public Command {
     void declare(CLI::App& app) override {
         const auto limits = wanted_.limits();
         for (std::size_t i = 0; i < limits.size(); ++i) {
-            app.add_option(kFlags[i].name, *limits[i], kFlags[i].about)
-                ->type_name("N")
-                ->check(CLI::NonNegativeNumber.description(""));
+            app.add_option(kFlags[i].name, *limits[i], kFlags[i].about)->type_name("N")->check(from_to(0, INT64_MAX));
         }
         path_argument(app, path_);
     }

@@ -133,7 +133,7 @@ class Quit : public Command {
     void declare(CLI::App&) override {}
 
     asio::awaitable<void> run(Context& context) override {
-        context.shell->quit();
+        if (context.shell != nullptr) context.shell->quit();  // zkCli.sh takes it as an argument too
         co_return;
     }
 };

@@ -58,7 +58,7 @@ class StepDown : public Command {
         }
         const auto leader = std::ranges::find(servers, "leader", role);
         if (leader == servers.end())
-            throw Failure(kFailed, "none of these servers leads; name all members in --server");
+            throw Failure(kFailed, "no leader answers; `zabctl status` shows the members that zabctl can find");
         co_return *leader;
     }
 

@@ -1,5 +1,6 @@
 #include "ops/zabctl/job/descendants.hpp"
 
+#include "ops/zabctl/job/job_signals.hpp"
 #include "ops/zabctl/job/processes.hpp"
 
 #include <fmt/format.h>
@@ -53,7 +54,7 @@ std::string Descendants::names() const {
 
 bool Descendants::draining() const {
     return std::ranges::any_of(children(), [&](const Process& child) {
-        const bool in_background = ignores_sigquit(child.id) && !ignores_sigquit(::getpid());
+        const bool in_background = ignores_sigint(child.id) && !inherited_ignoring(SIGINT);
         return !in_background && input_of(child.id) != shared_input_ && input_has_ended(child.id);
     });
 }

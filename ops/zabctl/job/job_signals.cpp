@@ -107,4 +107,6 @@ void JobSignals::repeat_ctrl_c() {
 
 void restore_inherited_signals() { kInheritedSignals.restore(); }
 
+bool inherited_ignoring(int signal) { return kInheritedSignals.handler(signal) == SIG_IGN; }
+
 }  // namespace zabd::zabctl

@@ -29,5 +29,7 @@ public:
 
 /// Sets the dispositions and the mask with which zabctl was started.
 void restore_inherited_signals();
+/// Whether zabctl was started with this signal ignored.
+[[nodiscard]] bool inherited_ignoring(int signal);
 
 }  // namespace zabd::zabctl

@@ -49,12 +49,12 @@ bool is_shell(pid_t process) {
     return shells.contains(program.substr(0, program.find(" (deleted)")));
 }
 
-bool ignores_sigquit(pid_t process) {
+bool ignores_sigint(pid_t process) {
     std::ifstream status(proc_entry(process, "status"));
     std::uint64_t ignored = 0;
     for (std::string word; status >> word;)
         if (word == "SigIgn:") status >> std::hex >> ignored;
-    return (ignored >> (SIGQUIT - 1) & 1) != 0;
+    return (ignored >> (SIGINT - 1) & 1) != 0;
 }
 
 std::string input_of(pid_t process) { return link_target(proc_entry(process, "fd/0")); }

@@ -16,7 +16,7 @@ namespace zabd::zabctl {
 [[nodiscard]] std::string process_name(pid_t process);
 [[nodiscard]] bool is_shell(pid_t process);
 /// As a command does that a script has started with &.
-[[nodiscard]] bool ignores_sigquit(pid_t process);
+[[nodiscard]] bool ignores_sigint(pid_t process);
 /// Names the standard input of the process, such as "pipe:[4711]".
 [[nodiscard]] std::string input_of(pid_t process);
 /// Its standard input is a pipe that all writers have closed.

@@ -24,7 +24,8 @@ TEST_CASE("Latin-1 and a return inside a line stay", "[text]") {
 }
 
 TEST_CASE("UTF-32 and broken UTF-16 are refused", "[text]") {
-    const auto bytes = GENERATE("\xff\xfe\0\0x\0\0\0"s, "\xff\xfex"s, "\xff\xfe\x3d\xd8x\0"s, "\xff\xfe\0\xde"s);
+    const auto bytes =
+        GENERATE("\xff\xfe\0\0x\0\0\0"s, "\xff\xfex"s, "\xff\xfex\0x=1\n"s, "\xff\xfe\x3d\xd8x\0"s, "\xff\xfe\0\xde"s);
     CHECK_FALSE(decode_text(bytes).has_value());
 }
 

@@ -119,8 +119,8 @@ TEST_CASE("keys that zabd acts on", "[server][config]") {
         {"znode.container.maxNeverUsedIntervalMs=9", [](auto& got) { return got.core.reaper.never_used_max == 9ms; }},
         {"DigestAuthenticationProvider.enabled=false",
          [](auto& got) { return !got.core.authentication.digest_enabled; }},
-        {"DigestAuthenticationProvider.superDigest=super:xyz",
-         [](auto& got) { return got.core.authentication.super_digest == "super:xyz"; }},
+        {"DigestAuthenticationProvider.superDigest=super:tpUq/4Pn5A64fVZyQ0gOJ8ZWqkY=",
+         [](auto& got) { return got.core.authentication.super_digest == "super:tpUq/4Pn5A64fVZyQ0gOJ8ZWqkY="; }},
         {"enforce.auth.enabled=true\nenforce.auth.schemes=digest, ip",
          [](auto& got) { return got.core.authentication.enforced_schemes == Strings{"digest", "ip"}; }},
         {"enforce.auth.schemes=digest", [](auto& got) { return got.core.authentication.enforced_schemes.empty(); }},
@@ -158,10 +158,10 @@ TEST_CASE("bad values are errors that name file, line, key and value", "[server]
     };
     const auto c = GENERATE(values<Case>({
         {"tickTime=abc", "zoo.cfg:3: tickTime=abc is not a number of ms"},
-        {"tickTime=", "zoo.cfg:3: tickTime= is not a number of ms"},
+        {"tickTime=", "zoo.cfg:3: tickTime= is not a number of ms. Write one, or remove the line"},
         {"tickTime=0", "zoo.cfg:3: tickTime=0 is out of range (1 to 2147483647)"},
         {"zabd.tlsTicketSeconds=604801", "zoo.cfg:3: zabd.tlsTicketSeconds=604801 is out of range (0 to 604800)"},
-        {"\n\ntickTime=2 s", "zoo.cfg:5: tickTime=2 s is not a number of ms"},
+        {"\n\ntickTime=2 s", "zoo.cfg:5: tickTime=2 s is not a number of ms. Write it without a unit: 2000"},
         {"tickTime=99999999999999999999", "zoo.cfg:3: tickTime=99999999999999999999 is not a number of ms"},
         {"clientPort=65536", "zoo.cfg:3: clientPort=65536 is out of range (0 to 65535)"},
         {"clientPort=http", "zoo.cfg:3: clientPort=http is not a number"},
@@ -208,7 +208,7 @@ TEST_CASE("what would be dangerous to ignore is an error", "[server][config]") {
         {"client.portUnification=true",
          "zoo.cfg:3: client.portUnification needs ssl.keyStore.location: the server's key and certificate"},
         {"java.security.auth.login.config==file:/none",
-         "zoo.cfg:3: java.security.auth.login.config: /none: cannot be read by this user, or does not exist. Correct "
+         "zoo.cfg:3: java.security.auth.login.config: /none: cannot be read: No such file or directory. Correct "
          "the file, or do not name it if nobody uses SASL"},
         {"secureClientPort=2281\nssl.keyStore.location=/tls/key.pem",
          "zoo.cfg:3: secureClientPort needs ssl.trustStore.location, to verify the clients' certificates. Set "
@@ -227,7 +227,7 @@ TEST_CASE("what would be dangerous to ignore is an error", "[server][config]") {
          "x509"},
         {"quorum.auth.serverRequireSasl=true",
          "zoo.cfg:3: quorum.auth.serverRequireSasl needs quorum.auth.learnerRequireSasl=true"},
-        {"dynamicConfigFile=/x", "zoo.cfg:3: /x: cannot read: No such file or directory"},
+        {"dynamicConfigFile=/x", "zoo.cfg:3: /x: cannot be read: No such file or directory"},
         {"quorum.auth.enableSasl=true",
          "zoo.cfg:3: quorum.auth.enableSasl needs credentials for SASL: set java.security.auth.login.config to a file "
          "with the section QuorumServer"},
@@ -271,7 +271,7 @@ TEST_CASE("S-03: keys without effect, forceSync=no among them, are warned about 
          "zoo.cfg:3: 4lw.commands.whitelist=stat, rouk,mntr conf,* has four-letter words that do not exist: 'rouk' "
          "'mntr conf'"},
         {"admin.portUnification=true\nssl.quorum.keyStore.location=/none",
-         "zoo.cfg: admin.portUnification has no effect: /none: cannot be read by this user, or does not exist"},
+         "zoo.cfg: admin.portUnification has no effect: /none: cannot be read: No such file or directory"},
         {"oraclePath=/o", "zoo.cfg:3: oraclePath has no effect: it is for a feature that zabd does not support yet"},
         {"observerMasterPort=none", "zoo.cfg:3: observerMasterPort=none is not a port, and has no effect"},
         {"leaderServes=no", "zoo.cfg:3: leaderServes=no has no effect: in zabd, the leader always serves clients"},

@@ -31,5 +31,5 @@ TEST_CASE("a key is suggested for a name that is at most two edits away", "[serv
     CHECK(keys.similar_to("tiktime").empty());
     keys.ignore("meaning", "reason", "dataDir tickTime");
     CHECK(keys.similar_to("tiktime") == "tickTime");
-    CHECK(keys.similar_to("tiktim").empty());
+    CHECK(keys.similar_to("tkTim").empty());
 }

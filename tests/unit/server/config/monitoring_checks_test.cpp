@@ -115,8 +115,11 @@ TEST_CASE("keys for seeing into a server", "[server][config]") {
          }},
         {"zabd.slowRequestMs=5",
          [](auto& got) { return got.core.slow_request == 5ms && core_options(got, WallTime{}).slow_request == 5ms; }},
-        {"DigestAuthenticationProvider.superDigest=super:xyz",
-         [](auto& got) { return got.admin.operators == Strings{"super:xyz"} && !got.admin.reads_need_credentials(); }},
+        {"DigestAuthenticationProvider.superDigest=super:tpUq/4Pn5A64fVZyQ0gOJ8ZWqkY=",
+         [](auto& got) {
+             return got.admin.operators == Strings{"super:tpUq/4Pn5A64fVZyQ0gOJ8ZWqkY="} &&
+                    !got.admin.reads_need_credentials();
+         }},
         {"metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider",
          [](auto& got) { return got.metrics.enabled && got.metrics.port == 7000 && got.metrics.address.empty(); }},
     }));
@@ -139,7 +142,8 @@ TEST_CASE("what is wrong with the endpoint's keys, without the secrets among the
         {std::string("zabd.admin.operatorToken=") + kToken + "\nzabd.admin.readerToken=" + kToken,
          "zoo.cfg: zabd.admin.operatorToken and zabd.admin.readerToken are equal, which would make readers operators. "
          "Use two different tokens"},
-        {"zabd.admin.operatorTokenFile=/nowhere", "zoo.cfg:3: zabd.admin.operatorTokenFile=/nowhere cannot be read"},
+        {"zabd.admin.operatorTokenFile=/nowhere",
+         "zoo.cfg:3: zabd.admin.operatorTokenFile=/nowhere cannot be read: No such file or directory"},
         {"zabd.admin.operators=ann:password",
          "zoo.cfg:3: zabd.admin.operators=*** is not a comma-separated list of user:base64(SHA-1(user:password))"},
         {"zabd.admin.readers=:" + kHash,

@@ -170,9 +170,9 @@ TEST_CASE("myid says which of the servers this one is", "[server][ensemble]") {
           stranger.file() + ": contains 4, but zoo.cfg has no line server.4. Correct the number or add the line");
     const Member nameless{"1"};
     std::filesystem::remove(nameless.file());
-    CHECK(nameless.error_of(kThree) ==
-          nameless.file() +
-              ": cannot be read. The file must contain the number of this server, the N of its line server.N");
+    CHECK(nameless.error_of(kThree) == nameless.file() +
+                                           ": cannot be read: No such file or directory. The file must contain the "
+                                           "number of this server, the N of its line server.N");
 }
 
 TEST_CASE("blanks and brackets in addresses do no harm", "[server][ensemble]") {
