@@ -7,7 +7,8 @@
 
 namespace zabd {
 
-/// The name that `typed` most likely stands for: it differs in case, and in at most two characters. Empty: there is none.
+/// The name that `typed` most likely stands for: it differs in case, and in at most two characters. Empty: there is
+/// none.
 [[nodiscard]] std::string closest_name(std::string_view typed, std::span<const std::string> names);
 
 /// One word for sh, in quotes if it needs them, so that a suggested command can be copied.

@@ -1,7 +1,8 @@
 // Turns text as editors save it into UTF-8 with \n as its line end. Every file that people write goes through it.
 //
 // Effects   none.
-// Format    - A byte order mark is dropped. UTF-16 is recognised by its mark, or by the zero byte of its first character.
+// Format    - A byte order mark is dropped. UTF-16 is recognised by its mark, or by the zero byte of its first
+//             character.
 //           - Other bytes stay as they are, so a password in Latin-1 still matches.
 //           - \r\n is a line end. A single \r is one only if the beginning of the text has no \n.
 // Errors    kMalformed for UTF-32 and broken UTF-16. The text continues a file's name: "is not valid UTF-16...".

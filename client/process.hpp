@@ -49,8 +49,9 @@ public:
     void claim();
     /// True in the descendants of the process that has called claim(). Takes no lock.
     [[nodiscard]] bool inherited() const;
-    /// For an inherited object: whether this process takes the owner's place, as a daemon does. The first descendant that
-    /// asks after the owner's end does. A daemon may run before its parent exits, so the first call waits up to 0.5 s.
+    /// For an inherited object: whether this process takes the owner's place, as a daemon does. The first descendant
+    /// that asks after the owner's end does. A daemon may run before its parent exits, so the first call waits up to
+    /// 0.5 s.
     [[nodiscard]] bool succeeds() const;
 
 private:

@@ -15,8 +15,8 @@
 //           kazoo and go-zk sort this name first, which is right unless one of theirs is ahead. See fitting_twin() for
 //           that case. Until the twin is renamed, kazoo mistakes it for the holder, and its non-blocking acquire fails.
 //           So that not both fail, our contender then waits 200 ms, even with a time limit of zero.
-//           Curator lists twins as further participants. On ZooKeeper servers, kazoo's contenders() may list ours in the
-//           wrong order. A grant is lost with either node, and a fenced write checks the one in Curator's form.
+//           Curator lists twins as further participants. On ZooKeeper servers, kazoo's contenders() may list ours in
+//           the wrong order. A grant is lost with either node, and a fenced write checks the one in Curator's form.
 // Order     by N, which comes from the parent's signed 32-bit counter. After 2147483647 numbers become negative and may
 //           repeat; then only the nodes' czxids tell which node was created first.
 #pragma once

@@ -5,9 +5,9 @@
 //           The other one is what GET /api/v1/tree/PATH?recursive=true&data=true&acl=true and the admin UI produce.
 //           Paths are absolute, and the last line is {"end":true,"nodes":N}. Of an export of "/", /zookeeper is left
 //           out, as zabctl does.
-// Errors    The reader refuses a malformed line, an unknown field, no node at all, a missing end line, a wrong count, and a node whose
-//           data or ACL the export lacks or has only in part. Errors are kMalformed, and begin with "line N: " if one
-//           line is at fault.
+// Errors    The reader refuses a malformed line, an unknown field, no node at all, a missing end line, a wrong count,
+//           and a node whose data or ACL the export lacks or has only in part. Errors are kMalformed, and begin with
+//           "line N: " if one line is at fault.
 // Effects   none.
 #pragma once
 

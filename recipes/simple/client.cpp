@@ -256,8 +256,8 @@ Watch Client::watch_value(std::string_view path, std::function<void(const std::o
     require_callback(callback, node);
     const auto& origin = Access::origin(*this);
     auto values = translated([&] { return recipes::ConfigWatch(origin.handle, node); });
-    auto call = [callback = std::move(callback)](std::optional<client::NodeData> value) {
-        callback(value ? std::optional(Node{std::move(value->data), outer_stat(value->stat)}) : std::nullopt);
+    auto call = [callback = std::move(callback)](const std::optional<client::NodeData>& value) {
+        callback(value ? std::optional(Node{value->data, outer_stat(value->stat)}) : std::nullopt);
     };
     return start_with_current(origin, node, delivery_of(origin, std::move(values), std::move(call)));
 }

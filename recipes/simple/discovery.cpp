@@ -9,7 +9,7 @@ namespace {
 
 using recipes::PersistentEphemeral;
 
-const std::string& node_name(const std::string& name) {
+std::string node_name(const std::string& name) {
     if (name.empty() || name.contains('/'))
         throw Error(Errc::kBadArguments,
                     "'" + name + "' cannot name a service or an instance: it is empty or has a slash");

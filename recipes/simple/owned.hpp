@@ -17,8 +17,9 @@ class Owned {
 public:
     Owned(Origin origin, Recipe recipe) : origin_(std::move(origin)), recipe_(origin_.thread, std::move(recipe)) {}
     /// Passes the client and the arguments to the recipe's constructor.
-    explicit Owned(const Client& client, const auto&... arguments)
-        : Owned(Access::origin(client), Recipe(Access::origin(client).handle, arguments...)) {}
+    template <class... Arguments>
+    explicit Owned(const Client& client, Arguments&&... arguments)
+        : Owned(Access::origin(client), Recipe(Access::origin(client).handle, std::forward<Arguments>(arguments)...)) {}
 
     /// `function` is a member of the recipe, or takes the recipe as its first argument.
     auto call(auto function, const auto&... arguments) const {

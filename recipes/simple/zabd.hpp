@@ -212,10 +212,10 @@ struct Event {
 /// so a callback may take long and use the client. If it throws, the watch stays active, and any exception other than
 /// kClosed goes to Options::on_callback_error.
 ///
-/// A watch of a value, a leader or a service begins with the current state. That first call runs on the caller's thread,
-/// before the function that creates the watch returns, and its exceptions go to the caller. Later calls may skip states,
-/// but never miss the last one. If a later read is refused, as by an ACL, on_callback_error gets the Error once, and the
-/// watch keeps trying. A change that an ACL has hidden is noticed within three session timeouts.
+/// A watch of a value, a leader or a service begins with the current state. That first call runs on the caller's
+/// thread, before the function that creates the watch returns, and its exceptions go to the caller. Later calls may
+/// skip states, but never miss the last one. If a later read is refused, as by an ACL, on_callback_error gets the Error
+/// once, and the watch keeps trying. A change that an ACL has hidden is noticed within three session timeouts.
 class Watch {
 public:
     Watch(Watch&&) noexcept;
@@ -255,8 +255,9 @@ public:
     Stat set(std::string_view path, std::string_view data, std::int32_t version = kAnyVersion);
     void set_acl(std::string_view path, const std::vector<Acl>& acl, std::int32_t aversion = kAnyVersion);
     void remove(std::string_view path, std::int32_t version = kAnyVersion);
-    /// Deletes the node and all below it, and returns their number: 0 if it does not exist. Refuses "/". Up to 900 kB of
-    /// paths it is one transaction; above that, an error says how many nodes were deleted. Needs zabd, or ZooKeeper 3.6 or later.
+    /// Deletes the node and all below it, and returns their number: 0 if it does not exist. Refuses "/". Up to 900 kB
+    /// of paths it is one transaction; above that, an error says how many nodes were deleted. Needs zabd, or ZooKeeper
+    /// 3.6 or later.
     std::size_t remove_all(std::string_view path);
     /// Returns an entry for each operation: the path that a create has made, else an empty text.
     std::vector<std::string> commit(const Transaction& transaction);
@@ -340,9 +341,9 @@ using ContestOptions = LockOptions;
 
 /// A fair distributed lock. It is not re-entrant: each acquire() is a separate contender.
 ///
-/// If the session expires during a wait, the contender queues again. But a wait with a time limit fails with the retryable
-/// kContenderGone. So does a wait that began while the client held another grant, because that one is lost too. The same
-/// holds for elections and semaphores.
+/// If the session expires during a wait, the contender queues again. But a wait with a time limit fails with the
+/// retryable kContenderGone. So does a wait that began while the client held another grant, because that one is lost
+/// too. The same holds for elections and semaphores.
 class Lock {
 public:
     Lock(const Client& client, std::string path, const LockOptions& options = {});
@@ -461,10 +462,10 @@ private:
 
 // --- presence and service discovery ----------------------------------------------------------------------------------
 
-/// An ephemeral node that is created again after an expired session, or when somebody deletes it. The destructor deletes
-/// it in the background. It replaces an ephemeral node of another session, such as that of its crashed predecessor. An
-/// object whose node is replaced like that gives up: present() stays false, and set() fails with kNodeExists.
-/// It also gives up if an ACL or a quota refuses the new node. set() then throws that error.
+/// An ephemeral node that is created again after an expired session, or when somebody deletes it. The destructor
+/// deletes it in the background. It replaces an ephemeral node of another session, such as that of its crashed
+/// predecessor. An object whose node is replaced like that gives up: present() stays false, and set() fails with
+/// kNodeExists. It also gives up if an ACL or a quota refuses the new node. set() then throws that error.
 ///
 /// After kOperationTimeout from set() or remove(), the client keeps retrying in the background.
 class EphemeralNode {

@@ -7,8 +7,9 @@
 
 namespace zabd::recipes::subtree {
 
-/// Deletes a listed subtree. `paths` has parents before their children, and `condition` is for the root. Returns the number of
-/// deleted nodes. Nodes that others delete meanwhile do not count. Those that others create meanwhile are deleted too.
+/// Deletes a listed subtree. `paths` has parents before their children, and `condition` is for the root. Returns the
+/// number of deleted nodes. Nodes that others delete meanwhile do not count. Those that others create meanwhile are
+/// deleted too.
 boost::asio::awaitable<std::size_t> remove_listed(client::Client& client, std::vector<std::string> paths,
                                                   Condition condition, Bounds bounds);
 

@@ -48,8 +48,8 @@ public:
              std::int32_t version = client::kAnyVersion);
     void remove(const std::string& path, const Condition& condition = {});
     void check(const std::string& path, const Condition& condition = {});
-    /// Fails with NoNode unless the next sequential child of `parent` gets `suffix`, which counts the children that were
-    /// ever created. It creates such a child, and deletes it by the expected name.
+    /// Fails with NoNode unless the next sequential child of `parent` gets `suffix`, which counts the children that
+    /// were ever created. It creates such a child, and deletes it by the expected name.
     void check_creations(const std::string& parent, const std::string& suffix);
 
     [[nodiscard]] bool empty() const { return multi_.empty(); }

@@ -50,7 +50,8 @@ struct SetOperation {
 
     void declare(CLI::App& app);
     void add_to(client::Multi& multi) const;
-    /// Without data, the node would be emptied. That is allowed, with a warning, only where scripts of earlier releases do it.
+    /// Without data, the node would be emptied. That is allowed, with a warning, only where scripts of earlier releases
+    /// do it.
     void check_data(const Context& context) const;
     [[nodiscard]] Failure explain(const boost::system::error_code& error) const { return failure_of(error, path); }
     [[nodiscard]] std::string result_text(const std::string&) const { return "Set " + path; }

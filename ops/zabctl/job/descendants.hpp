@@ -4,8 +4,8 @@
 // - The command and its process groups need no /proc. All other descendants are found there.
 // - A daemon is an orphan in another session (setsid) that was not there at terminate(). The supervisor of a nested
 //   zabctl never counts as one.
-// - A wrapper is a program, other than a shell, that makes a process group for itself or its child: timeout, tini, sudo,
-//   zabctl. It passes SIGTERM on. So we signal its child, and those below it, only if that child outlives it.
+// - A wrapper is a program, other than a shell, that makes a process group for itself or its child: timeout, tini,
+//   sudo, zabctl. It passes SIGTERM on. So we signal its child, and those below it, only if that child outlives it.
 #pragma once
 
 #include "ops/zabctl/job/stop_schedule.hpp"

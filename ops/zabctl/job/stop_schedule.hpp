@@ -5,8 +5,8 @@
 // - Whatever else happens, the job gets both signals by the times of its latest lease.
 // - While the lease is renewed, a command that is asked once to stop may take any time. In all other cases SIGKILL
 //   comes at most `grace` after SIGTERM.
-// - The job gets SIGTERM once. systemd signals all processes of a unit, and a shell all of a group, one after the other.
-//   So a request to stop waits for kSettle, and then reached() tells who has the signal already.
+// - The job gets SIGTERM once. systemd signals all processes of a unit, and a shell all of a group, one after the
+//   other. So a request to stop waits for kSettle, and then reached() tells who has the signal already.
 #pragma once
 
 #include "base/time.hpp"

@@ -1,8 +1,8 @@
 // The process between zabctl and a job. It is a dead man's switch: it ends the job if zabctl stops renewing the lease,
 // or if zabctl's end of their socket closes.
 //
-// - The supervisor has a process group of its own, blocks all signals and prints nothing. So what stops, kills or blocks
-//   zabctl or its process group does not reach it.
+// - The supervisor has a process group of its own, blocks all signals and prints nothing. So what stops, kills or
+//   blocks zabctl or its process group does not reach it.
 // - The job gets a process group of its own, except on a terminal. A terminal has one foreground group, which the job
 //   must share with the rest of its pipeline and with the calling script.
 // - The witness is an idle `cat` in zabctl's group. If SIGTERM ends it, the sender has signalled that group or more.
