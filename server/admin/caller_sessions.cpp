@@ -8,9 +8,15 @@
 #include "server/admin/body.hpp"
 #include "server/admin/node_values.hpp"
 #include "server/admin/reply.hpp"
+#include "wire/connect.hpp"
+#include "wire/frame.hpp"
 #include "wire/jute.hpp"
+#include "wire/requests.hpp"
 
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/local/stream_protocol.hpp>
+#include <boost/asio/read.hpp>
+#include <boost/asio/write.hpp>
 #include <fmt/format.h>
 #include <sys/socket.h>
 
@@ -27,6 +33,7 @@ using client::kAsValue;
 using Clock = std::chrono::steady_clock;
 
 constexpr const char* kSecretHeader = "x-zabd-session";
+constexpr const char* kNotConfirmed = "this server did not confirm the session in time: try another member";
 
 [[noreturn]] void fail_not_serving(std::string_view why) { throw RequestFailed{error_reply(503, "NotServing", why)}; }
 
@@ -37,6 +44,39 @@ int socket_to_core(server::Queries& queries, const Caller& caller) {
         context.connect(caller, std::move(socket));
     });
     return ends[1];
+}
+
+std::string framed(const auto& record) {
+    std::string body;
+    wire::Encoder fields(body);
+    wire::encode(fields, record);
+    std::string frame;
+    wire::Encoder(frame).put_counted(body);
+    return frame;
+}
+
+/// Sends the handshake and closeSession in one write. A client would wait for the connect reply in between, and by then
+/// a quick owner has taken its session back. Returns that reply, if there was one, once the server has disconnected.
+asio::awaitable<std::optional<wire::ConnectReply>> resume_and_close(server::Queries& queries, const Caller& caller,
+                                                                    SessionSecret secret) {
+    wire::ConnectRequest handshake;
+    handshake.timeout_ms = static_cast<std::int32_t>(secret.timeout.count());
+    handshake.session = secret.session.id;
+    handshake.password = std::string_view(secret.session.password.data(), secret.session.password.size());
+    const auto frames = framed(handshake) + framed(wire::RequestHeader{1, wire::OpCode::kCloseSession});
+
+    const auto executor = co_await asio::this_coro::executor;
+    const int descriptor = socket_to_core(queries, caller);
+    if (descriptor < 0) co_return std::nullopt;
+    using Local = asio::local::stream_protocol;
+    const auto socket = std::make_shared<Local::socket>(executor, Local(), descriptor);
+    asio::steady_timer limit(executor, CallerSessions::kOperationMax);
+    limit.async_wait([socket](const boost::system::error_code&) { socket->close(); });
+
+    std::string received;
+    co_await asio::async_write(*socket, asio::buffer(frames), kAsValue);
+    co_await asio::async_read(*socket, asio::dynamic_buffer(received), kAsValue);
+    co_return wire::decode_connect_reply(received.erase(0, wire::kFramePrefixBytes));
 }
 
 /// The server checks a new session's identities and tenant limits at its first request. That request should not be a
@@ -190,40 +230,44 @@ asio::awaitable<CallerClient> CallerSessions::open(const Call& call, client::Mil
     co_return client;
 }
 
-asio::awaitable<CallerClient> CallerSessions::try_attach(const Call& call, SessionSecret secret) {
-    co_await require_serving();
+asio::awaitable<CallerClient> CallerSessions::attach(const Call& call) {
+    const auto secret = require_session(call.request);
     const auto attachment = std::make_shared<Attachment>();
-    attachment->slot = co_await acquire_slot(secret.session.id, call.caller.address);
-    // The caller may have retried at another member long ago, so this request may be stale.
-    if (call.request.hung_up()) fail_not_serving("the caller has closed its connection; nothing was done");
+    attachment->slot = co_await slot_to_resume(call, secret.session.id);
     attachment->client =
         connect(call.caller, {.session_timeout = secret.timeout, .session = secret.session, .renew_session = false});
     static_cast<void>(attachment->client->session());  // from now on its destructor leaves the session open
     const auto [error] = co_await attachment->client->connected(kOperationMax, kAsValue);
-    if (error == client::Errc::kSessionExpired) co_return nullptr;
-    if (error) fail_not_serving("this server did not confirm the session in time: try another member");
+    if (error == client::Errc::kSessionExpired) throw RequestFailed{session_ended_reply()};
+    if (error) fail_not_serving(kNotConfirmed);
     co_return CallerClient(attachment, attachment->client.get());
 }
 
-asio::awaitable<CallerClient> CallerSessions::attach(const Call& call) {
-    const auto secret = require_session(call.request);
-    auto client = co_await try_attach(call, secret);
-    if (!client) throw RequestFailed{session_ended_reply()};
-    co_return client;
+/// The owner's reconnect may cut our connection: after our closeSession, which then takes effect a little later, or
+/// while the leader revalidates the session for us. So check and retry.
+asio::awaitable<bool> CallerSessions::close(const Call& call, SessionSecret secret) {
+    constexpr client::Millis kPause{20};
+    bool resumed = false;
+    for (const auto deadline = Clock::now() + kOperationMax; Clock::now() < deadline;) {
+        const auto slot = co_await slot_to_resume(call, secret.session.id);
+        const auto reply = co_await resume_and_close(queries_, call.caller, secret);
+        if (reply && reply->session == SessionId::kNone) co_return resumed;
+        resumed = resumed || reply.has_value();
+        const bool open = co_await is_open(secret.session.id);
+        if (resumed && !open) co_return true;
+        asio::steady_timer pause(executor_, kPause);
+        co_await pause.async_wait(kAsValue);
+    }
+    if (!resumed) fail_not_serving(kNotConfirmed);
+    throw RequestFailed{error_reply(504, "Timeout", "the session did not end in time: try again")};
 }
 
-/// Client::close() does not report success, and it fails if the owner reconnects meanwhile. So check and retry.
-asio::awaitable<bool> CallerSessions::close(const Call& call, SessionSecret secret) {
-    constexpr int kAttemptsMax = 8;
-    for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
-        const auto client = co_await try_attach(call, secret);
-        if (!client) co_return attempt != 0;
-        co_await client->close(kAsValue);
-        const bool open = co_await is_open(secret.session.id);
-        if (!open) co_return true;
-    }
-    throw RequestFailed{
-        error_reply(504, "Timeout", "the session is still open: its client resumed it after every attempt")};
+asio::awaitable<std::shared_ptr<void>> CallerSessions::slot_to_resume(const Call& call, SessionId id) {
+    co_await require_serving();
+    auto slot = co_await acquire_slot(id, call.caller.address);
+    // The caller may have retried at another member long ago, so this request may be stale.
+    if (call.request.hung_up()) fail_not_serving("the caller has closed its connection; nothing was done");
+    co_return slot;
 }
 
 asio::awaitable<std::shared_ptr<void>> CallerSessions::acquire_slot(SessionId id, std::string address) {

@@ -96,8 +96,7 @@ private:
 
     boost::asio::awaitable<core::Status> require_serving() const;
     [[nodiscard]] CallerClient connect(const Caller& caller, client::Options options) const;
-    /// Null: the session has ended, or the secret is wrong.
-    boost::asio::awaitable<CallerClient> try_attach(const Call& call, SessionSecret secret);
+    boost::asio::awaitable<std::shared_ptr<void>> slot_to_resume(const Call& call, SessionId id);
     void evict_if_full();
     void close_idle_later();
     /// Waits for exclusive use of a session. Pass SessionId::kNone to open one; an address opens one at a time.

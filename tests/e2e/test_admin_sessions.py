@@ -1,6 +1,8 @@
 """Sessions, connections and watches as the HTTP endpoint shows them, and ending a session from there."""
 
 import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 
 import pytest
 
@@ -109,6 +111,24 @@ def test_closing_a_session_takes_its_ephemerals_along(server, clients):
     assert other.call(Op.EXISTS, wire.exists("/stays")).err == wire.Err.OK
     with pytest.raises(wire.ConnectionClosed):
         link.result(Op.EXISTS, wire.exists("/stays"))
+
+
+def takes_session_back(server, link):
+    """Reconnects as fast as it can once the server has disconnected `link`."""
+    session = link.session
+    while True:
+        # Without a reply, the session is just ending.
+        with wire.RawConnection(server.host, server.port) as spare, suppress(wire.ConnectionClosed):
+            assert link.closed_by_server()
+            return spare.connect(session_id=session.session_id, password=session.password).timeout_ms > 0
+
+
+def test_a_client_that_reconnects_at_once_cannot_save_its_session_from_being_closed(server):
+    for _ in range(50):
+        with wire.open_session(server) as link, ThreadPoolExecutor(1) as pool:
+            saved = pool.submit(takes_session_back, server, link)
+            assert server.http("DELETE", f"{API}/sessions/{hex_id(link)}").status == 200
+            assert not saved.result()
 
 
 def test_who_closed_a_session_is_in_the_audit_log(tmp_path):
