@@ -1,7 +1,6 @@
 #include "znode/prepare.hpp"
 
 #include "base/assert.hpp"
-#include "wire/czxid_conditions.hpp"
 #include "wire/requests.hpp"
 #include "wire/txns.hpp"
 #include "znode/open_acl.hpp"
@@ -10,11 +9,10 @@
 #include "znode/prefetch.hpp"
 #include "znode/quota.hpp"
 #include "znode/sequence_counter.hpp"
+#include "znode/write_requests.hpp"
 
 #include <memory>
 #include <optional>
-#include <set>
-#include <span>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -27,141 +25,6 @@ using wire::AclList;
 using wire::CreateMode;
 using wire::ErrorCode;
 using wire::OpCode;
-
-// --- requests --------------------------------------------------------------------------------------------------------
-
-struct Creation {
-    wire::CreateRequest node;
-    std::int64_t ttl_ms = 0;
-    bool open = false;  // the ACL, in place of node.acl
-};
-
-using Request =
-    std::variant<Creation, wire::VersionedRequest, wire::SetDataRequest, wire::SetAclRequest, wire::PathRequest>;
-
-struct RequestedOperation {
-    OpCode op = OpCode::kError;
-    Request request;
-    std::optional<Zxid> czxid{};  // that its node must have
-    std::size_t bytes_after = 0;  // in the body
-};
-
-bool known(CreateMode mode) { return mode >= CreateMode::kPersistent && mode <= CreateMode::kPersistentSequentialTtl; }
-bool with_ttl(CreateMode mode) {
-    return mode == CreateMode::kPersistentTtl || mode == CreateMode::kPersistentSequentialTtl;
-}
-bool sequential(CreateMode mode) {
-    return mode == CreateMode::kPersistentSequential || mode == CreateMode::kEphemeralSequential ||
-           mode == CreateMode::kPersistentSequentialTtl;
-}
-bool ephemeral(CreateMode mode) { return mode == CreateMode::kEphemeral || mode == CreateMode::kEphemeralSequential; }
-
-template <class T>
-T next(wire::Decoder& in) {
-    T record{};
-    wire::decode(in, record);
-    return record;
-}
-
-template <class T>
-Request next_request(wire::Decoder& in) {
-    Request request(std::in_place_type<T>);
-    wire::decode(in, std::get<T>(request));
-    return request;
-}
-
-Request next_creation(wire::Decoder& in) {
-    Request request(std::in_place_type<Creation>);
-    auto& creation = std::get<Creation>(request);
-    creation.open = decode_but_open_acl(in, creation.node);
-    return request;
-}
-
-Creation next_ttl_creation(wire::Decoder& in) {
-    auto record = next<wire::CreateTtlRequest>(in);
-    return {{record.path, record.data, std::move(record.acl), record.mode}, record.ttl_ms};
-}
-
-/// Decodes the next operation. Callers must check in.failed().
-RequestedOperation next_operation(OpCode op, wire::Decoder& in) {
-    if (op == OpCode::kDeleteContainer) return {op, next_request<wire::PathRequest>(in)};  // from the reaper
-    using enum wire::RequestRecord;
-    switch (wire::info_of(op).record) {
-        case kCreate: return {op, next_creation(in)};
-        case kCreateTtl: return {op, next_ttl_creation(in)};
-        case kVersioned: return {op, next_request<wire::VersionedRequest>(in)};
-        case kSetData: return {op, next_request<wire::SetDataRequest>(in)};
-        case kSetAcl: return {op, next_request<wire::SetAclRequest>(in)};
-        default: in.fail(); return {};
-    }
-}
-
-/// In a multi, the flags decide what is created, not the opcode, as in ZooKeeper. Flags with a TTL leave the opcode as
-/// it is, and the checks refuse the operation unless that is createTTL.
-OpCode op_by_flags(OpCode op, CreateMode mode) {
-    if (mode == CreateMode::kContainer) return OpCode::kCreateContainer;
-    const bool plain = known(mode) && !with_ttl(mode);
-    return plain && (op == OpCode::kCreateContainer || op == OpCode::kCreateTtl) ? OpCode::kCreate : op;
-}
-
-bool allowed_in_multi(OpCode op) { return op != OpCode::kSetAcl && op != OpCode::kDeleteContainer; }
-
-/// Reads what follows the request's own fields. Anything but czxid conditions is ignored there, as in ZooKeeper.
-void read_czxid_conditions(wire::Decoder& in, std::span<RequestedOperation> operations) {
-    if (in.failed() || !in.rest().ends_with(wire::kCzxidMark)) return;
-    for (const auto& condition : next<std::vector<wire::CzxidCondition>>(in)) {
-        const auto index = static_cast<std::size_t>(condition.operation);
-        if (index >= operations.size() || std::holds_alternative<Creation>(operations[index].request)) return in.fail();
-        operations[index].czxid = condition.czxid;
-    }
-    if (in.rest() != wire::kCzxidMark) in.fail();
-}
-
-/// A write that is no multi. Callers must check in.failed().
-RequestedOperation decode_single(OpCode op, wire::Decoder& in) {
-    auto operation = next_operation(op, in);
-    operation.bytes_after = in.rest().size();
-    read_czxid_conditions(in, {&operation, 1});
-    return operation;
-}
-
-/// nullopt if an operation is malformed or not allowed in a multi, or the end mark is missing.
-std::optional<std::vector<RequestedOperation>> decode_multi(std::string_view body) {
-    wire::Decoder in(body);
-    std::vector<RequestedOperation> operations;
-    constexpr std::size_t kUsualMax = 16;
-    operations.reserve(kUsualMax);
-    while (const auto requested = wire::next_in_multi(in)) {
-        operations.push_back(next_operation(*requested, in));
-        auto& [op, request, czxid, bytes_after] = operations.back();
-        bytes_after = in.rest().size();
-        if (in.failed() || !allowed_in_multi(op)) return std::nullopt;
-        if (const auto* creation = std::get_if<Creation>(&request)) op = op_by_flags(op, creation->node.mode);
-    }
-    read_czxid_conditions(in, operations);
-    if (in.failed()) return std::nullopt;
-    return operations;
-}
-
-/// None if the write is malformed.
-std::vector<RequestedOperation> decode_write(OpCode op, std::string_view body) {
-    std::vector<RequestedOperation> operations;
-    if (op == OpCode::kMulti) return decode_multi(body).value_or(operations);
-    wire::Decoder in(body);
-    if (auto operation = decode_single(op, in); !in.failed()) operations.push_back(std::move(operation));
-    return operations;
-}
-
-std::string_view requested_path(const RequestedOperation& operation) {
-    const auto path = [](const auto& request) {
-        if constexpr (requires { request.node; }) {
-            return request.node.path;
-        } else {
-            return request.path;
-        }
-    };
-    return std::visit(path, operation.request);
-}
 
 template <class Record>
 void put(const Record& record, std::string& bytes) {
@@ -188,10 +51,6 @@ ErrorCode check_mode(OpCode op, const Creation& creation, bool extended_types) {
     if (with_ttl(mode) && (creation.ttl_ms < 1 || creation.ttl_ms > kTtlMsMax)) return ErrorCode::kBadArguments;
     return ErrorCode::kOk;
 }
-
-/// createContainer creates a container and never an ephemeral, whatever its flags say. A create with the container flag
-/// creates a persistent node. Both as in ZooKeeper.
-bool makes_ephemeral(OpCode op, CreateMode mode) { return op != OpCode::kCreateContainer && ephemeral(mode); }
 
 /// Checks one operation after another. A valid operation changes the overlay and appends the body of its transaction,
 /// whose type is the operation's opcode.
@@ -453,7 +312,7 @@ void put_header(OpCode type, const WriteContext& context, std::string& txn) {
 /// Appends the transaction body of a single operation.
 ErrorCode put_operation(OperationPreparer& preparer, OpCode op, std::string_view request, std::string& txn) {
     wire::Decoder in(request);
-    auto operation = decode_single(op, in);
+    auto operation = decode_single_request(op, in);
     return in.failed() ? ErrorCode::kMarshallingError : preparer.run(operation, txn);
 }
 
@@ -472,7 +331,7 @@ void put_failed_multi(std::size_t operations, std::size_t failed, ErrorCode erro
 /// the body says so and the overlay is rolled back.
 ErrorCode put_multi(OperationPreparer& preparer, Overlay& overlay, std::size_t bytes_max, std::string_view request,
                     std::string& txn) {
-    auto operations = decode_multi(request);
+    auto operations = decode_multi_request(request);
     if (!operations) return ErrorCode::kMarshallingError;
     preparer.prefetch_nodes(*operations);
     const auto begin = txn.size();
@@ -569,53 +428,6 @@ void Preparer::prepare_close_session(const WriteContext& context, std::string& t
 
 void Preparer::prepare_unlisted_close(const WriteContext& context, std::string& txn) {
     put_header(OpCode::kCloseSession, context, txn);
-}
-
-std::vector<std::string_view> requested_ephemerals(OpCode op, std::string_view body) {
-    std::vector<std::string_view> paths;
-    if (op == OpCode::kSetData || op == OpCode::kDelete) return paths;  // frequent, and not worth decoding
-    for (const auto& operation : decode_write(op, body)) {
-        const auto* creation = std::get_if<Creation>(&operation.request);
-        if (creation && makes_ephemeral(operation.op, creation->node.mode)) paths.push_back(creation->node.path);
-    }
-    return paths;
-}
-
-std::string resolve_czxid_conditions(OpCode op, std::string_view body, const Tree& tree) {
-    std::string plain(body);
-    const auto operations = decode_write(op, body);
-    if (operations.empty()) return plain;
-    std::set<std::string_view> deleted;  // by earlier operations
-    for (const auto& operation : operations) {
-        const auto path = requested_path(operation);
-        const auto* node = deleted.contains(path) ? nullptr : tree.find(path);
-        if (operation.op == OpCode::kDelete) deleted.insert(path);
-        if (!operation.czxid || (node && node->czxid == *operation.czxid)) continue;
-        const bool wrapped = node && (operation.op == OpCode::kSetAcl ? node->aversion() : node->version()) < 0;
-        const auto version_at = body.size() - operation.bytes_after - sizeof(std::int32_t);  // the last field
-        wire::InPlaceEncoder(&plain[version_at]).put_int(wrapped ? INT32_MAX : -2);          // 2^31 writes away
-    }
-    plain.resize(body.size() - operations.back().bytes_after);
-    if (op == OpCode::kMulti) put(wire::kMultiEnd, plain);
-    return plain;
-}
-
-bool zookeeper_can_parse(OpCode op, std::string_view body) {
-    if (op == OpCode::kCloseSession) return true;
-    if (op == OpCode::kReconfig) return wire::decoded<wire::ReconfigRequest>(body).has_value();
-    if (op != OpCode::kMulti) {
-        wire::Decoder in(body);
-        (void)next_operation(op, in);
-        return !in.failed();
-    }
-    const auto operations = decode_multi(body);
-    return operations && std::ranges::all_of(*operations, [](const RequestedOperation& operation) {
-               const auto* creation = std::get_if<Creation>(&operation.request);
-               if (!creation) return true;
-               const auto mode = creation->node.mode;
-               const bool needs_no_ttl = mode >= wire::CreateMode::kPersistent && mode <= wire::CreateMode::kContainer;
-               return (creation->open || creation->node.acl) && (needs_no_ttl || operation.op == OpCode::kCreateTtl);
-           });
 }
 
 }  // namespace zabd::znode

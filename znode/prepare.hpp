@@ -95,15 +95,4 @@ private:
     PrepareOptions options_;
 };
 
-/// The paths, as the client wrote them, at which this write would create ephemerals. None if it is malformed.
-[[nodiscard]] std::vector<std::string_view> requested_ephemerals(wire::OpCode op, std::string_view body);
-
-/// The write without its czxid conditions (wire/czxid_conditions.hpp), for a leader that may not know them. If one does
-/// not hold in `tree`, its operation gets a version that the node does not have, so the leader refuses it as usual.
-[[nodiscard]] std::string resolve_czxid_conditions(wire::OpCode op, std::string_view body, const Tree& tree);
-
-/// Whether ZooKeeper 3.9 can parse this write. If its leader cannot, it proposes the last zxid again, and never commits
-/// anything after that.
-[[nodiscard]] bool zookeeper_can_parse(wire::OpCode op, std::string_view body);
-
 }  // namespace zabd::znode

@@ -1,7 +1,7 @@
 #include "core/clients/dispatcher.hpp"
 
 #include "base/assert.hpp"
-#include "znode/prepare.hpp"
+#include "znode/write_requests.hpp"
 
 namespace zabd::core {
 namespace {

@@ -3,6 +3,7 @@
 #include "base/assert.hpp"
 #include "base/text.hpp"
 #include "core/clients/reads.hpp"
+#include "core/clients/write_replies.hpp"
 #include "wire/error_codes.hpp"
 #include "wire/frame_writer.hpp"
 #include "wire/jute.hpp"
@@ -13,7 +14,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <span>
 #include <string>
 #include <utility>
 
@@ -36,53 +36,6 @@ bool front_is_ready(const Client& client) {
 
 bool changes_state(const PendingRequest& waiting) {
     return is_write(waiting.op) || waiting.op == OpCode::kCreateSession;
-}
-
-/// The type that an operation has in a multi's reply: all creates whose reply has a stat are create2 there.
-OpCode answered_as(OpCode type) {
-    const bool with_stat = type == OpCode::kCreateContainer || type == OpCode::kCreateTtl;
-    return with_stat ? OpCode::kCreate2 : type;
-}
-
-void encode_result(OpCode op, const znode::OperationResult& result, wire::Encoder& out) {
-    switch (op) {
-        case OpCode::kCreate: return wire::encode(out, wire::PathReply{result.path});
-        case OpCode::kCreate2:
-        case OpCode::kCreateContainer:
-        case OpCode::kCreateTtl: return wire::encode(out, wire::PathStatReply{result.path, result.stat});
-        case OpCode::kSetData:
-        case OpCode::kSetAcl: return wire::encode(out, wire::StatReply{result.stat});
-        case OpCode::kReconfig: return wire::encode(out, wire::DataReply{result.data, result.stat});
-        default: return;  // header only
-    }
-}
-
-void encode_multi(std::span<const znode::OperationResult> results, wire::Encoder& out) {
-    for (const auto& result : results) {
-        const bool is_error = result.type == OpCode::kError;
-        wire::encode(out, wire::MultiHeader{is_error ? OpCode::kError : answered_as(result.type), false, result.error});
-        if (is_error) {
-            wire::encode(out, wire::ErrorReply{result.error});
-        } else {
-            encode_result(result.type, result, out);
-        }
-    }
-    wire::encode(out, wire::kMultiEnd);
-}
-
-/// Appends the reply's body and returns the error for its header. `op` is the operation that the client requested,
-/// `type` the type of the transaction. If an operation of a multi fails, the transaction is still a multi: the error is
-/// then in its results, not in the header.
-ErrorCode encode_write_reply(OpCode op, OpCode type, std::span<const znode::OperationResult> results,
-                             wire::Encoder& out) {
-    if (type == OpCode::kMulti) {
-        encode_multi(results, out);
-        return ErrorCode::kOk;
-    }
-    ZABD_ASSERT(results.size() == 1);
-    if (results[0].error != ErrorCode::kOk) return results[0].error;
-    encode_result(op, results[0], out);
-    return ErrorCode::kOk;
 }
 
 }  // namespace

@@ -3,7 +3,7 @@
 #include "base/assert.hpp"
 #include "core/request.hpp"
 #include "znode/path.hpp"
-#include "znode/prepare.hpp"
+#include "znode/write_requests.hpp"
 
 #include <algorithm>
 #include <chrono>

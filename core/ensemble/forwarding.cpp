@@ -3,7 +3,7 @@
 #include "base/assert.hpp"
 #include "wire/czxid_conditions.hpp"
 #include "wire/requests.hpp"
-#include "znode/prepare.hpp"
+#include "znode/write_requests.hpp"
 
 #include <algorithm>
 #include <string>

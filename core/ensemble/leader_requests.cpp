@@ -4,7 +4,7 @@
 #include "core/request.hpp"
 #include "wire/attachment.hpp"
 #include "znode/owner.hpp"
-#include "znode/prepare.hpp"
+#include "znode/write_requests.hpp"
 
 #include <string>
 #include <utility>

@@ -4,6 +4,7 @@
 #include "tests/catch.hpp"
 #include "wire/czxid_conditions.hpp"
 #include "znode/owner.hpp"
+#include "znode/write_requests.hpp"
 
 #include <random>
 #include <string>
