@@ -151,8 +151,11 @@ std::optional<std::string> SlowCommits::committed(Instant now, Zxid up_to) {
 }
 
 std::string SlowCommits::line(Millis took) const {
-    auto text = "writes have become slow: the last one was on the disks of a quorum after " + ms(took) + ", usually " +
+    const bool alone = sample_->took.size() == 1;  // one disk was a quorum
+    auto text = std::string("writes have become slow: the last one was on ") +
+                (alone ? "disk" : "the disks of a quorum") + " after " + ms(took) + ", usually " +
                 ms(Millis(static_cast<std::int64_t>(*usual_ms_))) + ".";
+    if (alone) return text;
     for (const auto& [server, time] : sample_->took)
         text += (server == self_ ? " Our disk had it after " : " " + server_name(server) + " after ") + ms(time) + ".";
     return text;

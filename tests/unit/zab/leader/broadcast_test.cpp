@@ -72,6 +72,20 @@ TEST_CASE("a leader whose writes turn ten times slower names whom it waited for,
     CHECK(again == 0);
 }
 
+TEST_CASE("a standalone server whose writes turn slow speaks of no quorum", "[zab]") {
+    SlowCommits commits(kSelf);
+    Instant now{Millis(1000)};
+    std::optional<std::string> line;
+    for (Counter counter = 1; counter < 1010 && !line; ++counter) {
+        const auto zxid = Zxid::of(1, counter);
+        commits.proposed(now, zxid);
+        now += Millis(counter < 1000 ? 3 : 300);
+        commits.durable(now, kSelf, zxid);
+        line = commits.committed(now, zxid);
+    }
+    CHECK(line == "writes have become slow: the last one was on disk after 300 ms, usually 3 ms.");
+}
+
 TEST_CASE("writes that were always slow are nothing to say", "[zab]") {
     SlowCommits commits(kSelf);
     Instant now{};
