@@ -55,6 +55,7 @@ set_tests_properties(e2e/kubernetes_cluster e2e/mixed_heavy e2e/mixed_failures e
     e2e/recipe_sweeps e2e/simple_fetched e2e/nginx_timeout PROPERTIES LABELS e2e-long)
 set_tests_properties(e2e/kubernetes_upgrades e2e/kubernetes_scaling e2e/kubernetes_max_unavailable e2e/migration_guide
     PROPERTIES LABELS e2e-long TIMEOUT 2400)
+set_tests_properties(e2e/solr e2e/flink PROPERTIES LABELS applications-long RUN_SERIAL ON)      # each has several JVMs
 zabd_e2e_test(kubernetes_scaling-usual test_kubernetes_scaling.py e2e-full 900 -k usual)
 
 zabd_e2e_test(differential-long test_differential.py e2e-long 7200 --operations 400000)
