@@ -31,15 +31,18 @@ enum class Limit : std::uint8_t {
     kDisk,
     kInFlight,
     kAnswerBytes,
+    // Of ClickHouse Keeper's operations.
+    kListingSize,
+    kSubtreeSize,
 };
 
-inline constexpr std::array<std::string_view, 18> kLimitNames{
+inline constexpr std::array<std::string_view, 20> kLimitNames{
     "requests",           "bytes",           "sessions",         "watches",
     "ephemerals",         "soft_quota",      "hard_quota",       "sequence_counter",
     "connection_watches", "ephemeral_paths", "multi_read_bytes", "transaction_bytes",
     "not_reading",        "memory",          "watch_memory",     "disk",
-    "in_flight",          "answer_bytes"};
-static_assert(kLimitNames.size() == static_cast<std::size_t>(Limit::kAnswerBytes) + 1);
+    "in_flight",          "answer_bytes",    "listing_size",     "subtree_size"};
+static_assert(kLimitNames.size() == static_cast<std::size_t>(Limit::kSubtreeSize) + 1);
 
 [[nodiscard]] constexpr std::string_view name_of(Limit limit) { return kLimitNames[static_cast<std::size_t>(limit)]; }
 

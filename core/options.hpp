@@ -18,6 +18,11 @@
 
 namespace zabd::core {
 
+/// For one multiRead or listWithContents, which takes one step: the bytes of its answer, and the children that it lists
+/// with their contents.
+inline constexpr std::size_t kMultiReadBytesMax = 32 << 20;
+inline constexpr std::size_t kListedChildrenMax = 50'000;
+
 /// How clients get their identities (clients/authentication.hpp).
 struct AuthenticationOptions {
     std::size_t identities_max = 1000;  // per connection
@@ -53,6 +58,7 @@ struct Options {
     bool audit = false;      // report clients' changes as Audited
     Millis slow_request{0};  // report requests that take at least this long, with their stages (Event); 0: none
     bool linearizable_reads = false;  // a quorum confirms every read, as if the client had sent a sync before it
+    bool keeper_flags = true;         // see keeper_flags.hpp
 
     // The disk.
     std::uint64_t log_overhead_bytes_max = 4096 + 80;  // what a record takes in the log beyond its transaction, at most

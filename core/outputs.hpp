@@ -141,12 +141,13 @@ struct ServerRole {
 struct Event {
     enum class Kind {
         kSessionExpired,
-        kSessionRefused,  // it is not open. In this and the next five `detail` is the client's address
+        kSessionRefused,  // it is not open. In this and the next six `detail` is the client's address
         kPasswordRefused,
         kClientAhead,  // the client has seen `zxid`, which is newer than this server's last transaction
         kAuthenticationRefused,
         kTooManyLogins,
-        kOtherEnsemble,  // the client expects an ensemble of another name
+        kOtherEnsemble,   // the client expects an ensemble of another name
+        kTracingRefused,  // see wire::kProtocolTracing
         kEpochAdvanced,
         kReaped,
         kRole,

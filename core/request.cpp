@@ -1,5 +1,6 @@
 #include "core/request.hpp"
 
+#include "wire/keeper.hpp"
 #include "wire/requests.hpp"
 #include "znode/path.hpp"
 
@@ -26,6 +27,10 @@ std::string_view next_path(OpCode op, wire::Decoder& in) {
         case kSetAcl: return path_of_next<wire::SetAclRequest>(in);
         case kRead: return path_of_next<wire::ReadRequest>(in);
         case kPath: return path_of_next<wire::PathRequest>(in);
+        case kFilteredList: return path_of_next<wire::FilteredListRequest>(in);
+        case kListWithContents: return path_of_next<wire::ListWithContentsRequest>(in);
+        case kRemoveRecursive: return path_of_next<wire::RemoveRecursiveRequest>(in);
+        case kCheckStat: return path_of_next<wire::CheckStatRequest>(in);
         case kOther: break;
     }
     return {};
@@ -55,6 +60,11 @@ std::optional<Request> parse_request(std::string_view frame, Instant since) {
     request->since = since;
     if (in.failed()) request.reset();
     return request;
+}
+
+std::string_view body_of(std::string_view frame) {
+    const auto request = parse_request(frame, {});
+    return request ? request->body : std::string_view();
 }
 
 Operations operations_of(OpCode op, std::string_view body) {

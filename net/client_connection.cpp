@@ -4,6 +4,7 @@
 #include "base/big_endian.hpp"
 #include "base/host_port.hpp"
 #include "net/tls/first_byte.hpp"
+#include "wire/connect.hpp"
 
 #include <boost/asio/post.hpp>
 #include <sys/epoll.h>
@@ -234,6 +235,7 @@ void Connection::handle_start(std::string_view bytes) {
         deadline_ = kNever;  // its answer may take long
         return server_.events.on_word(id_, word, std::string_view(start_).substr(kWordBytes, *argument_bytes));
     }
+    if (!wire::correct_connect_length(start_)) return;
     if (!adopted_ && server_.limiter.clients_full()) {
         ++server_.counts.rejected;
         server_.refused.push_back({Refusal::Reason::kMemory, address_});

@@ -241,7 +241,7 @@ private:
     bool in_write_queue_ = false;
     bool adopted_ = false;    // came from ClientServer::adopt(), not from a listener
     bool had_frame_ = false;  // the first frame was complete
-    std::string start_;       // received part of the first four bytes, or of a word and its argument
+    std::string start_;       // the first bytes, until they show a word with its argument, or a frame's length
     wire::FrameSplitter splitter_;
     Outbox sending_;
     Outbox outbox_;  // follows sending_

@@ -15,6 +15,14 @@ void put_trailing_flag(Encoder& out, const std::optional<bool>& flag) {
 
 }  // namespace
 
+bool correct_connect_length(std::string& start) {
+    constexpr std::int32_t kUsualBytes = 45;
+    Decoder in(start);
+    const bool usual = in.get_int() == kUsualBytes;
+    if (usual && in.get_int() == kProtocolXid64) InPlaceEncoder(start.data()).put_int(kUsualBytes + 1);
+    return !in.failed();
+}
+
 std::optional<ConnectRequest> decode_connect_request(std::string_view frame) {
     Decoder in(frame);
     ConnectRequest request;

@@ -37,11 +37,12 @@ enum class WarningKind : std::uint8_t {
     kCorruption,
     kRestart,
     kPort,
+    kKeeperFlags,
     kOther,
 };
-inline constexpr std::array<std::string_view, 10> kWarningNames{"disk_full",  "disk_space",  "memory",  "sequence",
-                                                                "child_list", "certificate", "archive", "damage",
-                                                                "restart",    "port"};
+inline constexpr std::array<std::string_view, 11> kWarningNames{"disk_full",  "disk_space",  "memory",      "sequence",
+                                                                "child_list", "certificate", "archive",     "damage",
+                                                                "restart",    "port",        "keeper_flags"};
 static_assert(kWarningNames.size() == static_cast<std::size_t>(WarningKind::kOther));
 
 [[nodiscard]] std::string_view kind_name(RefusalKind kind);

@@ -2,6 +2,8 @@
 
 #include "wire/jute.hpp"
 
+#include <algorithm>
+
 namespace zabd::wire {
 namespace {
 
@@ -13,9 +15,13 @@ constexpr std::size_t kReportEndBytes = 4 + kReportMark.size();
 std::string report_trailer(const MemberReport& report) {
     auto bytes = encoded(report) + encoded(report.memory) + encoded(report.takes_messages) +
                  encoded(report.memory.reach) + encoded(report.checks_czxids);
-    if (report.ids)
-        for (const auto id : {report.ids->sender, report.ids->receiver})
-            bytes += encoded(static_cast<std::int32_t>(id));
+    const auto add_id = [&](ServerId id) { bytes += encoded(static_cast<std::int32_t>(id)); };
+    if (report.ids) {
+        add_id(report.ids->sender);
+        add_id(report.ids->receiver);
+        bytes += encoded(static_cast<std::int32_t>(report.with_keeper_operations.size()));
+        std::ranges::for_each(report.with_keeper_operations, add_id);
+    }
     return bytes + encoded(static_cast<std::int32_t>(bytes.size())) + std::string(kReportMark);
 }
 
@@ -34,6 +40,8 @@ std::optional<MemberReport> cut_report(std::string_view& frame) {
     decode(in, report.checks_czxids);
     const MemberReport::Ids ids{static_cast<ServerId>(in.get_int()), static_cast<ServerId>(in.get_int())};
     if (!in.failed()) report.ids = ids;
+    for (auto left = in.get_count(sizeof(std::int32_t)).value_or(0); left != 0; --left)
+        report.with_keeper_operations.push_back(static_cast<ServerId>(in.get_int()));
     frame = frame.substr(0, end - length);
     return report;
 }

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace zabd::wire {
 
@@ -49,6 +50,8 @@ struct MemberReport {
         ServerId receiver{};
     };
     std::optional<Ids> ids{};
+    /// The members that the sender knows to have the operations of keeper.hpp, itself included. Only after `ids`.
+    std::vector<ServerId> with_keeper_operations{};
 
     static void fields(auto& self, auto&& visit) {
         visit(self.receiver, self.sender, self.digest, self.sample_zxid, self.sample_digest, self.confirmed,

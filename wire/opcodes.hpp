@@ -39,6 +39,13 @@ enum class OpCode : std::int32_t {
     kSetWatches2 = 105,
     kAddWatch = 106,
     kWhoAmI = 107,
+    kFilteredList = 500,  // this and the next six are ClickHouse Keeper's (keeper.hpp). None is a type of transaction
+    kCheckNotExists = 501,
+    kCreateIfNotExists = 502,
+    kRemoveRecursive = 503,
+    kCheckStat = 504,
+    kTryRemove = 505,
+    kListWithContents = 506,
     kCreateSession = -10,  // inside the server only
     kCloseSession = -11,
     kError = -1,  // type of the transaction for a failed request
@@ -54,13 +61,26 @@ enum class OpKind : std::uint8_t {
 
 /// The body of a client's request for one node: kCreate is CreateRequest in requests.hpp, and so on. The node's path
 /// counts for tenants' limits, the load statistics and the audit log. kOther: the request counts without a path.
-enum class RequestRecord : std::uint8_t { kCreate, kCreateTtl, kVersioned, kSetData, kSetAcl, kRead, kPath, kOther };
+enum class RequestRecord : std::uint8_t {
+    kCreate,
+    kCreateTtl,
+    kVersioned,
+    kSetData,
+    kSetAcl,
+    kRead,
+    kPath,
+    kOther,
+    kFilteredList,
+    kRemoveRecursive,
+    kCheckStat,
+    kListWithContents,
+};
 
 struct OpInfo {
     OpCode op = OpCode::kError;
     OpKind kind = OpKind::kOther;
     RequestRecord record = RequestRecord::kOther;
-    std::string_view name = "unknown";   // in ZooKeeper's documentation
+    std::string_view name = "unknown";   // in ZooKeeper's or Keeper's documentation
     std::string_view short_name = "NA";  // in the four-letter word cons
     std::string_view audit_name{};       // in ZooKeeper's audit log, or ours if ZooKeeper does not audit the operation
 };
@@ -97,6 +117,15 @@ inline constexpr OpInfo kOpTable[] = {
     {OpCode::kSetWatches2, OpKind::kInOrder, RequestRecord::kOther, "setWatches2", "STW2"},
     {OpCode::kAddWatch, OpKind::kRead, RequestRecord::kOther, "addWatch", "ADDW"},
     {OpCode::kWhoAmI, OpKind::kRead, RequestRecord::kOther, "whoAmI", "HOMI"},
+    {OpCode::kFilteredList, OpKind::kRead, RequestRecord::kFilteredList, "filteredList", "GETC"},
+    {OpCode::kCheckNotExists, OpKind::kWrite, RequestRecord::kVersioned, "checkNotExists", "CHEC", "checkNotExists"},
+    {OpCode::kCreateIfNotExists, OpKind::kWrite, RequestRecord::kCreate, "createIfNotExists", "CREA",
+     "createIfNotExists"},
+    {OpCode::kRemoveRecursive, OpKind::kWrite, RequestRecord::kRemoveRecursive, "removeRecursive", "DELE",
+     "removeRecursive"},
+    {OpCode::kCheckStat, OpKind::kWrite, RequestRecord::kCheckStat, "checkStat", "CHEC", "checkStat"},
+    {OpCode::kTryRemove, OpKind::kWrite, RequestRecord::kVersioned, "tryRemove", "DELE", "tryRemove"},
+    {OpCode::kListWithContents, OpKind::kRead, RequestRecord::kListWithContents, "listWithContents", "GETC"},
     {OpCode::kCreateSession, OpKind::kOther, RequestRecord::kOther, "createSession", "SESS", "createSession"},
     {OpCode::kCloseSession, OpKind::kWrite, RequestRecord::kOther, "closeSession", "CLOS", "closeSession"},
     {OpCode::kError, OpKind::kOther, RequestRecord::kOther, "error"},
@@ -119,7 +148,7 @@ private:
         return static_cast<std::uint32_t>(op) - static_cast<std::uint32_t>(OpCode::kCloseSession);
     }
 
-    std::array<std::uint8_t, 128> rows_{};  // an opcode beyond these fails to compile
+    std::array<std::uint8_t, 528> rows_{};  // an opcode beyond these fails to compile
 };
 inline constexpr OpIndex kOpIndex;
 
@@ -128,6 +157,13 @@ inline constexpr OpIndex kOpIndex;
 [[nodiscard]] constexpr std::string_view name_of(OpCode op) { return info_of(op).name; }
 [[nodiscard]] constexpr bool is_read(OpCode op) { return info_of(op).kind == OpKind::kRead; }
 [[nodiscard]] constexpr bool is_write(OpCode op) { return info_of(op).kind == OpKind::kWrite; }
+[[nodiscard]] constexpr bool is_listing(OpCode op) {
+    using enum OpCode;
+    return op == kGetChildren || op == kGetChildren2 || op == kFilteredList || op == kListWithContents;
+}
+[[nodiscard]] constexpr bool is_keeper(OpCode op) {
+    return op >= OpCode::kFilteredList && op <= OpCode::kListWithContents;
+}
 
 /// Reserved xids. Only kXidPing is enforced by the server; the other is a convention among clients.
 inline constexpr std::int32_t kXidWatchEvent = -1;

@@ -15,6 +15,9 @@ void PeerReports::on_report(ServerId from, const wire::MemberReport& report) {
     peer.age_rounds = 0;
     if (const auto& memory = report.memory; memory.smallest != 0)
         relayed_budgets_[static_cast<ServerId>(memory.smallest_voter)] = static_cast<std::uint64_t>(memory.smallest);
+    with_keeper_operations_.erase(from);
+    for (const auto server : report.with_keeper_operations)
+        if (server == from || !peers_.contains(server)) with_keeper_operations_.insert(server);
 }
 
 void PeerReports::next_round(Own own) {
@@ -57,6 +60,7 @@ bool PeerReports::is_majority(bool (*counts)(const Peer&), std::size_t own_votes
 wire::MemberReport PeerReports::report_for(ServerId receiver) const {
     wire::MemberReport report{.sender = own_.position, .damaged = own_.corrupt, .memory = own_.memory};
     report.ids = {self_, receiver};
+    report.with_keeper_operations.assign(with_keeper_operations_.begin(), with_keeper_operations_.end());
     if (const auto peer = peers_.find(receiver); peer != peers_.end()) report.receiver = peer->second.remembered;
     if (own_.digests.empty()) return report;
     const auto& sample = own_.digests[own_.digests.size() - std::min<std::size_t>(own_.digests.size(), 2)];

@@ -33,7 +33,7 @@ public:
         wire::MemoryShares memory{};
     };
 
-    explicit PeerReports(ServerId self) : self_(self) {}
+    explicit PeerReports(ServerId self) : self_(self), with_keeper_operations_{self} {}
 
     void on_report(ServerId from, const wire::MemberReport& report);
     void next_round(Own own);
@@ -55,6 +55,9 @@ public:
     [[nodiscard]] std::uint64_t memory_capacity_of(ServerId server) const;
     /// Whether each of `servers` has announced czxid conditions in its last report, however long ago.
     [[nodiscard]] bool all_check_czxids(const std::set<ServerId>& servers) const;
+    /// Whether the server has announced the operations of wire/keeper.hpp in its last report, however long ago. If this
+    /// process has never heard from it, whether others say so.
+    [[nodiscard]] bool has_keeper_operations(ServerId server) const { return with_keeper_operations_.contains(server); }
     /// This member is corrupt or has diverged, and a majority without it is healthy.
     [[nodiscard]] bool needs_repair() const { return rounds_to_repair_ <= 0; }
 
@@ -75,6 +78,7 @@ private:
     Own own_;
     std::map<ServerId, Peer> peers_;
     std::map<ServerId, std::uint64_t> relayed_budgets_;  // memory budgets
+    std::set<ServerId> with_keeper_operations_;
     int rounds_to_repair_ = kRepairDelayRounds;
 };
 

@@ -167,6 +167,7 @@ private:
 };
 static_assert(sizeof(Node) == 64);
 
+[[nodiscard]] wire::Stat stat_of(Zxid czxid, const NodeDetails& details, std::size_t data_bytes);
 [[nodiscard]] wire::Stat stat_of(const Node& node);
 
 }  // namespace zabd::znode

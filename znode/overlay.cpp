@@ -5,29 +5,48 @@
 #include "znode/path.hpp"
 
 #include <algorithm>
+#include <functional>
 
 namespace zabd::znode {
 
 namespace {
 
 constexpr std::size_t kEntriesAhead = 3;
+/// So many entries are searched in the time that one node takes to be deleted.
+constexpr std::int64_t kEntriesPerNode = 64;
 
 PendingNode pending(const Node& node) {
-    PendingNode result;
-    result.exists = true;
-    result.czxid = node.czxid;
-    result.owner = node.owner();
-    result.version = node.version();
-    result.creations = node.creations();
-    result.aversion = node.aversion();
-    result.child_count = node.child_count();
-    result.data_bytes = static_cast<std::int64_t>(node.data.size());
-    result.mtime_ms = node.mtime_ms();
-    result.acl = node.acl;
-    return result;
+    const auto details = node.details();
+    return {.exists = true,
+            .czxid = node.czxid,
+            .mzxid = details.mzxid,
+            .pzxid = details.pzxid,
+            .ctime_ms = details.ctime_ms,
+            .mtime_ms = details.mtime_ms,
+            .owner = details.owner,
+            .version = details.version,
+            .creations = details.creations,
+            .aversion = details.aversion,
+            .child_count = details.child_count,
+            .data_bytes = static_cast<std::int32_t>(node.data.size()),
+            .acl = node.acl,
+            .acl_in_flight = {}};
 }
 
 }  // namespace
+
+wire::Stat stat_of(const PendingNode& node) {
+    const NodeDetails details{.mzxid = node.mzxid,
+                              .pzxid = node.pzxid,
+                              .ctime_ms = node.ctime_ms,
+                              .mtime_ms = node.mtime_ms,
+                              .owner = node.owner,
+                              .version = node.version,
+                              .aversion = node.aversion,
+                              .creations = node.creations,
+                              .child_count = node.child_count};
+    return stat_of(node.czxid, details, static_cast<std::size_t>(node.data_bytes));
+}
 
 std::optional<PendingNode> Overlay::find(const HashedPath& path) const {
     if (const auto slot = slot_of(path); slot != kNoSlot) {
@@ -46,6 +65,45 @@ const wire::AclList& Overlay::acl_of(const PendingNode& node) const {
     return node.acl_in_flight ? *node.acl_in_flight : state_.acls.list(node.acl);
 }
 
+/// The overlay links no children, because every create would pay for that. Their counts show whether any are missing
+/// from the tree.
+std::optional<std::vector<std::string>> Overlay::subtree(std::string_view path, std::size_t nodes_max,
+                                                         SubtreeBudget& budget) const {
+    const auto& tree = state_.tree;
+    std::vector<std::string> paths;
+    std::size_t known = 1;  // the node, and the children of all in `paths`
+    const auto add = [&](std::string candidate) {
+        --budget.nodes;
+        budget.path_bytes -= std::ssize(candidate);
+        if (const auto node = find(candidate)) {
+            known += node->child_count;
+            paths.push_back(std::move(candidate));
+        }
+        return known <= nodes_max && !budget.exceeded();
+    };
+    if (!add(std::string(path))) return std::nullopt;
+    for (std::size_t next = 0; next < paths.size() && paths.size() < known; ++next) {
+        const auto* parent = tree.find(paths[next]);
+        for (auto slot = parent ? parent->first_child() : kNoSlot; slot != kNoSlot; slot = tree.at(slot).next_sibling)
+            if (!add((paths[next] + '/').append(tree.at(slot).name()))) return std::nullopt;
+    }
+    if (paths.size() < known) {
+        budget.nodes -= static_cast<std::int64_t>(in_flight_.size() + changed_.size()) / kEntriesPerNode;
+        const auto add_if_new = [&](const Entry& entry) {
+            const bool below = entry.change.node.exists && entry.path != path && is_at_or_below(entry.path, path);
+            return !below || tree.find(entry.path) || add(entry.path);
+        };
+        if (budget.exceeded()) return std::nullopt;
+        for (const auto& [zxid, slot] : in_flight_)
+            if (entries_[slot].change.zxid == zxid && !add_if_new(entries_[slot])) return std::nullopt;
+        for (const auto slot : changed_)
+            if (!add_if_new(entries_[slot])) return std::nullopt;
+    }
+    ZABD_ASSERT(paths.size() == known);
+    std::ranges::sort(paths, std::greater{});
+    return paths;
+}
+
 void Overlay::begin(Zxid zxid) {
     ZABD_ASSERT(changed_.empty());
     ZABD_ASSERT(in_flight_.empty() || in_flight_.back().first < zxid);
@@ -56,6 +114,7 @@ void Overlay::create(const HashedPath& path, PendingNode node, const HashedPath&
     ZABD_ASSERT(node.exists);
     ZABD_ASSERT(parent.exists);
     ++parent.child_count;
+    parent.pzxid = zxid_open_;
     put(parent_path, std::move(parent));
     node.entry = slot_of(path);  // a proposal in flight may delete a node of this path
     account(put(path, std::move(node)), 1);
@@ -68,6 +127,7 @@ void Overlay::remove(const HashedPath& path, PendingNode node) {
     ZABD_ASSERT(parent);
     ZABD_ASSERT(parent->child_count > 0);
     --parent->child_count;
+    parent->pzxid = zxid_open_;
     put(above, std::move(*parent));
     node.exists = false;
     account(put(path, std::move(node)), -1);

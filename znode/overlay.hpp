@@ -35,15 +35,28 @@ struct PendingNode {
     bool exists = false;
     Slot entry = kNoSlot;  // where the overlay has found it, so that a change needs no second lookup
     Zxid czxid{};
+    Zxid mzxid{};
+    Zxid pzxid{};
+    std::int64_t ctime_ms = 0;
+    std::int64_t mtime_ms = 0;
     std::int64_t owner = 0;  // encoded, see owner.hpp
     std::int32_t version = 0;
     std::int32_t creations = 0;
     std::int32_t aversion = 0;
     std::uint32_t child_count = 0;
-    std::int64_t data_bytes = 0;
-    std::int64_t mtime_ms = 0;
+    std::int32_t data_bytes = 0;
     AclId acl = AclId::kOpen;                            // valid while acl_in_flight is null
     std::shared_ptr<const wire::AclList> acl_in_flight;  // set by a proposal in flight: the list has no id yet
+};
+
+[[nodiscard]] wire::Stat stat_of(const PendingNode& node);
+
+/// What is left for one request to look at in Overlay::subtree().
+struct SubtreeBudget {
+    std::int64_t nodes = 0;
+    std::int64_t path_bytes = 0;
+
+    [[nodiscard]] bool exceeded() const { return nodes < 0 || path_bytes < 0; }
 };
 
 /// The ephemerals that proposals in flight create or delete, by session.
@@ -134,6 +147,12 @@ public:
     void prefetch(const HashedPath& path) const { index_.prefetch(path.hash); }
     /// Valid until the next change of the overlay or the state.
     [[nodiscard]] const wire::AclList& acl_of(const PendingNode& node) const;
+
+    /// The paths of a node that will exist and of all below it, in descending order, so children precede their parent.
+    /// nullopt: they are more than `nodes_max`, or the budget is exceeded. Nodes that proposals in flight delete count
+    /// against it too, and so does a search for those that they create.
+    [[nodiscard]] std::optional<std::vector<std::string>> subtree(std::string_view path, std::size_t nodes_max,
+                                                                  SubtreeBudget& budget) const;
 
     /// Begins the changes of one transaction, which commit() or rollback() ends. Zxids must rise.
     void begin(Zxid zxid);

@@ -1,6 +1,7 @@
 #include "znode/prepare.hpp"
 
 #include "base/assert.hpp"
+#include "wire/keeper.hpp"
 #include "wire/requests.hpp"
 #include "wire/txns.hpp"
 #include "znode/open_acl.hpp"
@@ -11,6 +12,8 @@
 #include "znode/sequence_counter.hpp"
 #include "znode/write_requests.hpp"
 
+#include <algorithm>
+#include <initializer_list>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -65,6 +68,10 @@ public:
     }
     void prefetch_nodes(const std::vector<RequestedOperation>& operations) const;
     [[nodiscard]] bool may(std::int32_t permission, const PendingNode& node);
+    void hit(Limit limit, std::string_view path) {
+        prepared_.limit = limit;
+        prepared_.path = path;
+    }
     [[nodiscard]] Prepared& prepared() { return prepared_; }
 
 private:
@@ -73,6 +80,9 @@ private:
     ErrorCode prepare(OpCode op, const wire::SetDataRequest& request, std::string& body);
     ErrorCode prepare(OpCode op, const wire::SetAclRequest& request, std::string& body);
     ErrorCode prepare(OpCode op, const wire::PathRequest& request, std::string& body);
+    static ErrorCode prepare(OpCode, const auto&, std::string&) {
+        fatal("only MultiPreparer takes Keeper's operations");
+    }
     ErrorCode prepare_delete(const wire::VersionedRequest& request, std::string& body);
     ErrorCode prepare_check(const wire::VersionedRequest& request, std::string& body);
 
@@ -87,10 +97,6 @@ private:
     /// False: this growth would exceed the memory budget.
     [[nodiscard]] bool grow(std::string_view path, std::uint64_t bytes);
     [[nodiscard]] bool may_change(std::string_view path);
-    void hit(Limit limit, std::string_view path) {
-        prepared_.limit = limit;
-        prepared_.path = path;
-    }
     [[nodiscard]] bool ttl_over(const PendingNode& node) const;
     [[nodiscard]] std::int64_t time_ms() const { return static_cast<std::int64_t>(context_.time); }
 
@@ -152,10 +158,10 @@ ErrorCode OperationPreparer::prepare(OpCode op, Creation& creation, std::string&
     PendingNode node;
     if (!is_open) node.acl_in_flight = std::make_shared<const AclList>(std::move(*normalized));
     node.exists = true;
-    node.czxid = context_.zxid;
+    node.czxid = node.mzxid = node.pzxid = context_.zxid;
     node.owner = owner_of(op, creation);
-    node.data_bytes = static_cast<std::int64_t>(data_bytes);
-    node.mtime_ms = time_ms();
+    node.data_bytes = static_cast<std::int32_t>(data_bytes);
+    node.ctime_ms = node.mtime_ms = time_ms();
     overlay_.create(path, std::move(node), parent_at, std::move(*parent));
     return ErrorCode::kOk;
 }
@@ -215,7 +221,8 @@ ErrorCode OperationPreparer::prepare(OpCode, const wire::SetDataRequest& request
     if (bytes > node->data_bytes && !grow(request.path, static_cast<std::uint64_t>(bytes - node->data_bytes)))
         return ErrorCode::kSystemError;
     node->version = successor(node->version);
-    node->data_bytes = bytes;
+    node->data_bytes = static_cast<std::int32_t>(bytes);
+    node->mzxid = context_.zxid;
     node->mtime_ms = time_ms();
     put(wire::SetDataTxn{request.path, request.data, node->version}, body);
     overlay_.change(path, std::move(*node));
@@ -302,6 +309,143 @@ bool OperationPreparer::ttl_over(const PendingNode& node) const {
     return time_ms() - node.mtime_ms > ttl_of(node.owner);
 }
 
+// --- multis, and Keeper's operations --------------------------------------------------------------------------------
+
+template <class Field>
+constexpr Field kAny{-1};
+template <>
+constexpr Zxid kAny<Zxid> = kZxidUnknown;
+
+bool stat_matches(const wire::Stat& wanted, const wire::Stat& stat) {
+    const auto same = [&]<class Field>(Field wire::Stat::* field) {
+        return wanted.*field == stat.*field || wanted.*field == kAny<Field>;
+    };
+    using S = wire::Stat;
+    return same(&S::czxid) && same(&S::mzxid) && same(&S::ctime) && same(&S::mtime) && same(&S::version) &&
+           same(&S::cversion) && same(&S::aversion) && same(&S::ephemeral_owner) && same(&S::data_length) &&
+           same(&S::num_children) && same(&S::pzxid);
+}
+
+/// Appends a wire::MultiTxn piece by piece. Keeper's operations become ZooKeeper's here (wire/keeper.hpp).
+class MultiPreparer {
+public:
+    /// `txn` should not grow beyond `end_max`.
+    MultiPreparer(OperationPreparer& preparer, const Overlay& overlay, std::string& txn, std::size_t end_max)
+        : preparer_(preparer), overlay_(overlay), txn_(txn), count_at_(txn.size()), end_max_(end_max) {
+        put(count_, txn_);
+    }
+
+    /// After an error, the caller discards the transaction and its changes of the overlay.
+    ErrorCode add(RequestedOperation& operation) {
+        if (!is_keeper(operation.op)) return add_plain(operation);
+        const auto error = add_effects(operation);
+        if (error != ErrorCode::kOk) return error;
+        put(wire::SubTxn{OpCode::kCheck, wire::encoded(wire::CheckTxn{kRootPath, -1})}, txn_);
+        ++count_;
+        return ErrorCode::kOk;
+    }
+    void finish() { wire::InPlaceEncoder(&txn_[count_at_]).put_int(count_); }
+
+private:
+    /// An operation that fails leaves no trace.
+    ErrorCode add_plain(RequestedOperation& operation);
+    ErrorCode add_as(OpCode op, WriteRecord request, std::initializer_list<ErrorCode> ignored = {});
+    ErrorCode add_effects(RequestedOperation& operation);
+    ErrorCode check_not_exists(const wire::VersionedRequest& request);
+    ErrorCode check_stat(const wire::CheckStatRequest& request);
+    ErrorCode remove_recursive(const wire::RemoveRecursiveRequest& request, std::size_t bytes_after);
+    /// Also true if there is no parent.
+    [[nodiscard]] bool parent_permits(std::int32_t permission, std::string_view path);
+
+    OperationPreparer& preparer_;
+    const Overlay& overlay_;
+    std::string& txn_;
+    const std::size_t count_at_;
+    const std::size_t end_max_;
+    std::int32_t count_ = 0;
+    std::int64_t removable_nodes_ = kRemovedNodesMax;
+};
+
+ErrorCode MultiPreparer::add_plain(RequestedOperation& operation) {
+    const auto begin = txn_.size();
+    put(wire::SubTxn{operation.op, ""}, txn_);
+    const auto body = txn_.size();
+    if (const auto error = preparer_.run(operation, txn_); error != ErrorCode::kOk) {
+        txn_.resize(begin);
+        return error;
+    }
+    wire::InPlaceEncoder(&txn_[body - sizeof(std::int32_t)]).put_int(static_cast<std::int32_t>(txn_.size() - body));
+    ++count_;
+    return ErrorCode::kOk;
+}
+
+ErrorCode MultiPreparer::add_as(OpCode op, WriteRecord request, std::initializer_list<ErrorCode> ignored) {
+    RequestedOperation operation{op, std::move(request)};
+    const auto error = add_plain(operation);
+    return std::ranges::count(ignored, error) != 0 ? ErrorCode::kOk : error;
+}
+
+ErrorCode MultiPreparer::add_effects(RequestedOperation& operation) {
+    using enum wire::ErrorCode;
+    auto& request = operation.request;
+    if (!valid_path(requested_path(operation))) return kBadArguments;
+    switch (operation.op) {
+        case OpCode::kCheckNotExists: return check_not_exists(std::get<wire::VersionedRequest>(request));
+        case OpCode::kCheckStat: return check_stat(std::get<wire::CheckStatRequest>(request));
+        case OpCode::kTryRemove: return add_as(OpCode::kDelete, request, {kNoNode, kBadVersion, kNotEmpty});
+        case OpCode::kRemoveRecursive:
+            return remove_recursive(std::get<wire::RemoveRecursiveRequest>(request), operation.bytes_after);
+        default: ZABD_ASSERT(operation.op == OpCode::kCreateIfNotExists);
+    }
+    const auto mode = std::get<Creation>(request).node.mode;
+    if (mode != CreateMode::kPersistent && mode != CreateMode::kEphemeral) return kBadArguments;
+    return add_as(OpCode::kCreate, std::move(request), {kNodeExists});
+}
+
+bool MultiPreparer::parent_permits(std::int32_t permission, std::string_view path) {
+    const auto parent = overlay_.find(parent_path(path));
+    return !parent || preparer_.may(permission, *parent);
+}
+
+ErrorCode MultiPreparer::check_not_exists(const wire::VersionedRequest& request) {
+    if (!parent_permits(wire::kRead, request.path)) return ErrorCode::kNoAuth;
+    const auto node = overlay_.find(request.path);
+    return node && (request.version == -1 || request.version == node->version) ? ErrorCode::kNodeExists
+                                                                               : ErrorCode::kOk;
+}
+
+ErrorCode MultiPreparer::check_stat(const wire::CheckStatRequest& request) {
+    const auto node = overlay_.find(request.path);
+    if (!node) return ErrorCode::kNoNode;
+    if (!preparer_.may(wire::kRead, *node)) return ErrorCode::kNoAuth;
+    const bool same =
+        (request.version == -1 || request.version == node->version) && stat_matches(request.stat, stat_of(*node));
+    return same ? ErrorCode::kOk : ErrorCode::kBadVersion;
+}
+
+/// A subtree that is too large for us gets NotEmpty too, because ClickHouse then deletes it node by node. So that the
+/// transaction does not overflow later, it leaves space for the operations that follow, at twice their requests' size.
+ErrorCode MultiPreparer::remove_recursive(const wire::RemoveRecursiveRequest& request, std::size_t bytes_after) {
+    constexpr std::int64_t kDeleteBytes = 12;  // besides its path
+    constexpr std::int64_t kCheckBytes = 17;
+    if (special_path(request.path)) return ErrorCode::kBadArguments;
+    if (!parent_permits(wire::kDelete, request.path)) return ErrorCode::kNoAuth;
+    if (!overlay_.find(request.path)) return ErrorCode::kOk;
+    const auto space = static_cast<std::int64_t>(end_max_ - txn_.size() - 2 * bytes_after) - kCheckBytes;
+    SubtreeBudget budget{.nodes = removable_nodes_, .path_bytes = space};
+    const auto paths = overlay_.subtree(request.path, static_cast<std::uint32_t>(request.nodes_max), budget);
+    if (paths) budget.path_bytes -= std::ssize(*paths) * kDeleteBytes;
+    if (budget.exceeded()) preparer_.hit(Limit::kSubtreeSize, request.path);
+    if (!paths || budget.exceeded()) return ErrorCode::kNotEmpty;
+    removable_nodes_ = budget.nodes;
+    for (const auto& path : *paths) {
+        if (!preparer_.may(wire::kDelete, overlay_.find(path).value())) return ErrorCode::kNoAuth;
+        if (const auto error = add_as(OpCode::kDelete, wire::VersionedRequest{path}); error != ErrorCode::kOk)
+            return error;
+    }
+    return ErrorCode::kOk;
+}
+
 // --- transactions ----------------------------------------------------------------------------------------------------
 
 void put_header(OpCode type, const WriteContext& context, std::string& txn) {
@@ -314,6 +458,15 @@ ErrorCode put_operation(OperationPreparer& preparer, OpCode op, std::string_view
     wire::Decoder in(request);
     auto operation = decode_single_request(op, in);
     return in.failed() ? ErrorCode::kMarshallingError : preparer.run(operation, txn);
+}
+
+/// The same for one of Keeper's, whose transaction is a multi.
+ErrorCode put_keeper_operation(MultiPreparer multi, OpCode op, std::string_view request) {
+    wire::Decoder in(request);
+    auto operation = decode_single_request(op, in);
+    const auto error = in.failed() ? ErrorCode::kMarshallingError : multi.add(operation);
+    multi.finish();
+    return error;
 }
 
 /// Every operation becomes an error, so that nothing is applied. Those before the failed one have error code 0.
@@ -329,28 +482,24 @@ void put_failed_multi(std::size_t operations, std::size_t failed, ErrorCode erro
 
 /// Appends the transaction body of a multi. Returns an error only if the whole multi is invalid. If an operation fails,
 /// the body says so and the overlay is rolled back.
-ErrorCode put_multi(OperationPreparer& preparer, Overlay& overlay, std::size_t bytes_max, std::string_view request,
+ErrorCode put_multi(OperationPreparer& preparer, Overlay& overlay, std::size_t end_max, std::string_view request,
                     std::string& txn) {
     auto operations = decode_multi_request(request);
     if (!operations) return ErrorCode::kMarshallingError;
     preparer.prefetch_nodes(*operations);
     const auto begin = txn.size();
-    put(static_cast<std::int32_t>(operations->size()), txn);  // a wire::MultiTxn, written piece by piece
-    std::size_t body_bytes = 0;
+    MultiPreparer multi(preparer, overlay, txn, end_max);
     for (std::size_t i = 0; i < operations->size(); ++i) {
-        put(wire::SubTxn{(*operations)[i].op, ""}, txn);
-        const auto body = txn.size();
-        if (const auto error = preparer.run((*operations)[i], txn); error != ErrorCode::kOk) {
+        if (const auto error = multi.add((*operations)[i]); error != ErrorCode::kOk) {
             overlay.rollback();
             preparer.prepared().growth_bytes = 0;
             txn.resize(begin);
             put_failed_multi(operations->size(), i, error, txn);
             return ErrorCode::kOk;
         }
-        body_bytes += txn.size() - body;
-        if (body_bytes > bytes_max) return ErrorCode::kMarshallingError;
-        wire::InPlaceEncoder(&txn[body - sizeof(std::int32_t)]).put_int(static_cast<std::int32_t>(txn.size() - body));
+        if (txn.size() > end_max) return ErrorCode::kMarshallingError;
     }
+    multi.finish();
     return ErrorCode::kOk;
 }
 
@@ -359,14 +508,15 @@ ErrorCode put_multi(OperationPreparer& preparer, Overlay& overlay, std::size_t b
 Prepared Preparer::prepare(OpCode op, std::string_view body, const WriteContext& context, std::string& txn) {
     const auto begin = txn.size();
     const auto pending_paths = overlay_.size();
-    put_header(op, context, txn);
+    put_header(is_keeper(op) ? OpCode::kMulti : op, context, txn);
     overlay_.begin(context.zxid);
     OperationPreparer preparer(state_, overlay_, options_, context);
-    const auto bytes_max = std::min(options_.txn_bytes_max, context.txn_bytes_max);
-    auto error = op == OpCode::kMulti ? put_multi(preparer, overlay_, bytes_max, body, txn)
+    const auto end_max = begin + std::min(options_.txn_bytes_max, context.txn_bytes_max);
+    auto error = op == OpCode::kMulti ? put_multi(preparer, overlay_, end_max, body, txn)
+                 : is_keeper(op)      ? put_keeper_operation({preparer, overlay_, txn, end_max}, op, body)
                                       : put_operation(preparer, op, body, txn);
     auto& prepared = preparer.prepared();
-    if (txn.size() - begin > bytes_max) {
+    if (txn.size() > end_max) {
         error = ErrorCode::kMarshallingError;
         prepared = {.limit = Limit::kTransactionBytes};
     }
@@ -395,7 +545,9 @@ void Preparer::prepare_reconfig(std::string_view members, const WriteContext& co
     if (!node) return prepare_error(ErrorCode::kNoNode, context, txn);
     if (!may_reconfig(context.identities)) return prepare_error(ErrorCode::kNoAuth, context, txn);
     node->version = -1;
-    node->data_bytes = static_cast<std::int64_t>(members.size());
+    node->data_bytes = static_cast<std::int32_t>(members.size());
+    node->mzxid = context.zxid;
+    node->mtime_ms = static_cast<std::int64_t>(context.time);
     put_header(OpCode::kReconfig, context, txn);
     put(wire::SetDataTxn{kConfigPath, members, node->version}, txn);
     overlay_.begin(context.zxid);

@@ -25,6 +25,9 @@
 
 namespace zabd::znode {
 
+/// The removeRecursive operations of one request delete at most so many nodes, because they take one step.
+inline constexpr std::int64_t kRemovedNodesMax = 10'000;
+
 struct PrepareOptions {
     bool extended_types = false;  // TTL nodes
     bool enforce_quota = false;
@@ -64,7 +67,7 @@ class Preparer {
 public:
     Preparer(const State& state, PrepareOptions options) : state_(state), overlay_(state), options_(options) {}
 
-    /// Appends the transaction for a create*, delete, setData, setACL, multi or deleteContainer to `txn`.
+    /// Appends the transaction for a create*, delete, setData, setACL, multi, deleteContainer or a write of wire/keeper.hpp to `txn`.
     /// deleteContainer is for the reaper only, with a PathRequest as body; the core refuses it from clients.
     Prepared prepare(wire::OpCode op, std::string_view body, const WriteContext& context, std::string& txn);
 

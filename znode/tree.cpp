@@ -23,22 +23,24 @@ NodeId after(NodeId id) { return static_cast<NodeId>(static_cast<std::uint64_t>(
 
 }  // namespace
 
-wire::Stat stat_of(const Node& node) {
-    const auto cversion = 2 * static_cast<std::uint32_t>(node.creations()) - node.child_count();  // wraps, as in Java
+wire::Stat stat_of(Zxid czxid, const NodeDetails& details, std::size_t data_bytes) {
+    const auto cversion = 2 * static_cast<std::uint32_t>(details.creations) - details.child_count;  // wraps, as in Java
     return {
-        .czxid = node.czxid,
-        .mzxid = node.mzxid(),
-        .ctime = node.ctime_ms(),
-        .mtime = node.mtime_ms(),
-        .version = node.version(),
+        .czxid = czxid,
+        .mzxid = details.mzxid,
+        .ctime = details.ctime_ms,
+        .mtime = details.mtime_ms,
+        .version = details.version,
         .cversion = static_cast<std::int32_t>(cversion),
-        .aversion = node.aversion(),
-        .ephemeral_owner = visible_owner(node.owner()),
-        .data_length = static_cast<std::int32_t>(node.data.size()),
-        .num_children = static_cast<std::int32_t>(node.child_count()),
-        .pzxid = node.pzxid(),
+        .aversion = details.aversion,
+        .ephemeral_owner = visible_owner(details.owner),
+        .data_length = static_cast<std::int32_t>(data_bytes),
+        .num_children = static_cast<std::int32_t>(details.child_count),
+        .pzxid = details.pzxid,
     };
 }
+
+wire::Stat stat_of(const Node& node) { return stat_of(node.czxid, node.details(), node.data.size()); }
 
 // --- A fresh tree ----------------------------------------------------------------------------------------------------
 

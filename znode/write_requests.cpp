@@ -50,6 +50,8 @@ RequestedOperation next_operation(OpCode op, wire::Decoder& in) {
         case kVersioned: return {op, next_request<wire::VersionedRequest>(in)};
         case kSetData: return {op, next_request<wire::SetDataRequest>(in)};
         case kSetAcl: return {op, next_request<wire::SetAclRequest>(in)};
+        case kRemoveRecursive: return {op, next_request<wire::RemoveRecursiveRequest>(in)};
+        case kCheckStat: return {op, next_request<wire::CheckStatRequest>(in)};
         default: in.fail(); return {};
     }
 }
@@ -57,6 +59,7 @@ RequestedOperation next_operation(OpCode op, wire::Decoder& in) {
 /// In a multi, the flags decide what is created, not the opcode, as in ZooKeeper. Flags with a TTL leave the opcode as
 /// it is, and the checks refuse the operation unless that is createTTL.
 OpCode op_by_flags(OpCode op, CreateMode mode) {
+    if (op == OpCode::kCreateIfNotExists) return op;
     if (mode == CreateMode::kContainer) return OpCode::kCreateContainer;
     const bool plain = known(mode) && !with_ttl(mode);
     return plain && (op == OpCode::kCreateContainer || op == OpCode::kCreateTtl) ? OpCode::kCreate : op;
@@ -64,12 +67,16 @@ OpCode op_by_flags(OpCode op, CreateMode mode) {
 
 bool allowed_in_multi(OpCode op) { return op != OpCode::kSetAcl && op != OpCode::kDeleteContainer; }
 
+bool takes_czxid_condition(const RequestedOperation& operation) {
+    return !std::holds_alternative<Creation>(operation.request) && !is_keeper(operation.op);
+}
+
 /// Reads what follows the request's own fields. Anything but czxid conditions is ignored there, as in ZooKeeper.
 void read_czxid_conditions(wire::Decoder& in, std::span<RequestedOperation> operations) {
     if (in.failed() || !in.rest().ends_with(wire::kCzxidMark)) return;
     for (const auto& condition : next<std::vector<wire::CzxidCondition>>(in)) {
         const auto index = static_cast<std::size_t>(condition.operation);
-        if (index >= operations.size() || std::holds_alternative<Creation>(operations[index].request)) return in.fail();
+        if (index >= operations.size() || !takes_czxid_condition(operations[index])) return in.fail();
         operations[index].czxid = condition.czxid;
     }
     if (in.rest() != wire::kCzxidMark) in.fail();
@@ -150,16 +157,21 @@ std::string resolve_czxid_conditions(OpCode op, std::string_view body, const Tre
     return plain;
 }
 
+bool has_keeper_operation(std::string_view multi) {
+    return std::ranges::any_of(decode_write(OpCode::kMulti, multi), wire::is_keeper, &RequestedOperation::op);
+}
+
 bool zookeeper_can_parse(OpCode op, std::string_view body) {
     if (op == OpCode::kCloseSession) return true;
     if (op == OpCode::kReconfig) return wire::decoded<wire::ReconfigRequest>(body).has_value();
     if (op != OpCode::kMulti) {
         wire::Decoder in(body);
         (void)next_operation(op, in);
-        return !in.failed();
+        return !in.failed() && !is_keeper(op);
     }
     const auto operations = decode_multi_request(body);
     return operations && std::ranges::all_of(*operations, [](const RequestedOperation& operation) {
+               if (is_keeper(operation.op)) return false;
                const auto* creation = std::get_if<Creation>(&operation.request);
                if (!creation) return true;
                const auto mode = creation->node.mode;

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/ids.hpp"
+#include "wire/keeper.hpp"
 #include "wire/opcodes.hpp"
 #include "wire/requests.hpp"
 #include "znode/tree.hpp"
@@ -24,8 +25,8 @@ struct Creation {
     bool open = false;  // the ACL, in place of node.acl
 };
 
-using WriteRecord =
-    std::variant<Creation, wire::VersionedRequest, wire::SetDataRequest, wire::SetAclRequest, wire::PathRequest>;
+using WriteRecord = std::variant<Creation, wire::VersionedRequest, wire::SetDataRequest, wire::SetAclRequest,
+                                 wire::PathRequest, wire::RemoveRecursiveRequest, wire::CheckStatRequest>;
 
 struct RequestedOperation {
     wire::OpCode op = wire::OpCode::kError;
@@ -66,6 +67,9 @@ struct RequestedOperation {
 /// The write without its czxid conditions (wire/czxid_conditions.hpp), for a leader that may not know them. If one does
 /// not hold in `tree`, its operation gets a version that the node does not have, so the leader refuses it as usual.
 [[nodiscard]] std::string resolve_czxid_conditions(wire::OpCode op, std::string_view body, const Tree& tree);
+
+/// Whether the multi contains an operation of wire/keeper.hpp.
+[[nodiscard]] bool has_keeper_operation(std::string_view multi);
 
 /// Whether ZooKeeper 3.9 can parse this write. If its leader cannot, it proposes the last zxid again, and never commits
 /// anything after that.

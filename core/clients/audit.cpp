@@ -8,12 +8,6 @@
 namespace zabd::core {
 namespace {
 
-/// Empty for a request that no client wrote, such as the one that opens a session.
-std::string_view body_of(std::string_view frame) {
-    const auto request = parse_request(frame, {});
-    return request ? request->body : std::string_view();
-}
-
 /// Authenticated identities come first; "ip" and "world" matter only if there are no others.
 std::string audit_user_of(znode::Identities identities) {
     const auto rank = [](const wire::Id& identity) {
@@ -55,9 +49,8 @@ void Audit::refused(const Client& client, wire::OpCode op, std::string_view body
     for (const auto& each : audited_operations(op, body)) report(client, each.op, each.path, out).result = error;
 }
 
-void Audit::applied(const Client& client, const PendingRequest& done, const wire::TxnHeader& header, Outputs& out) {
-    if (!core_.options.audit) return;
-    const auto& results = core_.pipeline.changes().results;
+void Audit::applied(const Client& client, const PendingRequest& done, Zxid zxid,
+                    std::span<const znode::OperationResult> results, Outputs& out) {
     const auto operations = audited_operations(done.op, body_of(done.frame));
     const bool failed = std::ranges::any_of(results, [](const auto& one) { return one.error != wire::ErrorCode::kOk; });
     for (std::size_t i = 0; i < operations.size(); ++i) {
@@ -70,7 +63,7 @@ void Audit::applied(const Client& client, const PendingRequest& done, const wire
         const bool named = error == wire::ErrorCode::kOk && result && !result->path.empty();
         auto& audited = report(client, op, named ? result->path : path, out);
         audited.result = error;
-        audited.zxid = header.zxid;
+        audited.zxid = zxid;
     }
 }
 

@@ -4,8 +4,9 @@
 #include "core/clients/client_state.hpp"
 #include "core/context.hpp"
 #include "core/outputs.hpp"
-#include "wire/txns.hpp"
+#include "znode/apply.hpp"
 
+#include <span>
 #include <string_view>
 
 namespace zabd::core {
@@ -16,8 +17,9 @@ public:
 
     /// The request did not become a transaction.
     void refused(const Client& client, wire::OpCode op, std::string_view body, wire::ErrorCode error, Outputs& out);
-    /// `done` became the transaction that was applied just now.
-    void applied(const Client& client, const PendingRequest& done, const wire::TxnHeader& header, Outputs& out);
+    /// `done` became the transaction that was applied just now. `results` are those of its operations. Requires Options::audit.
+    void applied(const Client& client, const PendingRequest& done, Zxid zxid,
+                 std::span<const znode::OperationResult> results, Outputs& out);
     /// The client's connection has gone: what it still waits for may happen or not.
     void abandoned(const Client& client, Outputs& out);
 

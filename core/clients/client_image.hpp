@@ -17,6 +17,13 @@ struct ClientImage {
         std::int32_t kind = 0;  // znode::WatchKind
         static void fields(auto& self, auto&& visit) { visit(self.path, self.kind); }
     };
+    /// As in Client.
+    struct Keeper {
+        bool wide_xids = false;
+        bool expected = false;
+        static void fields(auto& self, auto&& visit) { visit(self.wide_xids, self.expected); }
+        friend bool operator==(const Keeper&, const Keeper&) = default;
+    };
     std::string address;  // without the port
     std::int32_t port = 0;
     std::int64_t established_ms = 0;       // wall time
@@ -27,6 +34,7 @@ struct ClientImage {
     bool keyed_password = false;
     std::vector<wire::Id> identities;
     std::vector<Watch> watches;
+    Keeper keeper{};  // no field of this record, which earlier releases read too
     static void fields(auto& self, auto&& visit) {
         visit(self.address, self.port, self.established_ms, self.session, self.timeout_ms, self.has_read_only_flag,
               self.accepts_read_only, self.keyed_password, self.identities, self.watches);

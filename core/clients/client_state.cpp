@@ -29,7 +29,8 @@ std::optional<ClientImage> Client::image() const {
                        .accepts_read_only = accepts_read_only,
                        .keyed_password = keyed_password,
                        .identities = identities,
-                       .watches = {}};
+                       .watches = {},
+                       .keeper = {.wide_xids = wide_xids != nullptr, .expected = expects_keeper}};
 }
 
 void Client::adopt(const ClientImage& from) {
@@ -43,6 +44,8 @@ void Client::adopt(const ClientImage& from) {
     has_read_only_flag = from.has_read_only_flag;
     accepts_read_only = from.accepts_read_only;
     keyed_password = from.keyed_password;
+    expects_keeper = from.keeper.expected;
+    if (from.keeper.wide_xids) wide_xids = std::make_unique<WideXids>();
 }
 
 }  // namespace zabd::core

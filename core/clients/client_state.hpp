@@ -9,6 +9,7 @@
 #include "base/ring.hpp"
 #include "base/time.hpp"
 #include "core/clients/client_image.hpp"
+#include "core/clients/wide_xids.hpp"
 #include "core/outputs.hpp"
 #include "core/status.hpp"
 #include "wire/acl.hpp"
@@ -70,7 +71,7 @@ struct PendingRequest {
     std::uint32_t bytes = 0;  // kWrite: of its frame. Else: its ReadSize
     std::uint64_t group = 0;  // kBarrier: see Syncs. kWrite: the number of its last submission
     Instant since{};
-    std::string frame{};  // empty for a write on a standalone server, unless the audit log needs it
+    std::string frame{};  // empty for a write on a standalone server, unless its reply or the audit log needs it
 };
 
 /// A client's requests that were admitted and are not answered yet, oldest first, and their sums.
@@ -182,6 +183,7 @@ struct Client {
     bool accepts_read_only = false;    // that byte was set
     bool connected_read_only = false;  // the reply said that the session is read-only
     bool keyed_password = false;       // the reply had a password that ZooKeeper servers do not accept
+    bool expects_keeper = false;       // it has read one of the nodes of wire/keeper.hpp, as ClickHouse does first
     bool may_be_outdated = false;      // kNew: attachments may have gone unnoticed since it connected
     SessionId session = SessionId::kNone;
     Millis timeout_requested{0};
@@ -196,6 +198,7 @@ struct Client {
     enum class Login : std::uint8_t { kNone, kChecking, kChallenged } login = Login::kNone;
     Xid login_xid = 0;  // of the request with that token
 
+    std::unique_ptr<WideXids> wide_xids;      // null unless its connect request has asked for them
     std::unique_ptr<const TreeQuery> lookup;  // all that this client asks for (lookups.hpp). It stays kNew meanwhile
     HeldFrames held;
     PendingRequests pending;

@@ -27,7 +27,7 @@ Clients::Clients(const CoreContext& core, const MemberRole& role, RequestRouter&
       authentication_(core, replies_, audit_),
       order_(core, role, router, connections_, availability_, tenants_, reader_, replies_, scheduler_),
       handshakes_(core, role, router, connections_, availability_, tenants_, order_, replies_),
-      dispatcher_(core, role, router, availability_, authentication_, handshakes_, tenants_, loads_, order_, replies_),
+      dispatcher_(core, role, availability_, authentication_, handshakes_, tenants_, loads_, order_, replies_),
       admission_(core, role, router, availability_, tenants_, order_, replies_, scheduler_),
       sharing_(core, connections_, scheduler_, admission_) {}
 
@@ -38,10 +38,15 @@ Clients::FollowUpWork Clients::on(const ClientFrame& input, Outputs& out) {
     auto* found = connections_.find(input.connection);
     if (!found || found->phase == kClosing) return FollowUpWork::kNone;
     auto& client = *found;
-    const auto frame = input.frame;
+    auto frame = input.frame;
     ++core_.status.traffic.received;
     ++client.status.traffic.received;
-    if (client.phase == kNew && client.held.empty()) handshakes_.preview(client, frame);
+    if (client.wide_xids) [[unlikely]] {
+        client.wide_xids->narrow(frame, narrowed_);
+        frame = narrowed_;
+    } else if (client.phase == kNew && client.held.empty()) {
+        handshakes_.preview(client, frame);
+    }
     handshakes_.note_heard(client, out);
 
     const bool was_open = client.phase == kOpen;

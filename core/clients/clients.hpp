@@ -40,6 +40,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
 namespace zabd::core {
 
@@ -121,6 +122,7 @@ private:
     CoreContext core_;
     const MemberRole& role_;
     const RequestRouter& router_;
+    std::string narrowed_;  // the last frame of a client with WideXids
 
     // Each part refers only to those before it.
     ConnectionTable connections_;

@@ -68,17 +68,8 @@ void Dispatcher::handle_login(Client& client, const Request& request, Outputs& o
 void Dispatcher::handle_write(Client& client, const Request& request, Outputs& out) {
     const auto op = request.header.op;
     loads_.note(client, request);
-    if (!router_.has_log_space_for(op, request.frame.size())) {
-        ++core_.status.writes_refused;
-        out.items.emplace_back(client.hit(Limit::kDisk));
-        return order_.add_refusal(client, request, ErrorCode::kSystemError, out);
-    }
-    if (role_.may_follow_zookeeper() && !znode::zookeeper_can_parse(op, request.body))
-        return order_.add_refusal(client, request, ErrorCode::kMarshallingError, out);
-    if (core_.zab().hard_state().mixed() && request.frame.size() > core_.options.zab.zookeeper.request_bytes_max) {
-        out.items.emplace_back(client.hit(Limit::kTransactionBytes));
-        return order_.add_refusal(client, request, ErrorCode::kMarshallingError, out);
-    }
+    if (const auto error = order_.refusal_of(client, request, out); error != ErrorCode::kOk)
+        return order_.add_refusal(client, request, error, out);
     if (lacks_ephemerals(core_.options, client.session) && !znode::requested_ephemerals(op, request.body).empty())
         return order_.add_refusal(client, request, ErrorCode::kEphemeralOnLocalSession, out);
     if (!tenants_.admits_write(client, request, out))

@@ -17,12 +17,11 @@ namespace zabd::core {
 class Dispatcher {
 public:
     /// The references outlive this.
-    Dispatcher(const CoreContext& core, const MemberRole& role, const RequestRouter& router, Availability& availability,
+    Dispatcher(const CoreContext& core, const MemberRole& role, Availability& availability,
                Authentication& authentication, Handshakes& handshakes, Tenants& tenants, Loads& loads,
                RequestOrder& order, Replies& replies)
         : core_(core),
           role_(role),
-          router_(router),
           availability_(availability),
           authentication_(authentication),
           handshakes_(handshakes),
@@ -46,7 +45,6 @@ private:
 
     CoreContext core_;
     const MemberRole& role_;
-    const RequestRouter& router_;
     Availability& availability_;
     Authentication& authentication_;
     Handshakes& handshakes_;

@@ -1,10 +1,11 @@
 #include "core/clients/handshakes.hpp"
 
 #include "base/assert.hpp"
-#include "wire/frame_writer.hpp"
+#include "wire/jute.hpp"
 
 #include <algorithm>
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 namespace zabd::core {
@@ -60,11 +61,19 @@ void Handshakes::preview(Client& client, std::string_view frame) const {
     client.timeout_requested = Millis(request ? request->timeout_ms : 0);
     client.timeout = core_.options.sessions.negotiate(client.timeout_requested);
     client.wants_new_session = request && request->session == SessionId::kNone;
+    // If it also asks for compression, our answer 0 makes ClickHouse connect again without that.
+    if (request && request->protocol_version == wire::kProtocolXid64 && !request->compression)
+        client.wide_xids = std::make_unique<WideXids>();
 }
 
 void Handshakes::handle(Client& client, std::string_view frame, Outputs& out) {
     ZABD_ASSERT(client.phase == Client::Phase::kNew);
     ZABD_ASSERT(client.session == SessionId::kNone);
+    if (wire::decoded<std::int32_t>(frame) == wire::kProtocolTracing) {
+        out.items.emplace_back(
+            Event{Event::Kind::kTracingRefused, SessionId::kNone, core_.zxid_applied(), client.status.address});
+        return replies_.close(client, out);
+    }
     const auto request = wire::decode_connect_request(frame);
     if (!request) return replies_.close(client, out);
     if (ahead(request->last_zxid_seen, core_.zxid_applied(), core_.zab().hard_state())) {
@@ -252,18 +261,11 @@ void Handshakes::send_connect_reply(Client& client, Outputs& out) {
     reply.session = client.session;
     reply.password = passwords_.password_of(client.session);
     client.keyed_password = passwords_.is_keyed(client.session);
-    if (client.has_read_only_flag) reply.read_only = client.connected_read_only;
-    wire::FrameWriter writer(out.bytes);
-    wire::encode(writer.encoder(), reply);
-    replies_.send(client, writer.begin(), writer.finish(), out);
+    replies_.send_connect_reply(client, reply, out);
 }
 
 void Handshakes::refuse(Client& client, Outputs& out) {
-    wire::ConnectReply reply;
-    if (client.has_read_only_flag) reply.read_only = false;
-    wire::FrameWriter writer(out.bytes);
-    wire::encode(writer.encoder(), reply);
-    replies_.send(client, writer.begin(), writer.finish(), out);
+    replies_.send_connect_reply(client, {}, out);
     replies_.close(client, out);
 }
 

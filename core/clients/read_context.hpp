@@ -1,32 +1,71 @@
-// What a read or a setWatches works with, and how much it returns.
+// What a read or a setWatches works with, and what it returns.
 #pragma once
 
 #include "core/clients/client_watches.hpp"
+#include "core/context.hpp"
+#include "wire/acl.hpp"
+#include "wire/error_codes.hpp"
 #include "znode/acl_rules.hpp"
 #include "znode/apply.hpp"
 
 #include <cstddef>
+#include <cstdint>
+#include <string_view>
 
 namespace zabd::core {
 
-struct ReadContext {
-    const znode::State& state;
-    ClientWatches& watches;
-    const Client& client;
-    znode::Permissions& permissions;  // of that client
-    Work& work;                       // for what a read costs beyond the bytes of its reply
-    Outputs& out;                     // has the reply, and the limits that it hits
-    std::size_t reply_bytes_max = 0;  // for a listing or a multiRead
-    bool check_acls = true;
+inline constexpr std::size_t kStatAndHeaderBytes = 92;  // of a reply, or of a result in a multiRead; at most
+
+struct ReadOutcome {
+    wire::ErrorCode error = wire::ErrorCode::kOk;
+    bool keep_body = false;         // the reply has a body although `error` is set (multiRead)
+    std::size_t refused_bytes = 0;  // not 0: the body would have had so many, which is too much
 };
 
-/// The bytes of data, names or ACL that a read of this node would return now.
+/// A node that the client may read, or else NoNode or NoAuth.
+struct Readable {
+    const znode::Node* node = nullptr;
+    wire::ErrorCode error = wire::ErrorCode::kOk;
+};
+
+struct ReadContext {
+    const CoreContext& core;
+    const znode::State& state;
+    ClientWatches& watches;
+    Client& client;
+    znode::Permissions& permissions;  // of that client
+    Outputs& out;                     // has the reply, and the limits that it hits
+    std::size_t reply_bytes_max = 0;  // for a listing or a multiRead
+
+    [[nodiscard]] bool permits(const znode::Node& node, std::int32_t wanted = wire::kRead) const {
+        return node.acl == AclId::kOpen || !core.options.prepare.check_acls ||
+               permissions.allow(state.acls.list(node.acl), wanted);
+    }
+    [[nodiscard]] Readable readable(std::string_view path, std::int32_t wanted = wire::kRead) const {
+        const auto* node = state.tree.find(path);
+        if (!node) return {nullptr, wire::ErrorCode::kNoNode};
+        if (!permits(*node, wanted)) return {nullptr, wire::ErrorCode::kNoAuth};
+        return {node, wire::ErrorCode::kOk};
+    }
+    /// False: a limit forbids it.
+    [[nodiscard]] bool add_watch(std::string_view path, znode::WatchKind kind) const {
+        return watches.add(client, path, kind, out);
+    }
+    /// False: a body of this size exceeds the limit. A large buffer that grew later would be copied, and take twice as
+    /// much, so this leaves space for the rest of the batch.
+    [[nodiscard]] bool reserve_body(std::size_t bytes) const {
+        if (bytes > reply_bytes_max) return false;
+        const auto needed = out.bytes.size() + bytes + kStatAndHeaderBytes;
+        if (needed > out.bytes.capacity()) out.bytes.reserve(needed + bytes / 8);
+        return true;
+    }
+};
+
+/// The bytes of data, names or ACL that a read of this node would return now. Counts all children, and no contents.
 [[nodiscard]] inline std::size_t result_bytes(wire::OpCode op, const znode::Node& node, const znode::State& state) {
-    if (op == wire::OpCode::kGetChildren || op == wire::OpCode::kGetChildren2)
-        return state.tree.store().child_list_bytes(node);
-    return op == wire::OpCode::kGetAcl    ? state.acls.encoded_bytes(node.acl)
-           : op == wire::OpCode::kGetData ? node.data.size()
-                                          : 0;
+    if (op == wire::OpCode::kGetData) return node.data.size();
+    if (op == wire::OpCode::kGetAcl) return state.acls.encoded_bytes(node.acl);
+    return is_listing(op) ? state.tree.store().child_list_bytes(node) : 0;
 }
 
 }  // namespace zabd::core

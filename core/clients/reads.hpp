@@ -2,8 +2,7 @@
 //
 // Effects   none, except that some register or remove watches.
 // Source    body and error are those of ZooKeeper, and so is the order of the checks.
-// Bounds    the watches (client_watches.hpp). A listing or a multiRead is sized before it is built, and refused if it
-//           is too large, because a small request must not cause an unlimited reply.
+// Bounds    the watches (client_watches.hpp). A reply that may be large is sized before it is built.
 #pragma once
 
 #include "core/clients/client_state.hpp"
@@ -25,18 +24,6 @@
 #include <string_view>
 
 namespace zabd::core {
-
-struct ReadOutcome {
-    wire::ErrorCode error = wire::ErrorCode::kOk;
-    bool keep_body = false;         // the reply has a body although `error` is set (multiRead)
-    std::size_t refused_bytes = 0;  // not 0: the body would have had so many, which is too much
-};
-
-inline constexpr std::size_t kMultiReadBytesMax = 32 << 20;
-/// The error of a multiRead that is too large. ZooKeeper sends the reply, and the client drops the connection for its
-/// size. So this is the error on which applications split their batch. Closing the connection would not do: a library
-/// that retries reads would send the same batch for ever.
-inline constexpr wire::ErrorCode kConnectionLoss{-4};
 
 /// A read, sync or setWatches: this server answers it from its own state, in the session's order.
 [[nodiscard]] bool is_answered_here(wire::OpCode op);

@@ -15,10 +15,19 @@ void count_latency(Traffic& traffic, std::uint64_t ms) {
 
 }  // namespace
 
+void Replies::send_connect_reply(Client& client, wire::ConnectReply reply, Outputs& out) {
+    if (client.wide_xids) reply.protocol_version = wire::kProtocolXid64;
+    if (client.has_read_only_flag) reply.read_only = client.connected_read_only;
+    wire::FrameWriter writer(out.bytes);
+    wire::encode(writer.encoder(), reply);
+    writer.finish();
+    send_as_is(client, writer.begin(), out, 1);
+}
+
 void Replies::send_missed_event(Client& client, Zxid zxid, wire::EventType type, std::string_view path, Outputs& out) {
     wire::FrameWriter writer(out.bytes);
-    const auto size = write_event(type, path, zxid, writer);
-    send(client, writer.begin(), size, out);
+    write_event(type, path, zxid, writer);
+    send(client, writer.begin(), out);
 }
 
 void Replies::send_header(Client& client, const Request& request, Zxid zxid, wire::ErrorCode error, Outputs& out) {
@@ -28,7 +37,7 @@ void Replies::send_header(Client& client, const Request& request, Zxid zxid, wir
 
 void Replies::send_reply(Client& client, wire::ReplyWriter& writer, const Answered& answered, Outputs& out) {
     const auto size = writer.finish_reply(answered.header, answered.keep_body);
-    send(client, writer.begin(), size, out);
+    send(client, writer.begin(), out);
     count_reply(client, answered, size - wire::kFramePrefixBytes, out);
 }
 
@@ -73,8 +82,15 @@ void Replies::report_slow(const Client& client, const Answered& answered, Millis
     out.items.emplace_back(Event{Event::Kind::kSlowRequest, client.session, answered.header.zxid, std::move(text)});
 }
 
-void Replies::send(Client& client, std::size_t begin, std::size_t size, Outputs& out, std::size_t frames) {
+void Replies::send(Client& client, std::size_t begin, Outputs& out, std::size_t frames) {
+    if (client.wide_xids) [[unlikely]]
+        client.wide_xids->widen(out.bytes, begin);
+    send_as_is(client, begin, out, frames);
+}
+
+void Replies::send_as_is(Client& client, std::size_t begin, Outputs& out, std::size_t frames) {
     ZABD_ASSERT(client.phase != Client::Phase::kClosing);
+    const auto size = out.bytes.size() - begin;
     core_.status.traffic.sent += frames;
     client.status.traffic.sent += frames;
     client.unsent.bytes_ += size;
@@ -92,7 +108,7 @@ void Replies::send(Client& client, std::size_t begin, std::size_t size, Outputs&
 void Replies::send_some_events(Client& client, Outputs& out) {
     const auto begin = out.bytes.size();
     const auto frames = events_.drain_oldest(client, out.bytes);
-    if (frames != 0) send(client, begin, out.bytes.size() - begin, out, frames);
+    if (frames != 0) send(client, begin, out, frames);
 }
 
 // --- send buffers ----------------------------------------------------------------------------------------------------

@@ -17,6 +17,7 @@
 #include "core/inputs.hpp"
 #include "core/outputs.hpp"
 #include "core/request.hpp"
+#include "wire/connect.hpp"
 #include "wire/frame_writer.hpp"
 
 #include <algorithm>
@@ -88,8 +89,8 @@ public:
     Replies(const CoreContext& core, ConnectionTable& connections, znode::Watches& watches)
         : core_(core), connections_(connections), events_(core, connections.all(), watches) {}
 
-    /// The range of Outputs::bytes that begins at `begin`.
-    void send(Client& client, std::size_t begin, std::size_t size, Outputs& out, std::size_t frames = 1);
+    /// Adds the protocol version and the read-only flag.
+    void send_connect_reply(Client& client, wire::ConnectReply reply, Outputs& out);
     void send_reply(Client& client, wire::ReplyWriter& writer, const Answered& answered, Outputs& out);
     /// The statistics of send_reply(), for an answer that is no frame.
     void count_reply(Client& client, const Answered& answered, std::size_t reply_bytes, Outputs& out);
@@ -137,6 +138,10 @@ private:
         const auto usual = core_.options.send_buffer_bytes;
         return buffers_.full() ? usual / 32 : hot_restarting_ ? usual * 64 : usual;
     }
+    /// The frames from `begin` to the end of Outputs::bytes. Each has a ReplyHeader.
+    void send(Client& client, std::size_t begin, Outputs& out, std::size_t frames = 1);
+    /// The same for any frames, which stay as they are.
+    void send_as_is(Client& client, std::size_t begin, Outputs& out, std::size_t frames);
     void report_slow(const Client& client, const Answered& answered, Millis took, Outputs& out);
 
     CoreContext core_;

@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace zabd::core {
 namespace {
@@ -25,7 +26,9 @@ using wire::OpCode;
 
 /// Whether a transaction of this type can be the result of the request. The end of a session, for example, may have the
 /// same xid as a request of its client.
-bool txn_matches_request(OpCode op, OpCode txn) { return txn == OpCode::kError || txn == op; }
+bool txn_matches_request(OpCode op, OpCode txn) {
+    return txn == op || txn == OpCode::kError || (txn == OpCode::kMulti && is_keeper(op));
+}
 
 /// The front of the queue can be answered at once.
 bool front_is_ready(const Client& client) {
@@ -94,6 +97,21 @@ void RequestOrder::add_read(Client& client, const Request& request, Outputs& out
     if (barrier) router_.confirm_syncs(out);
 }
 
+ErrorCode RequestOrder::refusal_of(const Client& client, const Request& request, Outputs& out) {
+    const auto op = request.header.op;
+    if (!router_.has_log_space_for(op, request.frame.size())) {
+        ++core_.status.writes_refused;
+        out.items.emplace_back(client.hit(Limit::kDisk));
+        return ErrorCode::kSystemError;
+    }
+    if (!role_.leads() && !router_.leader_can_parse(op, request.body)) return ErrorCode::kMarshallingError;
+    if (core_.zab().hard_state().mixed() && request.frame.size() > core_.options.zab.zookeeper.request_bytes_max) {
+        out.items.emplace_back(client.hit(Limit::kTransactionBytes));
+        return ErrorCode::kMarshallingError;
+    }
+    return ErrorCode::kOk;
+}
+
 void RequestOrder::add_write(Client& client, const Request& request, Outputs& out) {
     ZABD_ASSERT(client.phase == Client::Phase::kOpen);
     ZABD_ASSERT(!client.pending.has_lost());
@@ -103,7 +121,7 @@ void RequestOrder::add_write(Client& client, const Request& request, Outputs& ou
         .what = PendingRequest::For::kWrite, .xid = request.header.xid, .op = op, .since = request.since};
     core_.pipeline.meter().write_admitted(request.since);
     waiting.bytes = static_cast<std::uint32_t>(request.frame.size());
-    if (!core_.pipeline.standalone() || core_.options.audit) waiting.frame = request.frame;
+    if (!core_.pipeline.standalone() || core_.options.audit || needs_frame(op)) waiting.frame = request.frame;
     waiting.group = ++writes_sent_;
     push(client, std::move(waiting));
     submit(client, request.header, request.body, out);
@@ -166,9 +184,11 @@ Client* RequestOrder::answer_write(const wire::TxnHeader& header, Outputs& out) 
     replies_.send_all_events(*client, out);
     const auto done = pop(*client);
     tenants_.answered(*client, done.xid);
-    const auto& results = core_.pipeline.changes().results;
+    Results results = core_.pipeline.changes().results;
+    std::vector<znode::OperationResult> regrouped;
+    if (header.type == OpCode::kMulti) results = results_by_operation(done.op, done.frame, results, regrouped);
     const bool failed = header.type == OpCode::kError;
-    audit_.applied(*client, done, header, out);
+    if (core_.options.audit) audit_.applied(*client, done, header.zxid, results, out);
     const bool opens = done.op == OpCode::kCreateSession;
     if (failed && (opens || results.front().error == ErrorCode::kSessionMoved)) {
         replies_.close(*client, out);
@@ -322,16 +342,15 @@ bool RequestOrder::submit_lost(Client& client, Outputs& out) {
             submit_create_session(client, out);
             continue;
         }
-        if (!router_.has_log_space_for(waiting.op, waiting.frame.size())) {
-            ++core_.status.writes_refused;
-            out.items.emplace_back(client.hit(Limit::kDisk));
-            waiting.what = PendingRequest::For::kRefusal;
-            waiting.error = ErrorCode::kSystemError;
-            continue;
-        }
         const auto request = parse_request(waiting.frame, waiting.since);
         ZABD_ASSERT(request);
-        submit(client, request->header, request->body, out);
+        waiting.error = refusal_of(client, *request, out);
+        if (waiting.error == ErrorCode::kOk) {
+            submit(client, request->header, request->body, out);
+            continue;
+        }
+        audit_.refused(client, waiting.op, request->body, waiting.error, out);
+        waiting.what = PendingRequest::For::kRefusal;
     }
     return true;
 }

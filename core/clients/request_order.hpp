@@ -53,6 +53,8 @@ public:
 
     // --- a client's next request ---
     void add_read(Client& client, const Request& request, Outputs& out);
+    /// kOk if the present leader can take the write. A write that was lost is checked again for the next one.
+    [[nodiscard]] wire::ErrorCode refusal_of(const Client& client, const Request& request, Outputs& out);
     void add_write(Client& client, const Request& request, Outputs& out);
     /// Rejects a write without a transaction.
     void add_refusal(Client& client, const Request& request, wire::ErrorCode error, Outputs& out);

@@ -75,7 +75,7 @@ private:
         return static_cast<std::int64_t>(changed.value) > static_cast<std::int64_t>(request_.relative_zxid.value);
     }
     [[nodiscard]] bool may_read(const wire::AclList& acl) const {
-        return !context_.check_acls || context_.permissions.allow(acl, wire::kRead);
+        return !context_.core.options.prepare.check_acls || context_.permissions.allow(acl, wire::kRead);
     }
 
     void set_if_unchanged(const std::vector<wire::Text>& paths, WatchKind kind, EventType event,
@@ -137,7 +137,7 @@ void WatchRestorer::replay(const znode::EventHistory& history) {
             if (coverage.covers(past.type, past.path) && (!past.acl || may_read(*past.acl)))
                 notify(past.zxid, past.type, past.path);
         });
-    context_.work.add(passed / 2);
+    context_.core.work.add(passed / 2);
 }
 
 void WatchRestorer::notify_from_state(std::string_view path, bool recursive) {

@@ -1,7 +1,10 @@
 #include "core/clients/write_replies.hpp"
 
 #include "base/assert.hpp"
+#include "core/request.hpp"
 #include "wire/requests.hpp"
+
+#include <algorithm>
 
 namespace zabd::core {
 namespace {
@@ -17,7 +20,8 @@ OpCode answered_as(OpCode type) {
 
 void encode_result(OpCode op, const znode::OperationResult& result, wire::Encoder& out) {
     switch (op) {
-        case OpCode::kCreate: return wire::encode(out, wire::PathReply{result.path});
+        case OpCode::kCreate:
+        case OpCode::kCreateIfNotExists: return wire::encode(out, wire::PathReply{result.path});
         case OpCode::kCreate2:
         case OpCode::kCreateContainer:
         case OpCode::kCreateTtl: return wire::encode(out, wire::PathStatReply{result.path, result.stat});
@@ -28,7 +32,7 @@ void encode_result(OpCode op, const znode::OperationResult& result, wire::Encode
     }
 }
 
-void encode_multi(std::span<const znode::OperationResult> results, wire::Encoder& out) {
+void encode_multi(Results results, wire::Encoder& out) {
     for (const auto& result : results) {
         const bool is_error = result.type == OpCode::kError;
         wire::encode(out, wire::MultiHeader{is_error ? OpCode::kError : answered_as(result.type), false, result.error});
@@ -43,9 +47,24 @@ void encode_multi(std::span<const znode::OperationResult> results, wire::Encoder
 
 }  // namespace
 
-ErrorCode encode_write_reply(OpCode op, OpCode type, std::span<const znode::OperationResult> results,
-                             wire::Encoder& out) {
-    if (type == OpCode::kMulti) {
+Results results_by_operation(OpCode op, std::string_view frame, Results of_txn,
+                             std::vector<znode::OperationResult>& kept) {
+    const auto is_check = [](const znode::OperationResult& result) { return result.type == OpCode::kCheck; };
+    if (std::ranges::none_of(of_txn, is_check)) return of_txn;
+    auto next = of_txn.begin();
+    for (const auto& operation : operations_of(op, body_of(frame))) {
+        if (is_keeper(operation.op)) next = std::find_if(next, of_txn.end(), is_check);
+        if (next == of_txn.end()) break;
+        auto& result = kept.emplace_back(*next++);
+        if (!is_keeper(operation.op)) continue;
+        result.type = operation.op;
+        result.path = operation.path;
+    }
+    return kept;
+}
+
+ErrorCode encode_write_reply(OpCode op, OpCode type, Results results, wire::Encoder& out) {
+    if (op == OpCode::kMulti && type == OpCode::kMulti) {
         encode_multi(results, out);
         return ErrorCode::kOk;
     }

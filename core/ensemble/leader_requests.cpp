@@ -242,8 +242,15 @@ ErrorCode LeaderRequests::refusal_of(const wire::ForwardedRequest& request, cons
     if (core_.sessions().attachments().elsewhere(request.session, from.from)) return ErrorCode::kSessionMoved;
     if (!is_write(request.op)) return ErrorCode::kUnimplemented;
     if (request.op == OpCode::kCloseSession) return ErrorCode::kOk;
+    if (request.op == OpCode::kMulti && !could_answer_multi(request.body, from)) return ErrorCode::kMarshallingError;
     return pipeline.proposer().has_log_space(LogUse::kWrite, request.body.size()) ? ErrorCode::kOk
                                                                                   : ErrorCode::kSystemError;
+}
+
+/// ZooKeeper and earlier releases forward a multi unread. If it has Keeper's operations, they would garble the reply.
+bool LeaderRequests::could_answer_multi(std::string_view body, const zab::PacketForCore& from) const {
+    return (!learners_.is_zookeeper(from.link) && core_.zab().peer_reports().has_keeper_operations(from.from)) ||
+           !znode::has_keeper_operation(body);
 }
 
 /// ZooKeeper makes a local session global before its first ephemeral, and closes it without the leader.

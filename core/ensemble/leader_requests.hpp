@@ -84,6 +84,7 @@ private:
     [[nodiscard]] bool may_raise_timeouts() const;
     void handle_forwarded(const zab::PacketForCore& from, Outputs& out);
     [[nodiscard]] wire::ErrorCode refusal_of(const wire::ForwardedRequest& request, const zab::PacketForCore& from);
+    [[nodiscard]] bool could_answer_multi(std::string_view body, const zab::PacketForCore& from) const;
     [[nodiscard]] bool is_local_write(const wire::ForwardedRequest& request, const zab::PacketForCore& from) const;
 
     CoreContext core_;

@@ -1,5 +1,7 @@
 #include "core/ensemble/request_router.hpp"
 
+#include "znode/write_requests.hpp"
+
 #include <utility>
 
 namespace zabd::core {
@@ -13,6 +15,14 @@ bool RequestRouter::has_log_space_for(wire::OpCode op, std::size_t bytes) const 
     if (op == wire::OpCode::kCloseSession) return true;
     if (role_.leads()) return core_.pipeline.proposer().has_log_space(LogUse::kWrite, bytes);
     return !(forwarding_.leader_refuses() && core_.pipeline.proposer().log_space().limited());
+}
+
+/// An earlier release refuses a multi with Keeper's operations by itself, as it does any that it cannot parse.
+bool RequestRouter::leader_can_parse(wire::OpCode op, std::string_view body) const {
+    if (role_.may_follow_zookeeper()) return znode::zookeeper_can_parse(op, body);
+    if (!is_keeper(op)) return true;
+    const auto leader = core_.zab().leader();
+    return leader && core_.zab().peer_reports().has_keeper_operations(*leader);
 }
 
 void RequestRouter::revalidate(wire::Revalidation revalidation, ConnectionId connection, Outputs& out) {

@@ -2,6 +2,7 @@
 #include "base/text.hpp"
 #include "core/core_impl.hpp"
 #include "core/inspect/inspect.hpp"
+#include "core/keeper_flags.hpp"
 #include "zab/ensemble_id.hpp"
 #include "zab/history.hpp"
 #include "znode/sequence_counter.hpp"
@@ -124,6 +125,10 @@ HealthRecord Inspector::health(bool admits_anonymous) const {
     if (current.digest_mismatches != 0)
         record.warnings.push_back({wire::WarningKind::kCorruption,
                                    "the tree has differed from that of a ZooKeeper leader. See this server's log"});
+    if (const auto path = misleading_keeper_node(pipeline))
+        record.warnings.push_back({wire::WarningKind::kKeeperFlags,
+                                   "the stored node " + std::string(*path) +
+                                       " makes ClickHouse use operations that not every member has. Delete it"});
     add_node_warnings(record, pipeline.state().tree, [&](const std::string& path) {
         const auto shown = public_path(path, admits_anonymous);
         if (!shown.ends_with(kHiddenRest)) return printable(shown);

@@ -55,7 +55,7 @@ void Loads::count(const Client& client, const Request& request, Answered answere
         const bool sampled = samples_paths && written < kLargeBytes;
         if (sampled && !sample_next()) continue;
         // A listing is its whole reply, which saves a look-up.
-        const bool lists = request.header.op == wire::OpCode::kGetChildren || op == wire::OpCode::kGetChildren2;
+        const bool lists = is_listing(request.header.op);
         const auto read = write || lists ? answered.reply_bytes : result_bytes_at(op, path, core_.pipeline.state());
         count_path(path, write, write ? written : std::min(read, answered.reply_bytes),
                    sampled ? kSampleInterval : times);

@@ -314,6 +314,8 @@ void add_ensemble_keys(KeyTable& keys, ConfigDraft& draft) {
         {.derived = true, .default_text = "half the session timeout"});
     keys.add("zabd.linearizableReads", as_bool(core.linearizable_reads),
              "a quorum confirms every read, as after `sync`");
+    keys.add("zabd.keeperFeatureFlags", as_bool(core.keeper_flags),
+             "tell ClickHouse that it may use [Keeper's operations](compatibility.md#clickhouse)");
     keys.add("zabd.log.retainMiB", as_number(config.log.retain_bytes, {.unit = "MiB"}),
              "transaction log to retain, so that members that were down can catch up without a snapshot");
     keys.add("zabd.epochCounterMax",

@@ -33,12 +33,16 @@ std::string encoded_handover(const Handover& handover) {
     for (const auto& [connection, client] : handover.clients)
         wire::encode(encoder, ClientRecord{connection.ipv6, connection.received, connection.unsent, client});
     const auto more_sockets = static_cast<std::int32_t>(handover.listening.size()) - 1;
-    const bool extended = more_sockets > 0 || !handover.ticket_keys.empty();
+    const bool keeper = std::ranges::any_of(
+        handover.clients, [](const HandedClient& one) { return one.client.keeper != core::ClientImage::Keeper{}; });
+    const bool extended = more_sockets > 0 || !handover.ticket_keys.empty() || keeper;
     if (handover.recorded.first != 0 || extended) wire::encode(out, handover.recorded);
     if (extended) {
         encoder.put_int(more_sockets);
         encoder.put_counted(handover.ticket_keys);
     }
+    if (keeper)
+        for (const auto& one : handover.clients) wire::encode(encoder, one.client.keeper);
     return out;
 }
 
@@ -79,6 +83,7 @@ Result<Handover> decode_handover(std::string_view bytes, std::vector<Descriptor>
     (void)in.get_long();  // those epochs
     handover.listening.resize(1 + std::clamp(in.get_int(), 0, kMoreSocketsMax));
     handover.ticket_keys = in.get_counted().value_or("");
+    for (auto& one : handover.clients) wire::decode(in, one.client.keeper);  // zeros if they are missing
     return handover;
 }
 

@@ -7,6 +7,7 @@
 //           that reads it follows the version, for the messages of earlier ones.
 //           If there are more listening sockets, their number follows, where 0.3.0 does not look. They are sent
 //           on request (protocol.hpp), so decode_handover() leaves their descriptors invalid.
+//           If a client uses ClickHouse Keeper's extensions, each client's ClientImage::Keeper comes last, where 0.4.0 does not look.
 #pragma once
 
 #include "base/ids.hpp"
@@ -32,7 +33,7 @@ struct Handover {
     Zxid zxid;  // the last transaction whose events the clients have got
     std::vector<HandedClient> clients;
     wire::RecordedEpochs recorded{};  // after the clients. 0.2.0 neither writes nor reads them
-    std::string ticket_keys{};        // secret (net/tls/ticket_keys.hpp). Last, where 0.3.0 does not look
+    std::string ticket_keys{};        // secret (net/tls/ticket_keys.hpp). After those, where 0.3.0 does not look
 };
 
 [[nodiscard]] std::string encoded_handover(const Handover& handover);

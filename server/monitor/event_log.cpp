@@ -31,6 +31,7 @@ void log_event(const core::Event& event) {
         case kClientAhead:
         case kTooManyLogins:
         case kOtherEnsemble:
+        case kTracingRefused:
         case kReconfigRefused:
         case kPeerRefused:
         case kAuthenticationRefused: return;  // at a limited rate

@@ -1,6 +1,8 @@
 #include "server/monitor/refused_clients.hpp"
 
 #include "base/text.hpp"
+#include "core/options.hpp"
+#include "znode/prepare.hpp"
 
 #include <fmt/format.h>
 
@@ -37,6 +39,8 @@ std::string reason_text(const core::Event& event, Zxid applied, bool member) {
         return "it has failed to authenticate too often (zabd.failedLoginsMax): it may try again within a minute";
     if (event.kind == core::Event::Kind::kOtherEnsemble)
         return "it expects an ensemble that ensembleAuthName does not name";
+    if (event.kind == core::Event::Kind::kTracingRefused)
+        return "it asks for Keeper's tracing: turn off pass_opentelemetry_tracing_context in ClickHouse's <zookeeper>";
     return fmt::format("it has seen zxid={}, but this server has only {}. {}", hex(event.zxid), hex(applied),
                        member ? "The client has to connect to a member that is up to date"
                               : "If this server has lost data or runs on an old backup, restart the client");
@@ -62,6 +66,14 @@ std::string consequence_of(Limit limit, const std::string& detail) {
         case kEphemeralPaths:
             return fmt::format("the paths of its ephemerals are too long together: {} is refused", detail);
         case kMultiReadBytes: return "the answer to its multiRead would be too long, and it gets ConnectionLoss";
+        case kListingSize:
+            return fmt::format("its listing of {} with contents is refused: a request may list {} children, and {} MiB",
+                               detail, core::kListedChildrenMax, core::kMultiReadBytesMax >> 20);
+        case kSubtreeSize:
+            return fmt::format(
+                "its removeRecursive of {} gets NotEmpty: a request may remove {} nodes, whose paths must fit into one "
+                "transaction. ClickHouse then removes them in parts",
+                detail, znode::kRemovedNodesMax);
         case kAnswerBytes:
             return fmt::format("the answer to its {} does not fit into the send buffers. Raise zabd.memoryMaxMiB",
                                detail);
@@ -112,6 +124,7 @@ std::optional<LogTopic> refusal_of(const core::Event& event) {
         case kPasswordRefused: return LogTopic::kClientPassword;
         case kClientAhead: return LogTopic::kClientAhead;
         case kTooManyLogins: return LogTopic::kClientLoginLimit;
+        case kTracingRefused: return LogTopic::kClientProtocol;
         case kOtherEnsemble:
         case kAuthenticationRefused: return LogTopic::kClientAuthentication;
         default: return std::nullopt;

@@ -1,6 +1,5 @@
 #include "server/monitor/stage_sampler.hpp"
 
-#include "core/request.hpp"
 #include "wire/jute.hpp"
 #include "wire/txns.hpp"
 #include "zab/history.hpp"
@@ -23,9 +22,9 @@ void StageSampler::before_frame(const core::Outputs& outputs) {
 }
 
 void StageSampler::after_frame(const core::ClientFrame& frame, const core::Outputs& outputs, const core::Core& core) {
-    const auto request = core::parse_request(frame.frame, {});
-    if (!request) return;
-    const auto op = request->header.op;
+    const auto connection = core.inspect().connection(frame.connection);
+    if (!connection) return;
+    const auto op = connection->last_op;
     for (auto i = items_before_; i < outputs.items.size(); ++i) {
         if (const auto* append = std::get_if<core::AppendToLog>(&outputs.items[i])) {
             begin(core.inspect().zxid_applied());
@@ -39,10 +38,8 @@ void StageSampler::after_frame(const core::ClientFrame& frame, const core::Outpu
     if (!wire::is_write(op) && std::holds_alternative<core::SendToClient>(outputs.items.back()))
         return steps_.read.add(nanos(Clock::now() - frame_began_));
     if (!wire::is_write(op) || !std::holds_alternative<core::SendToPeer>(outputs.items.back())) return;
-    const auto connection = core.inspect().connection(frame.connection);
-    if (!connection) return;
     begin(core.inspect().zxid_applied());
-    forwarded_ = {connection->session, request->header.xid};
+    forwarded_ = {connection->session, connection->last_xid};
 }
 
 void StageSampler::on_append(const core::AppendToLog& append) {

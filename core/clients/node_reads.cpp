@@ -1,0 +1,301 @@
+#include "core/clients/node_reads.hpp"
+
+#include "base/assert.hpp"
+#include "base/big_endian.hpp"
+#include "core/keeper_flags.hpp"
+#include "wire/keeper.hpp"
+#include "wire/owner_query.hpp"
+#include "znode/owner.hpp"
+
+#include <array>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace zabd::core {
+namespace {
+
+using wire::ChildFilter;
+using wire::ErrorCode;
+using wire::OpCode;
+using znode::Node;
+using znode::WatchKind;
+
+/// The error of a multiRead that is too large. ZooKeeper sends the reply, and the client drops the connection for its
+/// size. So this is the error on which applications split their batch. Closing the connection would not do: a library
+/// that retries reads would send the same batch for ever.
+constexpr ErrorCode kConnectionLoss{-4};
+
+// --- requests --------------------------------------------------------------------------------------------------------
+
+/// Any of these reads. The request of each is the beginning of a listWithContents.
+struct NodeRead {
+    OpCode op = OpCode::kError;
+    wire::ListWithContentsRequest request{};
+
+    [[nodiscard]] bool has_contents() const { return request.with_stats || request.with_data; }
+};
+
+NodeRead next_read(OpCode op, wire::Decoder& in) {
+    NodeRead read{op};
+    auto& [path, watch, filter, with_stats, with_data] = read.request;
+    wire::decode(in, path);
+    wire::decode(in, watch);
+    if (is_keeper(op)) wire::decode(in, filter);
+    if (op != OpCode::kListWithContents) return read;
+    wire::decode(in, with_stats);
+    wire::decode(in, with_data);
+    return read;
+}
+
+/// nullopt: the bytes do not decode, or writes follow reads. Empty with `writes` set: it begins with a write.
+std::optional<std::vector<NodeRead>> decode_multi_read(std::string_view body, bool& writes) {
+    wire::Decoder in(body);
+    std::vector<NodeRead> reads;
+    while (const auto op = wire::next_in_multi(in)) {
+        if (op != OpCode::kGetData && op != OpCode::kExists && (!is_listing(*op) || op == OpCode::kGetChildren2)) {
+            writes = reads.empty();
+            return writes ? std::optional(reads) : std::nullopt;
+        }
+        reads.push_back(next_read(*op, in));
+    }
+    if (in.failed()) return std::nullopt;
+    return reads;
+}
+
+// --- sizes -----------------------------------------------------------------------------------------------------------
+
+void for_each_listed(const znode::Tree& tree, const Node& node, ChildFilter filter, auto visit) {
+    for (auto slot = node.first_child(); slot != znode::kNoSlot;) {
+        const auto& child = tree.at(slot);
+        slot = child.next_sibling;
+        const bool ephemeral = znode::kind_of(child.owner()) == znode::Kind::kEphemeral;
+        if (filter == ChildFilter::kAll || ephemeral == (filter == ChildFilter::kEphemeral)) visit(child);
+    }
+}
+
+std::size_t listed_bytes(const NodeRead& read, const Node& child) {
+    constexpr std::size_t kCountBytes = sizeof(std::int32_t);
+    constexpr std::size_t kStatBytes = 68;
+    return kCountBytes + child.name().size() + (read.request.with_stats ? kStatBytes : 0) +
+           (read.request.with_data ? kCountBytes + child.data.size() : 0);
+}
+
+/// The children that the rest of a request may list with their contents.
+class ChildBudget {
+public:
+    /// False: the read is refused.
+    [[nodiscard]] bool spend(const NodeRead& read, const Node& node) {
+        if (!read.has_contents()) return true;
+        if (node.child_count() > left_) return false;
+        left_ -= node.child_count();
+        return true;
+    }
+
+private:
+    std::size_t left_ = kListedChildrenMax;
+};
+
+/// At most, and without what kStatAndHeaderBytes covers.
+std::size_t bytes_of(const NodeRead& read, const Node& node, const znode::State& state, ChildBudget& budget) {
+    if (!read.has_contents()) return result_bytes(read.op, node, state);
+    std::size_t bytes = 0;
+    if (budget.spend(read, node))
+        for_each_listed(state.tree, node, read.request.filter,
+                        [&](const Node& child) { bytes += listed_bytes(read, child); });
+    return bytes;
+}
+
+// --- listings --------------------------------------------------------------------------------------------------------
+
+/// Returns the bytes that the names have taken. nullopt: they do not fit.
+std::optional<std::size_t> copy_child_names(const znode::Tree& tree, const Node& node, std::span<char> to) {
+    std::size_t used = 0;
+    for (auto slot = node.first_child(); slot != znode::kNoSlot;) {
+        const auto& child = tree.at(slot);
+        slot = child.next_sibling;
+        const auto name = child.name();
+        char* next = to.data() + used;
+        used += sizeof(std::uint32_t) + name.size();
+        if (used > to.size()) return std::nullopt;
+        store_big_endian(next, static_cast<std::uint32_t>(name.size()));
+        name.copy(next + sizeof(std::uint32_t), name.size());
+    }
+    return used;
+}
+
+/// A wire::NamesReply, without a copy of the names in between. `bytes` is child_list_bytes().
+void put_child_names(const znode::Tree& tree, const Node& node, std::size_t bytes, wire::Encoder& out) {
+    out.put_int(static_cast<std::int32_t>(node.child_count()));
+    const auto copied = copy_child_names(tree, node, {out.extend(bytes), bytes});
+    ZABD_ASSERT(copied == bytes);
+}
+
+/// The same for a short list, whose size would take a walk of its own. False: it is not short.
+bool put_few_child_names(const znode::Tree& tree, const Node& node, wire::Encoder& out) {
+    constexpr std::size_t kFew = 64;
+    std::array<char, 4096> names;
+    const auto bytes = node.child_count() < kFew ? copy_child_names(tree, node, names) : std::nullopt;
+    if (!bytes) return false;
+    out.put_int(static_cast<std::int32_t>(node.child_count()));
+    out.put_raw({names.data(), *bytes});
+    return true;
+}
+
+ReadOutcome put_all_names(const ReadContext& context, const Node& node, wire::Encoder& out) {
+    const auto& tree = context.state.tree;
+    if (!put_few_child_names(tree, node, out)) {
+        const auto bytes = tree.store().child_list_bytes(node);
+        if (!context.reserve_body(bytes)) return {.error = ErrorCode::kSystemError, .refused_bytes = bytes};
+        put_child_names(tree, node, bytes, out);
+    }
+    return {};
+}
+
+/// A wire::NamesStatReply or wire::ContentsReply, without a copy in between.
+ReadOutcome put_listed(const ReadContext& context, const NodeRead& read, const Node& node, ChildBudget& budget,
+                       wire::Encoder& out) {
+    const auto too_large = [&] {
+        context.out.items.emplace_back(context.client.hit(Limit::kListingSize, read.request.path));
+        return ReadOutcome{ErrorCode::kSystemError};
+    };
+    if (read.request.filter > ChildFilter::kEphemeral) return {ErrorCode::kBadArguments};
+    if (!budget.spend(read, node)) return too_large();
+    context.core.work.add(Work::of_bytes(node.child_count() * sizeof(Node)));
+    std::vector<const Node*> children;
+    std::size_t bytes = 0;
+    bool permitted = true;
+    for_each_listed(context.state.tree, node, read.request.filter, [&](const Node& child) {
+        children.push_back(&child);
+        bytes += listed_bytes(read, child);
+        permitted = permitted && (!read.has_contents() || context.permits(child));
+    });
+    if (!permitted) return {ErrorCode::kNoAuth};
+    if (read.has_contents() && bytes > kMultiReadBytesMax) return too_large();
+    if (!context.reserve_body(bytes)) return {.error = ErrorCode::kSystemError, .refused_bytes = bytes};
+
+    const auto put_each = [&](bool wanted, auto value_of) {
+        out.put_int(wanted ? static_cast<std::int32_t>(children.size()) : 0);
+        if (!wanted) return;
+        for (const auto* child : children) wire::encode(out, value_of(*child));
+    };
+    put_each(true, [](const Node& child) { return child.name(); });
+    wire::encode(out, znode::stat_of(node));
+    if (read.op != OpCode::kListWithContents) return {};
+    put_each(read.request.with_stats, [](const Node& child) { return znode::stat_of(child); });
+    put_each(read.request.with_data, [](const Node& child) { return child.data.view(); });
+    return {};
+}
+
+ReadOutcome list_children(const ReadContext& context, const NodeRead& read, ChildBudget& budget, wire::Encoder& out) {
+    const auto found = context.readable(read.request.path);
+    if (!found.node) return {found.error};
+    const bool only_names = read.op != OpCode::kListWithContents && read.request.filter == ChildFilter::kAll;
+    const auto outcome =
+        only_names ? put_all_names(context, *found.node, out) : put_listed(context, read, *found.node, budget, out);
+    if (outcome.error != ErrorCode::kOk) return outcome;
+    if (read.request.watch && !context.add_watch(read.request.path, WatchKind::kChild))
+        return {ErrorCode::kSystemError};
+    if (only_names && read.op != OpCode::kGetChildren) wire::encode(out, znode::stat_of(*found.node));
+    return {};
+}
+
+// --- nodes that are not in the tree ----------------------------------------------------------------------------------
+
+ErrorCode get_owner(const ReadContext& context, std::string_view path, wire::Encoder& out) {
+    const auto found = context.readable(path);
+    if (!found.node) return found.error;
+    const auto owner = std::to_string(found.node->owner());
+    wire::encode(out, wire::DataReply{std::string_view(owner), znode::stat_of(*found.node)});
+    return ErrorCode::kOk;
+}
+
+ErrorCode read_unstored(const ReadContext& context, OpCode op, std::string_view path, wire::Encoder& out) {
+    if (op == OpCode::kGetData && path.starts_with(wire::kOwnerPrefix))
+        return get_owner(context, path.substr(wire::kOwnerPrefix.size()), out);
+    const auto data = keeper_node(path, context.core.options, context.core.pipeline);
+    if (!data) return ErrorCode::kNoNode;
+    if (op == OpCode::kGetData) wire::encode(out, *data);
+    wire::encode(out, znode::stat_of({}, {}, data->size()));
+    return ErrorCode::kOk;
+}
+
+}  // namespace
+
+ErrorCode exists(const ReadContext& context, const wire::ReadRequest& request, wire::Encoder& out) {
+    if (request.path.find('\0') != std::string_view::npos) return ErrorCode::kBadArguments;
+    const auto found = context.readable(request.path);
+    if (found.error == ErrorCode::kNoAuth) return found.error;
+    // On a missing node too.
+    if (request.watch && !context.add_watch(request.path, WatchKind::kData)) return ErrorCode::kSystemError;
+    if (!found.node) return read_unstored(context, OpCode::kExists, request.path, out);
+    wire::encode(out, wire::StatReply{znode::stat_of(*found.node)});
+    return ErrorCode::kOk;
+}
+
+ErrorCode get_data(const ReadContext& context, const wire::ReadRequest& request, wire::Encoder& out) {
+    const auto found = context.readable(request.path);
+    if (found.error == ErrorCode::kNoNode) return read_unstored(context, OpCode::kGetData, request.path, out);
+    if (!found.node) return found.error;
+    if (request.watch && !context.add_watch(request.path, WatchKind::kData)) return ErrorCode::kSystemError;
+    wire::encode(out, wire::DataReply{found.node->data.nullable_view(), znode::stat_of(*found.node)});
+    return ErrorCode::kOk;
+}
+
+ReadOutcome list(const ReadContext& context, OpCode op, std::string_view body, wire::Encoder& out) {
+    wire::Decoder in(body);
+    const auto read = next_read(op, in);
+    ChildBudget budget;
+    return in.failed() ? ReadOutcome{ErrorCode::kMarshallingError} : list_children(context, read, budget, out);
+}
+
+ReadOutcome multi_read(const ReadContext& context, std::string_view body, wire::Encoder& out) {
+    bool writes = false;
+    const auto reads = decode_multi_read(body, writes);
+    if (!reads) return {ErrorCode::kMarshallingError};
+    std::size_t results = 0;
+    ChildBudget budget;
+    for (const auto& read : *reads)
+        if (const auto* node = context.readable(read.request.path).node)
+            results += bytes_of(read, *node, context.state, budget);
+    const auto total = results + reads->size() * kStatAndHeaderBytes;
+    if (results > kMultiReadBytesMax || !context.reserve_body(total))
+        return {.error = kConnectionLoss, .refused_bytes = total};
+
+    budget = {};
+    for (const auto& read : *reads) {
+        const auto begin = context.out.bytes.size();
+        wire::encode(out, wire::MultiHeader{read.op, false, ErrorCode::kOk});
+        const wire::ReadRequest request{read.request.path, read.request.watch};
+        const auto error = read.op == OpCode::kGetData  ? get_data(context, request, out)
+                           : read.op == OpCode::kExists ? exists(context, request, out)
+                                                        : list_children(context, read, budget, out).error;
+        if (error == ErrorCode::kOk) continue;
+        context.out.bytes.resize(begin);
+        const bool keeps_type = context.client.expects_keeper;
+        wire::encode(out, wire::MultiHeader{keeps_type ? read.op : OpCode::kError, false, error});
+        if (!keeps_type) wire::encode(out, wire::ErrorReply{error});
+    }
+    wire::encode(out, wire::kMultiEnd);
+    return writes ? ReadOutcome{ErrorCode::kMarshallingError, true} : ReadOutcome{};
+}
+
+std::size_t answer_bytes(OpCode op, std::string_view body, const znode::State& state,
+                         const std::function<void(const Node&)>& visit) {
+    bool writes = false;
+    wire::Decoder in(body);
+    const auto reads = op == OpCode::kMultiRead ? decode_multi_read(body, writes) : std::vector{next_read(op, in)};
+    if (!reads) return 0;
+    std::size_t bytes = reads->size() * kStatAndHeaderBytes;
+    ChildBudget budget;
+    for (const auto& read : *reads) {
+        const auto* node = state.tree.find(read.request.path);
+        if (!node) continue;
+        bytes += bytes_of(read, *node, state, budget);
+        visit(*node);
+    }
+    return bytes;
+}
+
+}  // namespace zabd::core
