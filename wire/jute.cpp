@@ -1,6 +1,15 @@
 #include "wire/jute.hpp"
 
 namespace zabd::wire {
+namespace {
+
+/// Apart, so that the usual case saves no registers.
+[[gnu::noinline]] char* grow_and_extend(std::string& out, std::size_t bytes) {
+    out.reserve(out.size() + bytes);
+    return Encoder(out).extend(bytes);
+}
+
+}  // namespace
 
 void Encoder::put_counted(std::string_view content) {
     SizeCounter size;
@@ -11,6 +20,7 @@ void Encoder::put_counted(std::string_view content) {
 char* Encoder::extend(std::size_t bytes) {
     const auto before = out_.size();
     const auto after = before + bytes;
+    if (after > out_.capacity()) return grow_and_extend(out_, bytes);
     out_.resize_and_overwrite(after, [after](char*, std::size_t) { return after; });  // g++ 12 may pass the capacity
     return out_.data() + before;
 }

@@ -1,1 +1,1 @@
-zabd_folder(zabd_zab LINK zabd_wire)
+zabd_folder(zabd_zab LINK zabd_wire Boost::headers)

@@ -2,6 +2,8 @@
 
 #include "base/assert.hpp"
 
+#include <boost/container/small_vector.hpp>
+
 #include <algorithm>
 #include <functional>
 #include <utility>
@@ -64,8 +66,8 @@ bool Membership::has_quorum(const std::set<ServerId>& servers) const {
 
 Zxid Membership::committed(const std::map<ServerId, Zxid>& durable) const {
     if (!parts_.empty()) return std::min(parts_[0].committed(durable), parts_[1].committed(durable));
-    std::vector<std::pair<Zxid, ServerId>> reached;
-    reached.reserve(voters_.size());
+    constexpr std::size_t kUsualVotersMax = 7;
+    boost::container::small_vector<std::pair<Zxid, ServerId>, kUsualVotersMax> reached;
     for (const auto voter : voters_) {
         const auto at = durable.find(voter);
         reached.emplace_back(at == durable.end() ? Zxid{} : at->second, voter);

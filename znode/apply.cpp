@@ -224,6 +224,11 @@ private:
 
 std::int64_t data_bytes(const Node& node) { return static_cast<std::int64_t>(node.data.size()); }
 
+/// As parent_path(), without a search.
+std::string_view path_above(const Node& node, std::string_view path) {
+    return node.parent == kRootSlot ? kRootPath : path.substr(0, path.size() - node.name().size() - 1);
+}
+
 void TxnApplier::on(const CreateNode& create, OperationResult& result) {
     const auto& txn = create.txn;
     if (fuzzy_ && !clear_path(txn.path)) return;
@@ -244,7 +249,7 @@ void TxnApplier::on(const CreateNode& create, OperationResult& result) {
     changed(parent);
     changed(node, Of::kCreation);
     trigger(EventType::kNodeCreated, txn.path, node.acl);
-    trigger(EventType::kNodeChildrenChanged, parent_path(txn.path), parent.acl);
+    trigger(EventType::kNodeChildrenChanged, path_above(node, txn.path), parent.acl);
     count(txn.path, {.count = 1, .bytes = data_bytes(node)});
     if (const auto quota = quota_node(txn.path)) quota_node_created(*quota);
 }
@@ -264,7 +269,7 @@ void TxnApplier::remove_ephemeral(std::string_view path) {
 
 void TxnApplier::remove(const Node& node, std::string_view path) {
     trigger(EventType::kNodeDeleted, path, node.acl);
-    trigger(EventType::kNodeChildrenChanged, parent_path(path), tree_.at(node.parent).acl);
+    trigger(EventType::kNodeChildrenChanged, path_above(node, path), tree_.at(node.parent).acl);
     remove_node(node, path);
 }
 

@@ -110,7 +110,7 @@ void Overlay::begin(Zxid zxid) {
     zxid_open_ = zxid;
 }
 
-void Overlay::create(const HashedPath& path, PendingNode node, const HashedPath& parent_path, PendingNode parent) {
+void Overlay::create(const HashedPath& path, PendingNode&& node, const HashedPath& parent_path, PendingNode&& parent) {
     ZABD_ASSERT(node.exists);
     ZABD_ASSERT(parent.exists);
     ++parent.child_count;
@@ -120,7 +120,7 @@ void Overlay::create(const HashedPath& path, PendingNode node, const HashedPath&
     account(put(path, std::move(node)), 1);
 }
 
-void Overlay::remove(const HashedPath& path, PendingNode node) {
+void Overlay::remove(const HashedPath& path, PendingNode&& node) {
     const HashedPath above(parent_path(path.path));
     auto parent = find(above);
     ZABD_ASSERT(node.exists);
@@ -158,7 +158,8 @@ Slot Overlay::add(const HashedPath& path) {
         if (!free_.empty()) prefetch_entry(free_.back());
     }
     auto& entry = entries_[slot];
-    entry.path = path.path;
+    entry.path.clear();
+    entry.path.append(path.path);  // an assignment would allow for overlap
     entry.hash = path.hash;
     index_.add(path.hash, slot);
     return slot;

@@ -157,11 +157,11 @@ public:
     /// Begins the changes of one transaction, which commit() or rollback() ends. Zxids must rise.
     void begin(Zxid zxid);
     /// Adds `node`, and counts one more child in `parent`: what find() has returned, with its new count of creations.
-    void create(const HashedPath& path, PendingNode node, const HashedPath& parent_path, PendingNode parent);
+    void create(const HashedPath& path, PendingNode&& node, const HashedPath& parent_path, PendingNode&& parent);
     /// Replaces a node that find() has just returned. Its owner stays the same.
-    void change(const HashedPath& path, PendingNode node) { put(path, std::move(node)); }
+    void change(const HashedPath& path, PendingNode&& node) { put(path, std::move(node)); }
     /// Removes `node`, which find() has returned, and counts one child less in its parent.
-    void remove(const HashedPath& path, PendingNode node);
+    void remove(const HashedPath& path, PendingNode&& node);
     void commit();
     void rollback();
 

@@ -209,10 +209,10 @@ ErrorCode OperationPreparer::prepare_check(const wire::VersionedRequest& request
 }
 
 ErrorCode OperationPreparer::prepare(OpCode, const wire::SetDataRequest& request, std::string& body) {
-    if (!valid_path(request.path)) return ErrorCode::kBadArguments;
     const HashedPath path(request.path);
     auto node = overlay_.find(path);
-    if (!node) return ErrorCode::kNoNode;
+    // A node's path was validated when it was created. Only the root has a second name.
+    if (!node || request.path.empty()) return valid_path(request.path) ? ErrorCode::kNoNode : ErrorCode::kBadArguments;
     if (!may(wire::kWrite, *node) || !may_change(request.path)) return ErrorCode::kNoAuth;
     const auto bytes = static_cast<std::int64_t>(request.data.value_or("").size());
     if (over_quota(request.path, {.bytes = bytes - node->data_bytes})) return ErrorCode::kQuotaExceeded;
@@ -368,7 +368,8 @@ private:
 
 ErrorCode MultiPreparer::add_plain(RequestedOperation& operation) {
     const auto begin = txn_.size();
-    put(wire::SubTxn{operation.op, ""}, txn_);
+    wire::Encoder out(txn_);
+    wire::encode_fields(out, operation.op, std::int32_t{0});  // a wire::SubTxn, whose length is not known yet
     const auto body = txn_.size();
     if (const auto error = preparer_.run(operation, txn_); error != ErrorCode::kOk) {
         txn_.resize(begin);

@@ -114,8 +114,7 @@ void Replies::send_some_events(Client& client, Outputs& out) {
 // --- send buffers ----------------------------------------------------------------------------------------------------
 
 /// The shell is asked when half of the buffer is used, so that a client that reads never has to wait for its answer.
-bool Replies::poll_buffer_space(Client& client, Outputs& out) const {
-    if (client.unsent.bytes_ <= buffer_bytes_max() / 2) return true;
+bool Replies::await_buffer_space(Client& client, Outputs& out) const {
     if (!std::exchange(client.unsent.awaits_socket_, true)) out.items.emplace_back(AwaitSent{client.id});
     return has_buffer_space(client);
 }

@@ -112,7 +112,9 @@ public:
         return client.unsent.bytes_ < buffer_bytes_max();
     }
     /// The same. False: SentToClient comes when the socket has taken more.
-    [[nodiscard]] bool poll_buffer_space(Client& client, Outputs& out) const;
+    [[nodiscard]] bool poll_buffer_space(Client& client, Outputs& out) const {
+        return client.unsent.bytes_ <= buffer_bytes_max() / 2 || await_buffer_space(client, out);
+    }
     static void note_sent(Client& client, std::size_t bytes);
     [[nodiscard]] SendBuffers& buffers() { return buffers_; }
     /// The largest answer that may be built for the client now.
@@ -142,6 +144,7 @@ private:
     void send(Client& client, std::size_t begin, Outputs& out, std::size_t frames = 1);
     /// The same for any frames, which stay as they are.
     void send_as_is(Client& client, std::size_t begin, Outputs& out, std::size_t frames);
+    [[nodiscard]] bool await_buffer_space(Client& client, Outputs& out) const;
     void report_slow(const Client& client, const Answered& answered, Millis took, Outputs& out);
 
     CoreContext core_;

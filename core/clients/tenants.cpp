@@ -94,8 +94,7 @@ void Tenants::enroll(const Client& client) {
     join(client);
 }
 
-bool Tenants::admits_session(const Client& client, Outputs& out) {
-    if (!any()) return true;
+bool Tenants::count_new_session(const Client& client, Outputs& out) {
     auto& membership = join(client);
     if (membership.counted) return true;
     for (const auto* account : membership.accounts) {
@@ -257,8 +256,7 @@ std::uint64_t Tenants::watches_of(Account& account) const {
     return account.watches_bound;
 }
 
-bool Tenants::admits_write(const Client& client, const Request& request, Outputs& out) {
-    if (!any()) return true;
+bool Tenants::charge_ephemerals(const Client& client, const Request& request, Outputs& out) {
     const auto paths = znode::requested_ephemerals(request.header.op, request.body);
     if (paths.empty()) return true;
     std::vector<Membership::InFlight> charges;
@@ -294,8 +292,7 @@ std::uint64_t Tenants::ephemerals_of(Account& account, std::uint64_t more) const
     return account.ephemerals_bound;
 }
 
-void Tenants::answered(const Client& client, Xid xid) {
-    if (!any()) return;
+void Tenants::release_ephemerals(const Client& client, Xid xid) {
     auto& in_flight = memberships_[client.id].in_flight;
     while (!in_flight.empty() && in_flight.front().xid == xid) {
         const auto write = in_flight.pop_front();

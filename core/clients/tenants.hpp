@@ -11,7 +11,7 @@
 //           - A session is checked at its first request after authentication, because only then is its tenant known. A
 //             session that reconnects is always let in: the loss of a member must not cost sessions.
 //           - Super users belong to no tenant, so that an operator can always change the rules.
-// Bounds    Without rules, callers need only any(). A tenant's watches and ephemerals are added up over its connections
+// Bounds    Without rules, a request costs only any(). A tenant's watches and ephemerals are added up over its connections
 //           only when an upper bound has reached the limit.
 #pragma once
 
@@ -51,7 +51,9 @@ public:
     void enroll(const Client& client);
     /// The same for those that it has got since, before each request other than a login. False: this is the first such
     /// request of a new session, and one of its tenants is at its session limit.
-    [[nodiscard]] bool admits_session(const Client& client, Outputs& out);
+    [[nodiscard]] bool admits_session(const Client& client, Outputs& out) {
+        return !any() || count_new_session(client, out);
+    }
     void leave(ConnectionId connection);
 
     /// True: the request is charged, and must be executed. False: ask again for the same request after next_woken() has
@@ -69,8 +71,12 @@ public:
     /// For watches that are added without asking.
     void count_watches(const Client& client, std::size_t count);
     /// True: answered() must follow, unless the client leaves.
-    [[nodiscard]] bool admits_write(const Client& client, const Request& request, Outputs& out);
-    void answered(const Client& client, Xid xid);
+    [[nodiscard]] bool admits_write(const Client& client, const Request& request, Outputs& out) {
+        return !any() || charge_ephemerals(client, request, out);
+    }
+    void answered(const Client& client, Xid xid) {
+        if (any()) release_ephemerals(client, xid);
+    }
 
 private:
     /// A token bucket in the form of one time (the generic cell rate algorithm).
@@ -112,6 +118,9 @@ private:
     void forget_idle_accounts();
     /// The result is valid until another client joins or leaves.
     Membership& join(const Client& client);
+    [[nodiscard]] bool count_new_session(const Client& client, Outputs& out);
+    [[nodiscard]] bool charge_ephemerals(const Client& client, const Request& request, Outputs& out);
+    void release_ephemerals(const Client& client, Xid xid);
     static void count_session(Membership& membership);
     /// Returns when the request may pass. Without `answer_bytes` it is a trial, which uses nothing up.
     [[nodiscard]] Instant charge(const Client& client, const Request& request, std::optional<std::size_t> answer_bytes,

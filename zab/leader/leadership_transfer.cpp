@@ -56,15 +56,11 @@ void LeadershipTransfer::step_down(Instant now) {
 }
 
 /// After the next election the ensemble has a new epoch.
-std::optional<std::string> LeadershipTransfer::finish() {
-    ZABD_ASSERT(epoch_.established());
-    const bool counter_exhausted = epoch_.counter_exhausted();
-    const bool removed = epoch_.removed();
-    if (!counter_exhausted && !stepping_down() && !removed) return std::nullopt;
+std::optional<std::string> LeadershipTransfer::finish_if_drained() {
     if (replica_.delivered() != replica_.history().last()) return std::nullopt;
-    if (removed) return "the members have changed, and this server may not lead them";
+    if (epoch_.removed()) return "the members have changed, and this server may not lead them";
     if (stepping_down()) successor_ = learners_.best_successor(priority_wanted_);
-    if (counter_exhausted) return "epoch " + std::to_string(epoch_.number()) + " is used up";
+    if (epoch_.counter_exhausted()) return "epoch " + std::to_string(epoch_.number()) + " is used up";
     if (!successor_) return std::nullopt;
     return "stepping down in favour of " + server_name(*successor_);
 }

@@ -9,6 +9,7 @@
 // - These automatic attempts are at least ten seconds apart.
 #pragma once
 
+#include "base/assert.hpp"
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "zab/leader/leader_epoch.hpp"
@@ -42,11 +43,16 @@ public:
     [[nodiscard]] bool wanted_for_priority(Instant now, Outputs& out);
     void step_down(Instant now);
     /// Why the leadership ends now; nullopt: it continues.
-    [[nodiscard]] std::optional<std::string> finish();
+    [[nodiscard]] std::optional<std::string> finish() {
+        ZABD_ASSERT(epoch_.established());
+        return epoch_.counter_exhausted() || stepping_down() || epoch_.removed() ? finish_if_drained() : std::nullopt;
+    }
     /// Aborts a transfer that has timed out.
     void tick(Instant now, Outputs& out);
 
 private:
+    [[nodiscard, gnu::cold]] std::optional<std::string> finish_if_drained();
+
     const Replica& replica_;
     const LeaderEpoch& epoch_;
     const Learners& learners_;

@@ -36,7 +36,7 @@ struct Fixture {
         auto parent = overlay.find(above);
         REQUIRE(parent);
         ++parent->creations;
-        overlay.create(path, std::move(node), above, *parent);
+        overlay.create(path, std::move(node), above, std::move(*parent));
     }
 
     State state;
@@ -73,7 +73,7 @@ TEST_CASE("changes in flight hide the tree until they are applied", "[znode][ove
     f.overlay.begin(Zxid{10});
     auto node = *f.overlay.find("/a/b");
     node.version = 1;
-    f.overlay.change("/a/b", node);
+    f.overlay.change("/a/b", PendingNode(node));
     f.overlay.commit();
     CHECK(f.overlay.find("/a/b")->version == 1);
     f.overlay.applied(Zxid{9});
@@ -89,7 +89,7 @@ TEST_CASE("a node changed by two transactions stays until the younger one is app
         f.overlay.begin(Zxid{static_cast<std::uint64_t>(10 + version)});
         auto node = *f.overlay.find("/a");
         node.version = version;
-        f.overlay.change("/a", node);
+        f.overlay.change("/a", PendingNode(node));
         f.overlay.commit();
     }
     f.overlay.applied(Zxid{11});
@@ -175,7 +175,7 @@ TEST_CASE("an ephemeral that goes and comes again in flight belongs to its last 
     Fixture f;
     const auto replace = [&](Zxid zxid, std::string_view path, std::int64_t owner) {
         f.overlay.begin(zxid);
-        if (const auto node = f.overlay.find(path)) f.overlay.remove(path, *node);
+        if (auto node = f.overlay.find(path)) f.overlay.remove(path, std::move(*node));
         f.add(path, fresh(owner));
     };
     replace(Zxid{10}, "/e", kOwner);
