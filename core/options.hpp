@@ -18,10 +18,15 @@
 
 namespace zabd::core {
 
-/// For one multiRead or listWithContents, which takes one step: the bytes of its answer, and the children that it lists
-/// with their contents.
+/// A request is answered in one step, which these limit: the results of a multiRead, and the children that all
+/// listWithContents of a request look at and return.
 inline constexpr std::size_t kMultiReadBytesMax = 32 << 20;
 inline constexpr std::size_t kListedChildrenMax = 50'000;
+inline constexpr std::size_t kListedBytesMax = 8 << 20;
+/// Once it has seen the feature flags, ClickHouse puts up to 65,536 reads into a multiRead, and never splits one. So
+/// these limits take the place of Options::request_bytes_max there.
+inline constexpr std::size_t kKeeperMultiReadRequestBytesMax = 16 << 20;
+inline constexpr std::size_t kKeeperMultiReadsMax = 70'000;
 
 /// How clients get their identities (clients/authentication.hpp).
 struct AuthenticationOptions {
@@ -49,6 +54,7 @@ struct Options {
 
     // Requests.
     WallTime start{};  // when the server started; a standalone server derives its session ids from it
+    std::size_t request_bytes_max = 1048575;       // the shell enforces it, except for clients that expect Keeper
     std::size_t outstanding_max = 16'000;          // writes that one member has in flight: see WriteWindow
     std::uint64_t write_window_bytes = 256 << 10;  // the smallest size of that window
     std::size_t client_queue_bytes_max = 4 << 20;  // per client: requests that wait, for example for an earlier write

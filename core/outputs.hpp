@@ -141,13 +141,14 @@ struct ServerRole {
 struct Event {
     enum class Kind {
         kSessionExpired,
-        kSessionRefused,  // it is not open. In this and the next six `detail` is the client's address
+        kSessionRefused,  // it is not open. In this and the next seven `detail` is the client's address
         kPasswordRefused,
         kClientAhead,  // the client has seen `zxid`, which is newer than this server's last transaction
         kAuthenticationRefused,
         kTooManyLogins,
         kOtherEnsemble,   // the client expects an ensemble of another name
         kTracingRefused,  // see wire::kProtocolTracing
+        kRequestTooLong,  // see Options::request_bytes_max
         kEpochAdvanced,
         kReaped,
         kRole,

@@ -249,7 +249,7 @@ void Connection::handle_start(std::string_view bytes) {
 void Connection::handle_frames(std::string_view bytes) {
     bool began_here = !splitter_.mid_frame();
     splitter_.feed(bytes);
-    for (std::size_t count = 0; const auto frame = splitter_.next(); ++count) {
+    for (std::size_t count = 0; const auto frame = next_frame(); ++count) {
         if (count % kFramesPerHint == 0 && !splitter_.ahead().empty())
             server_.events.on_frames_ahead(splitter_.ahead(), {});
         began_here = had_frame_ = true;
@@ -264,6 +264,12 @@ void Connection::handle_frames(std::string_view bytes) {
     } else if (began_here) {
         deadline_ = server_.after(server_.options.frame_timeout);
     }
+}
+
+std::optional<std::string_view> Connection::next_frame() {
+    const auto frame = splitter_.next();
+    const bool raised = splitter_.failed() && splitter_.raise_limit(server_.events.raised_frame_bytes_max(id_));
+    return raised ? splitter_.next() : frame;
 }
 
 void Connection::refuse(std::size_t frame_bytes) {

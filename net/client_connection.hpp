@@ -206,6 +206,7 @@ private:
     void handle_input(std::string_view bytes);
     void handle_start(std::string_view bytes);
     void handle_frames(std::string_view bytes);
+    [[nodiscard]] std::optional<std::string_view> next_frame();
     void refuse(std::size_t frame_bytes);
     void end_handshake();
     /// Reserves memory if the current frame is large. Returns false if the connection must wait for the reservation.

@@ -15,9 +15,9 @@
 //
 // Threads   I/O threads may read, write, encrypt and decrypt (io_scheduler.hpp). Everything else runs on the thread of
 //           the io_context.
-// Bounds    A frame has at most frame_bytes_max bytes. The owner applies backpressure to its own output: await_sent()
-//           reports how fast a peer reads, and on_buffers_full() reports when half of write_bytes_total_max is queued
-//           in total.
+// Bounds    A frame has at most frame_bytes_max bytes, unless the owner raises that. The owner applies backpressure to
+//           its own output: await_sent() reports how fast a peer reads, and on_buffers_full() reports when half of
+//           write_bytes_total_max is queued in total.
 // Time      A connection is closed if its first frame is not complete after first_frame_timeout, or if any later frame
 //           takes longer than frame_timeout from its first byte. Deadlines are checked a few times per second, so a
 //           close may come that much later.
@@ -99,6 +99,9 @@ public:
     virtual void on_unread(ConnectionId /*connection*/) {}
     /// The bytes of delivered frames that the owner still holds. They count against read_bytes_total_max.
     [[nodiscard]] virtual std::size_t frame_bytes_held() const { return 0; }
+    /// Asked when a frame exceeds ServerOptions::frame_bytes_max. If it is within the result, that is the connection's
+    /// limit from now on.
+    [[nodiscard]] virtual std::size_t raised_frame_bytes_max(ConnectionId /*connection*/) const { return 0; }
     virtual void on_buffers_full(bool /*full*/) {}
     /// Called once for every on_open. The id is invalid from now on.
     virtual void on_closed(ConnectionId connection) = 0;

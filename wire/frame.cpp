@@ -45,6 +45,14 @@ std::optional<std::string_view> FrameSplitter::next() {
     return std::nullopt;
 }
 
+bool FrameSplitter::raise_limit(std::size_t frame_bytes_max) {
+    ZABD_ASSERT(frame_bytes_max <= static_cast<std::size_t>(std::numeric_limits<std::int32_t>::max()));
+    if (!failed_bytes_ || *failed_bytes_ > frame_bytes_max) return false;
+    frame_bytes_max_ = frame_bytes_max;
+    failed_bytes_.reset();
+    return true;
+}
+
 std::size_t FrameSplitter::unfinished_frame_bytes() const {
     return unfinished().size() < kFramePrefixBytes ? 0 : announced_bytes(kept_);
 }

@@ -26,6 +26,9 @@ public:
     /// The next complete frame without its prefix; nullopt if more bytes are needed or the stream has failed.
     std::optional<std::string_view> next();
 
+    /// Lets a failed stream continue, if its frame is within this higher limit.
+    [[nodiscard]] bool raise_limit(std::size_t frame_bytes_max);
+
     [[nodiscard]] bool failed() const { return failed_bytes_.has_value(); }
     /// The invalid length that ended the stream, as an unsigned number; nullopt unless the stream has failed.
     [[nodiscard]] std::optional<std::size_t> failed_bytes() const { return failed_bytes_; }

@@ -34,6 +34,11 @@ void Dispatcher::execute(Client& client, std::string_view frame, Instant since, 
     client.status.last_op = op;
     if (request.header.xid >= 0) client.status.last_xid = request.header.xid;
 
+    if (client.expects_keeper && frame.size() > core_.options.request_bytes_max && op != OpCode::kMultiRead) {
+        out.items.emplace_back(
+            Event{Event::Kind::kRequestTooLong, client.session, core_.zxid_applied(), client.status.address});
+        return replies_.close(client, out);
+    }
     if (op == OpCode::kAuth || op == OpCode::kSasl) return handle_login(client, request, out);
     if (!authentication_.has_enforced_identity(client))
         return answer_last(client, request, Zxid{}, ErrorCode::kSessionClosedRequireAuth, out);

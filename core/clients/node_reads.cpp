@@ -1,15 +1,13 @@
 #include "core/clients/node_reads.hpp"
 
 #include "base/assert.hpp"
-#include "base/big_endian.hpp"
 #include "core/keeper_flags.hpp"
 #include "wire/keeper.hpp"
 #include "wire/owner_query.hpp"
 #include "znode/owner.hpp"
 
+#include <algorithm>
 #include <array>
-#include <optional>
-#include <span>
 #include <string>
 #include <vector>
 
@@ -33,8 +31,6 @@ constexpr ErrorCode kConnectionLoss{-4};
 struct NodeRead {
     OpCode op = OpCode::kError;
     wire::ListWithContentsRequest request{};
-
-    [[nodiscard]] bool has_contents() const { return request.with_stats || request.with_data; }
 };
 
 NodeRead next_read(OpCode op, wire::Decoder& in) {
@@ -49,19 +45,24 @@ NodeRead next_read(OpCode op, wire::Decoder& in) {
     return read;
 }
 
-/// nullopt: the bytes do not decode, or writes follow reads. Empty with `writes` set: it begins with a write.
-std::optional<std::vector<NodeRead>> decode_multi_read(std::string_view body, bool& writes) {
+struct MultiRead {
+    enum class Fault : std::uint8_t { kNone, kMalformed, kBeginsWithWrite, kTooMany };
+    std::vector<NodeRead> reads{};  // none after a fault
+    Fault fault = Fault::kNone;
+};
+
+MultiRead decode_multi_read(std::string_view body, const Client& client) {
+    using enum MultiRead::Fault;
     wire::Decoder in(body);
-    std::vector<NodeRead> reads;
+    MultiRead multi;
     while (const auto op = wire::next_in_multi(in)) {
-        if (op != OpCode::kGetData && op != OpCode::kExists && (!is_listing(*op) || op == OpCode::kGetChildren2)) {
-            writes = reads.empty();
-            return writes ? std::optional(reads) : std::nullopt;
-        }
-        reads.push_back(next_read(*op, in));
+        if (op != OpCode::kGetData && op != OpCode::kExists && (!is_listing(*op) || op == OpCode::kGetChildren2))
+            return {.fault = multi.reads.empty() ? kBeginsWithWrite : kMalformed};
+        if (client.expects_keeper && multi.reads.size() == kKeeperMultiReadsMax) return {.fault = kTooMany};
+        multi.reads.push_back(next_read(*op, in));
     }
-    if (in.failed()) return std::nullopt;
-    return reads;
+    if (in.failed()) return {.fault = kMalformed};
+    return multi;
 }
 
 // --- sizes -----------------------------------------------------------------------------------------------------------
@@ -70,8 +71,8 @@ void for_each_listed(const znode::Tree& tree, const Node& node, ChildFilter filt
     for (auto slot = node.first_child(); slot != znode::kNoSlot;) {
         const auto& child = tree.at(slot);
         slot = child.next_sibling;
-        const bool ephemeral = znode::kind_of(child.owner()) == znode::Kind::kEphemeral;
-        if (filter == ChildFilter::kAll || ephemeral == (filter == ChildFilter::kEphemeral)) visit(child);
+        const auto is_ephemeral = [&] { return znode::kind_of(child.owner()) == znode::Kind::kEphemeral; };
+        if (filter == ChildFilter::kAll || is_ephemeral() == (filter == ChildFilter::kEphemeral)) visit(child);
     }
 }
 
@@ -82,97 +83,95 @@ std::size_t listed_bytes(const NodeRead& read, const Node& child) {
            (read.request.with_data ? kCountBytes + child.data.size() : 0);
 }
 
-/// The children that the rest of a request may list with their contents.
-class ChildBudget {
-public:
-    /// False: the read is refused.
-    [[nodiscard]] bool spend(const NodeRead& read, const Node& node) {
-        if (!read.has_contents()) return true;
-        if (node.child_count() > left_) return false;
-        left_ -= node.child_count();
-        return true;
-    }
-
-private:
-    std::size_t left_ = kListedChildrenMax;
+/// What the rest of a request may list with contents.
+struct ContentsBudget {
+    std::size_t children = kListedChildrenMax;
+    std::size_t bytes = kListedBytesMax;
 };
 
+/// False: there is less left.
+bool spend(std::size_t& left, std::size_t amount) {
+    if (amount > left) return false;
+    left -= amount;
+    return true;
+}
+
 /// At most, and without what kStatAndHeaderBytes covers.
-std::size_t bytes_of(const NodeRead& read, const Node& node, const znode::State& state, ChildBudget& budget) {
-    if (!read.has_contents()) return result_bytes(read.op, node, state);
+std::size_t bytes_of(const NodeRead& read, const Node& node, const znode::State& state, ContentsBudget& budget) {
+    if (read.op != OpCode::kListWithContents) return result_bytes(read.op, node, state);
     std::size_t bytes = 0;
-    if (budget.spend(read, node))
+    if (spend(budget.children, node.child_count()))
         for_each_listed(state.tree, node, read.request.filter,
                         [&](const Node& child) { bytes += listed_bytes(read, child); });
-    return bytes;
+    return std::min(bytes, kListedBytesMax);
 }
 
 // --- listings --------------------------------------------------------------------------------------------------------
 
-/// Returns the bytes that the names have taken. nullopt: they do not fit.
-std::optional<std::size_t> copy_child_names(const znode::Tree& tree, const Node& node, std::span<char> to) {
+/// A wire::NamesReply for a short list, whose size would take a walk of its own. False: it is not short.
+bool put_few_names(const znode::Tree& tree, const Node& node, wire::Encoder& out) {
+    constexpr std::size_t kFew = 64;
+    if (node.child_count() >= kFew) return false;
+    std::array<char, 4096> names;
     std::size_t used = 0;
     for (auto slot = node.first_child(); slot != znode::kNoSlot;) {
         const auto& child = tree.at(slot);
         slot = child.next_sibling;
         const auto name = child.name();
-        char* next = to.data() + used;
-        used += sizeof(std::uint32_t) + name.size();
-        if (used > to.size()) return std::nullopt;
-        store_big_endian(next, static_cast<std::uint32_t>(name.size()));
-        name.copy(next + sizeof(std::uint32_t), name.size());
+        char* next = names.data() + used;
+        used += sizeof(std::int32_t) + name.size();
+        if (used > names.size()) return false;
+        wire::InPlaceEncoder(next).put_counted(name);
     }
-    return used;
-}
-
-/// A wire::NamesReply, without a copy of the names in between. `bytes` is child_list_bytes().
-void put_child_names(const znode::Tree& tree, const Node& node, std::size_t bytes, wire::Encoder& out) {
     out.put_int(static_cast<std::int32_t>(node.child_count()));
-    const auto copied = copy_child_names(tree, node, {out.extend(bytes), bytes});
-    ZABD_ASSERT(copied == bytes);
-}
-
-/// The same for a short list, whose size would take a walk of its own. False: it is not short.
-bool put_few_child_names(const znode::Tree& tree, const Node& node, wire::Encoder& out) {
-    constexpr std::size_t kFew = 64;
-    std::array<char, 4096> names;
-    const auto bytes = node.child_count() < kFew ? copy_child_names(tree, node, names) : std::nullopt;
-    if (!bytes) return false;
-    out.put_int(static_cast<std::int32_t>(node.child_count()));
-    out.put_raw({names.data(), *bytes});
+    out.put_raw({names.data(), used});
     return true;
 }
 
-ReadOutcome put_all_names(const ReadContext& context, const Node& node, wire::Encoder& out) {
+/// A wire::NamesReply, in one walk and without a copy in between. It needs space for all names, whatever the filter.
+ReadOutcome put_names(const ReadContext& context, ChildFilter filter, const Node& node, wire::Encoder& out) {
     const auto& tree = context.state.tree;
-    if (!put_few_child_names(tree, node, out)) {
-        const auto bytes = tree.store().child_list_bytes(node);
-        if (!context.reserve_body(bytes)) return {.error = ErrorCode::kSystemError, .refused_bytes = bytes};
-        put_child_names(tree, node, bytes, out);
-    }
+    if (filter == ChildFilter::kAll && put_few_names(tree, node, out)) return {};
+    const auto bytes = tree.store().child_list_bytes(node);
+    if (!context.reserve_body(bytes)) return {.error = ErrorCode::kSystemError, .refused_bytes = bytes};
+    auto* list = out.extend(sizeof(std::int32_t) + bytes);
+    wire::InPlaceEncoder names(list + sizeof(std::int32_t));
+    std::int32_t count = 0;
+    auto unused = bytes;
+    for_each_listed(tree, node, filter, [&](const Node& child) {
+        const auto name = child.name();
+        ZABD_ASSERT(sizeof(std::int32_t) + name.size() <= unused);
+        unused -= sizeof(std::int32_t) + name.size();
+        names.put_counted(name);
+        ++count;
+    });
+    ZABD_ASSERT(filter != ChildFilter::kAll || unused == 0);
+    wire::InPlaceEncoder(list).put_int(count);
+    context.out.bytes.resize(context.out.bytes.size() - unused);
+    context.core.work.add(Work::of_bytes(unused));
     return {};
 }
 
-/// A wire::NamesStatReply or wire::ContentsReply, without a copy in between.
-ReadOutcome put_listed(const ReadContext& context, const NodeRead& read, const Node& node, ChildBudget& budget,
-                       wire::Encoder& out) {
+/// A wire::ContentsReply, without a copy in between.
+ReadOutcome put_contents(const ReadContext& context, const NodeRead& read, const Node& node, ContentsBudget& budget,
+                         wire::Encoder& out) {
+    const auto& request = read.request;
     const auto too_large = [&] {
-        context.out.items.emplace_back(context.client.hit(Limit::kListingSize, read.request.path));
+        context.out.items.emplace_back(context.client.hit(Limit::kListingSize, request.path));
         return ReadOutcome{ErrorCode::kSystemError};
     };
-    if (read.request.filter > ChildFilter::kEphemeral) return {ErrorCode::kBadArguments};
-    if (!budget.spend(read, node)) return too_large();
+    if (!spend(budget.children, node.child_count())) return too_large();
     context.core.work.add(Work::of_bytes(node.child_count() * sizeof(Node)));
     std::vector<const Node*> children;
     std::size_t bytes = 0;
-    bool permitted = true;
-    for_each_listed(context.state.tree, node, read.request.filter, [&](const Node& child) {
+    for_each_listed(context.state.tree, node, request.filter, [&](const Node& child) {
         children.push_back(&child);
         bytes += listed_bytes(read, child);
-        permitted = permitted && (!read.has_contents() || context.permits(child));
     });
-    if (!permitted) return {ErrorCode::kNoAuth};
-    if (read.has_contents() && bytes > kMultiReadBytesMax) return too_large();
+    const auto permitted = [&](const Node* child) { return context.permits(*child); };
+    if ((request.with_stats || request.with_data) && !std::ranges::all_of(children, permitted))
+        return {ErrorCode::kNoAuth};
+    if (!spend(budget.bytes, bytes)) return too_large();
     if (!context.reserve_body(bytes)) return {.error = ErrorCode::kSystemError, .refused_bytes = bytes};
 
     const auto put_each = [&](bool wanted, auto value_of) {
@@ -182,22 +181,23 @@ ReadOutcome put_listed(const ReadContext& context, const NodeRead& read, const N
     };
     put_each(true, [](const Node& child) { return child.name(); });
     wire::encode(out, znode::stat_of(node));
-    if (read.op != OpCode::kListWithContents) return {};
-    put_each(read.request.with_stats, [](const Node& child) { return znode::stat_of(child); });
-    put_each(read.request.with_data, [](const Node& child) { return child.data.view(); });
+    put_each(request.with_stats, [](const Node& child) { return znode::stat_of(child); });
+    put_each(request.with_data, [](const Node& child) { return child.data.view(); });
     return {};
 }
 
-ReadOutcome list_children(const ReadContext& context, const NodeRead& read, ChildBudget& budget, wire::Encoder& out) {
-    const auto found = context.readable(read.request.path);
+ReadOutcome list_children(const ReadContext& context, const NodeRead& read, ContentsBudget& budget,
+                          wire::Encoder& out) {
+    const auto& request = read.request;
+    if (request.filter > ChildFilter::kEphemeral) return {ErrorCode::kBadArguments};
+    const auto found = context.readable(request.path);
     if (!found.node) return {found.error};
-    const bool only_names = read.op != OpCode::kListWithContents && read.request.filter == ChildFilter::kAll;
-    const auto outcome =
-        only_names ? put_all_names(context, *found.node, out) : put_listed(context, read, *found.node, budget, out);
+    const auto outcome = read.op == OpCode::kListWithContents ? put_contents(context, read, *found.node, budget, out)
+                                                              : put_names(context, request.filter, *found.node, out);
     if (outcome.error != ErrorCode::kOk) return outcome;
-    if (read.request.watch && !context.add_watch(read.request.path, WatchKind::kChild))
-        return {ErrorCode::kSystemError};
-    if (only_names && read.op != OpCode::kGetChildren) wire::encode(out, znode::stat_of(*found.node));
+    if (request.watch && !context.add_watch(request.path, WatchKind::kChild)) return {ErrorCode::kSystemError};
+    if (read.op == OpCode::kGetChildren2 || read.op == OpCode::kFilteredList)
+        wire::encode(out, znode::stat_of(*found.node));
     return {};
 }
 
@@ -246,25 +246,26 @@ ErrorCode get_data(const ReadContext& context, const wire::ReadRequest& request,
 ReadOutcome list(const ReadContext& context, OpCode op, std::string_view body, wire::Encoder& out) {
     wire::Decoder in(body);
     const auto read = next_read(op, in);
-    ChildBudget budget;
+    ContentsBudget budget;
     return in.failed() ? ReadOutcome{ErrorCode::kMarshallingError} : list_children(context, read, budget, out);
 }
 
 ReadOutcome multi_read(const ReadContext& context, std::string_view body, wire::Encoder& out) {
-    bool writes = false;
-    const auto reads = decode_multi_read(body, writes);
-    if (!reads) return {ErrorCode::kMarshallingError};
+    using enum MultiRead::Fault;
+    const auto [reads, fault] = decode_multi_read(body, context.client);
+    if (fault == kMalformed) return {ErrorCode::kMarshallingError};
+    if (fault == kTooMany) return {.error = kConnectionLoss, .refused_bytes = body.size()};
     std::size_t results = 0;
-    ChildBudget budget;
-    for (const auto& read : *reads)
+    ContentsBudget budget;
+    for (const auto& read : reads)
         if (const auto* node = context.readable(read.request.path).node)
             results += bytes_of(read, *node, context.state, budget);
-    const auto total = results + reads->size() * kStatAndHeaderBytes;
+    const auto total = results + reads.size() * kStatAndHeaderBytes;
     if (results > kMultiReadBytesMax || !context.reserve_body(total))
         return {.error = kConnectionLoss, .refused_bytes = total};
 
     budget = {};
-    for (const auto& read : *reads) {
+    for (const auto& read : reads) {
         const auto begin = context.out.bytes.size();
         wire::encode(out, wire::MultiHeader{read.op, false, ErrorCode::kOk});
         const wire::ReadRequest request{read.request.path, read.request.watch};
@@ -278,18 +279,17 @@ ReadOutcome multi_read(const ReadContext& context, std::string_view body, wire::
         if (!keeps_type) wire::encode(out, wire::ErrorReply{error});
     }
     wire::encode(out, wire::kMultiEnd);
-    return writes ? ReadOutcome{ErrorCode::kMarshallingError, true} : ReadOutcome{};
+    return fault == kBeginsWithWrite ? ReadOutcome{ErrorCode::kMarshallingError, true} : ReadOutcome{};
 }
 
-std::size_t answer_bytes(OpCode op, std::string_view body, const znode::State& state,
+std::size_t answer_bytes(OpCode op, std::string_view body, const znode::State& state, const Client& client,
                          const std::function<void(const Node&)>& visit) {
-    bool writes = false;
     wire::Decoder in(body);
-    const auto reads = op == OpCode::kMultiRead ? decode_multi_read(body, writes) : std::vector{next_read(op, in)};
-    if (!reads) return 0;
-    std::size_t bytes = reads->size() * kStatAndHeaderBytes;
-    ChildBudget budget;
-    for (const auto& read : *reads) {
+    const auto reads =
+        op == OpCode::kMultiRead ? decode_multi_read(body, client).reads : std::vector{next_read(op, in)};
+    std::size_t bytes = reads.size() * kStatAndHeaderBytes;
+    ContentsBudget budget;
+    for (const auto& read : reads) {
         const auto* node = state.tree.find(read.request.path);
         if (!node) continue;
         bytes += bytes_of(read, *node, state, budget);

@@ -2,7 +2,7 @@
 //
 // Use       Each appends the reply's body to `out`. After an error, the caller discards that.
 // Rules     A listing with contents needs READ on every child that it lists, and fails as a whole otherwise.
-// Bounds    kMultiReadBytesMax and kListedChildrenMax. A listing or a multiRead is sized before it is built, because a
+// Bounds    See core/options.hpp. A listing or a multiRead is sized before it is built, because a
 //           small request must not cause an unlimited reply.
 #pragma once
 
@@ -26,6 +26,6 @@ ReadOutcome multi_read(const ReadContext& context, std::string_view body, wire::
 
 /// The most that the answer to a multiRead or a listWithContents would take now. `visit` gets each node that it names.
 [[nodiscard]] std::size_t answer_bytes(wire::OpCode op, std::string_view body, const znode::State& state,
-                                       const std::function<void(const znode::Node&)>& visit);
+                                       const Client& client, const std::function<void(const znode::Node&)>& visit);
 
 }  // namespace zabd::core

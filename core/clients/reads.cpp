@@ -118,7 +118,7 @@ ReadSize size_of(const Request& request, const znode::State& state, const Client
     };
     switch (const auto op = request.header.op) {
         case OpCode::kMultiRead:
-        case OpCode::kListWithContents: size.answer += answer_bytes(op, request.body, state, add_acl); break;
+        case OpCode::kListWithContents: size.answer += answer_bytes(op, request.body, state, client, add_acl); break;
         case OpCode::kGetEphemerals: {
             const auto usage = state.tree.ephemerals().usages().of(client.session);
             size.answer += static_cast<std::size_t>(usage.path_bytes + 4 * usage.count);

@@ -136,6 +136,14 @@ znode::LimitRules Inspector::limit_rules() const { return core_.clients_.limit_r
 
 std::optional<ClientImage> Inspector::image_of(ConnectionId id) const { return core_.clients_.image_of(id); }
 
+Inspector::ClientBrief Inspector::brief_of(ConnectionId connection) const {
+    const auto& clients = core_.clients_.connections().all();
+    const auto found = clients.find(connection);
+    if (found == clients.end()) return {};
+    const auto& client = found->second;
+    return {client.session, {client.status.last_xid, client.status.last_op}, client.expects_keeper};
+}
+
 std::optional<ConnectionStatus> Inspector::connection(ConnectionId id) const {
     const auto& clients = core_.clients_.connections().all();
     const auto found = clients.find(id);

@@ -149,6 +149,13 @@ public:
     /// The client's state for a hot restart. nullopt: the client has to connect again.
     [[nodiscard]] std::optional<ClientImage> image_of(ConnectionId id) const;
     [[nodiscard]] bool is_connected(ConnectionId connection) const;
+    /// What the shells need to know of a client without reading its frames. Cheap. The defaults if it has gone.
+    struct ClientBrief {
+        SessionId session = SessionId::kNone;
+        wire::RequestHeader last_request{};  // that was executed
+        bool expects_keeper = false;
+    };
+    [[nodiscard]] ClientBrief brief_of(ConnectionId connection) const;
     [[nodiscard]] std::optional<ConnectionStatus> connection(ConnectionId id) const;
     /// At most `max` connections in order of their ids, beginning with `from`.
     [[nodiscard]] std::vector<ConnectionStatus> connections_page(ConnectionId from, std::size_t max) const;

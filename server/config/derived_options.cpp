@@ -34,6 +34,7 @@ core::Options core_options(const Config& config, WallTime start) {
     options.prepare.acl_schemes.sasl = config.sasl.clients || config.auth_providers.contains("sasl");
     if (config.auth_providers.contains("ensemble")) options.authentication.ensemble_names = config.ensemble_names;
     options.authentication.sasl = config.sasl.clients.has_value();
+    options.request_bytes_max = config.net.frame_bytes_max;
     options.prepare.txn_bytes_max = config.net.frame_bytes_max + config.txn_bytes_extra;
     options.packet_bytes_max = std::max(options.packet_bytes_max, options.prepare.txn_bytes_max + kPacketOverheadBytes);
     options.sessions.may_create_ephemerals =

@@ -32,6 +32,7 @@ void log_event(const core::Event& event) {
         case kTooManyLogins:
         case kOtherEnsemble:
         case kTracingRefused:
+        case kRequestTooLong:
         case kReconfigRefused:
         case kPeerRefused:
         case kAuthenticationRefused: return;  // at a limited rate

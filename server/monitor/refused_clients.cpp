@@ -39,6 +39,7 @@ std::string reason_text(const core::Event& event, Zxid applied, bool member) {
         return "it has failed to authenticate too often (zabd.failedLoginsMax): it may try again within a minute";
     if (event.kind == core::Event::Kind::kOtherEnsemble)
         return "it expects an ensemble that ensembleAuthName does not name";
+    if (event.kind == core::Event::Kind::kRequestTooLong) return "its request is longer than jute.maxbuffer";
     if (event.kind == core::Event::Kind::kTracingRefused)
         return "it asks for Keeper's tracing: turn off pass_opentelemetry_tracing_context in ClickHouse's <zookeeper>";
     return fmt::format("it has seen zxid={}, but this server has only {}. {}", hex(event.zxid), hex(applied),
@@ -65,10 +66,14 @@ std::string consequence_of(Limit limit, const std::string& detail) {
         case kConnectionWatches: return "it watches as many paths as a connection may, and is refused another";
         case kEphemeralPaths:
             return fmt::format("the paths of its ephemerals are too long together: {} is refused", detail);
-        case kMultiReadBytes: return "the answer to its multiRead would be too long, and it gets ConnectionLoss";
+        case kMultiReadBytes:
+            return fmt::format(
+                "its multiRead gets ConnectionLoss: the answer may have {} MiB and must fit into the send buffers, and "
+                "ClickHouse may batch {} reads. For a KeeperMap, lower max_block_size",
+                core::kMultiReadBytesMax >> 20, core::kKeeperMultiReadsMax);
         case kListingSize:
             return fmt::format("its listing of {} with contents is refused: a request may list {} children, and {} MiB",
-                               detail, core::kListedChildrenMax, core::kMultiReadBytesMax >> 20);
+                               detail, core::kListedChildrenMax, core::kListedBytesMax >> 20);
         case kSubtreeSize:
             return fmt::format(
                 "its removeRecursive of {} gets NotEmpty: a request may remove {} nodes, whose paths must fit into one "
@@ -124,6 +129,7 @@ std::optional<LogTopic> refusal_of(const core::Event& event) {
         case kPasswordRefused: return LogTopic::kClientPassword;
         case kClientAhead: return LogTopic::kClientAhead;
         case kTooManyLogins: return LogTopic::kClientLoginLimit;
+        case kRequestTooLong: return LogTopic::kClientRequestTooLong;
         case kTracingRefused: return LogTopic::kClientProtocol;
         case kOtherEnsemble:
         case kAuthenticationRefused: return LogTopic::kClientAuthentication;

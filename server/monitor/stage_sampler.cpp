@@ -22,9 +22,8 @@ void StageSampler::before_frame(const core::Outputs& outputs) {
 }
 
 void StageSampler::after_frame(const core::ClientFrame& frame, const core::Outputs& outputs, const core::Core& core) {
-    const auto connection = core.inspect().connection(frame.connection);
-    if (!connection) return;
-    const auto op = connection->last_op;
+    const auto client = core.inspect().brief_of(frame.connection);  // only the core knows the width of its xids
+    const auto op = client.last_request.op;
     for (auto i = items_before_; i < outputs.items.size(); ++i) {
         if (const auto* append = std::get_if<core::AppendToLog>(&outputs.items[i])) {
             begin(core.inspect().zxid_applied());
@@ -39,7 +38,7 @@ void StageSampler::after_frame(const core::ClientFrame& frame, const core::Outpu
         return steps_.read.add(nanos(Clock::now() - frame_began_));
     if (!wire::is_write(op) || !std::holds_alternative<core::SendToPeer>(outputs.items.back())) return;
     begin(core.inspect().zxid_applied());
-    forwarded_ = {connection->session, connection->last_xid};
+    forwarded_ = {client.session, client.last_request.xid};
 }
 
 void StageSampler::on_append(const core::AppendToLog& append) {

@@ -128,6 +128,20 @@ TEST_CASE("a length fails as soon as its four bytes are there", "[wire][frame]")
     CHECK(splitter.failed());
 }
 
+TEST_CASE("a stream continues where it failed if the limit is raised far enough", "[wire][frame]") {
+    const std::string stream("\0\0\0\3abc\0\0\0\1d", 12);
+    const auto cut = GENERATE(std::size_t{0}, std::size_t{2});
+    FrameSplitter splitter(2);
+    splitter.feed(std::string_view(stream).substr(0, cut));
+    REQUIRE_FALSE(splitter.next());
+    splitter.feed(std::string_view(stream).substr(cut));
+    REQUIRE_FALSE(splitter.next());
+    CHECK_FALSE(splitter.raise_limit(2));
+    REQUIRE(splitter.raise_limit(3));
+    CHECK(splitter.next() == "abc");
+    CHECK(splitter.next() == "d");
+}
+
 TEST_CASE("a frame of the limit passes, also if the limit is nothing", "[wire][frame]") {
     const auto limit = GENERATE(as<std::size_t>(), 0, 1, 1000, 100'000);
     FrameSplitter splitter(limit);
