@@ -11,6 +11,7 @@
 #include "tests/fuzz/input.hpp"
 #include "wire/connect.hpp"
 #include "wire/frame.hpp"
+#include "wire/keeper.hpp"
 #include "wire/requests.hpp"
 
 #include <algorithm>
@@ -50,25 +51,62 @@ constexpr std::string_view kPaths[] = {"/a",
                                        "/zookeeper",
                                        "relative",
                                        ""};
-constexpr OpCode kOperations[] = {OpCode::kCreate,        OpCode::kCreate2,
-                                  OpCode::kDelete,        OpCode::kSetData,
-                                  OpCode::kGetData,       OpCode::kExists,
-                                  OpCode::kGetChildren,   OpCode::kGetChildren2,
-                                  OpCode::kMulti,         OpCode::kMultiRead,
-                                  OpCode::kSetAcl,        OpCode::kGetAcl,
-                                  OpCode::kSync,          OpCode::kPing,
-                                  OpCode::kCloseSession,  OpCode::kAddWatch,
-                                  OpCode::kRemoveWatches, OpCode::kCheckWatches,
-                                  OpCode::kSetWatches,    OpCode::kSetWatches2,
-                                  OpCode::kCreateTtl,     OpCode::kCreateContainer,
-                                  OpCode::kAuth,          OpCode::kSasl,
-                                  OpCode::kGetEphemerals, OpCode::kWhoAmI,
-                                  OpCode::kReconfig,      OpCode::kGetAllChildrenNumber,
-                                  OpCode::kCheck,         OpCode::kDeleteContainer,
-                                  OpCode::kNotification,  OpCode{999}};
-constexpr OpCode kSubOperations[] = {OpCode::kCreate,  OpCode::kCreate2,   OpCode::kDelete,
-                                     OpCode::kSetData, OpCode::kCheck,     OpCode::kCreateContainer,
-                                     OpCode::kGetData, OpCode::kCreateTtl, OpCode::kGetChildren};
+constexpr OpCode kOperations[] = {OpCode::kCreate,
+                                  OpCode::kCreate2,
+                                  OpCode::kDelete,
+                                  OpCode::kSetData,
+                                  OpCode::kGetData,
+                                  OpCode::kExists,
+                                  OpCode::kGetChildren,
+                                  OpCode::kGetChildren2,
+                                  OpCode::kMulti,
+                                  OpCode::kMultiRead,
+                                  OpCode::kSetAcl,
+                                  OpCode::kGetAcl,
+                                  OpCode::kSync,
+                                  OpCode::kPing,
+                                  OpCode::kCloseSession,
+                                  OpCode::kAddWatch,
+                                  OpCode::kRemoveWatches,
+                                  OpCode::kCheckWatches,
+                                  OpCode::kSetWatches,
+                                  OpCode::kSetWatches2,
+                                  OpCode::kCreateTtl,
+                                  OpCode::kCreateContainer,
+                                  OpCode::kAuth,
+                                  OpCode::kSasl,
+                                  OpCode::kGetEphemerals,
+                                  OpCode::kWhoAmI,
+                                  OpCode::kReconfig,
+                                  OpCode::kGetAllChildrenNumber,
+                                  OpCode::kCheck,
+                                  OpCode::kDeleteContainer,
+                                  OpCode::kNotification,
+                                  OpCode{999},
+                                  OpCode::kFilteredList,
+                                  OpCode::kCheckNotExists,
+                                  OpCode::kCreateIfNotExists,
+                                  OpCode::kRemoveRecursive,
+                                  OpCode::kCheckStat,
+                                  OpCode::kTryRemove,
+                                  OpCode::kListWithContents};
+constexpr OpCode kSubOperations[] = {OpCode::kCreate,
+                                     OpCode::kCreate2,
+                                     OpCode::kDelete,
+                                     OpCode::kSetData,
+                                     OpCode::kCheck,
+                                     OpCode::kCreateContainer,
+                                     OpCode::kGetData,
+                                     OpCode::kCreateTtl,
+                                     OpCode::kGetChildren,
+                                     OpCode::kExists,
+                                     OpCode::kFilteredList,
+                                     OpCode::kCheckNotExists,
+                                     OpCode::kCreateIfNotExists,
+                                     OpCode::kRemoveRecursive,
+                                     OpCode::kCheckStat,
+                                     OpCode::kTryRemove,
+                                     OpCode::kListWithContents};
 
 core::Options options_of_test() {
     core::Options options;
@@ -115,6 +153,7 @@ std::string take_body(OpCode op, fuzz::Input& input) {
     switch (op) {
         case OpCode::kCreate:
         case OpCode::kCreate2:
+        case OpCode::kCreateIfNotExists:
         case OpCode::kCreateContainer:
             return wire::encoded(wire::CreateRequest{path, input.short_text(), take_acl(input),
                                                      static_cast<wire::CreateMode>((number + 1) % 8)});
@@ -122,7 +161,16 @@ std::string take_body(OpCode op, fuzz::Input& input) {
             return wire::encoded(wire::CreateTtlRequest{path, input.short_text(), take_acl(input),
                                                         static_cast<wire::CreateMode>(5 + number % 2), 100 * number});
         case OpCode::kDelete:
+        case OpCode::kTryRemove:
+        case OpCode::kCheckNotExists:
         case OpCode::kCheck: return wire::encoded(wire::VersionedRequest{path, number});
+        case OpCode::kRemoveRecursive: return wire::encoded(wire::RemoveRecursiveRequest{path, number});
+        case OpCode::kCheckStat: return wire::encoded(wire::VersionedRequest{path, number}) + std::string(68, '\xff');
+        case OpCode::kFilteredList:
+            return wire::encoded(wire::FilteredListRequest{path, number % 2 == 0, wire::ChildFilter(input.below(4))});
+        case OpCode::kListWithContents:
+            return wire::encoded(wire::ListWithContentsRequest{path, number % 2 == 0, wire::ChildFilter(input.below(4)),
+                                                               number % 3 != 0, number % 5 != 0});
         case OpCode::kSetData: return wire::encoded(wire::SetDataRequest{path, input.short_text(), number});
         case OpCode::kSetAcl: return wire::encoded(wire::SetAclRequest{path, take_acl(input), number});
         case OpCode::kExists:

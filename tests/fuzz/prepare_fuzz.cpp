@@ -22,9 +22,20 @@ namespace {
 using namespace zabd;
 using wire::OpCode;
 
-constexpr OpCode kWrites[] = {OpCode::kCreate,    OpCode::kCreate2, OpCode::kCreateContainer,
-                              OpCode::kCreateTtl, OpCode::kDelete,  OpCode::kSetData,
-                              OpCode::kSetAcl,    OpCode::kMulti,   OpCode::kCloseSession};
+constexpr OpCode kWrites[] = {OpCode::kCreate,
+                              OpCode::kCreate2,
+                              OpCode::kCreateContainer,
+                              OpCode::kCreateTtl,
+                              OpCode::kDelete,
+                              OpCode::kSetData,
+                              OpCode::kSetAcl,
+                              OpCode::kMulti,
+                              OpCode::kCloseSession,
+                              OpCode::kCheckNotExists,
+                              OpCode::kCreateIfNotExists,
+                              OpCode::kRemoveRecursive,
+                              OpCode::kCheckStat,
+                              OpCode::kTryRemove};
 constexpr std::size_t kSessions = 3;
 
 class Server {

@@ -3,6 +3,7 @@
 #include "base/assert.hpp"
 #include "base/state_images.hpp"
 #include "wire/connect.hpp"
+#include "wire/keeper.hpp"
 #include "wire/requests.hpp"
 #include "wire/txns.hpp"
 
@@ -23,7 +24,8 @@ using Records =
                SetWatchesRequest, SetWatches2Request, AddWatchRequest, WatchesRequest, ReconfigRequest, PathReply,
                PathStatReply, StatReply, DataReply, AclReply, NamesReply, NamesStatReply, CountReply, ErrorReply,
                WhoAmIReply, WatcherEvent, TxnHeader, CreateTxn, CreateContainerTxn, CreateTtlTxn, DeleteTxn, SetDataTxn,
-               SetAclTxn, CheckTxn, CreateSessionTxn, CloseSessionTxn, ErrorTxn, MultiTxn>;
+               SetAclTxn, CheckTxn, CreateSessionTxn, CloseSessionTxn, ErrorTxn, MultiTxn, FilteredListRequest,
+               ListWithContentsRequest, ContentsReply, RemoveRecursiveRequest, CheckStatRequest>;
 constexpr std::size_t kRecords = std::tuple_size_v<Records>;
 
 template <class Record>

@@ -257,8 +257,7 @@ void Client::learn(const ClientRequest& asked, ErrorCode error, std::string_view
                 workload_.learn_path(std::string(*reply->path));
             break;
         case OpCode::kSetData:
-            if (const auto reply = wire::decoded<wire::StatReply>(body))
-                workload_.learn_version(asked.path, reply->stat.version);
+            if (const auto reply = wire::decoded<wire::StatReply>(body)) workload_.learn_stat(asked.path, reply->stat);
             break;
         default: break;
     }

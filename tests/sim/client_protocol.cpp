@@ -48,6 +48,8 @@ void ClientWatches::learn(const ClientRequest& asked, ErrorCode error) {
     if (!ok) return;
     switch (asked.op) {
         case OpCode::kGetData: return watch(Kind::kData);
+        case OpCode::kFilteredList:
+        case OpCode::kListWithContents:
         case OpCode::kGetChildren:
         case OpCode::kGetChildren2: return watch(Kind::kChild);
         case OpCode::kAddWatch:

@@ -131,6 +131,11 @@ Model::Done Model::perform(OpCode op, wire::Decoder& in, const Place& place) {
         case OpCode::kSetData: return set_data(next<wire::SetDataRequest>(in), place);
         case OpCode::kSetAcl: return set_acl(next<wire::SetAclRequest>(in));
         case OpCode::kCheck: return check(next<wire::VersionedRequest>(in));
+        case OpCode::kCheckNotExists: return check_not_exists(next<wire::VersionedRequest>(in));
+        case OpCode::kCheckStat: return check_stat(next<wire::CheckStatRequest>(in));
+        case OpCode::kCreateIfNotExists: return create_if_not_exists(next<wire::CreateRequest>(in), place);
+        case OpCode::kTryRemove: return try_remove(next<wire::VersionedRequest>(in), place);
+        case OpCode::kRemoveRecursive: return remove_recursive(next<wire::RemoveRecursiveRequest>(in), place);
         default: break;
     }
     fatal("an operation that the model does not know");
@@ -259,6 +264,55 @@ Model::Done Model::check(const wire::VersionedRequest& request) {
     return {.error = ErrorCode::kOk, .answered_as = OpCode::kCheck, .body = {}};
 }
 
+Model::Done Model::check_not_exists(const wire::VersionedRequest& request) const {
+    const auto* parent = find(parent_of(request.path));
+    if (parent && !may(*parent, wire::kRead)) return {.error = ErrorCode::kNoAuth, .body = {}};
+    const auto* node = find(request.path);
+    if (node && version_fits(request.version, node->stat.version)) return {.error = ErrorCode::kNodeExists, .body = {}};
+    return {.answered_as = OpCode::kCheckNotExists, .body = {}};
+}
+
+Model::Done Model::check_stat(const wire::CheckStatRequest& request) {
+    if (auto done = check({request.path, request.version}); done.error != ErrorCode::kOk) return done;
+    const auto fields_of = [](const wire::Stat& stat) {
+        std::vector<std::string> fields;
+        wire::Stat::fields(stat, [&](const auto&... field) { fields = {wire::encoded(field)...}; });
+        return fields;
+    };
+    const auto fits = [](const std::string& wanted, const std::string& actual) {
+        return wanted == actual || wanted == std::string(wanted.size(), '\xff');
+    };
+    if (!std::ranges::equal(fields_of(request.stat), fields_of(stat_of(*find(request.path))), fits))
+        return {.error = ErrorCode::kBadVersion, .body = {}};
+    return {.answered_as = OpCode::kCheckStat, .body = {}};
+}
+
+Model::Done Model::create_if_not_exists(const wire::CreateRequest& request, const Place& place) {
+    if (is_sequential(request.mode)) return {.error = ErrorCode::kBadArguments, .body = {}};
+    auto done = create(OpCode::kCreate, request, 0, place);
+    if (done.error != ErrorCode::kOk && done.error != ErrorCode::kNodeExists) return done;
+    return {.answered_as = OpCode::kCreateIfNotExists, .body = wire::encoded(wire::PathReply{request.path})};
+}
+
+Model::Done Model::try_remove(const wire::VersionedRequest& request, const Place& place) {
+    if (auto done = remove(request, place); done.error == ErrorCode::kNoAuth) return done;
+    return {.answered_as = OpCode::kTryRemove, .body = {}};
+}
+
+/// In descending order of the paths.
+Model::Done Model::remove_recursive(const wire::RemoveRecursiveRequest& request, const Place& place) {
+    const auto* parent = find(parent_of(request.path));
+    if (parent && !may(*parent, wire::kDelete)) return {.error = ErrorCode::kNoAuth, .body = {}};
+    std::vector<std::string> paths;
+    for (const auto& [path, node] : nodes_)
+        if (path == request.path || path.starts_with(std::string(request.path) + "/")) paths.push_back(path);
+    if (std::ssize(paths) > request.nodes_max) return {.error = ErrorCode::kNotEmpty, .body = {}};
+    if (!std::ranges::all_of(paths, [&](const auto& path) { return may(*find(path), wire::kDelete); }))
+        return {.error = ErrorCode::kNoAuth, .body = {}};
+    for (; !paths.empty(); paths.pop_back()) remove_node(paths.back(), place);
+    return {.answered_as = OpCode::kRemoveRecursive, .body = {}};
+}
+
 void Model::remove_node(const std::string& path, const Place& place) {
     const auto parent_path = parent_of(path);
     const auto removed = change(path);
@@ -338,19 +392,57 @@ Outcome Model::read(OpCode op, std::string_view body, SessionId session) const {
         wire::encode(out, wire::ErrorReply{});
         return outcome;
     }
-    const auto request = next<wire::ReadRequest>(in);
+    return op == OpCode::kMultiRead ? multi_read(in) : read_node(op, in);
+}
+
+Outcome Model::multi_read(wire::Decoder& in) const {
+    Outcome outcome;
+    wire::Encoder out(outcome.body);
+    while (const auto op = wire::next_in_multi(in)) {
+        const auto result = read_node(*op, in);
+        const bool ok = result.error == ErrorCode::kOk;
+        wire::encode(out, wire::MultiHeader{ok ? *op : OpCode::kError, false, result.error});
+        out.put_raw(ok ? result.body : wire::encoded(result.error));
+    }
+    wire::encode(out, wire::kMultiEnd);
+    return outcome;
+}
+
+Outcome Model::read_node(OpCode op, wire::Decoder& in) const {
+    wire::ListWithContentsRequest request;
+    if (op == OpCode::kListWithContents) {
+        request = next<wire::ListWithContentsRequest>(in);
+    } else {
+        request.path = next<wire::ReadRequest>(in).path;
+        if (op == OpCode::kFilteredList) request.filter = next<wire::ChildFilter>(in);
+    }
     const auto* node = find(request.path);
+    Outcome outcome;
     outcome.error = !node ? ErrorCode::kNoNode : !may(*node, wire::kRead) ? ErrorCode::kNoAuth : ErrorCode::kOk;
     if (outcome.error != ErrorCode::kOk) return outcome;
-    if (op == OpCode::kExists) {
-        wire::encode(out, wire::StatReply{stat_of(*node)});
-    } else if (op == OpCode::kGetData) {
-        wire::encode(out, wire::DataReply{node->data, stat_of(*node)});
-    } else {
-        ZABD_ASSERT(op == OpCode::kGetChildren || op == OpCode::kGetChildren2);
-        wire::encode(out, wire::NamesReply{{node->children.begin(), node->children.end()}});
-        if (op == OpCode::kGetChildren2) wire::encode(out, stat_of(*node));
+    if (is_listing(op)) return list(op, request, *node);
+    outcome.body = op == OpCode::kExists ? wire::encoded(wire::StatReply{stat_of(*node)})
+                                         : wire::encoded(wire::DataReply{node->data, stat_of(*node)});
+    return outcome;
+}
+
+Outcome Model::list(OpCode op, const wire::ListWithContentsRequest& request, const Node& node) const {
+    wire::ContentsReply reply;
+    reply.stat = stat_of(node);
+    for (const auto& name : node.children) {
+        const auto& child = *find(std::string(request.path == "/" ? "" : request.path) + "/" + name);
+        const bool ephemeral = child.kind == Kind::kEphemeral;
+        if (request.filter == (ephemeral ? wire::ChildFilter::kNotEphemeral : wire::ChildFilter::kEphemeral)) continue;
+        if ((request.with_stats || request.with_data) && !may(child, wire::kRead))
+            return {.error = ErrorCode::kNoAuth, .body = {}, .events = {}};
+        reply.names.emplace_back(name);
+        if (request.with_stats) reply.stats.push_back(stat_of(child));
+        if (request.with_data) reply.data.push_back(child.data ? std::string_view(*child.data) : "");
     }
+    Outcome outcome;
+    outcome.body = op == OpCode::kListWithContents ? wire::encoded(reply)
+                   : op == OpCode::kGetChildren    ? wire::encoded(wire::NamesReply{reply.names})
+                                                   : wire::encoded(wire::NamesStatReply{reply.names, reply.stat});
     return outcome;
 }
 

@@ -7,6 +7,7 @@
 
 #include "base/ids.hpp"
 #include "wire/error_codes.hpp"
+#include "wire/keeper.hpp"
 #include "wire/opcodes.hpp"
 #include "wire/requests.hpp"
 #include "wire/stat.hpp"
@@ -99,6 +100,14 @@ private:
     Done set_data(const wire::SetDataRequest& request, const Place& place);
     Done set_acl(const wire::SetAclRequest& request);
     Done check(const wire::VersionedRequest& request);
+    Done check_not_exists(const wire::VersionedRequest& request) const;
+    Done check_stat(const wire::CheckStatRequest& request);
+    Done create_if_not_exists(const wire::CreateRequest& request, const Place& place);
+    Done try_remove(const wire::VersionedRequest& request, const Place& place);
+    Done remove_recursive(const wire::RemoveRecursiveRequest& request, const Place& place);
+    [[nodiscard]] Outcome read_node(wire::OpCode op, wire::Decoder& in) const;
+    [[nodiscard]] Outcome list(wire::OpCode op, const wire::ListWithContentsRequest& request, const Node& node) const;
+    [[nodiscard]] Outcome multi_read(wire::Decoder& in) const;
     void remove_node(const std::string& path, const Place& place);
 
     Node& change(const std::string& path);

@@ -21,6 +21,11 @@ bool expects_txn(OpCode op) {
         case OpCode::kSetData:
         case OpCode::kSetAcl:
         case OpCode::kMulti:
+        case OpCode::kCheckNotExists:
+        case OpCode::kCreateIfNotExists:
+        case OpCode::kRemoveRecursive:
+        case OpCode::kCheckStat:
+        case OpCode::kTryRemove:
         case OpCode::kReconfig:
         case OpCode::kCloseSession: return true;
         default: return false;

@@ -1,5 +1,7 @@
 #include "tests/sim/workload.hpp"
 
+#include "wire/keeper.hpp"
+
 #include <utility>
 
 namespace zabd::sim {
@@ -46,6 +48,7 @@ void Workload::learn_path(std::string path) {
 }
 
 ClientRequest Workload::read() {
+    if (mix_.keeper && random_.below(3) == 0) return keeper_read();
     constexpr OpCode kReads[] = {OpCode::kExists,      OpCode::kExists,       OpCode::kGetData,     OpCode::kGetData,
                                  OpCode::kGetChildren, OpCode::kGetChildren2, OpCode::kGetChildren2};
     const auto which = random_.below(40);
@@ -63,6 +66,7 @@ ClientRequest Workload::read() {
 }
 
 ClientRequest Workload::write() {
+    if (mix_.keeper && random_.below(3) == 0) return keeper_write();
     const auto which = random_.below(20);
     if (which < 9) return create();
     const auto where = path();
@@ -94,6 +98,61 @@ ClientRequest Workload::create() {
     const auto parent = std::string(random_.pick(kTops)) + "/s-";
     const auto mode = which < 17 ? CreateMode::kPersistentSequential : CreateMode::kEphemeralSequential;
     return request(op, parent, wire::CreateRequest{parent, content, acl(), mode});
+}
+
+ClientRequest Workload::keeper_read() {
+    if (random_.coin()) return listing(random_.per_mille(mix_.watches));
+    constexpr OpCode kReads[] = {OpCode::kExists, OpCode::kGetData, OpCode::kGetChildren};
+    ClientRequest multi{.op = OpCode::kMultiRead, .path = "/", .body = {}};
+    wire::Encoder out(multi.body);
+    for (auto left = random_.between(1, 4); left != 0; --left) {
+        auto read = listing(false);
+        if (random_.coin()) read = request(random_.pick(kReads), read.path, wire::ReadRequest{read.path, false});
+        wire::encode(out, wire::MultiHeader{read.op, false, wire::ErrorCode::kSystemError});
+        out.put_raw(read.body);
+    }
+    wire::encode(out, wire::kMultiEnd);
+    return multi;
+}
+
+ClientRequest Workload::listing(bool watch) {
+    const auto where = path();
+    const auto filter = static_cast<wire::ChildFilter>(random_.below(3));
+    const auto contents = random_.below(8);
+    auto asked = contents >= 4
+                     ? request(OpCode::kFilteredList, where, wire::FilteredListRequest{where, watch, filter})
+                     : request(OpCode::kListWithContents, where,
+                               wire::ListWithContentsRequest{where, watch, filter, contents % 2 == 1, contents >= 2});
+    asked.watches = watch;
+    return asked;
+}
+
+ClientRequest Workload::keeper_write() {
+    const auto which = random_.below(10);
+    const auto where = path();
+    const auto version = version_of(where);
+    if (which < 1) return request(OpCode::kCheckNotExists, where, wire::VersionedRequest{where, version});
+    if (which < 3) return request(OpCode::kCheckStat, where, wire::CheckStatRequest{where, version, stat_of(where)});
+    if (which < 4) return request(OpCode::kTryRemove, where, wire::VersionedRequest{where, version});
+    if (which < 6) {
+        const auto nodes_max = static_cast<std::int32_t>(random_.below(8));
+        return request(OpCode::kRemoveRecursive, where, wire::RemoveRecursiveRequest{where, nodes_max});
+    }
+    const auto content = data();
+    const auto mode = random_.below(4) == 0 ? static_cast<CreateMode>(random_.below(4)) : CreateMode::kPersistent;
+    return request(OpCode::kCreateIfNotExists, where, wire::CreateRequest{where, content, acl(), mode});
+}
+
+/// One field as it was last seen, so that a change of that field alone decides.
+wire::Stat Workload::stat_of(const std::string& path) {
+    constexpr std::size_t kFields = 11;
+    auto stat = stats_[path];
+    auto kept = random_.below(kFields);
+    const auto forget = [&]<class Field>(Field& field) {
+        if (kept-- != 0) field = *wire::decoded<Field>(std::string(sizeof field, '\xff'));
+    };
+    wire::Stat::fields(stat, [&](auto&... fields) { (forget(fields), ...); });
+    return stat;
 }
 
 ClientRequest Workload::multi() {
@@ -146,8 +205,8 @@ std::string Workload::data() {
 std::int32_t Workload::version_of(const std::string& path) {
     const auto which = random_.below(10);
     if (which < 6) return -1;
-    const auto known = versions_.find(path);
-    if (which < 9 && known != versions_.end()) return known->second;
+    const auto known = stats_.find(path);
+    if (which < 9 && known != stats_.end()) return known->second.version;
     return static_cast<std::int32_t>(random_.below(4));
 }
 

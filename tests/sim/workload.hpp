@@ -32,6 +32,7 @@ struct Mix {
     std::uint64_t data_bytes_max = 200;
     bool open_acls = false;  // all permit everything
     bool bulk = false;       // now and then many ephemerals at once, and a watch of all that happens
+    bool keeper = false;     // a third of the operations are ClickHouse Keeper's
 };
 
 class Workload {
@@ -44,9 +45,9 @@ public:
     /// A write that no leader can read: it closes the link on which a learner forwards it.
     static ClientRequest poison();
 
-    /// What replies have shown: the name of a sequential node, and versions of nodes.
+    /// What replies have shown: the name of a sequential node, and stats of nodes.
     void learn_path(std::string path);
-    void learn_version(const std::string& path, std::int32_t version) { versions_[path] = version; }
+    void learn_stat(const std::string& path, const wire::Stat& stat) { stats_[path] = stat; }
 
 private:
     ClientRequest read();
@@ -54,6 +55,10 @@ private:
     ClientRequest multi();
     ClientRequest bulk();
     ClientRequest create();
+    ClientRequest keeper_read();
+    ClientRequest listing(bool watch);
+    ClientRequest keeper_write();
+    [[nodiscard]] wire::Stat stat_of(const std::string& path);
     [[nodiscard]] std::string path();
     [[nodiscard]] std::string data();
     [[nodiscard]] std::int32_t version_of(const std::string& path);
@@ -63,7 +68,7 @@ private:
     Random& random_;
     Mix mix_;
     std::vector<std::string> learnt_;
-    std::map<std::string, std::int32_t> versions_;
+    std::map<std::string, wire::Stat> stats_;
 };
 
 }  // namespace zabd::sim

@@ -122,6 +122,7 @@ World::World(const WorldOptions& options)
         auto client_options = drawn_client(random, course_);
         client_options.mix.open_acls = options.reconfigures;
         client_options.mix.bulk = options.crowded;
+        client_options.mix.keeper = options.seed % 3 == 2;
         if (options.aged) client_options.xid_last = INT32_MAX - static_cast<Xid>(random.below(100));
         client_options.pinned = ensemble() && random.per_mille(100);
         clients_.push_back(std::make_unique<Client>(stage_, id, client_options, addresses, checkers_));

@@ -175,7 +175,7 @@ void WatchesChecker::arm(Connection& connection, const Reply& reply) {
         return;
     }
     const bool data = op == OpCode::kGetData || op == OpCode::kExists;
-    const bool child = op == OpCode::kGetChildren || op == OpCode::kGetChildren2;
+    const bool child = is_listing(op);
     if (!data && !child) return;
     const auto request = wire::decoded<wire::ReadRequest>(reply.asked.body);
     const bool missing = op == OpCode::kExists && reply.header.error == ErrorCode::kNoNode;
@@ -225,7 +225,7 @@ void ClientWatchesChecker::check_shown(ClientId client, const Standing& standing
         if (data && stat && stat->mzxid > *data) shown("has changed");
         if (since(standing.exist) && stat) shown("is there");
     }
-    if (sent.op != OpCode::kGetChildren2) return;
+    if (!is_listing(sent.op) || sent.op == OpCode::kGetChildren) return;
     const auto child = since(standing.child);
     if (child && gone) shown("is gone");
     if (child && there && wire::decoded<wire::NamesStatReply>(body)->stat.pzxid > *child) shown("has other children");
@@ -241,7 +241,7 @@ void ClientWatchesChecker::stand(Standing& standing, const Sent& sent, const wir
     if (!sent.watches) return;
     if (sent.op == OpCode::kExists && header.error == ErrorCode::kNoNode) standing.exist.emplace(path, header.zxid);
     if (!ok) return;
-    const bool child = sent.op == OpCode::kGetChildren || sent.op == OpCode::kGetChildren2;
+    const bool child = is_listing(sent.op);
     (child ? standing.child : standing.data).emplace(path, header.zxid);
 }
 
