@@ -138,7 +138,7 @@ def test_a_frame_without_room_for_its_header_closes(client, body):
 
 WITH_BODY = [op for op in Op if op not in (
     Op.NOTIFICATION, Op.ERROR, Op.CHECK, Op.DELETE_CONTAINER, Op.CREATE_SESSION, Op.PING, Op.CLOSE_SESSION, Op.WHO_AM_I,
-    Op.AUTH, Op.SASL, Op.RECONFIG)]
+    Op.AUTH, Op.SASL, Op.RECONFIG, *wire.KEEPER_REPLIES)]
 
 
 @pytest.mark.parametrize("op", WITH_BODY)

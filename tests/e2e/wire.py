@@ -48,6 +48,13 @@ class Op(enum.IntEnum):
     SET_WATCHES2 = 105
     ADD_WATCH = 106
     WHO_AM_I = 107
+    FILTERED_LIST = 500     # this and the next six are ClickHouse Keeper's
+    CHECK_NOT_EXISTS = 501
+    CREATE_IF_NOT_EXISTS = 502
+    REMOVE_RECURSIVE = 503
+    CHECK_STAT = 504
+    TRY_REMOVE = 505
+    LIST_WITH_CONTENTS = 506
     CREATE_SESSION = -10
     CLOSE_SESSION = -11
     ERROR = -1
@@ -107,6 +114,12 @@ class WatcherType(enum.IntEnum):
     ANY = 3
     PERSISTENT = 4
     RECURSIVE = 5
+
+
+class Filter(enum.IntEnum):
+    ALL = 0
+    NOT_EPHEMERAL = 1
+    EPHEMERAL = 2
 
 
 XID_EVENT = -1
@@ -257,6 +270,22 @@ def set_watches2(relative_zxid, data=(), exist=(), child=(), persistent=(), recu
     return set_watches(relative_zxid, data, exist, child) + paths(persistent) + paths(recursive)
 
 
+def filtered_list(path, which=Filter.ALL, watch=False):
+    return path_and_watch(path, watch) + bytes([which])
+
+
+def list_with_contents(path, which=Filter.ALL, watch=False, stats=True, data=True):
+    return filtered_list(path, which, watch) + boolean(stats) + boolean(data)
+
+
+def remove_recursive(path, nodes_max=2 ** 32 - 1):
+    return ustring(path) + struct.pack(">I", nodes_max)
+
+
+def check_stat(path, stat, version=-1):
+    return path_and_version(path, version) + struct.pack(">qqqqiiiqiiq", *stat)
+
+
 # --- decoding ---
 
 
@@ -314,7 +343,7 @@ def _multi_results(decoder):
         kind, done, err = struct.unpack(">i?i", decoder.take(9))
         if done:
             return results
-        results.append(Result(kind, err, MULTI_REPLIES[kind](decoder)))
+        results.append(Result(kind, err, None if err and kind != Op.ERROR else MULTI_REPLIES[kind](decoder)))
 
 
 def _path_and_stat(decoder):
@@ -325,7 +354,18 @@ def _nothing(_):
     return None
 
 
+KEEPER_REPLIES = {
+    Op.FILTERED_LIST: lambda d: (d.vector(d.ustring), d.stat()),
+    Op.CHECK_NOT_EXISTS: _nothing,
+    Op.CREATE_IF_NOT_EXISTS: Decoder.ustring,
+    Op.REMOVE_RECURSIVE: _nothing,
+    Op.CHECK_STAT: _nothing,
+    Op.TRY_REMOVE: _nothing,
+    Op.LIST_WITH_CONTENTS: lambda d: (d.vector(d.ustring), d.stat(), d.vector(d.stat), d.vector(d.buffer)),
+}
+
 REPLIES = {
+    **KEEPER_REPLIES,
     Op.CREATE: Decoder.ustring,
     Op.DELETE: _nothing,
     Op.EXISTS: Decoder.stat,
@@ -358,6 +398,8 @@ REPLIES = {
 }
 
 MULTI_REPLIES = {
+    **KEEPER_REPLIES,
+    Op.EXISTS: Decoder.stat,
     Op.CREATE: Decoder.ustring,
     Op.CREATE2: _path_and_stat,
     Op.DELETE: _nothing,

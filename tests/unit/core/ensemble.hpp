@@ -3,6 +3,7 @@
 #pragma once
 
 #include "tests/unit/core/server.hpp"
+#include "wire/member_report.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -101,6 +102,8 @@ public:
     }
     /// While this is on, the second half of each snapshot never arrives.
     void cut_snapshots(bool on) { cuts_snapshots_ = on; }
+    /// From now on its reports do not announce Keeper's operations.
+    void pass_for_earlier_release(Number n) { earlier_releases_.insert(n); }
     /// A power cut, and a start from what was durable.
     void restart(Number n) {
         isolate(n);
@@ -219,11 +222,14 @@ private:
         if (!reached || election_links_.emplace(from, to).second)
             due_.push_back({from, [id = sent.to, reached](Server& server) { server.step(ElectionLink{id, reached}); }});
         if (!reached) return;
-        due_.push_back({to,
-                        [id = id_of(from), payload = bytes.substr(sent.begin, sent.size)](Server& server) {
-                            server.step(ElectionFrame{id, payload});
-                        },
-                        from});
+        auto payload = bytes.substr(sent.begin, sent.size);
+        std::string_view rest = payload;
+        if (auto report = earlier_releases_.contains(from) ? wire::cut_report(rest) : std::nullopt) {
+            report->with_keeper_operations.clear();
+            payload = std::string(rest) + wire::report_trailer(*report);
+        }
+        due_.push_back(
+            {to, [id = id_of(from), payload](Server& server) { server.step(ElectionFrame{id, payload}); }, from});
     }
     void execute(Number from, OpenSnapshot& open, const std::string&) {
         due_.push_back({from, [link = open.link](Server& server) {
@@ -253,6 +259,7 @@ private:
     std::map<Number, std::vector<CheckLine>> line_checks_;
     bool running_ = false;
     bool cuts_snapshots_ = false;
+    std::set<Number> earlier_releases_;
 };
 
 inline std::size_t children(Server& server, const Server::Session& session, std::string_view path) {

@@ -35,6 +35,25 @@ std::string repairs(const std::string& members, Counter lag) {
 
 }  // namespace
 
+TEST_CASE("a member's own report of Keeper's operations overrules what others relay", "[zab]") {
+    const ServerId one{1}, two{2}, three{3};
+    PeerReports reports(one);
+    const auto hear = [&](ServerId from, std::vector<ServerId> announced) {
+        wire::MemberReport report;
+        report.ids = {from, one};
+        report.with_keeper_operations = std::move(announced);
+        const auto trailer = wire::report_trailer(report);
+        std::string_view frame = trailer;
+        reports.on_report(from, wire::cut_report(frame).value());
+        return reports.report_for(from).with_keeper_operations;
+    };
+    CHECK(hear(two, {two}) == std::vector{one, two});
+    CHECK(hear(two, {two, three}) == std::vector{one, two, three});  // three is down
+    CHECK(hear(three, {}) == std::vector{one, two});                 // and was rolled back
+    CHECK(hear(two, {two, three}) == std::vector{one, two});
+    CHECK(hear(three, {three}) == std::vector{one, two, three});
+}
+
 TEST_CASE("a member repairs itself only if a majority without it is well", "[zab]") {
     const auto [members, expected] = GENERATE(table<std::string, std::string>({
         {"aaa", "..."},

@@ -129,6 +129,7 @@ TEST_CASE("keys that zabd acts on", "[server][config]") {
         {"tickTime=100", [](auto& got) { return got.core.hold_max == 100ms && got.core.holds_half_timeout; }},
         {"zabd.holdMs=0", [](auto& got) { return got.core.hold_max == 0ms && !got.core.holds_half_timeout; }},
         {"zabd.linearizableReads=true", [](auto& got) { return got.core.linearizable_reads; }},
+        {"zabd.keeperFeatureFlags=false", [](auto& got) { return !got.core.keeper_flags; }},
         {"zabd.eventHistoryMiB=0", [](auto& got) { return got.core.event_history_bytes_max == 0; }},
         {"zabd.ioThreads=0", [](auto& got) { return got.io_threads == 0U; }},
         {"zabd.ioThreads=auto", [](auto& got) { return !got.io_threads; }},

@@ -83,6 +83,16 @@ TEST_CASE("more listening sockets are announced where 0.3.0 does not look", "[se
     CHECK(read.recorded == handover.recorded);
 }
 
+TEST_CASE("what clients use of Keeper's protocol is handed over where 0.4.0 does not look", "[server][hot_restart]") {
+    using Keeper = core::ClientImage::Keeper;
+    auto handover = example();
+    const auto keeper = GENERATE(Keeper{}, Keeper{.wide_xids = true}, Keeper{.expected = true});
+    handover.clients.front().client.keeper = keeper;
+    const auto bytes = encoded_handover(handover);
+    CHECK(bytes.starts_with(format_1()));
+    CHECK(decode_handover(bytes, files(2))->clients.front().client.keeper == keeper);
+}
+
 TEST_CASE("ticket keys are handed over where 0.3.0 does not look", "[server][hot_restart]") {
     auto handover = example();
     handover.ticket_keys = "keys";
