@@ -1,0 +1,74 @@
+"""ClickHouse's engine keeps a KeeperMap and serial numbers on three members, whose leader is killed."""
+
+import time
+
+import pytest
+
+import harness
+from clickhouse import QueryFailed, clickhouse
+from ensemble import LONG_HOLD, Ensemble
+from keeper import FLAGS, flags_of
+
+pytestmark = [pytest.mark.full, pytest.mark.usefixtures("only_zabd")]
+
+ROWS = 2000
+CREATE_MAP = "CREATE TABLE map (key UInt64, value UInt64) ENGINE = KeeperMap('/map') PRIMARY KEY key"
+
+
+def use_a_map(engine, between=lambda: None):
+    def totals():
+        return engine.query("SELECT count(), sum(value) FROM map").split()
+
+    engine.query(CREATE_MAP)
+    engine.query(f"INSERT INTO map SELECT number, 1 FROM numbers({ROWS})")
+    assert engine.query("SELECT generateSerialID('ids') FROM numbers(3)").split() == ["0", "1", "2"]
+    between()
+    assert totals() == [str(ROWS), str(ROWS)]
+    engine.query("ALTER TABLE map UPDATE value = 3 WHERE key % 2 = 0")
+    assert totals() == [str(ROWS), str(2 * ROWS)]
+    engine.query("ALTER TABLE map DELETE WHERE key % 2 = 1")
+    assert totals() == [str(ROWS // 2), str(3 * ROWS // 2)]
+    assert engine.query("SELECT generateSerialID('ids')") == "3"
+    engine.query("DROP TABLE map SYNC")
+
+
+@pytest.mark.parametrize("settings", ((), ("use_xid_64",), ("use_compression",), ("use_xid_64", "use_compression")),
+                         ids=lambda settings: "+".join(settings) or "default")
+def test_the_engine_works_through_the_loss_of_the_leader(tmp_path, settings):
+    with Ensemble(tmp_path / "ensemble", config=LONG_HOLD) as ensemble:
+        leader, followers = ensemble.await_roles()
+        ensemble.eventually(lambda: flags_of(ensemble[followers[0]]) == FLAGS, "no flags")
+        with clickhouse(tmp_path / "engine", [ensemble[n] for n in (*followers, leader)], *settings) as engine:
+            use_a_map(engine, lambda: ensemble.kill(leader))
+            assert engine.requests() < ROWS     # so it has used Keeper's operations
+        assert not [path for path in ensemble.tree(followers[0]) if path.startswith("/maps/map/")]
+
+
+def test_the_flags_save_more_than_half_of_the_requests(tmp_path):
+    requests = {}
+    for flags in ("false", "true"):
+        with (Ensemble(tmp_path / flags, config={"zabd.keeperFeatureFlags": flags}) as ensemble,
+              clickhouse(tmp_path / flags / "engine", ensemble.members.values()) as engine):
+            ensemble.eventually(lambda: flags == "false" or flags_of(ensemble[1]), "no flags")
+            engine.query("SELECT 1")
+            began = time.monotonic()
+            use_a_map(engine)
+            requests[flags] = engine.requests()
+            print(f"zabd.keeperFeatureFlags={flags}: {requests[flags]} requests, {time.monotonic() - began:.2f} s")
+    assert requests["true"] < requests["false"] / 2
+
+
+def test_a_map_is_read_in_batches_beyond_jute_maxbuffer(tmp_path):
+    with harness.zabd(tmp_path / "server") as server, clickhouse(tmp_path / "engine", [server]) as engine:
+        engine.query(CREATE_MAP)
+        for first in range(0, 70_000, 5000):
+            engine.query(f"INSERT INTO map SELECT number, 1 FROM numbers({first}, 5000)")
+        assert engine.query("SELECT sum(value) FROM map") == "70000"
+
+
+def test_tracing_is_refused_with_its_remedy(tmp_path):
+    setting = "pass_opentelemetry_tracing_context"
+    with harness.zabd(tmp_path / "server") as server, clickhouse(tmp_path / "engine", [server], setting) as engine:
+        with pytest.raises(QueryFailed):
+            engine.query("SELECT generateSerialID('ids')")
+        server.await_in_log(f"turn off {setting}")
