@@ -9,11 +9,13 @@ import itertools
 from collections.abc import Callable, Iterable
 
 import harness
+import keeper
 import wire
-from wire import Mode, Op, WatcherType, WatchMode
+from wire import Filter, Mode, Op, WatcherType, WatchMode
 
 FRAME_BYTES = 1_000_000     # just below the default of jute.maxbuffer
 SUPER_DIGEST = "super:lK75jTNcA+U9vtVEw5vB51mj/w4="     # of super:secret
+TOO_LARGE = ((Op.MULTI_READ, -4), (Op.LIST_WITH_CONTENTS, wire.Err.SYSTEM_ERROR))
 Request = tuple[Op, bytes]
 
 
@@ -36,7 +38,7 @@ class Scene:
             self.client.send_bytes(b"".join(wire.frame(wire.header(1, op) + body) for op, body in some))
             for op, _ in some:
                 reply = self.client.receive_reply()
-                assert reply.err in (wire.Err.OK, wire.Err.NO_NODE) or (op, reply.err) == (Op.MULTI_READ, -4), reply
+                assert reply.err in (wire.Err.OK, wire.Err.NO_NODE) or (op, reply.err) in TOO_LARGE, reply
                 assert op != Op.MULTI or not reply.body.startswith(wire.int32(Op.ERROR)), "a multi has failed"
             self.client.events.clear()
 
@@ -101,6 +103,11 @@ def children(scene: Scene, n: int, mode: Mode = Mode.PERSISTENT) -> None:
     scene.create_all((f"{scene.node}/{number:07}" for number in range(n)), mode)
 
 
+def contents(scene: Scene, n: int) -> None:
+    """Children whose data fill a listing with contents."""
+    keeper.create_all(scene.client, (f"{scene.node}/{number:07}" for number in range(n)), bytes(80))
+
+
 def acl(scene: Scene, n: int) -> None:
     """Only the last entry matches. The others are as long as the ids of identities()."""
     scene.acl = [(wire.PERMS_ALL, "digest", f"u:{number:030}") for number in range(n - 1)] + wire.OPEN_ACL
@@ -138,6 +145,7 @@ DIMENSIONS: dict[str, tuple[Callable[[Scene, int], None], int]] = {
     "data": (data, 990_000),
     "children": (children, 1_000_000),
     "ephemerals": (lambda scene, n: children(scene, n, Mode.EPHEMERAL), 1_000_000),
+    "contents": (contents, 50_000),
     "acl": (acl, 19_000),
     "identities": (identities, 990),
     "watches": (watches, 1_000_000),
@@ -154,6 +162,19 @@ def create_and_delete(scene: Scene, op: Op = Op.CREATE2, mode: Mode = Mode.PERSI
     body = (wire.create_ttl(path, scene.data, scene.acl, ttl_ms=10 ** 9) if op == Op.CREATE_TTL
             else wire.create(path, scene.data, scene.acl, mode))
     return [(op, body), (Op.DELETE, wire.delete(path))]
+
+
+def remove_subtree(scene: Scene) -> None:
+    """Its creates go one by one, so that the removal is the longest step."""
+    top = scene.node + "/new"
+    nodes = min(scene.batch, 9999, FRAME_BYTES // (len(top) + 20))
+    scene.pipeline((Op.CREATE, wire.create(path)) for path in (top, *(f"{top}/{number}" for number in range(nodes))))
+    scene.call(Op.REMOVE_RECURSIVE, wire.remove_recursive(top))
+
+
+def keeper_writes(scene: Scene) -> list[Request]:
+    path = scene.node + "/new"
+    return [(Op.CREATE_IF_NOT_EXISTS, wire.create(path, scene.data, scene.acl)), (Op.TRY_REMOVE, wire.delete(path))]
 
 
 def reads(scene: Scene, op: Op, body: Callable[[str], bytes]) -> None:
@@ -176,6 +197,16 @@ def set_watches(scene: Scene, kind: str) -> None:
     paths = next(iter(in_frames((f"{scene.missing}{number}" for number in range(scene.batch)), overhead=4)))
     with wire.open_session(scene.server) as link:
         link.result(Op.SET_WATCHES2, wire.set_watches2(0, **{kind: paths}))
+        link.result(Op.CLOSE_SESSION)
+
+
+def clickhouse_batch(scene: Scene) -> None:
+    """The most reads that ClickHouse may put into a multiRead, as far as the batch goes."""
+    read = (Op.GET_DATA, wire.get_data(scene.node))
+    count = min(70_000 * scene.batch // 50_000, 16 * FRAME_BYTES // (len(read[1]) + 9))
+    with wire.open_session(scene.server) as link:
+        link.result(Op.GET_DATA, wire.get_data(keeper.FLAGS_PATH))
+        link.call(Op.MULTI_READ, wire.multi([read] * count))
         link.result(Op.CLOSE_SESSION)
 
 
@@ -231,6 +262,14 @@ OPERATIONS: dict[str, Callable[[Scene], None]] = {
     "multi-create": in_multi(Op.MULTI, create_and_delete),
     "multiRead-getData": in_multi(Op.MULTI_READ, lambda s: [(Op.GET_DATA, wire.get_data(s.node))]),
     "multiRead-getChildren": in_multi(Op.MULTI_READ, lambda s: [(Op.GET_CHILDREN, wire.get_children(s.node))]),
+    "multiRead-watches": in_multi(Op.MULTI_READ, lambda s: [(Op.EXISTS, watched(s.missing))]),
+    "multiRead-clickhouse": clickhouse_batch,
+    "filteredList": lambda s: reads(s, Op.FILTERED_LIST, lambda path: wire.filtered_list(path, Filter.NOT_EPHEMERAL)),
+    "listWithContents": lambda s: reads(s, Op.LIST_WITH_CONTENTS, wire.list_with_contents),
+    "removeRecursive": remove_subtree,
+    "multi-checkStat": in_multi(Op.MULTI, lambda s: [(Op.CHECK_STAT, wire.check_stat(s.node, [-1] * 11))]),
+    "multi-checkNotExists": in_multi(Op.MULTI, lambda s: [(Op.CHECK_NOT_EXISTS, wire.check(s.missing))]),
+    "multi-createIfNotExists": in_multi(Op.MULTI, keeper_writes),
     "pipeline": lambda s: s.pipeline(s.times((Op.EXISTS, wire.exists(s.node)))),
     "pipeline-after-write": lambda s: s.pipeline([(Op.SET_DATA, wire.set_data("/", b"")),
                                                   *s.times((Op.EXISTS, wire.exists(s.node)))]),
