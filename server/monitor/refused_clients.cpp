@@ -2,7 +2,6 @@
 
 #include "base/text.hpp"
 #include "core/options.hpp"
-#include "znode/prepare.hpp"
 
 #include <fmt/format.h>
 
