@@ -2,21 +2,26 @@
 
 #include "base/number.hpp"
 #include "wire/keeper.hpp"
+#include "zab/membership.hpp"
 
-#include <algorithm>
 #include <cstddef>
+#include <string>
 
 namespace zabd::core {
 namespace {
 
-bool all_have_keeper_operations(const Pipeline& pipeline) {
-    if (pipeline.standalone()) return true;
+/// Empty if every member has the operations.
+std::string why_unsupported(const Pipeline& pipeline) {
+    if (pipeline.standalone()) return {};
     const auto& zab = pipeline.zab();
-    const auto& members = zab.members().joint();
-    const auto has = [&](ServerId server) { return zab.peer_reports().has_keeper_operations(server); };
     // A ZooKeeper server sends no report, so the last one under its id may be of a zabd server that it has replaced.
-    return !zab.hard_state().mixed() && std::ranges::all_of(members.voters(), has) &&
-           std::ranges::all_of(members.observers(), has);
+    if (zab.hard_state().mixed()) return "a ZooKeeper server is a member";
+    const auto& members = zab.members().joint();
+    for (const auto& servers : {members.voters(), members.observers()})
+        for (const auto server : servers)
+            if (!zab.peer_reports().has_keeper_operations(server))
+                return zab::server_name(server) + " has not announced them. Start it, upgrade it, or remove it";
+    return {};
 }
 
 bool has_flags_beyond(std::string_view flags, std::string_view supported) {
@@ -27,15 +32,17 @@ bool has_flags_beyond(std::string_view flags, std::string_view supported) {
 
 }  // namespace
 
-std::optional<std::string_view> keeper_node(std::string_view path, const Options& options, const Pipeline& pipeline) {
-    if (!wire::is_keeper_node(path) || !options.keeper_flags || !all_have_keeper_operations(pipeline))
-        return std::nullopt;
-    return path == wire::kFeatureFlagsPath ? wire::kFeatureFlags : wire::kApiVersion;
+std::optional<std::string_view> keeper_node(std::string_view path, const CoreContext& core, Outputs& out) {
+    if (!wire::is_keeper_node(path) || !core.options.keeper_flags) return std::nullopt;
+    const auto why = why_unsupported(core.pipeline);
+    if (why.empty()) return path == wire::kFeatureFlagsPath ? wire::kFeatureFlags : wire::kApiVersion;
+    core.log(Event::Kind::kPeerRefused, "Keeper's operations are hidden from a client, because " + why, out);
+    return std::nullopt;
 }
 
 std::optional<std::string_view> misleading_keeper_node(const Pipeline& pipeline) {
     const auto& tree = pipeline.state().tree;
-    const auto supported = all_have_keeper_operations(pipeline) ? wire::kFeatureFlags : std::string_view();
+    const auto supported = why_unsupported(pipeline).empty() ? wire::kFeatureFlags : std::string_view();
     if (const auto* flags = tree.find(wire::kFeatureFlagsPath))
         return has_flags_beyond(flags->data.view(), supported) ? std::optional(wire::kFeatureFlagsPath) : std::nullopt;
     const auto* version = tree.find(wire::kApiVersionPath);

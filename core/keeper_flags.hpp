@@ -5,7 +5,8 @@
 //           that a user has stored at the same path takes precedence.
 #pragma once
 
-#include "core/options.hpp"
+#include "core/context.hpp"
+#include "core/outputs.hpp"
 #include "core/pipeline.hpp"
 
 #include <optional>
@@ -13,9 +14,8 @@
 
 namespace zabd::core {
 
-/// The data of such a node, or nullopt if it is not shown.
-[[nodiscard]] std::optional<std::string_view> keeper_node(std::string_view path, const Options& options,
-                                                          const Pipeline& pipeline);
+/// The data of such a node, or nullopt if it is not shown. If a member is the reason, that is logged.
+[[nodiscard]] std::optional<std::string_view> keeper_node(std::string_view path, const CoreContext& core, Outputs& out);
 
 /// The path of a stored node from which ClickHouse would learn of an operation that some member lacks.
 [[nodiscard]] std::optional<std::string_view> misleading_keeper_node(const Pipeline& pipeline);

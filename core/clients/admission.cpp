@@ -66,7 +66,7 @@ bool Admission::may_execute(Client& client, std::string_view frame, Outputs& out
     if (is_write(request->header.op)) {
         if (!may_write(client, request->header.op, frame.size())) return false;
     } else if (!client.pending.empty() || replies_.buffers().are_short() || tenants_.any()) {
-        size = size_of(*request, core_.pipeline.state(), client);
+        size = size_of(*request, core_, client);
         if (!may_answer(client, *request, size)) return false;
     }
     if (!tenants_.any()) return true;

@@ -51,14 +51,15 @@ struct MultiRead {
     Fault fault = Fault::kNone;
 };
 
-MultiRead decode_multi_read(std::string_view body, const Client& client) {
+MultiRead decode_multi_read(std::string_view body, const Options& options) {
     using enum MultiRead::Fault;
+    const bool oversized = body.size() > options.request_bytes_max;
     wire::Decoder in(body);
     MultiRead multi;
     while (const auto op = wire::next_in_multi(in)) {
         if (op != OpCode::kGetData && op != OpCode::kExists && (!is_listing(*op) || op == OpCode::kGetChildren2))
             return {.fault = multi.reads.empty() ? kBeginsWithWrite : kMalformed};
-        if (client.expects_keeper && multi.reads.size() == kKeeperMultiReadsMax) return {.fault = kTooMany};
+        if (oversized && multi.reads.size() == kKeeperMultiReadsMax) return {.fault = kTooMany};
         multi.reads.push_back(next_read(*op, in));
     }
     if (in.failed()) return {.fault = kMalformed};
@@ -214,7 +215,7 @@ ErrorCode get_owner(const ReadContext& context, std::string_view path, wire::Enc
 ErrorCode read_unstored(const ReadContext& context, OpCode op, std::string_view path, wire::Encoder& out) {
     if (op == OpCode::kGetData && path.starts_with(wire::kOwnerPrefix))
         return get_owner(context, path.substr(wire::kOwnerPrefix.size()), out);
-    const auto data = keeper_node(path, context.core.options, context.core.pipeline);
+    const auto data = keeper_node(path, context.core, context.out);
     if (!data) return ErrorCode::kNoNode;
     if (op == OpCode::kGetData) wire::encode(out, *data);
     wire::encode(out, znode::stat_of({}, {}, data->size()));
@@ -252,7 +253,7 @@ ReadOutcome list(const ReadContext& context, OpCode op, std::string_view body, w
 
 ReadOutcome multi_read(const ReadContext& context, std::string_view body, wire::Encoder& out) {
     using enum MultiRead::Fault;
-    const auto [reads, fault] = decode_multi_read(body, context.client);
+    const auto [reads, fault] = decode_multi_read(body, context.core.options);
     if (fault == kMalformed) return {ErrorCode::kMarshallingError};
     if (fault == kTooMany) return {.error = kConnectionLoss, .refused_bytes = body.size()};
     std::size_t results = 0;
@@ -282,11 +283,12 @@ ReadOutcome multi_read(const ReadContext& context, std::string_view body, wire::
     return fault == kBeginsWithWrite ? ReadOutcome{ErrorCode::kMarshallingError, true} : ReadOutcome{};
 }
 
-std::size_t answer_bytes(OpCode op, std::string_view body, const znode::State& state, const Client& client,
+std::size_t answer_bytes(OpCode op, std::string_view body, const CoreContext& core,
                          const std::function<void(const Node&)>& visit) {
     wire::Decoder in(body);
     const auto reads =
-        op == OpCode::kMultiRead ? decode_multi_read(body, client).reads : std::vector{next_read(op, in)};
+        op == OpCode::kMultiRead ? decode_multi_read(body, core.options).reads : std::vector{next_read(op, in)};
+    const auto& state = core.pipeline.state();
     std::size_t bytes = reads.size() * kStatAndHeaderBytes;
     ContentsBudget budget;
     for (const auto& read : reads) {

@@ -25,7 +25,7 @@ ReadOutcome list(const ReadContext& context, wire::OpCode op, std::string_view b
 ReadOutcome multi_read(const ReadContext& context, std::string_view body, wire::Encoder& out);
 
 /// The most that the answer to a multiRead or a listWithContents would take now. `visit` gets each node that it names.
-[[nodiscard]] std::size_t answer_bytes(wire::OpCode op, std::string_view body, const znode::State& state,
-                                       const Client& client, const std::function<void(const znode::Node&)>& visit);
+[[nodiscard]] std::size_t answer_bytes(wire::OpCode op, std::string_view body, const CoreContext& core,
+                                       const std::function<void(const znode::Node&)>& visit);
 
 }  // namespace zabd::core

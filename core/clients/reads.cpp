@@ -107,8 +107,9 @@ ReadOutcome with(std::string_view body, Answer answer) {
 
 bool is_answered_here(OpCode op) { return is_read(op) || wire::info_of(op).kind == wire::OpKind::kInOrder; }
 
-ReadSize size_of(const Request& request, const znode::State& state, const Client& client) {
+ReadSize size_of(const Request& request, const CoreContext& core, const Client& client) {
     constexpr std::size_t kMissedEventsBytes = 1 << 20;  // they may be many more, or none
+    const auto& state = core.pipeline.state();
     ReadSize size{.answer = kStatAndHeaderBytes, .examined = request.frame.size()};
     bool checks_acl = false;
     const auto add_acl = [&](const Node& node) {
@@ -118,7 +119,7 @@ ReadSize size_of(const Request& request, const znode::State& state, const Client
     };
     switch (const auto op = request.header.op) {
         case OpCode::kMultiRead:
-        case OpCode::kListWithContents: size.answer += answer_bytes(op, request.body, state, client, add_acl); break;
+        case OpCode::kListWithContents: size.answer += answer_bytes(op, request.body, core, add_acl); break;
         case OpCode::kGetEphemerals: {
             const auto usage = state.tree.ephemerals().usages().of(client.session);
             size.answer += static_cast<std::size_t>(usage.path_bytes + 4 * usage.count);

@@ -35,7 +35,7 @@ struct ReadSize {
     [[nodiscard]] std::size_t total() const { return answer + examined; }
 };
 /// If the request were answered now. Costs a look-up for each of its operations.
-[[nodiscard]] ReadSize size_of(const Request& request, const znode::State& state, const Client& client);
+[[nodiscard]] ReadSize size_of(const Request& request, const CoreContext& core, const Client& client);
 
 /// Appends the reply's body to `out`.
 ReadOutcome read(wire::OpCode op, std::string_view body, const ReadContext& context, wire::Encoder& out);

@@ -85,7 +85,7 @@ void RequestOrder::add_read(Client& client, const Request& request, Outputs& out
     PendingRequest waiting{
         .xid = header.xid, .op = header.op, .since = request.since, .frame = std::string(request.frame)};
     // The client's own writes may make a node that much larger.
-    const auto answer = size_of(request, core_.pipeline.state(), client).total() + client.pending.write_bytes_max();
+    const auto answer = size_of(request, core_, client).total() + client.pending.write_bytes_max();
     waiting.bytes = static_cast<std::uint32_t>(std::min(answer, core_.options.large_answer_bytes));
     if (barrier) {
         waiting.what = PendingRequest::For::kBarrier;
@@ -259,7 +259,7 @@ bool RequestOrder::answer_fits(const Client& client) {
     if (!replies_.buffers().are_short()) return true;
     const auto request = parse_request(client.pending.front().frame, {});
     ZABD_ASSERT(request);
-    return replies_.buffers().admits(client.id, size_of(*request, core_.pipeline.state(), client).answer);
+    return replies_.buffers().admits(client.id, size_of(*request, core_, client).answer);
 }
 
 void RequestOrder::answer_front(Client& client, Outputs& out) {

@@ -23,7 +23,7 @@ std::uint64_t Scheduler::cost_of_next(const Client& client) const {
     if ((!barrier && client.held.empty()) || client.phase != Client::Phase::kOpen) return 0;
     const auto request = parse_request(barrier ? client.pending.front().frame : client.held.front().frame, {});
     if (!request) return 0;
-    return Work::of_bytes(size_of(*request, core_.pipeline.state(), client).total());
+    return Work::of_bytes(size_of(*request, core_, client).total());
 }
 
 }  // namespace zabd::core

@@ -68,7 +68,8 @@ std::string consequence_of(Limit limit, const std::string& detail) {
         case kMultiReadBytes:
             return fmt::format(
                 "its multiRead gets ConnectionLoss: the answer may have {} MiB and must fit into the send buffers, and "
-                "ClickHouse may batch {} reads. For a KeeperMap, lower max_block_size",
+                "a request above jute.maxbuffer may have {} reads. With zabd.keeperFeatureFlags=false, ClickHouse "
+                "sends none",
                 core::kMultiReadBytesMax >> 20, core::kKeeperMultiReadsMax);
         case kListingSize:
             return fmt::format("its listing of {} with contents is refused: a request may list {} children, and {} MiB",

@@ -248,6 +248,12 @@ def test_only_a_multi_read_of_such_a_client_may_exceed_jute_maxbuffer(server, li
             assert other.closed_by_server()
 
 
+def test_within_jute_maxbuffer_a_multi_read_may_have_any_number_of_reads(tmp_path):
+    with harness.zabd(tmp_path, {"jute.maxbuffer": 2 << 20}) as server, wire.open_session(server) as link:
+        link.result(Op.GET_DATA, wire.get_data(FLAGS_PATH))
+        assert len(link.result(Op.MULTI_READ, wire.multi([(Op.EXISTS, wire.exists("/missing"))] * 71_000))) == 71_000
+
+
 # --- handshakes ---
 
 
@@ -359,6 +365,7 @@ def test_a_rolling_upgrade_brings_the_flags_and_a_rollback_takes_them(tmp_path, 
         ensemble.await_all_in()
         for number in (first, second):
             assert flags_of(ensemble[number]) is None
+            ensemble[number].await_in_log(f"Keeper's operations are hidden .* server={leader} has not announced")
             with wire.open_session(ensemble[number]) as link:
                 use_every_write(link, f"/top{number}")
         with wire.open_session(ensemble[leader]) as link:       # the old release could not answer it
