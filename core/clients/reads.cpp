@@ -97,6 +97,10 @@ ErrorCode remove_watches(const ReadContext& context, const wire::WatchesRequest&
     return was_there ? ErrorCode::kOk : ErrorCode::kNoWatcher;
 }
 
+/// Any client may read the node, for example in a walk of the tree, and must still get ZooKeeper's formats. But
+/// ZooKeeper's clients decline read-only servers by default, which no release of ClickHouse does.
+void note_flags_read(Client& client) { client.expects_keeper = client.accepts_read_only || !client.has_read_only_flag; }
+
 template <class Request, class Answer>
 ReadOutcome with(std::string_view body, Answer answer) {
     const auto request = wire::decoded<Request>(body);
@@ -146,7 +150,7 @@ ReadOutcome read(OpCode op, std::string_view body, const ReadContext& context, w
         case OpCode::kGetData:
             return with<wire::ReadRequest>(body, [&](const auto& r) {
                 const auto error = get_data(context, r, out);
-                if (wire::is_keeper_node(r.path) && error == ErrorCode::kOk) context.client.expects_keeper = true;
+                if (wire::is_keeper_node(r.path) && error == ErrorCode::kOk) note_flags_read(context.client);
                 return error;
             });
         case OpCode::kGetChildren:

@@ -204,8 +204,7 @@ def clickhouse_batch(scene: Scene) -> None:
     """The most reads that ClickHouse may put into a multiRead, as far as the batch goes."""
     read = (Op.GET_DATA, wire.get_data(scene.node))
     count = min(70_000 * scene.batch // 50_000, 16 * FRAME_BYTES // (len(read[1]) + 9))
-    with wire.open_session(scene.server) as link:
-        link.result(Op.GET_DATA, wire.get_data(keeper.FLAGS_PATH))
+    with keeper.connect(scene.server) as link:
         link.call(Op.MULTI_READ, wire.multi([read] * count))
         link.result(Op.CLOSE_SESSION)
 

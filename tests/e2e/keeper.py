@@ -41,6 +41,13 @@ class WideConnection(wire.RawConnection):
         return wire.decode_message(wire.int32(0) + frame[8:])._replace(xid=self.xids[-1])
 
 
+def connect(server: harness.Server) -> wire.RawConnection:
+    """Opens a session and reads the flags, as ClickHouse does."""
+    link = wire.open_session(server, read_only=True)
+    link.result(Op.GET_DATA, wire.get_data(FLAGS_PATH))
+    return link
+
+
 def flags_of(server: harness.Server) -> bytes | None:
     with wire.open_session(server) as link:
         reply = link.call(Op.GET_DATA, wire.get_data(FLAGS_PATH))

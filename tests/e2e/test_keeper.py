@@ -219,38 +219,37 @@ def test_a_multi_read_answers_and_watches_as_single_reads_do(server, link):
     assert [path for _, path in events_of(link)] == ["/new", "/children", "/filtered", "/contents", "/data"]
 
 
-def test_a_client_that_has_read_the_flags_gets_failed_reads_in_keepers_form(server, link):
+def test_only_clickhouse_gets_failed_reads_in_keepers_form(server, link):
     request = wire.multi([(Op.GET_DATA, wire.get_data("/missing"))])
-    assert link.result(Op.MULTI_READ, request) == [(Op.ERROR, Err.NO_NODE, Err.NO_NODE)]
     link.result(Op.GET_DATA, wire.get_data(FLAGS_PATH))
-    assert link.result(Op.MULTI_READ, request) == [(Op.GET_DATA, Err.NO_NODE, None)]
-    server.replace()
-    assert link.result(Op.MULTI_READ, request) == [(Op.GET_DATA, Err.NO_NODE, None)]
+    with keeper.connect(server) as clickhouse, wire.open_session(server, read_only=True) as reader:
+        for _ in range(2):
+            assert clickhouse.result(Op.MULTI_READ, request) == [(Op.GET_DATA, Err.NO_NODE, None)]
+            for other in (link, reader):
+                assert other.result(Op.MULTI_READ, request) == [(Op.ERROR, Err.NO_NODE, Err.NO_NODE)]
+            server.replace()
 
 
-def test_only_a_multi_read_of_such_a_client_may_exceed_jute_maxbuffer(server, link):
+def test_only_a_multi_read_of_clickhouse_may_exceed_jute_maxbuffer(server, link):
     def reads(count):
         return wire.multi([(Op.EXISTS, wire.exists("/" + "n" * 200))] * count)
 
-    link.result(Op.GET_DATA, wire.get_data(FLAGS_PATH))
-    assert link.result(Op.MULTI_READ, reads(70_000)) == [(Op.EXISTS, Err.NO_NODE, None)] * 70_000
-    assert link.call(Op.MULTI_READ, reads(70_001)).err == CONNECTION_LOSS
-    server.await_in_log("limit=multi_read_bytes .* 70000 reads")
-    link.send(Op.CREATE, wire.create("/large", bytes(1 << 20)))
-    assert link.closed_by_server()
+    with keeper.connect(server) as clickhouse:
+        assert clickhouse.result(Op.MULTI_READ, reads(70_000)) == [(Op.EXISTS, Err.NO_NODE, None)] * 70_000
+        assert clickhouse.call(Op.MULTI_READ, reads(70_001)).err == CONNECTION_LOSS
+        server.await_in_log("limit=multi_read_bytes .* 70000 reads")
+        clickhouse.send(Op.CREATE, wire.create("/large", bytes(1 << 20)))
+        assert clickhouse.closed_by_server()
     server.await_in_log("refused client .* longer than jute.maxbuffer")
-    for flags_read, size in ((False, 1 << 20), (True, (16 << 20) + 1)):
-        with wire.open_session(server) as other:
-            if flags_read:
-                other.result(Op.GET_DATA, wire.get_data(FLAGS_PATH))
-            assert not has(other, "/large")
-            other.send_bytes(wire.int32(size))
-            assert other.closed_by_server()
+    assert not has(link, "/large")
+    with keeper.connect(server) as clickhouse:
+        for client, size in ((link, 1 << 20), (clickhouse, (16 << 20) + 1)):
+            client.send_bytes(wire.int32(size))
+            assert client.closed_by_server()
 
 
 def test_within_jute_maxbuffer_a_multi_read_may_have_any_number_of_reads(tmp_path):
-    with harness.zabd(tmp_path, {"jute.maxbuffer": 2 << 20}) as server, wire.open_session(server) as link:
-        link.result(Op.GET_DATA, wire.get_data(FLAGS_PATH))
+    with harness.zabd(tmp_path, {"jute.maxbuffer": 2 << 20}) as server, keeper.connect(server) as link:
         assert len(link.result(Op.MULTI_READ, wire.multi([(Op.EXISTS, wire.exists("/missing"))] * 71_000))) == 71_000
 
 
