@@ -284,7 +284,10 @@ class Workload:
 
     def _multi_read(self):
         steps = [self._random.choice((self._get_data, self._get_children))() for _ in range(self._random.randrange(5))]
-        return Step(Op.MULTI_READ, (steps,), wire.multi_read([(step.op, step.request()) for step in steps]))
+        # ZooKeeper ignores the watch flags here. zabd honours them, which test_keeper.py shows.
+        unwatched = wire.multi_read([(step.op, wire.path_and_watch(step.args[0])) for step in steps])
+        return Step(Op.MULTI_READ, (steps,), wire.multi_read([(step.op, step.request()) for step in steps]),
+                    zabd_body=unwatched)
 
     def _set_watches(self):
         zxid = max(0, self._pair.zxid - self._random.choice((0, 1, 5, 50, 500)))
