@@ -37,7 +37,8 @@ class ClickHouse:
 def clickhouse(directory: pathlib.Path, servers: Iterable[harness.Server], *settings: str) -> Iterator[ClickHouse]:
     """`settings` are turned on in its <zookeeper>. It prefers the first server."""
     if not (FOLDER / "node_modules/chdb").exists():
-        harness.run("npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts", cwd=FOLDER)
+        # Not `npm ci`, which wants the engines of all other platforms in the lock file too.
+        harness.run("npm", "install", "--no-save", "--no-audit", "--no-fund", "--ignore-scripts", cwd=FOLDER)
     nodes = "".join(f"<node><host>{server.host}</host><port>{server.port}</port></node>" for server in servers)
     turned_on = "".join(f"<{name}>true</{name}>" for name in settings)
     directory.mkdir(parents=True)
