@@ -140,7 +140,7 @@ if(ZABD_FUZZ)
     target_compile_options(zabd_options INTERFACE -fsanitize=fuzzer-no-link)
 endif()
 
-# --- One target per directory; the LINK lines are the dependency diagram of docs/architecture.md -----------------------
+# --- One target per directory; the LINK lines are the dependency diagram of docs/internals/architecture.md -------------
 
 include(scripts/targets.cmake)
 

@@ -26,7 +26,7 @@ struct evp_mac_ctx_st;  // OpenSSL's EVP_MAC_CTX
 
 namespace zabd::session {
 
-/// Anybody who knows the id can compute it (docs/zab.md, mixed ensembles).
+/// Anybody who knows the id can compute it (docs/internals/zab.md, mixed ensembles).
 [[nodiscard]] wire::Password zookeeper_password(SessionId session);
 /// Takes the same time for every wrong password.
 [[nodiscard]] bool same_password(const wire::Password& expected, std::string_view given);

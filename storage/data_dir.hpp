@@ -3,7 +3,7 @@
 //   DIR/zabd/format        text: format version, what this directory holds, its identity
 //   DIR/zabd/lock          locked with flock while the process lives
 //   DIR/zabd/hard-state    mode 0600: epochs, generation, the key of session passwords (hard_state.hpp)
-//   DIR/zabd/log/          segments (docs/storage.md); log.G with generation G > 0
+//   DIR/zabd/log/          segments (docs/internals/storage.md); log.G with generation G > 0
 //   DIR/zabd/checkpoint/   LMDB; checkpoint.G with generation G > 0
 //   DIR/zabd/quarantine-N/ a corrupt log and checkpoint (repair.hpp)
 //

@@ -3,8 +3,9 @@
 //
 // Rules     save() makes the whole state durable in one step: after a crash there is the old state or the new one.
 // Format    Two slots in a file, each in a block of its own. A slot has a checksum and the number of its write
-//           (docs/storage.md). save() writes and syncs one, and then copies it to the other. So if a slot is invalid,
-//           whether by a power loss or by corruption, the other one has the last state that was reported as saved.
+//           (docs/internals/storage.md). save() writes and syncs one, and then copies it to the other. So if a slot is
+//           invalid, whether by a power loss or by corruption, the other one has the last state that was reported as
+//           saved.
 // Invariant Epochs and generation never decrease, and current epoch <= accepted epoch.
 // Threads   one at a time. hard_state_writer.hpp has the thread.
 // Errors    ErrorKind::kCorrupt if no slot can be trusted, or if a file that must exist is missing. After a failed

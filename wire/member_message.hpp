@@ -1,5 +1,5 @@
 // Queries between zabd members about their clients and metrics, and the replies. They travel in pieces on the election
-// port, to members that have announced support in their report (member_report.hpp, docs/zab.md).
+// port, to members that have announced support in their report (member_report.hpp, docs/internals/zab.md).
 #pragma once
 
 #include "base/ids.hpp"

@@ -1,4 +1,5 @@
-// What a zabd member reports of its state on the election port, at the end of each notification or alone (docs/zab.md).
+// What a zabd member reports of its state on the election port, at the end of each notification or alone
+// (docs/internals/zab.md).
 #pragma once
 
 #include "base/ids.hpp"

@@ -1,6 +1,6 @@
 // Packets between a leader and its learners on the quorum port.
 //
-// Source    ZooKeeper's learner protocol, 3.5 and later (docs/zab.md).
+// Source    ZooKeeper's learner protocol, 3.5 and later (docs/internals/zab.md).
 // Format    Packets have no length prefix (packet_splitter.hpp). After SNAP a raw snapshot follows
 //           (snapshot_stream.hpp).
 //

@@ -10,7 +10,8 @@
 //   addresses.
 // - Without reconfiguration the members are those of the options, and every change is ignored.
 //
-// Source    Shraer, Reed, Malkhi, Junqueira: Dynamic Reconfiguration of Primary/Backup Clusters (2012); docs/zab.md.
+// Source    Shraer, Reed, Malkhi, Junqueira: Dynamic Reconfiguration of Primary/Backup Clusters (2012);
+//           docs/internals/zab.md.
 #pragma once
 
 #include "wire/server_lines.hpp"

@@ -1,4 +1,4 @@
-// Replication lag: how far a member is behind its ensemble, in time. docs/zab.md lists what depends on it.
+// Replication lag: how far a member is behind its ensemble, in time. docs/internals/zab.md lists what depends on it.
 //
 // - The current lag is the age of the oldest committed transaction that the member has not finished, or the time for
 //   which it has had work and finished none, whichever is longer. A backlog that the whole quorum shares is not

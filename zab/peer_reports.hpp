@@ -1,4 +1,5 @@
-// The state reports that members exchange, and what this member concludes from them about its own data (docs/zab.md).
+// The state reports that members exchange, and what this member concludes from them about its own data
+// (docs/internals/zab.md).
 //
 // - A report tells its receiver the receiver's last position that the sender knows, which exposes a rollback.
 // - An address may have passed to another member. So a position counts only if its member has said who it is: in its

@@ -5,7 +5,7 @@
 //   across restarts and continues to count; shortly before the counter runs out it rolls over to counter 1 of the next
 //   epoch.
 //
-// Source    Junqueira, Reed, Serafini: Zab (DSN 2011), in the form of ZooKeeper 3.5 and later: docs/zab.md.
+// Source    Junqueira, Reed, Serafini: Zab (DSN 2011), in the form of ZooKeeper 3.5 and later: docs/internals/zab.md.
 // Effects   none. Events come in through step(); work to be done goes out through `out`, in order (events.hpp).
 // Errors    none returned. An invalid or unexpected packet closes the peer's link; a broken invariant aborts.
 // Time      An argument of every step; only differences count.

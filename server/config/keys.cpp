@@ -130,7 +130,7 @@ void add_data_keys(KeyTable& keys, Config& config) {
              {.default_text = "none"});
     keys.add("zabd.checkpoint.memoryMiB", as_number(config.checkpoint.bytes, {.min = 1, .unit = "MiB"}),
              "write the checkpoint when this much data has changed. It takes up to 2.5 times as much memory. The "
-             "default [grows with the tree](storage.md#write-amplification)");
+             "default [grows with the tree](internals/storage.md#write-amplification)");
     keys.add("zabd.checkpoint.logMiB", as_number(config.checkpoint.log_bytes, {.min = 1, .unit = "MiB"}),
              "write the checkpoint when a restart would replay this much transaction log");
     keys.add("zabd.checkpoint.ageMs", as_millis(config.checkpoint.age, {.min = 1}),
@@ -142,8 +142,8 @@ void add_data_keys(KeyTable& keys, Config& config) {
                        {.min = 1, .unit = "KB", .raised_to = 1 << 10, .lowered_to = 1 << 20, .property = true}),
              "size of a transaction log segment in KB, from 1024 to 1048576");
     keys.add("zabd.log.pacing", as_bool(config.log.pacing),
-             "[delay the group commit](storage.md#pacing) if fsyncs keep stalling or more writes are due; writes wait "
-             "up to 1 ms longer");
+             "[delay the group commit](internals/storage.md#pacing) if fsyncs keep stalling or more writes are due; "
+             "writes wait up to 1 ms longer");
     keys.add("fsync.warningthresholdms", as_millis(config.slow_sync, {.property = true}),
              "log a warning if an fsync takes longer", {.bare_flag = true});
     keys.add("forceSync", as_checked(check_force_sync),
@@ -428,7 +428,7 @@ void add_backup_keys(KeyTable& keys, Config& config) {
     keys.add("zabd.archive.backlogMaxMiB", as_number(backup.log_mebibytes_max, {.min = 1}),
              "maximum transaction log to retain for an archive or a backup that lags");
     keys.add("zabd.scrub.intervalSeconds", as_number(backup.scrub_interval),
-             "time between [corruption checks](storage.md#consistency-checks) of the files; 0: never");
+             "time between [corruption checks](internals/storage.md#consistency-checks) of the files; 0: never");
     keys.add("zabd.scrub.MiBPerSecond", as_number(backup.scrub_mebibytes_per_second, {.min = 1}),
              "rate limit for these checks");
     keys.add("zabd.scrub.repair", as_bool(config.core.zab.repairs),

@@ -1,4 +1,4 @@
-// The file format and file names of backups and archives. docs/storage.md has the layout tables.
+// The file format and file names of backups and archives. docs/internals/storage.md has the layout tables.
 //
 // - A base (base backup) has a checkpoint and the transactions after it, which together give the state at `to`. A log
 //   (archived WAL) has the transactions from one point to the next.

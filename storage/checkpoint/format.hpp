@@ -1,4 +1,4 @@
-// The keys and values of the checkpoint's records. docs/storage.md has the tables of offsets.
+// The keys and values of the checkpoint's records. docs/internals/storage.md has the tables of offsets.
 //
 // Effects   none. Numbers are big-endian.
 // Format    A value is the CRC-32C of database name, key and content, then the content. So a record in the wrong place

@@ -1,4 +1,4 @@
-// The byte format of the log: segments, batches and records. docs/storage.md has the tables of offsets.
+// The byte format of the log: segments, batches and records. docs/internals/storage.md has the tables of offsets.
 //
 // Effects   none. Numbers are big-endian.
 //

@@ -6,7 +6,7 @@
 //           `on_progress` is called on the writer thread, the callback of read() on the reading thread. Appended bytes
 //           are shared, not copied, until they are written.
 // Errors    open() and create() return them. A write or fsync that fails later is never retried: the process stops,
-//           because it is unknown what reached the disk (docs/storage.md).
+//           because it is unknown what reached the disk (docs/internals/storage.md).
 //           A full disk is not an error while serving: queued records wait, and LogProgress says how many bytes still
 //           fit.
 // Invariant zxid_begin <= zxid_durable. Appended zxids have no gaps, and only a truncation lowers the end of the log.

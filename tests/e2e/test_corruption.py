@@ -37,8 +37,8 @@ def overwrite(at: int, piece: bytes, path: pathlib.Path) -> None:
 
 
 def damages(file, content, killed) -> Iterator[tuple[str, Callable[[pathlib.Path], None]]]:
-    """Leaves out what no start can notice (docs/storage.md): after a crash, damage to the last batch of the log, and a
-    cut in a segment that 0.2.0 made."""
+    """Leaves out what no start can notice (docs/internals/storage.md): after a crash, damage to the last batch of the
+    log, and a cut in a segment that 0.2.0 made."""
     blocks = [at for at in range(0, len(content), BLOCK) if not bytes(BLOCK).startswith(content[at:at + BLOCK])]
     if killed and file.suffix == ".log":
         last_batch = max((at for at in blocks if content.startswith(b"zbat", at)), default=len(content))

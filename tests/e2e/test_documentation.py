@@ -23,7 +23,7 @@ from waiting import SECONDS, eventually
 pytestmark = pytest.mark.full
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md"))]
+PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
 BUILD = pathlib.Path(os.environ["ZABD_BUILD_DIRECTORY"])
 COMMAND_SECONDS = 5 * SECONDS       # some commands build first
 

@@ -71,7 +71,7 @@ def test_pages_that_the_sources_name_exist() -> None:
 
 
 def test_sections_that_the_sources_name_exist() -> None:
-    links = {tuple(link.split("#")) for _, link in grep(r"docs/[a-z-]+\.md#[a-z0-9_-]+")}
+    links = {tuple(link.split("#")) for _, link in grep(r"docs/[a-z/-]+\.md#[a-z0-9_-]+")}
     assert [(name, anchor) for name, anchor in sorted(links) if anchor not in anchors(ROOT / name)] == []
 
 

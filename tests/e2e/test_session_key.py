@@ -15,7 +15,7 @@ RENEW = "/api/v1/renew-session-key"
 
 
 def stored_key(ensemble: Ensemble, number: int) -> bytes:
-    """Of the newer slot: see docs/storage.md."""
+    """Of the newer slot: see docs/internals/storage.md."""
     content = (ensemble[number].data_dir / "zabd" / "hard-state").read_bytes()
     return max(content[:4096], content[4096:], key=lambda slot: slot[12:20])[44:76]
 

@@ -1,4 +1,4 @@
-# The simulator: production core and storage in a simulated world. docs/testing.md tells how to use it.
+# The simulator: production core and storage in a simulated world. docs/internals/testing.md tells how to use it.
 
 file(GLOB sources CONFIGURE_DEPENDS *.cpp checkers/*.cpp java_peer/*.cpp)
 list(FILTER sources EXCLUDE REGEX "(main|_test)\\.cpp$")

@@ -22,7 +22,8 @@ enum class Loss : std::uint8_t {
 void cut_power(Disk& disk, Random& random, FaultCounts& faults);
 
 /// Damages one file of the log as an ageing disk does: a bit flips, or a block holds data of another place or its own
-/// older data. Never within the last readable batch, because that would look like a torn write (docs/storage.md).
+/// older data. Never within the last readable batch, because that would look like a torn write
+/// (docs/internals/storage.md).
 /// Returns false if there is nothing to corrupt.
 bool corrupt_at_rest(Disk& disk, const Disk::Path& directory, Random& random, FaultCounts& faults);
 

@@ -1,4 +1,5 @@
-// Holds the sources to the diagram of docs/architecture.md: who may include whom, and what pure folders never use.
+// Holds the sources to the diagram of docs/internals/architecture.md: who may include whom, and what pure folders never
+// use.
 // C++ does not refuse an include by itself, so this takes the compiler's place.
 #include "tests/catch.hpp"
 

@@ -1,7 +1,7 @@
 // Fast leader election: every voter sends its vote to all voters until a quorum agrees on a leader.
 //
-// Source    ZooKeeper's fast leader election (docs/zab.md). The vote with the higher epoch wins, then the higher zxid,
-//           then the higher server id. Differences from ZooKeeper:
+// Source    ZooKeeper's fast leader election (docs/internals/zab.md). The vote with the higher epoch wins, then the
+//           higher zxid, then the higher server id. Differences from ZooKeeper:
 //           1. A round is decided as soon as a quorum agrees and every other voter has voted in this round or is
 //              unreachable. We wait for better votes only while a voter is missing. ZooKeeper always waits.
 //           2. We vote only for a server that we heard ourselves in this round. Other voters may have a connection to

@@ -8,7 +8,8 @@
 //           (learner_feed.hpp). If it has missed a whole epoch, as with files from before a migration, it gets a
 //           snapshot. Otherwise it does not, because a snapshot leaves a gap in the log of every ZooKeeper release.
 // Effects   none: a function of two histories.
-// Source    ZooKeeper's own choice (docs/zab.md), so a ZooKeeper learner sees only what its own leaders would send.
+// Source    ZooKeeper's own choice (docs/internals/zab.md), so a ZooKeeper learner sees only what its own leaders would
+//           send.
 #pragma once
 
 #include "base/ids.hpp"

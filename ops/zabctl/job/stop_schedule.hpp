@@ -26,7 +26,7 @@ struct JobLease {
     Instant kill_at{};
 
     /// A server has answered a request that was made at `asked`. A partitioned member answers for a quarter of the
-    /// timeout (docs/zab.md), so the session is sure to live only for the other three quarters.
+    /// timeout (docs/internals/zab.md), so the session is sure to live only for the other three quarters.
     [[nodiscard]] static JobLease confirmed(Instant asked, Millis session_timeout) {
         return {asked + session_timeout * 6 / 10, asked + session_timeout * 7 / 10};
     }

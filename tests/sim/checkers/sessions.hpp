@@ -6,7 +6,8 @@
 //   learns of its activity only from the learner's answers to pings. Then the check allows for that delay, and applies
 //   only after all faults have ended and one server leads.
 // - Elections may shorten a timeout only for a client that no server has heard. A request after the election counts
-//   once it is answered: its learner may be cut off from the leader, and then it must not answer (docs/zab.md#leases).
+//   once it is answered: its learner may be cut off from the leader, and then it must not answer
+//   (docs/internals/zab.md#leases).
 #pragma once
 
 #include "tests/sim/checkers/checker.hpp"

@@ -1,4 +1,5 @@
-# Scripts of what an ensemble does, with what they show recorded in them. docs/testing.md tells how to write one.
+# Scripts of what an ensemble does, with what they show recorded in them. docs/internals/testing.md tells how to write
+# one.
 
 file(GLOB sources CONFIGURE_DEPENDS *.cpp)
 add_executable(zabd-scenarios ${sources})

@@ -30,7 +30,7 @@ std::string sealed(Database database, std::string_view key, std::string_view con
 
 }  // namespace
 
-TEST_CASE("the records of docs/storage.md", "[storage][checkpoint]") {
+TEST_CASE("the records of docs/internals/storage.md", "[storage][checkpoint]") {
     NodeRecord node;
     node.id = NodeId{5};
     node.parent = NodeId::kRoot;

@@ -100,7 +100,7 @@ TEST_CASE("a segment's records come back as they were written", "[storage][log]"
     CHECK(scanned.result->torn_bytes == 0);
 }
 
-TEST_CASE("the example of docs/storage.md is what is written", "[storage][log]") {
+TEST_CASE("the example of docs/internals/storage.md is what is written", "[storage][log]") {
     const std::string header =
         "7a6162646c6f6731"
         "9e0a09a0"
