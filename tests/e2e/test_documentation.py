@@ -136,11 +136,7 @@ def test_what_a_page_shows_works(page: pathlib.Path, newcomer: pathlib.Path) -> 
 
 
 @pytest.mark.skipif(not namespaces.available() or not Realm.available(), reason="needs root, and MIT's KDC")
-def test_the_walk_to_tls_and_kerberos(tmp_path: pathlib.Path) -> None:
-    """Its blocks are for one shell. The last one ends the servers."""
-    page = (ROOT / "docs/security.md").read_text()
-    *steps, end = re.findall(r"^```sh needs the steps before\n(.*?)^```$", page, re.MULTILINE | re.DOTALL)
-    (tmp_path / "scripts").symlink_to(ROOT / "scripts")
+def test_the_example_of_tls_and_kerberos(tmp_path: pathlib.Path) -> None:
     with namespaces.namespace():
-        printed = run("bash", "-ec", f"trap '{end}' EXIT\n{''.join(steps)}", directory=tmp_path)
+        printed = run(ROOT / "examples/kerberos.sh", "secure", directory=tmp_path)
     assert "ann@EXAMPLE.TEST" in printed and "CN=ann" in printed and "only for ann" in printed
