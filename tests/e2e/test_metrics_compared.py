@@ -26,7 +26,7 @@ RISES = {
     "sum_node_created_watch_count": (0, 1), "sum_node_changed_watch_count": (0, 1),
     "sum_node_deleted_watch_count": (0, 1), "sum_node_children_watch_count": (0, 1), "ensemble_auth_success": (0, 1),
 }
-# The differences that docs/monitoring.md lists: an auth packet, two new sessions, and which writes are local.
+# The differences in docs/monitoring/from-zookeeper.md: an auth packet, two new sessions, and which writes are local.
 OWN_RISES = {
     "zookeeper": {"cnt_readlatency": (0, 5), "response_bytes": (0, 610), "cnt_updatelatency": (0, 11),
                   "cnt_local_write_committed_time_ms": (11, 11), "cnt_server_write_committed_time_ms": (0, 0)},
