@@ -31,7 +31,7 @@ from wire import Op
 DOWN = 2            # the member that is down, if one is
 SUPER_USER = "root:root_passwd"
 STATUS = r"zabctl status|zabd --status \S+"
-OWN_STEP = re.compile(rf"^(systemctl .*|sleep 40|{STATUS})(?: +#.*)?\n", re.MULTILINE)
+OWN_STEP = re.compile(rf"^(systemctl .*|sleep 60|{STATUS})(?: +#.*)?\n", re.MULTILINE)
 NEEDS_SERVICE = re.compile(r"^zabctl (?!--config)|/api/|/commands/snapshot", re.MULTILINE)
 NEEDS_ROOT = re.compile(r"runuser -u zabd -- | --owner=zabd|mountpoint \S+ && ")
 
@@ -167,7 +167,7 @@ class Site(Ensemble):
     def _do(self, number: int, step: str, answer: str) -> None:
         if step.startswith("systemctl"):
             self._systemctl(number, step.removeprefix("systemctl ").removesuffix(" zabd"))
-        elif step == "sleep 40":
+        elif step == "sleep 60":
             time.sleep(self._timeout_ms / 1000)
             self._given_up = slice(self._given_up.start, len(self.ledger.entries))
         elif re.fullmatch(STATUS, step):

@@ -283,7 +283,7 @@ def restore_a_snapshot(site, take, send):
     site.type(1, take)
     site.type(1, "zabctl create /mistake")
     site.ledger.stop()
-    site.type(1, "sleep 40\n")      # our stopped clients still rely on their locks
+    site.type(1, "sleep 60\n")      # our stopped clients still rely on their locks
     site.each(THREE, send, {"@snapshot": "@../server1/snapshot"})
     site.ledger.start()
 
@@ -464,3 +464,12 @@ def test_every_procedure_has_a_test():
     written = {link for page in PAGES for link, text in sections(page).items()
                if re.search(r"^ *(```|1\. )", text, re.MULTILINE)}
     assert written and written <= {one.link for one in PROCEDURES.values()}
+
+
+@pytest.mark.usefixtures("only_zabd")
+def test_the_wait_for_lock_holders_outlasts_the_default_session_timeout(tmp_path):
+    """The runs above shorten that wait, together with their sessions."""
+    waits = [int(seconds) for page in PAGES for text in sections(page).values()
+             for seconds in re.findall(r"^ *sleep (\d+)", text, re.MULTILINE)]
+    with harness.zabd(tmp_path, {"tickTime": None, "4lw.commands.whitelist": "conf"}) as server:
+        assert min(waits) * 1000 >= int(re.search(r"maxSessionTimeout=(\d+)", server.word("conf"))[1])
