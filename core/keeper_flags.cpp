@@ -36,7 +36,7 @@ std::optional<std::string_view> keeper_node(std::string_view path, const CoreCon
     if (!wire::is_keeper_node(path) || !core.options.keeper_flags) return std::nullopt;
     const auto why = why_unsupported(core.pipeline);
     if (why.empty()) return path == wire::kFeatureFlagsPath ? wire::kFeatureFlags : wire::kApiVersion;
-    core.log(Event::Kind::kPeerRefused, "Keeper's operations are hidden from a client, because " + why, out);
+    core.log(Event::Kind::kPeerLacksFeature, "Keeper's operations are hidden from a client, because " + why, out);
     return std::nullopt;
 }
 

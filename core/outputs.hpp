@@ -157,9 +157,9 @@ struct Event {
         kAlarm,     // the same, if writes may have been lost
         kUnserved,  // clients are not served. `detail` says why
         kSlowRequest,
-        kReconfigRefused,  // `detail` says why
-        kPeerRefused,      // `detail` says which server, and why. May come for each of its messages
-        kCompacted,        // the tree has freed memory, which can go back to the system
+        kReconfigRefused,   // `detail` says why
+        kPeerLacksFeature,  // `detail` says which server, and the effect. May come for each message or request
+        kCompacted,         // the tree has freed memory, which can go back to the system
     } kind;
     SessionId session = SessionId::kNone;
     Zxid zxid;

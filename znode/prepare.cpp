@@ -42,6 +42,8 @@ std::int32_t successor(std::int32_t version) {
     return version == -2 ? 0 : static_cast<std::int32_t>(static_cast<std::uint32_t>(version) + 1);
 }
 
+bool version_matches(std::int32_t wanted, std::int32_t version) { return wanted == -1 || wanted == version; }
+
 bool open(const AclList& list) {
     return list.size() == 1 && list.front().permissions == wire::kAllPermissions && list.front().id.scheme == "world";
 }
@@ -89,7 +91,7 @@ private:
     [[nodiscard]] ErrorCode check_place(OpCode op, const PendingNode& parent, const HashedPath& path,
                                         const Creation& creation);
     [[nodiscard]] bool is_expected(const PendingNode& node, std::int32_t version_wanted, std::int32_t version) const {
-        return (version_wanted == -1 || version_wanted == version) && czxid_wanted_.value_or(node.czxid) == node.czxid;
+        return version_matches(version_wanted, version) && czxid_wanted_.value_or(node.czxid) == node.czxid;
     }
     [[nodiscard]] std::int64_t owner_of(OpCode op, const Creation& creation) const;
     [[nodiscard]] bool over_quota(std::string_view path, QuotaDelta delta);
@@ -411,16 +413,14 @@ bool MultiPreparer::parent_permits(std::int32_t permission, std::string_view pat
 ErrorCode MultiPreparer::check_not_exists(const wire::VersionedRequest& request) {
     if (!parent_permits(wire::kRead, request.path)) return ErrorCode::kNoAuth;
     const auto node = overlay_.find(request.path);
-    return node && (request.version == -1 || request.version == node->version) ? ErrorCode::kNodeExists
-                                                                               : ErrorCode::kOk;
+    return node && version_matches(request.version, node->version) ? ErrorCode::kNodeExists : ErrorCode::kOk;
 }
 
 ErrorCode MultiPreparer::check_stat(const wire::CheckStatRequest& request) {
     const auto node = overlay_.find(request.path);
     if (!node) return ErrorCode::kNoNode;
     if (!preparer_.may(wire::kRead, *node)) return ErrorCode::kNoAuth;
-    const bool same =
-        (request.version == -1 || request.version == node->version) && stat_matches(request.stat, stat_of(*node));
+    const bool same = version_matches(request.version, node->version) && stat_matches(request.stat, stat_of(*node));
     return same ? ErrorCode::kOk : ErrorCode::kBadVersion;
 }
 

@@ -79,8 +79,7 @@ void for_each_listed(const znode::Tree& tree, const Node& node, ChildFilter filt
 
 std::size_t listed_bytes(const NodeRead& read, const Node& child) {
     constexpr std::size_t kCountBytes = sizeof(std::int32_t);
-    constexpr std::size_t kStatBytes = 68;
-    return kCountBytes + child.name().size() + (read.request.with_stats ? kStatBytes : 0) +
+    return kCountBytes + child.name().size() + (read.request.with_stats ? wire::encoded_bytes_min<wire::Stat>() : 0) +
            (read.request.with_data ? kCountBytes + child.data.size() : 0);
 }
 

@@ -31,7 +31,7 @@ void ElectionMessages::on(const ElectionFrame& frame, Outputs& out) {
     if (core_.pipeline.standalone()) return;
     if (!notification->too_old())
         return core_.pipeline.step_zab(zab::ElectionMessage{frame.from, std::move(*notification), frame.stranger}, out);
-    core_.log(Event::Kind::kPeerRefused, zab::server_name(frame.from) + " " + zab::kTooOld, out);
+    core_.log(Event::Kind::kPeerLacksFeature, zab::server_name(frame.from) + " " + zab::kTooOld, out);
 }
 
 void ElectionMessages::send(const zab::SendNotification& send, Outputs& out) const {

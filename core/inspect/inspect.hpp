@@ -20,6 +20,7 @@
 #include "wire/acl.hpp"
 #include "wire/connect.hpp"
 #include "wire/health_record.hpp"
+#include "wire/requests.hpp"
 #include "zab/configuration_tracker.hpp"
 #include "zab/events.hpp"
 #include "zab/learner_status.hpp"

@@ -34,7 +34,7 @@ void log_event(const core::Event& event) {
         case kTracingRefused:
         case kRequestTooLong:
         case kReconfigRefused:
-        case kPeerRefused:
+        case kPeerLacksFeature:
         case kAuthenticationRefused: return;  // at a limited rate
         case kEpochAdvanced: return log_info("epoch advanced zxid={}", hex(event.zxid));
         case kReaped: return log_debug("reaped zxid={} path={}", hex(event.zxid), detail);
@@ -56,8 +56,8 @@ void EventLog::write(const core::Event& event, Zxid applied) {
     if (event.kind == core::Event::Kind::kReconfigRefused)
         warnings_.warn(LogTopic::kReconfigRefused, event.detail,
                        [&] { return "refused a reconfig of session=" + hex(event.session) + ": " + event.detail; });
-    if (event.kind == core::Event::Kind::kPeerRefused)
-        warnings_.warn(LogTopic::kPeerRefused, event.detail, [&] { return event.detail; });
+    if (event.kind == core::Event::Kind::kPeerLacksFeature)
+        warnings_.warn(LogTopic::kPeerLacksFeature, event.detail, [&] { return event.detail; });
     if (const auto refusal = refusal_of(event))
         warnings_.warn(*refusal, event.detail,
                        [&] { return refusal_text(event, applied, config_.ensemble.has_value()); });

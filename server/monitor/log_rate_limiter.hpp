@@ -40,7 +40,7 @@ enum class LogTopic : std::uint8_t {
     kPeerNotConfigured,  // a server that is not in the configuration
     kPeerOurId,          // another server has this server's id
     kPeerHandshake,      // TLS or SASL with another server failed
-    kPeerRefused,        // the core has refused another server
+    kPeerLacksFeature,   // another server is too old for something
     kPeerPort,           // a port for other servers cannot be opened, and this server runs without it
 };
 

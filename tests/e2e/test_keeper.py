@@ -208,6 +208,7 @@ def test_a_multi_read_answers_and_watches_as_single_reads_do(server, link):
     create_all(link, ["/data", "/children", "/filtered", "/contents"])
     reads = [(Op.EXISTS, wire.exists("/new", True)), (Op.GET_DATA, wire.get_data("/unwatched", True)),
              (Op.EXISTS, wire.exists("/")), (Op.GET_DATA, wire.get_data("/data", True)),
+             (Op.GET_DATA, wire.get_data("/zookeeper/zabd_owner/data")),
              (Op.GET_CHILDREN, wire.get_children("/children", True)),
              (Op.FILTERED_LIST, wire.filtered_list("/filtered", Filter.EPHEMERAL, True)),
              (Op.LIST_WITH_CONTENTS, wire.list_with_contents("/contents", watch=True))]

@@ -119,7 +119,7 @@ TEST_CASE("ZooKeeper 3.4 is refused by name, in the election and as a learner", 
     OverZooKeeper leader;
     const auto vote = wire::encoded_notification({.leader = 1, .zxid = 0, .round = 1, .epoch = 0, .version = 1});
     leader.server.step(ElectionFrame{ServerId{1}, std::string_view(vote).substr(0, 40)});
-    CHECK(leader.server.count(Event::Kind::kPeerRefused, "server=1 runs ZooKeeper 3.4") == 1);
+    CHECK(leader.server.count(Event::Kind::kPeerLacksFeature, "server=1 runs ZooKeeper 3.4") == 1);
 
     const auto info = encoded_info(wire::LearnerInfo{.server = 1});
     std::string bytes;
