@@ -4,6 +4,7 @@
 //   winner. If too few do, the role ends (WinnerSupport).
 // - A learner that misses its leader's heartbeats, or a leader that misses its quorum's, polls the voters. It leaves
 //   its role if a quorum has abandoned the leader, or has been reachable for Options::silence (PreVote).
+//   With read-only mode it leaves after that time in any case, because only a server without a role serves readers.
 // - A leader announces itself to absent members, because a member that was down may no longer know any of the others.
 // - Serving voters exchange reports. If a voter's reports stop, we probe it, which also reconnects a broken link. So a
 //   blocked election port is noticed before an election needs it.
@@ -148,6 +149,7 @@ public:
     void note_activity(ServerId server) { silent_rounds_.erase(server); }
     /// Call it once per kReportInterval.
     void probe_silent_voters(bool serving, Outputs& out);
+    /// The voters that have been silent on the election port for 6 s. Empty while ZooKeeper is a member.
     [[nodiscard]] std::set<ServerId> unheard() const;
 
     /// Judged by the server's last notification.

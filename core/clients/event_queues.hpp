@@ -8,6 +8,7 @@
 //           concern it. So the cost is that of the events plus that of the watchers, not their product.
 // Order     a client gets its events in the order in which they happened, each once. The caller sends all of them
 //           before any reply that could show a later state.
+// Bounds    When the queues are full, the caller disconnects the client that is furthest behind, if by over a second.
 #pragma once
 
 #include "base/time.hpp"

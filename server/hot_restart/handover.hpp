@@ -7,7 +7,8 @@
 //           that reads it follows the version, for the messages of earlier ones.
 //           If there are more listening sockets, their number follows, where 0.3.0 does not look. They are sent
 //           on request (protocol.hpp), so decode_handover() leaves their descriptors invalid.
-//           If a client uses ClickHouse Keeper's extensions, each client's ClientImage::Keeper comes last, where 0.4.0 does not look.
+//           If a client uses ClickHouse Keeper's extensions, each client's ClientImage::Keeper comes last, where 0.4.0
+//           does not look.
 #pragma once
 
 #include "base/ids.hpp"

@@ -3,6 +3,7 @@
 //
 // - The clients come first. The lease ends if memory runs short, if the checkpoint cannot wait any longer, and after
 //   zabd.takeOverTimeoutMs. The new process then drops what it has loaded.
+// - It also ends if the member loses its leader, moves a client port, installs a snapshot or repairs its data.
 // - Safety does not depend on the lease: the new process validates its preload when it has the data directory.
 //
 // Threads   the core thread only.

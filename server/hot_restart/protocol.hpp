@@ -16,6 +16,7 @@
 // - The old process may have to open what the new one has written, until the confirmation.
 // - All this is the same since 0.2.0, which confirms as soon as it has opened its data. Only the preload and
 //   kMoreSockets are new in 0.4.0.
+//   So an earlier successor keeps only the clients at the first address of the port's host name.
 #pragma once
 
 #include "server/config/config.hpp"

@@ -3,6 +3,7 @@
 // These are reported as problems: a file that is corrupt or missing; a gap in an archive that no member's files close;
 // members whose trees differ at the same zxid; an archive that is not fresh; a fork, unless a branch was chosen. The
 // rest is still read. A file that is removed meanwhile is not a problem: the report then begins after it.
+// Nor is a gap between single backups, or before a member's first file.
 //
 // Effects   changes nothing.
 // Errors    those of Catalog::open() and HistoryChain::choose().

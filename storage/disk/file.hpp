@@ -45,6 +45,7 @@ public:
     virtual void read_ahead() {}
     /// From now on only whole blocks are written, and nothing is read through this object. Where the file system allows
     /// it, they go straight to the disk. They are durable only after an fsync, as ever.
+    /// That saves CPU time, but other readers of the file find nothing in the page cache.
     virtual void bypass_cache() {}
     /// Tells a FileWatch that the file has this content here, and that a stale copy would not. Other files ignore it.
     virtual void track(std::uint64_t /*offset*/, std::string_view /*content*/) {}
