@@ -1,28 +1,20 @@
-// Differences between two texts by line (Myers 1986: the shortest edit script).
+// Differences between two texts by line and by word (Myers 1986: the shortest edit script).
 
 import { h } from './dom.js';
 import { count } from './format.js';
 
 const EDITS_MAX = 600; // above this, the differing part is shown as replaced: such a diff is unreadable anyway
 const CONTEXT = 3;
+const WORD_CONTEXT = 80; // characters that are shown on each side of a changed word
+const WORDS = /[\p{L}\p{M}\p{N}_]+|./gsu;
 
 /// [{kind: 'same' | 'gone' | 'new', text, left, right}]; left and right are line numbers from 1.
 export function diffLines(before, after) {
     const a = before.split('\n');
     const b = after.split('\n');
-    let head = 0;
-    while (head < a.length && head < b.length && a[head] === b[head]) ++head;
-    let tail = 0;
-    while (tail < a.length - head && tail < b.length - head && a[a.length - 1 - tail] === b[b.length - 1 - tail])
-        ++tail;
-    const kinds = [
-        ...Array(head).fill('same'),
-        ...edits(a.slice(head, a.length - tail), b.slice(head, b.length - tail)),
-        ...Array(tail).fill('same'),
-    ];
     let left = 0;
     let right = 0;
-    return kinds.map((kind) => {
+    return edits(a, b).map((kind) => {
         if (kind !== 'new') ++left;
         if (kind !== 'gone') ++right;
         return {
@@ -34,7 +26,55 @@ export function diffLines(before, after) {
     });
 }
 
+/// {gone, new}: the lines of `before` and of `after`, each as a list of {text, changed}.
+function diffWords(before, after) {
+    const words = { gone: before.match(WORDS) ?? [], new: after.match(WORDS) ?? [] };
+    const kinds = edits(words.gone, words.new);
+    const linesOf = (side) => {
+        const lines = [[]];
+        for (const [i, kind] of kinds.filter((one) => one === side || one === 'same').entries()) {
+            const part = { text: words[side][i], changed: kind === side };
+            const last = lines.at(-1).at(-1);
+            if (part.text === '\n') lines.push([]);
+            else if (last?.changed === part.changed) last.text += part.text;
+            else lines.at(-1).push(part);
+        }
+        return lines;
+    };
+    return { gone: linesOf('gone'), new: linesOf('new') };
+}
+
+/// Adds `parts`, as of diffWords(), to the lines that replace each other.
+function markWords(lines) {
+    let run = { gone: [], new: [] };
+    const textOf = (side) => side.map((line) => line.text).join('\n');
+    lines.forEach((line, i) => {
+        if (line.kind === 'same') return;
+        run[line.kind].push(line);
+        if (i + 1 < lines.length && lines[i + 1].kind !== 'same') return;
+        if (run.gone.length && run.new.length) {
+            const parts = diffWords(textOf(run.gone), textOf(run.new));
+            for (const side of ['gone', 'new']) run[side].forEach((one, at) => (one.parts = parts[side][at]));
+        }
+        run = { gone: [], new: [] };
+    });
+}
+
+/// The steps from the list `a` to the list `b`: 'same', 'gone' or 'new'.
 function edits(a, b) {
+    let head = 0;
+    while (head < a.length && head < b.length && a[head] === b[head]) ++head;
+    let tail = 0;
+    while (tail < a.length - head && tail < b.length - head && a[a.length - 1 - tail] === b[b.length - 1 - tail])
+        ++tail;
+    return [
+        ...Array(head).fill('same'),
+        ...shortestEdits(a.slice(head, a.length - tail), b.slice(head, b.length - tail)),
+        ...Array(tail).fill('same'),
+    ];
+}
+
+function shortestEdits(a, b) {
     const replaced = () => [...Array(a.length).fill('gone'), ...Array(b.length).fill('new')];
     const steps_max = Math.min(a.length + b.length, EDITS_MAX);
     const furthest = new Map([[1, 0]]); // diagonal -> x, after d edits
@@ -75,6 +115,7 @@ function walkBack(trace, x, y) {
 /// Draws the differences without long unchanged parts.
 export function diffView(before, after, label) {
     const lines = diffLines(before, after);
+    markWords(lines);
     const near = lines.map(() => false);
     lines.forEach((line, i) => {
         if (line.kind === 'same') return;
@@ -98,7 +139,7 @@ export function diffView(before, after, label) {
     return h('div.diff', { 'aria-label': label, role: 'region', tabindex: '0' }, h('table', h('tbody', rows)));
 }
 
-function row({ kind, text, left, right }) {
+function row({ kind, text, left, right, parts = [{ text, changed: kind !== 'same' }] }) {
     const sign = { same: ' ', gone: '−', new: '+' }[kind];
     return h(
         'tr',
@@ -106,6 +147,18 @@ function row({ kind, text, left, right }) {
         h('td.number', left ?? ''),
         h('td.number', right ?? ''),
         h('td.sign', sign),
-        h('td.line', text),
+        h('td.line', parts.map((part) => (part.changed ? h('mark', part.text) : shortened(part.text)))),
     );
+}
+
+/// Without its middle if it is long, because a wrapped line would push the change out of sight.
+function shortened(unchanged) {
+    const characters = [...unchanged];
+    const skipped = characters.length - 2 * WORD_CONTEXT;
+    if (skipped < WORD_CONTEXT) return unchanged;
+    return [
+        characters.slice(0, WORD_CONTEXT).join(''),
+        h('span.badge', `${count(skipped)} unchanged characters`),
+        characters.slice(-WORD_CONTEXT).join(''),
+    ];
 }

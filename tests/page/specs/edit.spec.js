@@ -18,6 +18,21 @@ test('an edit is reviewed as a difference, then saved', async ({ at }) => {
     expect(await order('get', { path: '/edit/plain' })).toEqual({ data: 'one\n2\nthree\n', version: 2 });
 });
 
+test('the review of a long line shows the changed words without scrolling', async ({ at }) => {
+    const hosts = Array.from({ length: 2000 }, (_, i) => `https://pay-${i}.example:8443`);
+    const config = (retries, refunds) => JSON.stringify({ retries, hosts, refunds });
+    await order('set', { path: '/edit/long', data: config(3, 'disabled') });
+    const page = await at('tree/edit/long');
+    await press(page, 'Edit');
+    await editor(page, '/edit/long').fill(config(30, '<b>geöffnet'));
+    await press(page, 'Review');
+    const change = page.getByRole('region', { name: 'Your change' });
+    await expect(change.locator('.gone mark')).toHaveText(['3', 'disabled']);
+    await expect(change.locator('.new mark')).toHaveText(['30', '<b>geöffnet']);
+    for (const mark of await change.locator('mark').all()) await expect(mark).toBeInViewport({ ratio: 0.99 });
+    await keep(page, 'review-long');
+});
+
 test('line ends of another system survive an edit', async ({ at }) => {
     await order('set', { path: '/edit/crlf', data: 'one\r\ntwo\r\n' });
     const page = await at('tree/edit/crlf');
