@@ -17,7 +17,7 @@ export async function order(name, what = {}) {
     return answer;
 }
 
-/// `stage`: what stage.py tells. `at(view, {as, server})`: the page of a server, a follower's by default, signed in.
+/// `stage`: what stage.py tells. `at(view, {as, server, url})`: the page of a server, a follower's by default, signed in.
 /// Whatever the page reports as an error fails the spec, but for refused calls, which specs provoke.
 export const test = base.extend({
     stage: async ({}, use) => use(await order('tell')),
@@ -28,13 +28,13 @@ export const test = base.extend({
             if (message.type() === 'error' && !message.text().startsWith('Failed to load resource'))
                 errors.push(message.text());
         });
-        await use(async (view, { as = 'operator', server = stage.followers[0] } = {}) => {
+        await use(async (view, { as = 'operator', server = stage.followers[0], url = stage.pages[server] } = {}) => {
             const credentials = { header: as === 'super' ? `Basic ${btoa(stage.super)}` : `Bearer ${stage[as]}`, curl: '-H "Authorization: Bearer $ZABD_TOKEN"' };
             await page.addInitScript(
                 (value) => sessionStorage.setItem('zabd.credentials', JSON.stringify(value)),
                 credentials,
             );
-            await page.goto(`${stage.pages[server]}/#/${view}`);
+            await page.goto(`${url}/#/${view}`);
             await expect(page.getByRole('navigation', { name: 'Views' })).toBeVisible();
             return page;
         });

@@ -11,6 +11,7 @@ ZABD_BINARY=build/release/zabd/zabd /usr/bin/python3 tests/page/stage.py
 import contextlib
 import http.server
 import json
+import os
 import pathlib
 import sys
 import tempfile
@@ -182,6 +183,18 @@ class Stage:
         directory = pathlib.Path(tempfile.mkdtemp(dir=self.ensemble[number].directory), "nginx")
         port = self._ends.enter_context(nginx.before(self.ensemble.admin_ports[number], directory))
         return {"url": f"http://{PROXY_HOST}:{port}"}
+
+    def standalone(self, order: dict) -> dict:
+        """Starts a server without an archive that everybody may read. With `purged`, its log has lost its beginning."""
+        directory = pathlib.Path(tempfile.mkdtemp(dir=self.ensemble[1].directory), "standalone")
+        config = {"zabd.admin.operatorToken": admin.OPERATOR}
+        server = self._ends.enter_context(admin.admin_server(directory, config, tokens=False))
+        if order.get("purged"):
+            first_segment = min(directory.rglob("zabd/log/*.log"))
+            for _ in range(40):     # more than two segments
+                server.http("PUT", "/api/v1/raw/traffic", body=os.urandom(1_000_000))
+            self.ensemble.eventually(lambda: not first_segment.exists(), "the log is not purged")
+        return {"url": f"http://{harness.HOST}:{server.admin_port}"}
 
     def record_time(self, order):
         """A bound on time: see timings.py."""

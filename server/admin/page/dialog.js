@@ -90,8 +90,8 @@ export function formDialog(title, content, options) {
     );
 }
 
-/// Asks for confirmation. With `typed`, the user must type that text first.
-export function confirmAction(title, explanation, { button, typed = null, act }) {
+/// Asks for confirmation. With `typed`, the user must type that text first. `ready` is as in formDialog().
+export function confirmAction(title, explanation, { button, typed = null, ready = () => true, act }) {
     const field =
         typed === null
             ? null
@@ -104,8 +104,8 @@ export function confirmAction(title, explanation, { button, typed = null, act })
               });
     const label = field && h('label', h('span', 'Type ', h('code', typed), ' to confirm'), field);
     const content = h('div.stack', explanation, label);
-    const ready = () => !field || visible(field.value) === visible(typed);
-    return formDialog(title, content, { button, danger: true, act, ready });
+    const confirmed = () => !field || visible(field.value) === visible(typed);
+    return formDialog(title, content, { button, danger: true, act, ready: () => ready() && confirmed() });
 }
 
 /// Shows a note for a few seconds; errors and notes with a `button` stay until the user dismisses them.

@@ -67,36 +67,10 @@ function momentView({ ms }, { archive_begin_ms }) {
     return ms === undefined ? '' : h('p', `As of ${time(ms, ms % 1000 !== 0)}`);
 }
 
-async function undo(path, to, unchanged_since) {
+/// Reverts the subtree to the zxid `to`. Fails if it was written after `unchanged_since`.
+export async function undo(path, to, unchanged_since) {
     const { notes } = await postSlowly(undoAddress(path), { to, unchanged_since, in_parts: true });
     notes.forEach((text) => note(text, 'bad'));
-}
-
-async function undoDelete({ path, czxid, recursive }) {
-    const { changes } = await getSlowly(pastAddress(path), { grouped: true });
-    const change = changes.findLast((one) => one.path === path && one.czxid && one.czxid === (czxid ?? one.czxid));
-    if (!change) throw new Error('the history of the last hour does not have this delete');
-    await undo(path, recursive ? change.zxid_before : `0x${(BigInt(change.zxid) - 1n).toString(16)}`, change.zxid);
-}
-
-/// Says that `what` was deleted, with an Undo button. `deleted` has {path, czxid, recursive} of each request. After a
-/// failure, the button retries the remaining nodes.
-export function offerUndo(what, deleted, wrote) {
-    const rest = [...deleted];
-    const click = async () => {
-        button.disabled = true;
-        try {
-            for (; rest.length; rest.shift()) await undoDelete(rest[0]);
-            button.closest('.note').remove();
-            note(`Restored ${what}`);
-        } catch (error) {
-            note(`Cannot restore ${rest[0].path}: ${error.message}`, 'bad');
-            button.disabled = false;
-        }
-        wrote();
-    };
-    const button = h('button.small', { type: 'button', on: { click } }, 'Undo');
-    note(`Deleted ${what}`, 'good', button);
 }
 
 /// Resolves to true if the user has reverted the subtree.

@@ -2,10 +2,10 @@
 
 import { aclFields } from './acl.js';
 import { get, post, removeSlowly } from './api.js';
+import { DeleteUndo } from './delete_undo.js';
 import { confirmAction, formDialog } from './dialog.js';
 import { h } from './dom.js';
 import { bytes, childOf, count, nameOf, nodes, parentOf, treeAddress, visible } from './format.js';
-import { offerUndo } from './past.js';
 
 const LISTED = 10;
 const OPEN = [{ scheme: 'world', id: 'anyone', perms: 'cdrwa' }];
@@ -56,34 +56,28 @@ export function createChild(parent) {
     });
 }
 
-const undoHint = () =>
-    h('p.hint', 'Undo needs zabd.archive.directory, unless the log still has its first transaction. Ephemerals stay deleted.');
-
-/// A node without children is deleted only if it still has this version. Returns what offerUndo() needs.
+/// A node without children is deleted only if it still has this version.
 async function deleteShown({ path, czxid, version, num_children }) {
     const recursive = num_children > 0;
     await removeSlowly(treeAddress(path), { czxid, recursive, version: recursive ? -1 : (version ?? -1) });
-    return { path, czxid, recursive };
 }
 
 /// Resolves to true if the node was deleted. If it has children, they are deleted too, and the user must type its name
 /// first. `wrote()` is called after an undo.
 export function deleteNode(node, wrote) {
-    const { path, stat } = node;
+    const { path, kind, stat } = node;
+    const shown = { ...stat, path, kind };
+    const undo = new DeleteUndo([shown]);
+    const ready = () => undo.checked;
     const act = async () => {
-        offerUndo(path, [await deleteShown({ ...stat, path })], wrote);
+        await deleteShown(shown);
+        undo.offer(path, [shown], wrote);
         return true;
     };
     if (stat.num_children === 0) {
-        return confirmAction(
-            `Delete ${nameOf(path)}`,
-            h(
-                'p',
-                h('code', path),
-                ` and its ${bytes(stat.data_length)} of data will be deleted, if it still has version ${stat.version}.`,
-            ),
-            { button: 'Delete', act },
-        );
+        const effect = ` and its ${bytes(stat.data_length)} of data will be deleted, if it still has version ${stat.version}.`;
+        const explanation = [h('p', h('code', path), effect), undo.element];
+        return confirmAction(`Delete ${nameOf(path)}`, explanation, { button: 'Delete', ready, act });
     }
     const size = h('span.quiet', 'Counting the nodes below');
     get(treeAddress(path), { size: true }).then(
@@ -99,13 +93,14 @@ export function deleteNode(node, wrote) {
     );
     return confirmAction(
         `Delete ${nameOf(path)} and all nodes below`,
-        h('div.stack', h('p', h('code', path), ' and all nodes below it will be deleted.'), h('p', size), undoHint()),
-        { button: 'Delete all', typed: nameOf(path), act },
+        h('div.stack', h('p', h('code', path), ' and all nodes below it will be deleted.'), h('p', size), undo.element),
+        { button: 'Delete all', typed: nameOf(path), ready, act },
     );
 }
 
 /// `rows` are items of a list of children. After a failure, the button retries the remaining rows.
 export async function deleteChildren(rows, wrote) {
+    const undo = new DeleteUndo(rows);
     const deleted = [];
     const deep = rows.some((row) => row.num_children > 0);
     const rest = [...rows];
@@ -118,13 +113,15 @@ export async function deleteChildren(rows, wrote) {
         rows.length > LISTED && h('li.quiet', `and ${count(rows.length - LISTED)} more`),
     );
     const title = `Delete ${nodes(rows.length)}${deep ? ' and all nodes below' : ''}`;
-    await confirmAction(title, [list, undoHint(), progress], {
+    await confirmAction(title, [list, undo.element, progress], {
         button: deep ? 'Delete all' : 'Delete',
         typed: deep ? 'delete' : null,
+        ready: () => undo.checked,
         act: async () => {
             while (rest.length && progress.isConnected) {
                 try {
-                    deleted.push(await deleteShown(rest[0]));
+                    await deleteShown(rest[0]);
+                    deleted.push(rest[0]);
                 } catch (error) {
                     if (error.status !== 404) throw error;
                 }
@@ -133,5 +130,5 @@ export async function deleteChildren(rows, wrote) {
             }
         },
     });
-    if (deleted.length) offerUndo(`${nodes(deleted.length)} below ${parentOf(rows[0].path)}`, deleted, wrote);
+    if (deleted.length) undo.offer(`${nodes(deleted.length)} below ${parentOf(rows[0].path)}`, deleted, wrote);
 }

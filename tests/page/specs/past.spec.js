@@ -42,6 +42,50 @@ test('a recursive delete can be undone at once, and is one entry in the history'
     await expect(deletes).toHaveText(['delete, 4 nodes', 'delete', 'delete, 2 nodes']);
 });
 
+/// Deletes the node that is shown, after the dialog has said `outlook`.
+async function deleteShown(page, outlook) {
+    await page.getByRole('button', { name: 'Delete', exact: true }).click();
+    const dialog = page.getByRole('dialog');
+    await expect(dialog).toContainText(outlook);
+    await keep(page, 'delete');
+    await dialog.getByRole('button', { name: 'Delete', exact: true }).click();
+    await expect(page.getByText(/^Deleted /)).toBeVisible();
+}
+const undoButton = (page) => page.getByRole('button', { name: 'Undo' });
+
+test('the undo that the delete dialog promises works', async ({ at }) => {
+    await order('set', { path: '/past/precious', data: 'kept' });
+    const page = await at('tree/past/precious');
+    await deleteShown(page, 'You can undo this.');
+    await undoButton(page).click();
+    await expect(page.getByText('Restored /past/precious')).toBeVisible();
+    expect((await order('get', { path: '/past/precious' })).data).toBe('kept');
+});
+
+test('the delete of an ephemeral node is final', async ({ at }) => {
+    await order('contend', { path: '/past/lock', name: 'fleeting' });
+    const page = await at('locks?below=/past/lock');
+    await page.getByRole('link', { name: 'fleeting' }).click();
+    await deleteShown(page, /is final.*ephemeral/);
+    await expect(undoButton(page)).toHaveCount(0);
+    await order('leave', { name: 'fleeting' });
+});
+
+test('a delete is final where nobody may create the node again', async ({ at }) => {
+    await order('create', { nodes: { '/past/closed/node': '' } });
+    await order('permit', { path: '/past/closed', perms: 'drwa' });
+    await order('set', { path: '/past/closed/node', data: 'last' });
+    const page = await at('tree/past/closed/node');
+    await deleteShown(page, /is final.*ACL of \/past\/closed/);
+    await expect(undoButton(page)).toHaveCount(0);
+});
+
+test('a delete is final without an archive, once the log is purged', async ({ at }) => {
+    const page = await at('tree/traffic', await order('standalone', { purged: true }));
+    await deleteShown(page, /is final.*set zabd\.archive\.directory/);
+    await expect(undoButton(page)).toHaveCount(0);
+});
+
 test.describe('in another zone than the server', () => {
     test.use({ timezoneId: 'Asia/Kathmandu' });
 
