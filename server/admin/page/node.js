@@ -184,6 +184,7 @@ export class NodePanel {
             ],
             this.children.element,
         );
+        this.main = h('div.node-main', this.data_panel, this.children_panel);
         this.head.replaceChildren(
             h(
                 'div.title',
@@ -208,7 +209,7 @@ export class NodePanel {
             this.notice,
             h(
                 'div.node-columns',
-                h('div.node-main', this.data_panel, this.children_panel),
+                this.main,
                 h(
                     'div.node-side',
                     panel('Stat', null, this.stat),
@@ -242,10 +243,21 @@ export class NodePanel {
         );
         const same_data = before?.stat.mzxid === node.stat.mzxid && this.filled === this.format;
         if (!same_data) this.#fillData();
+        this.#orderPanels();
         fillStat(this.stat, node, Boolean(before));
         this.acl.replaceChildren(
             node.readable || node.acl?.length ? aclView(node.acl) : h('p.quiet', 'You may not read it.'),
         );
+    }
+
+    /// A node without data is there for its children. The data panel moves, so that the list keeps its focus.
+    #orderPanels() {
+        const { data_length, num_children } = this.node.stat;
+        if (data_length === 0 && num_children > 0) {
+            if (this.main.lastChild !== this.data_panel) this.main.append(this.data_panel);
+        } else if (this.main.firstChild !== this.data_panel) {
+            this.main.prepend(this.data_panel);
+        }
     }
 
     #fillData() {

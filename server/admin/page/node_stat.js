@@ -36,12 +36,13 @@ export function fillStat(list, { stat, session }, same_node) {
 }
 
 function when(ms) {
+    if (!ms) return '–'; // the root and the nodes below /zookeeper have no times
     return h(
         'span',
         { data: { is: String(ms) }, title: `${ms} ms since 1970` },
         time(ms, true),
         ' ',
-        ms ? h('span.quiet.small', ago(ms)) : '',
+        h('span.quiet.small', ago(ms)),
     );
 }
 
@@ -71,7 +72,7 @@ export function childColumns() {
             title: 'Modified',
             right: true,
             by: 'modified',
-            cell: (row) => h('span', { title: time(row.mtime_ms, true) }, shortTime(row.mtime_ms)),
+            cell: (row) => h('span', { title: time(row.mtime_ms || null, true) }, shortTime(row.mtime_ms)),
         },
     ];
 }

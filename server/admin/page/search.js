@@ -130,7 +130,7 @@ export function open(shell, route) {
                 title: 'Owner',
                 cell: (row) => (row.session ? h('a.mono', { href: sessionLink(row.session) }, row.session) : ''),
             },
-            { title: 'Modified', right: true, by: (row) => row.mtime_ms, cell: (row) => time(row.mtime_ms) },
+            { title: 'Modified', right: true, by: (row) => row.mtime_ms, cell: (row) => time(row.mtime_ms || null) },
         ],
         { key: (row) => row.path, label: 'Search results' },
     );

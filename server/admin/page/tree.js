@@ -55,11 +55,11 @@ export class Tree {
         if (names.length === 0 && !this.#branch('/').items) await this.#load('/');
         this.focused = path;
         this.#draw();
-        this.rows.get(path)?.scrollIntoView({ block: 'nearest' });
+        if (this.rows.has(path)) scrollWithin(this.element.parentElement, this.rows.get(path));
     }
 
     focus() {
-        (this.rows.get(this.focused) ?? this.element.querySelector('[role=treeitem]'))?.focus();
+        (this.rows.get(this.focused) ?? this.element.querySelector('[role=treeitem]'))?.focus({ preventScroll: true });
     }
 
     /// Reads a node's children again after a change by the user, without waiting for the event.
@@ -214,7 +214,7 @@ export class Tree {
         if (elements.length !== before.length || elements.some((element, i) => element !== before[i])) {
             this.element.replaceChildren(...elements);
         }
-        if (held && document.activeElement !== held) this.rows.get(this.focused)?.focus();
+        if (held && document.activeElement !== held) this.focus();
         const open = rows
             .filter((row) => row.item && this.branches.get(row.item.path)?.open)
             .map((row) => row.item.path);
@@ -341,6 +341,12 @@ export class Tree {
         event.preventDefault();
         act();
     }
+}
+
+/// Unlike scrollIntoView(), it moves only `box`. On a phone, the page would scroll away from the node.
+function scrollWithin(box, row) {
+    const [frame, place] = [box.getBoundingClientRect(), row.getBoundingClientRect()];
+    box.scrollTop += Math.min(0, place.top - frame.top) + Math.max(0, place.bottom - frame.bottom);
 }
 
 /// The path with a link to each ancestor.

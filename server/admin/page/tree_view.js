@@ -1,4 +1,4 @@
-// The tree view: the tree on the left, the selected node on the right.
+// The tree view: the tree on the left, the selected node on the right. On a phone, the node is above the tree.
 
 import { h } from './dom.js';
 import { nodeLink, parentOf } from './format.js';
@@ -24,6 +24,7 @@ export function open(shell, route, who) {
         if (path === shown) return;
         shown = path;
         panel.open(path);
+        shell.view.scrollTop = 0;
         tree.select(path).then(() => {
             const idle = document.activeElement === document.body || tree.element.contains(document.activeElement);
             if (idle && shown === path) tree.focus();

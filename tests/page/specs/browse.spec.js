@@ -26,6 +26,28 @@ test('a link to a node opens what is above it, even far down a long list', async
     await expect(page.getByRole('treeitem', { name: /^worker-/ })).toHaveCount(250);
 });
 
+test('a node with children and no data shows its children first', async ({ at }) => {
+    await order('set', { path: '/folder/child', data: '' });
+    const page = await at('tree/folder');
+    const titles = page.locator('.node-main h2');
+    await expect(titles).toHaveText(['Children', 'Data']);
+    await order('set', { path: '/folder', data: 'now it has some' });
+    await expect(titles).toHaveText(['Data', 'Children']);
+    await row(page, '/').click();
+    await expect(titles).toHaveText(['Children', 'Data']);
+    await expect(page.locator('dd[data-of=created]')).toHaveText('–');
+});
+
+test('on a phone the data comes before the tree, and is in sight when a node opens', async ({ at, page }) => {
+    await page.setViewportSize({ width: 360, height: 740 });
+    await at('tree/app/workers/worker-0080');
+    await expect(row(page, '/app/workers/worker-0080')).toBeFocused();
+    await expect(data(page).getByText('10.0.0.80:8080')).toBeInViewport();
+    expect((await data(page).boundingBox()).y).toBeLessThan((await page.locator('.tree-side').boundingBox()).y);
+    await row(page, '/app/workers/worker-0079').click();
+    await expect(data(page).getByText('10.0.0.79:8080')).toBeInViewport();
+});
+
 test('JSON is laid out as it is stored, to the last digit', async ({ at }) => {
     const page = await at('tree/app/config');
     await expect(data(page).locator('.key').first()).toHaveText('"name"');
