@@ -52,6 +52,10 @@ export class Editor {
         this.#write();
     }
 
+    get loading() {
+        return !this.text;
+    }
+
     /// Says how the node differs from the one that is being edited. `node` is null if there is none.
     compareWith(node) {
         if (!this.base) return;
@@ -277,8 +281,6 @@ export class Editor {
             this.forward?.();
         } else if (event.key === 'Escape' && !this.#dirty()) {
             this.closed(false);
-        } else if (!this.text) {
-            event.stopPropagation(); // the key was meant as text, not as a shortcut
         }
     }
 }

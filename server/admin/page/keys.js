@@ -7,7 +7,8 @@ import { VIEWS } from './shell.js';
 
 const CHORD_MS = 1500;
 
-/// `view()` returns the open view. Its `keys` ({letter: function}) replace equal keys of the page.
+/// `view()` returns the open view. Its `keys` ({letter: function}) replace equal keys of the page. If its
+/// `admits(key)` returns false, the key is no shortcut.
 export function keys(shell, view) {
     let chord_until = 0;
     document.addEventListener('keydown', (event) => {
@@ -18,6 +19,7 @@ export function keys(shell, view) {
             return;
         }
         if (!shell.element.isConnected) return;
+        if (view()?.admits?.(event.key) === false) return;
         if (Date.now() < chord_until) {
             chord_until = 0;
             const to = VIEWS.find((one) => one.key === event.key);

@@ -34,6 +34,8 @@ const UNKNOWN = {
 const FORMATS = ['auto', 'text', 'json', 'hex', 'base64'];
 
 export class NodePanel {
+    #early_keys = null; // the shortcuts that work while the node loads; null: it has loaded
+
     /// `wrote(path)` is called after the user has changed this node or one below it.
     constructor(shell, who, wrote) {
         this.shell = shell;
@@ -51,6 +53,7 @@ export class NodePanel {
         this.format = 'auto';
         this.node = null;
         this.missing = false;
+        this.#early_keys = ['e', '/']; // each opens a field for the text that follows
         this.children?.close();
         this.#endEdit();
         this.#drawWithoutNode(loading('Reading the node'));
@@ -73,8 +76,19 @@ export class NodePanel {
         n: () => !this.missing && this.who.can_write && this.create(),
         y: async () =>
             note((await copy(this.path)) ? 'Path copied' : 'The browser does not allow copying'),
-        u: () => navigate(nodeLink(parentOf(this.path))),
+        u: () => {
+            navigate(nodeLink(parentOf(this.path)));
+            this.#early_keys?.push('u'); // several levels up, without waiting for each
+        },
     };
+
+    /// Whether the key may run as a shortcut. While the node or its editor loads, characters are text that was typed ahead.
+    admits(key) {
+        if (this.editor?.loading) return false;
+        if (this.#early_keys === null || this.#early_keys.includes(key)) return true;
+        if (/^\S$/u.test(key)) this.#early_keys = [];
+        return false;
+    }
 
     #address() {
         this.shell.setAddress(treeAddress(this.path), this.format === 'auto' ? {} : { format: this.format });
@@ -93,12 +107,14 @@ export class NodePanel {
         try {
             const node = await get(treeAddress(path), { format, limit: 1 });
             if (path !== this.path || wanted !== this.format) return; // a newer request is running
+            this.#early_keys = null;
             node.stat ??= UNKNOWN;
             if (this.node && this.node.stat.czxid === node.stat.czxid) this.#update(node);
             else this.#draw(node);
             this.editor?.compareWith(node);
         } catch (error) {
             if (path !== this.path) return;
+            this.#early_keys = null;
             if (error.code === 'NoNode') this.#gone();
             else this.#trouble(error);
         }

@@ -33,6 +33,7 @@ export function open(shell, route, who) {
     show(route.path);
     return {
         keys: panel.keys,
+        admits: (key) => panel.admits(key),
         move(to) {
             show(to.path);
             return true;

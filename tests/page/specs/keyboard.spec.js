@@ -117,6 +117,21 @@ test('the editor opens while the node still loads, and early text runs no shortc
     await expect(page.getByRole('dialog')).toHaveCount(0);
 });
 
+test('text that is typed while a node loads runs no shortcut', async ({ at, page }) => {
+    let answer;
+    const answered = new Promise((resolve) => (answer = resolve));
+    await page.route('**/api/v1/tree/app/flags?*', (route) => answered.then(() => route.continue()));
+    await at('tree/app/flags');
+    await expect(page.getByText('Reading the node')).toBeVisible();
+    await page.keyboard.type('unused_flags=yes?');
+    answer();
+    await expect(page).toHaveURL(/#\/tree\/app\/flags$/);
+    await expect(data(page)).toContainText('rollout');
+    await expect(page.locator('dialog, .editor, .note')).toHaveCount(0);
+    await page.keyboard.press('u');
+    await expect(page).toHaveURL(/#\/tree\/app$/);
+});
+
 test('a form keeps the focus when it is applied, and Escape leaves its field', async ({ at }) => {
     const page = await at('search');
     const pattern = page.getByLabel('Pattern');
