@@ -41,9 +41,8 @@ export function open(shell, route) {
         ),
     );
     const go = () => {
-        const query = new URLSearchParams(
-            [...inputs, since].filter((one) => one.value.trim()).map((one) => [one.name, one.value.trim()]),
-        );
+        const typed = ({ name, value }) => [name, name === 'path' ? value : value.trim()]; // a name may end in a space
+        const query = new URLSearchParams([...inputs, since].filter((one) => one.value.trim()).map(typed));
         navigate(`#/audit${query.size ? `?${query}` : ''}`);
     };
     since.addEventListener('change', go);

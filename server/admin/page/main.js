@@ -122,8 +122,8 @@ function signOut() {
     begin();
 }
 
-function searchFor(text) {
-    const wanted = text.trim();
+/// Spaces count, because a name may begin or end with one.
+function searchFor(wanted) {
     if (!wanted) return;
     if (wanted.includes('*')) navigate(`#/search?${new URLSearchParams({ q: wanted, match: 'glob' })}`);
     else if (wanted.startsWith('/')) navigate(nodeLink(wanted.replace(/\/+$/, '') || '/'));

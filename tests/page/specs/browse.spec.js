@@ -91,6 +91,21 @@ test('search finds by name, its address brings the result back, and a path goes 
     await expect(data(page)).toContainText('rollout=25');
 });
 
+test('searches keep the spaces around a name', async ({ at }) => {
+    await order('create', { nodes: { '/spaced/gap': 'bare', '/spaced/gap ': 'trailing', '/spaced/ gap': 'leading' } });
+    const page = await at('audit');
+    const enter = async (label, text) => {
+        await page.getByLabel(label).fill(text);
+        await page.keyboard.press('Enter');
+    };
+    await enter('At or below path', '/spaced/gap ');
+    await expect(page).toHaveURL(/gap\+$/);
+    await enter('Search nodes', '/spaced/gap ');
+    await expect(data(page)).toContainText('trailing');
+    await enter('Search nodes', ' gap');
+    await expect(page.getByRole('table', { name: 'Search results' }).locator('a')).toHaveText(['/spaced/ gap']);
+});
+
 test('each view tells where its JSON is, and the address answers', async ({ at, stage }) => {
     const page = await at('tree/app/flags');
     const link = page.locator('footer.address a.json');
