@@ -124,6 +124,10 @@ class Stage:
         self._client.delete(order["path"], recursive=True)
         return {}
 
+    def connect(self, order: dict) -> dict:
+        """The client called `name` only logs in."""
+        return {"session": hex(self._named(order).client_id[0])}
+
     def contend(self, order):
         """The client called `name` goes for the lock at `path`; done when it stands in the queue."""
         client = self._named(order)

@@ -1,11 +1,11 @@
 // The view of the rules for tenants, and the dialogs that set and remove one.
 
 import { get, put, remove } from './api.js';
+import { logins } from './clients.js';
 import { confirmAction, formDialog, note } from './dialog.js';
 import { badge, breakable, empty, errorBox, h, loading, panel } from './dom.js';
 import { count } from './format.js';
 import { poll } from './poll.js';
-import { logins } from './servers.js';
 import { Table } from './table.js';
 
 const LIMITS = '/api/v1/limits';

@@ -2,12 +2,13 @@
 // whenever something changes below one of them.
 
 import { get } from './api.js';
+import { clientsOf, logins, namedSession } from './clients.js';
 import { badge, breakable, empty, errorBox, flash, h, loading } from './dom.js';
 import { ago, count, duration, nodeLink, time } from './format.js';
 import * as live from './live.js';
 import { navigate } from './navigation.js';
 import { poll, throttled } from './poll.js';
-import { ALL, logins, MissingNote, serverMark, sessionAnchor } from './servers.js';
+import { ALL, MissingNote, serverMark, sessionAnchor } from './servers.js';
 import { icon } from './svg.js';
 
 const AGES_MS = 10_000; // how often an unchanged lock is drawn again, for its ages
@@ -21,6 +22,9 @@ const HELD = {
     barrier: 'entered',
     queue: 'claimed',
 };
+
+/// Reads as many locks as one answer can have.
+export const readLocks = (parameters, signal) => get('/api/v1/locks', { ...parameters, limit: 1000 }, signal);
 
 export const lockLink = (below) => `#/locks?${new URLSearchParams({ below })}`;
 
@@ -48,7 +52,7 @@ export function open(shell, route) {
         const cut = locks.length < answer.total ? `The first ${count(locks.length)} of ` : answer.complete ? '' : 'At least ';
         total.textContent = `${cut}${count(answer.total)}${answer.complete ? ' found' : '; choose a path further down'}`;
         missing.show(answer.missing);
-        rings.replaceChildren(...answer.rings.map(drawWaitCycle));
+        rings.replaceChildren(...waitCycles(answer));
         live.follow(
             'locks',
             locks.slice(0, 45).map((lock) => lock.path),
@@ -114,12 +118,19 @@ export function open(shell, route) {
     };
 }
 
-function drawWaitCycle(ring) {
+/// A warning for each wait cycle in an answer of /api/v1/locks.
+function waitCycles({ rings, locks }) {
+    const clients = clientsOf(locks);
+    return rings.map((ring) => drawWaitCycle(ring, clients));
+}
+
+function drawWaitCycle(ring, clients) {
+    const named = (session) => namedSession(session, clients.get(session));
     const step = ({ session, waits_for }, i) => [
-        i === 0 ? [sessionAnchor(session), ' waits for '] : ', which waits for ',
-        h('a.name', { href: lockLink(waits_for) }, waits_for),
+        i === 0 ? [named(session), ' waits for '] : ', which waits for ',
+        h('a.name', { href: lockLink(waits_for) }, breakable(waits_for)),
         ', held by ',
-        sessionAnchor(ring[(i + 1) % ring.length].session),
+        named(ring[(i + 1) % ring.length].session),
     ];
     const title = h('b', 'Possible deadlock. Sessions wait for each other: ');
     return h('p.ring', { role: 'alert' }, title, ring.map(step), '.');

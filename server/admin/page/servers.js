@@ -34,9 +34,6 @@ export const pathAnchor = (path) =>
         ? h('span.name.quiet', { title: 'An ACL hides the rest of this path, or has been deleted with it' }, breakable(path))
         : h('a.name', { href: nodeLink(path) }, breakable(path));
 
-/// A client's authenticated identities, without its address, which is shown separately.
-export const logins = (client) => client.identities.filter((identity) => !identity.startsWith('ip:'));
-
 /// Resolves to true if the user has confirmed and the session is closed.
 export async function closeSession(id) {
     const closed = await confirmAction(

@@ -1,6 +1,7 @@
 // The view of one session: its client, locks, ephemeral nodes and watches.
 
 import { get } from './api.js';
+import { clientsOf, namedSession } from './clients.js';
 import { badge, breakable, copyButton, empty, errorBox, h, loading, panel } from './dom.js';
 import { count, duration, time } from './format.js';
 import { lockLink } from './locks.js';
@@ -12,6 +13,7 @@ export function open(shell, route, who) {
     const id = route.path.slice(1);
     const address = `/api/v1/sessions/${encodeURIComponent(id)}`;
     const body = h('div', loading('Reading the session'));
+    const name = h('span', namedSession(id));
     const trouble = h('div');
     const missing = new MissingNote();
     const close = () => closeSession(id).then(() => reading.now());
@@ -22,7 +24,7 @@ export function open(shell, route, who) {
             'div.page',
             h(
                 'div.page-head',
-                h('h1', h('a', { href: '#/sessions' }, 'Sessions'), ' / ', h('span.mono', id)),
+                h('h1', h('a', { href: '#/sessions' }, 'Sessions'), ' / ', name),
                 copyButton('Copy the id', id),
                 h('span.grow'),
                 who.can_write ? button : null,
@@ -40,10 +42,14 @@ export function open(shell, route, who) {
                 get('/api/v1/locks', { session: id }, signal).catch((error) => ({ error: error.message })),
             ]);
             session.locks = locks.error ? locks : { total: locks.total, list: locks.locks.map((lock) => partIn(lock, session.id)) };
+            session.label = clientsOf(locks.locks ?? []).get(session.id)?.label;
             missing.show(session.missing);
             trouble.replaceChildren();
             const { last_activity_ms: _, received: __, sent: ___, ...steady } = session;
-            if (JSON.stringify(steady) !== last) body.replaceChildren(detail(session));
+            if (JSON.stringify(steady) !== last) {
+                name.replaceChildren(namedSession(id, session));
+                body.replaceChildren(detail(session));
+            }
             last = JSON.stringify(steady);
         } catch (error) {
             if (signal.aborted) return;

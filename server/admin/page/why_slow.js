@@ -2,11 +2,12 @@
 // the slow requests and the busiest nodes, of all members.
 
 import { get } from './api.js';
+import { logins } from './clients.js';
 import { breakable, empty, errorBox, h, loading, panel } from './dom.js';
 import { bytes, count, latency, micros, time } from './format.js';
 import { limitClient } from './limits.js';
 import { poll } from './poll.js';
-import { ALL, closeSession, logins, MissingNote, NO_SESSION, pathAnchor, segments, serverColumn, sessionAnchor } from './servers.js';
+import { ALL, closeSession, MissingNote, NO_SESSION, pathAnchor, segments, serverColumn, sessionAnchor } from './servers.js';
 import { Table } from './table.js';
 
 const ROWS = 15;

@@ -12,6 +12,8 @@ test('from a lock, one click leads to its holder on another server and to its ot
     const holder = page.getByRole('region', { name: '/ring/a' }).locator('.holder');
     await expect(holder).toContainText(new RegExp(`127\\.0\\.0\\.1:\\d+digest:doraserver ${server}token \\d+for \\d`));
     await expect(page.getByRole('alert')).toContainText('Sessions wait for each other');
+    await expect(page.getByRole('alert')).toContainText(/\/ring\/a, held by dora 0x/);
+    await expect(page.getByRole('alert')).toContainText(/\/ring\/b, held by emil 0x/);
     await keep(page, 'ring');
 
     await holder.locator('a.mono').click();
@@ -26,6 +28,32 @@ test('from a lock, one click leads to its holder on another server and to its ot
     await page.getByRole('searchbox', { name: 'Filter' }).fill('EMIL');
     await expect(page.getByRole('table', { name: 'Sessions' }).locator('tbody td:nth-child(2)')).toHaveText([String(stage.leader)]);
     for (const name of ['dora', 'emil']) await order('leave', { name });
+});
+
+/// Takes a lock over HTTP, and returns the session's id and a function that closes it.
+async function lockOverHttp(request, stage, path, identifier) {
+    const headers = { Authorization: `Bearer ${stage.operator}`, 'X-Zabd-Request': '1' };
+    const post = (route, data) =>
+        request.post(`${stage.pages[stage.leader]}/api/v1/${route}`, { headers, data, failOnStatusCode: true });
+    const { id, secret } = await (await post('sessions', { timeout_ms: 600_000 })).json();
+    headers['X-Zabd-Session'] = secret;
+    await post(`locks${path}`, { identifier });
+    return { id, close: () => post('sessions/close', {}) };
+}
+
+test('a session is named by its label, identity or address, and then by its id', async ({ at, stage, request }) => {
+    const { id, close } = await lockOverHttp(request, stage, '/named/lock', '<i>nightly</i>');
+    const { session } = await order('connect', { name: 'fred' });
+    const page = await at('sessions');
+    const clients = page.locator('td:first-child');
+    for (const name of [`<i>nightly</i> ${id}`, `digest:fred ${session}`, /^127\.0\.0\.1:\d+ 0x/])
+        await expect(clients).toContainText([name]);
+    await page.getByRole('searchbox', { name: 'Filter' }).fill('NIGHTLY');
+    await expect(clients).toHaveText([`<i>nightly</i> ${id}`]);
+    await clients.getByRole('link').click();
+    await expect(page.getByRole('heading', { level: 1 })).toHaveText(`Sessions / <i>nightly</i> ${id}`);
+    await close();
+    await order('leave', { name: 'fred' });
 });
 
 test('the heaviest client stands at the top, and can be limited and closed there', async ({ at, stage }) => {
