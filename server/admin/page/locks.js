@@ -14,6 +14,8 @@ import { icon } from './svg.js';
 const AGES_MS = 10_000; // how often an unchanged lock is drawn again, for its ages
 const WAITING_SHOWN = 40;
 const QUEUED_SHOWN = 3; // of a queue, whose length matters more than its entries
+// Curator, go-zookeeper, zabd's client and the HTTP API all write these names, so they do not tell who took a lock.
+const COMMON_LAYOUT = 'curator';
 const HELD = {
     lock: 'holds',
     read_write_lock: 'holds',
@@ -154,7 +156,7 @@ function drawLock(lock, before) {
             'header',
             h('a.name', { href: nodeLink(lock.path) }, breakable(lock.path)),
             badge(lock.kind.replaceAll('_', ' ')),
-            badge(lock.layout, 'plain'),
+            lock.layout === COMMON_LAYOUT ? null : badge(lock.layout, 'plain'),
             lock.deadlock ? badge('in a wait cycle', 'bad') : null,
             h('span.quiet', summaryOf(lock)),
         ),

@@ -56,6 +56,13 @@ test('a session is named by its label, identity or address, and then by its id',
     await order('leave', { name: 'fred' });
 });
 
+test('a lock taken over HTTP is not ascribed to Curator', async ({ at, stage, request }) => {
+    const { close } = await lockOverHttp(request, stage, '/named/http', 'cron');
+    const page = await at('locks');
+    await expect(page.getByRole('region', { name: '/named/http' }).locator('header .badge')).toHaveText(['lock']);
+    await close();
+});
+
 test('the heaviest client stands at the top, and can be limited and closed there', async ({ at, stage }) => {
     const { session } = await order('list_often', { name: 'lister', server: stage.followers[1] });
     const page = await at('watches');
