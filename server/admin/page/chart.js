@@ -2,34 +2,33 @@
 // the pointer are shown below it.
 
 import { h } from './dom.js';
-import { figure, moment } from './format.js';
+import { figure, tickTime, zone } from './format.js';
 import { svg } from './svg.js';
 
 const WIDTH = 480;
 const HEIGHT = 110;
 const BUCKETS = 240; // points on the x axis; each shows the maximum of its rows, so that no peak is lost
+const STEPS_MAX = 4; // between the ticks of the y axis
 const COLOURS = 7; // .member-N in views.css
 
 export class Chart {
     /// lines: one or two of [column, name], of which the second is dashed; show(value) gives its text.
+    /// `unit` labels the y axis.
     /// `point(share)` is called with the pointer's position from 0 (left) to 1 (right), or
     /// null when it leaves the chart.
-    constructor({ title, show = figure, lines, from_zero = true }, point) {
+    constructor({ title, unit, show = figure, lines, from_zero = true }, point) {
         Object.assign(this, { title, show, lines, from_zero });
         this.values = h('tbody');
         this.cursor = svg('line', { class: 'cursor', y1: 0, y2: HEIGHT, x1: -1, x2: -1 });
         this.plots = svg('g');
-        this.grid = [0.25, 0.5, 0.75].map((share) =>
-            svg('line', { class: 'grid', x1: 0, x2: WIDTH, y1: HEIGHT * share, y2: HEIGHT * share }),
-        );
-        this.top = h('span.chart-top');
-        this.bottom = h('span.chart-bottom');
-        this.from = h('span');
-        this.until = h('span');
+        this.grid = svg('g');
+        this.y_ticks = h('div.chart-scale');
+        this.x_ticks = h('div.chart-axis');
+        this.x_label = h('div.chart-time');
         this.box = svg(
             'svg',
             { viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: 'none', role: 'img', 'aria-label': title },
-            ...this.grid,
+            this.grid,
             this.plots,
             this.cursor,
         );
@@ -42,8 +41,7 @@ export class Chart {
             'section.chart',
             { 'aria-label': title },
             h('h3', title),
-            h('div.chart-box', this.top, this.bottom, this.box),
-            h('div.chart-axis', this.from, this.until),
+            h('div.chart-box', h('div.chart-unit', unit), this.y_ticks, this.box, this.x_ticks, this.x_label),
             h('table.chart-values', this.values),
         );
         this.history = null;
@@ -63,13 +61,9 @@ export class Chart {
         const values = plots.flatMap((plot) => plot.series).filter((value) => value !== null);
         const high = values.length ? Math.max(...values) : 0;
         const low = this.from_zero || !values.length ? 0 : Math.min(...values);
-        this.high = this.from_zero ? rounded(high, low) : high;
-        this.low = low === high && !this.from_zero ? Math.max(0, low - 1) : low;
+        this.#drawValueAxis(axisTicks(low, high));
+        this.#drawTimeAxis(from, history);
         this.plots.replaceChildren(...plots.map((plot) => svg('path', { class: plot.style, d: this.#path(plot.series) })));
-        this.top.textContent = this.show(this.high);
-        this.bottom.textContent = this.from_zero ? '' : this.show(this.low);
-        this.from.textContent = moment(from, history.seconds);
-        this.until.textContent = moment(history.until, history.seconds);
         this.point(this.share);
     }
 
@@ -96,8 +90,20 @@ export class Chart {
         return at;
     }
 
+    #drawValueAxis(ticks) {
+        [this.low, this.high] = [ticks[0], ticks.at(-1)];
+        const line = (y) => svg('line', { class: 'grid', x1: 0, x2: WIDTH, y1: y, y2: y });
+        this.grid.replaceChildren(...ticks.map((tick) => line(this.#y(tick))));
+        this.y_ticks.replaceChildren(...ticks.map((tick) => h('span', figure(tick))));
+    }
+
+    #drawTimeAxis(from, { until, seconds }) {
+        this.x_ticks.replaceChildren(...[from, (from + until) / 2, until].map((at) => h('span', tickTime(at, seconds))));
+        this.x_label.textContent = `time (${zone(until)})`;
+    }
+
     #y(value) {
-        return HEIGHT - ((value - this.low) / Math.max(1e-9, this.high - this.low)) * (HEIGHT - 4) - 1;
+        return (HEIGHT * (this.high - value)) / (this.high - this.low);
     }
 
     #path(series) {
@@ -136,9 +142,12 @@ function buckets(points, { until, interval_ms }, index, from) {
     return out;
 }
 
-/// The next round number at or above `high`.
-function rounded(high, low) {
-    if (high <= low) return low + 1;
-    const power = 10 ** Math.floor(Math.log10(high));
-    return [1, 1.5, 2, 3, 4, 5, 7, 10].map((step) => step * power).find((step) => step >= high);
+/// At least two round, whole numbers at equal distances, which enclose the range.
+export function axisTicks(low, high) {
+    const least = Math.max(1, (high - low) / STEPS_MAX);
+    const power = 10 ** Math.floor(Math.log10(least));
+    const step = power * [1, 2, 5, 10].find((factor) => factor * power >= least);
+    const first = Math.floor(low / step);
+    const steps = Math.max(1, Math.ceil(high / step) - first);
+    return Array.from({ length: steps + 1 }, (_, i) => (first + i) * step);
 }

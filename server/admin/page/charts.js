@@ -20,9 +20,10 @@ const RANGES = [
 ];
 const perSecond = (value) => `${figure(value)} /s`;
 const CHARTS = [
-    { title: 'Operations', show: perSecond, lines: [['ops', 'all']] },
+    { title: 'Operations', unit: 'per second', show: perSecond, lines: [['ops', 'all']] },
     {
         title: 'Latency',
+        unit: 'milliseconds',
         show: latency,
         lines: [
             ['latency_avg_ms', 'avg'],
@@ -31,23 +32,25 @@ const CHARTS = [
     },
     {
         title: 'Log fsync',
+        unit: 'microseconds',
         show: micros,
         lines: [
             ['sync_avg_us', 'avg'],
             ['sync_max_us', 'max'],
         ],
     },
-    { title: 'Queued requests', lines: [['outstanding', 'queued']] },
+    { title: 'Queued requests', unit: 'requests', lines: [['outstanding', 'queued']] },
     {
         title: 'Clients',
+        unit: 'clients',
         lines: [
             ['connections', 'connections'],
             ['sessions', 'sessions'],
         ],
     },
-    { title: 'Transactions', show: perSecond, lines: [['zxid_rate', 'committed']] },
-    { title: 'Nodes', lines: [['nodes', 'nodes']], from_zero: false },
-    { title: 'Watches', lines: [['watches', 'watches']] },
+    { title: 'Transactions', unit: 'per second', show: perSecond, lines: [['zxid_rate', 'committed']] },
+    { title: 'Nodes', unit: 'nodes', lines: [['nodes', 'nodes']], from_zero: false },
+    { title: 'Watches', unit: 'watches', lines: [['watches', 'watches']] },
 ];
 
 /// The length of a row in seconds, and the parameter of the API that asks for so many of them.

@@ -84,6 +84,9 @@ export const clock = (ms) => local(ms, 11, 19);
 /// A point of an axis that is `seconds` long: the clock, with the date if the axis is longer than an hour.
 export const moment = (ms, seconds) => (seconds > 3600 ? local(ms, 0, 16) : clock(ms));
 
+/// The same without the zone, for the ticks of an axis.
+export const tickTime = (ms, seconds) => moment(ms, seconds).replace(` ${zone(ms)}`, '');
+
 /// The time if it is today, otherwise the date. The root and the nodes below /zookeeper have none.
 export const shortTime = (ms) =>
     !ms ? '–' : time(ms).slice(0, 10) === time(Date.now()).slice(0, 10) ? clock(ms) : time(ms).slice(0, 10);

@@ -63,3 +63,14 @@ test('the load charts go back a month', async ({ at }) => {
         await expect(chart.locator('.chart-axis')).toContainText(times);
     }
 });
+
+test('both axes of every chart have a label and ticks', async ({ at }) => {
+    const page = await at('charts');
+    await expect(page.locator('.chart')).toHaveCount(8);
+    for (const chart of await page.locator('.chart').all()) {
+        await expect(chart.locator('.chart-unit')).not.toBeEmpty();
+        await expect(chart.locator('.chart-scale span')).toContainText([/^[\d,]+$/, /^[\d,]+$/]);
+        await expect(chart.locator('.chart-axis span')).toHaveText(Array(3).fill(/^\d\d:\d\d:\d\d$/));
+        await expect(chart.locator('.chart-time')).toHaveText(/^time \(UTC\S*\)$/);
+    }
+});

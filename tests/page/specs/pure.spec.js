@@ -2,6 +2,7 @@
 
 import { expect, test } from '@playwright/test';
 
+import { axisTicks } from '../../../server/admin/page/chart.js';
 import { jsonTokens, prettyJson } from '../../../server/admin/page/data_view.js';
 import { diffLines } from '../../../server/admin/page/diff.js';
 import {
@@ -168,4 +169,12 @@ test('the charts keep the rows of a member that is down, and read all rows when 
     history.add({ ...part(2, 4000, 24), others: [part(1, 4000, 14)] }, 2000);
     expect(valuesAt(null)).toEqual([14, 24]);
     expect(history.rowsWanted(3000)).toBe(900);
+});
+
+test('the ticks of an axis are round and enclose the values', () => {
+    expect(axisTicks(0, 0)).toEqual([0, 1]);
+    expect(axisTicks(0, 0.3)).toEqual([0, 1]);
+    expect(axisTicks(0, 1234)).toEqual([0, 500, 1000, 1500]);
+    expect(axisTicks(257, 257)).toEqual([257, 258]);
+    expect(axisTicks(100_003, 100_031)).toEqual([100_000, 100_010, 100_020, 100_030, 100_040]);
 });
