@@ -19,17 +19,19 @@ const RANGES = [
     [31 * 86400, '31 days'],
 ];
 const perSecond = (value) => `${figure(value)} /s`;
+export const OPERATIONS = { title: 'Operations', unit: 'per second', show: perSecond, lines: [['ops', 'all']] };
+export const LATENCY = {
+    title: 'Latency',
+    unit: 'milliseconds',
+    show: latency,
+    lines: [
+        ['latency_avg_ms', 'avg'],
+        ['latency_max_ms', 'max'],
+    ],
+};
 const CHARTS = [
-    { title: 'Operations', unit: 'per second', show: perSecond, lines: [['ops', 'all']] },
-    {
-        title: 'Latency',
-        unit: 'milliseconds',
-        show: latency,
-        lines: [
-            ['latency_avg_ms', 'avg'],
-            ['latency_max_ms', 'max'],
-        ],
-    },
+    OPERATIONS,
+    LATENCY,
     {
         title: 'Log fsync',
         unit: 'microseconds',

@@ -112,6 +112,11 @@ export function badge(text, kind = '') {
     return h('span.badge', { class: kind }, text);
 }
 
+/// A bar that changes its colour when `used` comes near `limit`.
+export function meter(label, used, limit) {
+    return h('meter', { low: 0.8, high: 0.95, optimum: 0, value: limit ? used / limit : 0, 'aria-label': label });
+}
+
 export function panel(title, tools, ...body) {
     return h(
         'section.panel',

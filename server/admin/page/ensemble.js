@@ -137,20 +137,29 @@ function ageOf(server, age_ms) {
     return server.self || server.problem !== null ? '' : `answered ${age_ms < 1000 ? 'just now' : `${duration(age_ms)} ago`}`;
 }
 
+/// This server could not probe the member, so the member may well be up.
+const unheard = (server) => server.problem !== null && server.problem !== 'no answer';
+
+export function stateOf(server) {
+    if (server.reachable) return server.role ?? 'not serving';
+    return unheard(server) ? 'unknown' : 'unreachable';
+}
+
+export const stateBadge = (server) =>
+    server.reachable ? roleBadge(stateOf(server)) : badge(stateOf(server), unheard(server) ? 'warn' : 'bad');
+
+export function lagOf({ role, lag_txns, lag_ms }) {
+    if (role === 'leader') return 'leads';
+    if (lag_txns === null) return '–';
+    return lag_txns === 0 ? 'none' : `${count(lag_txns)} txns${lag_ms === null ? '' : `, ${duration(lag_ms)}`}`;
+}
+
+export const addressOf = (server) => `${server.host}:${server.client_port ?? '–'}`;
+
 function drawServer(server) {
     const fact = (name, value, title = '') => [h('dt', { title }, name), h('dd', value)];
-    const known = server.reachable;
-    // This server could not probe the member, so the member may well be up.
-    const unheard = server.problem !== null && server.problem !== 'no answer';
-    const state = known ? (server.role ?? 'not serving') : unheard ? 'unknown' : 'unreachable';
-    const lag =
-        server.role === 'leader'
-            ? 'leads'
-            : server.lag_txns === null
-              ? '–'
-              : server.lag_txns === 0
-                ? 'none'
-                : `${count(server.lag_txns)} txns${server.lag_ms === null ? '' : `, ${duration(server.lag_ms)}`}`;
+    const state = stateOf(server);
+    const lag = lagOf(server);
     const { epoch, counter } = server.zxid ? zxidParts(server.zxid) : {};
     const card = h(
         'section.server-card',
@@ -162,14 +171,14 @@ function drawServer(server) {
         h(
             'header',
             h('span.server-id', server.id || null),
-            known ? roleBadge(server.role ?? 'not serving') : unheard ? badge('unknown', 'warn') : badge(state, 'bad'),
+            stateBadge(server),
             server.self ? badge('this server', 'plain') : null,
             server.observer ? badge('non-voting', 'plain') : null,
             h('span.grow'),
             h('span.quiet.small.age'),
         ),
-        h('p.mono.address-line', `${server.host}:${server.client_port ?? '–'}`),
-        unheard ? h('p.small.unheard', server.problem) : null,
+        h('p.mono.address-line', addressOf(server)),
+        unheard(server) ? h('p.small.unheard', server.problem) : null,
         server.refusal ? h('p.small.unheard', `No writes: ${server.refusal}`) : null,
         h('div.lag', { title: `Lag behind the leader: ${lag}` }, lagBar(server)),
         h(

@@ -121,7 +121,7 @@ export function open(shell, route) {
 }
 
 /// A warning for each wait cycle in an answer of /api/v1/locks.
-function waitCycles({ rings, locks }) {
+export function waitCycles({ rings, locks }) {
     const clients = clientsOf(locks);
     return rings.map((ring) => drawWaitCycle(ring, clients));
 }
@@ -134,8 +134,8 @@ function drawWaitCycle(ring, clients) {
         ', held by ',
         named(ring[(i + 1) % ring.length].session),
     ];
-    const title = h('b', 'Possible deadlock. Sessions wait for each other: ');
-    return h('p.ring', { role: 'alert' }, title, ring.map(step), '.');
+    const title = [h('b', 'Possible deadlock.'), ' Sessions wait for each other: '];
+    return h('p.ring', { role: 'alert' }, title, ring.map(step), '. If this lasts, close one of these sessions.');
 }
 
 function summaryOf(lock) {

@@ -18,6 +18,7 @@ import * as charts from './charts.js';
 import * as ensemble from './ensemble.js';
 import * as limits from './limits.js';
 import * as locks from './locks.js';
+import * as overview from './overview.js';
 import * as search from './search.js';
 import * as session from './session.js';
 import * as sessions from './sessions.js';
@@ -25,7 +26,7 @@ import * as settings from './settings.js';
 import * as tree from './tree_view.js';
 import * as watches from './watches.js';
 
-const modules = { tree, search, sessions, session, watches, locks, ensemble, charts, limits, audit, settings };
+const modules = { overview, tree, search, sessions, session, watches, locks, ensemble, charts, limits, audit, settings };
 const shell = new Shell({ search: searchFor, help: showHelp, signIn: offerToSignIn, signOut });
 let who = null;
 let opened = null; // {name, view}
@@ -43,7 +44,7 @@ function route() {
         }
     });
     return {
-        view: view || 'tree',
+        view: view || 'overview',
         path: `/${decoded.filter(Boolean).join('/')}`,
         query: new URLSearchParams(query ?? ''),
     };
@@ -54,7 +55,7 @@ function show() {
     const to = route();
     const module = modules[to.view];
     if (!module) {
-        location.replace('#/tree');
+        location.replace('#/overview');
         return;
     }
     for (const dialog of document.querySelectorAll('dialog')) dialog.close(); // it belongs to the former route

@@ -2,7 +2,7 @@
 
 import { get, put } from './api.js';
 import { note } from './dialog.js';
-import { badge, breakable, errorBox, h, loading, panel } from './dom.js';
+import { badge, breakable, errorBox, h, loading, meter, panel } from './dom.js';
 import { bytes, count, duration, micros } from './format.js';
 import { poll } from './poll.js';
 import { Table } from './table.js';
@@ -110,8 +110,7 @@ function levelChoice({ level }, who) {
 
 function storageFacts({ data_dir, log_dir, log, checkpoint, syncs, disk, memory }) {
     const fact = (name, ...value) => [h('dt', name), h('dd', ...value)];
-    const used = disk.size_bytes ? 1 - disk.free_bytes / disk.size_bytes : 0;
-    const meter = h('meter', { min: 0, max: 1, high: 0.8, optimum: 0, value: used, 'aria-label': 'Disk used' });
+    const used = meter('Disk used', disk.size_bytes - disk.free_bytes, disk.size_bytes);
     return h(
         'dl.stat',
         fact('data directory', h('code', breakable(data_dir))),
@@ -128,7 +127,7 @@ function storageFacts({ data_dir, log_dir, log, checkpoint, syncs, disk, memory 
             'log fsyncs',
             `${count(syncs.count)}; average ${micros(syncs.avg_us)}, maximum ${micros(syncs.max_us)}`,
         ),
-        fact('disk', meter, ` ${bytes(disk.free_bytes)} free of ${bytes(disk.size_bytes)}`),
+        fact('disk', used, ` ${bytes(disk.free_bytes)} free of ${bytes(disk.size_bytes)}`),
         fact('memory', `${bytes(memory.resident_bytes)}, of which ${bytes(memory.approximate_data_bytes)} are data`),
     );
 }

@@ -10,6 +10,7 @@ import * as live from './live.js';
 import { icon, svg } from './svg.js';
 
 export const VIEWS = [
+    { name: 'overview', title: 'Overview', key: 'v' },
     { name: 'tree', title: 'Tree', key: 't' },
     { name: 'search', title: 'Search', key: 'f' },
     { name: 'sessions', title: 'Sessions', key: 's' },
@@ -71,7 +72,7 @@ export class Shell {
             h(
                 'nav',
                 { 'aria-label': 'Views' },
-                h('a.brand', { href: '#/tree' }, h('span.mark'), h('span', 'zabd')),
+                h('a.brand', { href: '#/overview' }, h('span.mark'), h('span', 'zabd')),
                 this.links,
             ),
             h(

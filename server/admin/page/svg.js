@@ -8,6 +8,7 @@ export function svg(name, attributes = {}, ...children) {
 }
 
 const ICONS = {
+    overview: 'M2.5 2.5h4.5v6H2.5zM9 2.5h4.5v3H9zM2.5 10.5h4.5v3H2.5zM9 7.5h4.5v6H9z',
     tree: 'M3 3h4v3H3zM9 8h4v2.5H9zM9 11.5h4M5 6v6.5h4M5 9.2h4',
     search: 'M7 2.5a4.5 4.5 0 1 0 0 9 4.5 4.5 0 0 0 0-9zM10.5 10.5 14 14',
     sessions: 'M8 2.5a2.6 2.6 0 1 0 0 5.2 2.6 2.6 0 0 0 0-5.2zM3 13.5c.4-2.6 2.4-4 5-4s4.6 1.4 5 4',

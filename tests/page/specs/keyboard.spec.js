@@ -60,6 +60,7 @@ test('g and a letter go to each view, and ? lists the keys', async ({ at }) => {
     await expect(data(page)).toContainText('rollout');
     await page.clock.setFixedTime(Date.now()); // so that the letter is never too late
     const views = {
+        v: 'overview',
         s: 'sessions',
         w: 'watches',
         l: 'locks',

@@ -1,6 +1,6 @@
 import { expect, keep, test } from '../stage.js';
 
-const VIEWS = ['tree/app/config', 'sessions', 'ensemble', 'charts'];
+const VIEWS = ['tree/app/config', 'overview', 'sessions', 'ensemble', 'charts'];
 const ground = (page) => page.evaluate(() => getComputedStyle(document.body).backgroundColor);
 const brightness = (colour) =>
     colour

@@ -1,0 +1,80 @@
+import { expect, keep, order, test } from '../stage.js';
+
+const part = (page, name) => page.getByRole('region', { name });
+const verdict = (page) => page.getByRole('heading', { level: 1 });
+const warnings = (page) => page.getByRole('list', { name: 'Warnings' }).getByRole('listitem');
+
+/// Replaces the servers' warnings, which depend on the disk of the machine.
+const warnOf = (page, texts) =>
+    page.route('**/api/v1/ensemble', async (route) => {
+        const ensemble = await (await route.fetch()).json();
+        await route.fulfill({ json: { ...ensemble, warnings: texts } });
+    });
+
+test.afterEach(({ page }) => page.unrouteAll({ behavior: 'ignoreErrors' }));
+
+test('the UI opens on the overview, and each part leads to its view', async ({ at, page, stage }) => {
+    await warnOf(page, []);
+    await at('');
+    await expect(verdict(page)).toHaveText('Healthy');
+    const roles = [1, 2, 3].map((server) => (server === stage.leader ? 'leader' : 'follower'));
+    await expect(part(page, 'Members').locator('.badge')).toHaveText(roles);
+    await expect(part(page, 'Memory and disk').locator('.right')).toHaveText(Array(3).fill(/^[\d.]+ \w+ of [\d.]+ \w+$/));
+    for (const chart of ['Operations', 'Latency']) await expect(part(page, chart).getByRole('row')).toHaveCount(3);
+    await keep(page, 'overview');
+    const views = { Health: 'ensemble', Members: 'ensemble', Memory: 'settings', Load: 'charts', Contended: 'locks' };
+    for (const [name, view] of Object.entries(views)) {
+        await part(page, name).getByRole('link').first().click();
+        await expect(page.locator('nav [aria-current]')).toHaveAttribute('data-view', view);
+        await page.goBack();
+        await expect(verdict(page)).toHaveText('Healthy');
+    }
+});
+
+test('warnings and members that are down come with their remedies', async ({ at, page, stage }) => {
+    const warning = 'server 2: the child list of /<b> takes 900 KiB. Delete children';
+    await warnOf(page, [warning]);
+    await at('overview');
+    await expect(verdict(page)).toHaveText('Needs attention');
+    await expect(warnings(page)).toHaveText([warning]);
+    const number = stage.followers[1];
+    await order('kill', { number });
+    try {
+        await expect(warnings(page)).toHaveText([new RegExp(`^server ${number} does not answer .* Start it`), warning]);
+        await expect(part(page, 'Health')).toContainText('one more loss stops writes');
+        await expect(part(page, 'Members').getByRole('row', { name: `server ${number}` })).toContainText('unreachable');
+    } finally {
+        await order('start', { number });
+    }
+});
+
+test('only contended locks are listed, the longest queue first, and a deadlock needs attention', async ({ at, page }) => {
+    const queues = { a: ['gus', 'hana'], b: ['hana', 'gus', 'ivo'], calm: ['ivo'] };
+    for (const [lock, names] of Object.entries(queues))
+        for (const name of names) await order('contend', { path: `/busy/${lock}`, name });
+    await warnOf(page, []);
+    await at('overview');
+    const locks = part(page, 'Contended locks').getByRole('listitem').filter({ hasText: '/busy/' });
+    await expect(locks).toHaveText([/^\/busy\/b2 waitingheld by hana 0x/, /^\/busy\/a1 waitingheld by gus 0x/]);
+    await expect(verdict(page)).toHaveText('Needs attention');
+    await expect(part(page, 'Health')).toContainText(/Possible deadlock.*held by gus 0x.*close one/);
+    await locks.getByRole('link', { name: 'busy' }).first().click();
+    await expect(page.locator('.lock .holder .name')).toHaveText(['hana']);
+    for (const name of queues.b) await order('leave', { name });
+});
+
+test('a part that fails does not hide the others', async ({ at, page }) => {
+    const error = { code: 'Busy', message: 'try later' };
+    await page.route('**/metrics', (route) => route.fulfill({ status: 503, json: { error } }));
+    await at('overview', { as: 'reader' });
+    await expect(part(page, 'Memory and disk').getByRole('alert')).toContainText('try later');
+    await expect(part(page, 'Members')).toContainText('leader');
+});
+
+test('a standalone server shows its overview without sign-in', async ({ page }) => {
+    await page.goto((await order('standalone')).url);
+    await expect(part(page, 'Members').locator('.badge')).toHaveText(['standalone']);
+    await expect(page.getByRole('meter')).toHaveCount(3);
+    await expect(part(page, 'Contended locks')).toContainText('No client waits for a lock.');
+    await expect(page.getByRole('img', { name: 'Latency' })).toBeVisible();
+});
