@@ -151,7 +151,7 @@ export class NodePanel {
             this.wrote(path);
             this.#read();
         };
-        return this.who.can_write ? h('button', { type: 'button', on: { click } }, 'History') : null;
+        return this.who.can_write ? h('button', { type: 'button', on: { click } }, 'Changes') : null;
     }
 
     #trouble(error) {

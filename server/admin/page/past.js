@@ -81,7 +81,7 @@ export function showHistory(path) {
 
     async function load(at) {
         field.value = at;
-        view.replaceChildren(loading('Loading the history'));
+        view.replaceChildren(loading('Loading the change log'));
         try {
             const moment = typedMoment(at);
             const past = await getSlowly(pastAddress(path), { at: moment.at, grouped: true });
@@ -110,7 +110,7 @@ export function showHistory(path) {
     });
     load('');
     const label = h('label', `Point in time (Enter previews it; times are in ${zone(Date.now())})`, field);
-    return formDialog(`History of ${path}`, h('div.stack', label, view), {
+    return formDialog(`Change log of ${path}`, h('div.stack', label, view), {
         button: 'Revert',
         danger: true,
         kind: 'wide',

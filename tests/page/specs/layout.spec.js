@@ -21,7 +21,7 @@ const NODES = {
 /// name: [address, a text that shows when the data is there, ...buttons that open a dialog]
 const scenes = (session) => ({
     overview: ['overview', ELECTION],
-    clickhouse: [`tree${REPLICA}/parts`, '184039', 'History', 'New child', 'Import', 'Copy', 'Move', 'Delete', 'Edit the access control list'],
+    clickhouse: [`tree${REPLICA}/parts`, '184039', 'Changes', 'New child', 'Import', 'Copy', 'Move', 'Delete', 'Edit the access control list'],
     kafka: [`tree${PARTITION}`, 'controller_epoch'],
     solr: ['tree/solr/overseer_elect/election', 'n_0000000012'],
     search: ['search?q=0000', 'queue-0000184223'],

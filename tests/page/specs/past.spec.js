@@ -4,7 +4,7 @@ test('the history of a node shows its changes as text, and brings it back', asyn
     await order('set', { path: '/past/node', data: '<b>good</b>' });
     await order('set', { path: '/past/node', data: 'bad' });
     const page = await at('tree/past/node');
-    await page.getByRole('button', { name: 'History', exact: true }).click();
+    await page.getByRole('button', { name: 'Changes', exact: true }).click();
     await expect(page.getByRole('table', { name: 'Changes' })).toContainText('setData');
     const revert = page.getByRole('button', { name: 'Revert' });
     await expect(revert).toBeDisabled();
@@ -37,7 +37,7 @@ test('a recursive delete can be undone at once, and is one entry in the history'
     await page.reload();
     await button('Delete').click();
     await confirmAndUndo('razed', 'undo');
-    await button('History').click();
+    await button('Changes').click();
     const deletes = page.getByRole('table', { name: 'Changes' }).getByRole('cell', { name: /^delete/ });
     await expect(deletes).toHaveText(['delete, 4 nodes', 'delete', 'delete, 2 nodes']);
 });
@@ -96,7 +96,7 @@ test.describe('in another zone than the server', () => {
         await expect(modified).toContainText('UTC+5:45');
         const shown = (await modified.textContent()).slice(0, 23);
         await order('set', { path: '/past/zoned', data: 'bad' });
-        await page.getByRole('button', { name: 'History', exact: true }).click();
+        await page.getByRole('button', { name: 'Changes', exact: true }).click();
         const dialog = page.getByRole('dialog');
         const show = async (moment) => {
             await dialog.getByRole('textbox').fill(moment);

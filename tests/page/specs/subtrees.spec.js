@@ -94,6 +94,6 @@ test('direction marks and control characters are shown, and rows on a phone suit
     await page.keyboard.press('u');
     await expect(names(page)).toHaveText(['a<U+202E>gpj.exe']);
     expect(await page.locator('body').textContent()).not.toContain('\u202e');
-    for (const one of [row(page, '/marks'), names(page), page.getByRole('button', { name: 'History' })])
+    for (const one of [row(page, '/marks'), names(page), page.getByRole('button', { name: 'Changes' })])
         expect((await one.boundingBox()).height).toBeGreaterThanOrEqual(38);
 });
