@@ -257,6 +257,7 @@ def verify(site, commands):
 def drill(site, commands):
     site.type(1, block("backup.md#archive", having="archive now"))
     assert "entry-" in site.type(3, commands)
+    assert "listens on" not in site.type(3, commands, {"drill=": "set +e; drill=", "/mnt/archive/zk": "missing"})
     assert len(set(re.findall(r"history=\w+", site.type(3, block("backup.md#verify"))))) == 1
 
 
