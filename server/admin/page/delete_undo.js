@@ -1,11 +1,14 @@
 // The undo of a delete. The server rebuilds deleted nodes from its archive and its transaction log, which may not reach
 // back far enough. So it rebuilds them once before the delete, and the dialog says whether that has worked.
+// The undo then creates them like any client, so ACLs and quotas are checked too.
 
-import { get, getSlowly } from './api.js';
+import { fetchLines, get, getSlowly } from './api.js';
 import { note } from './dialog.js';
 import { h, loading } from './dom.js';
-import { parentOf, pastAddress, treeAddress } from './format.js';
+import { isAtOrBelow, nameOf, parentOf, pastAddress, treeAddress } from './format.js';
 import { undo } from './past.js';
+
+const QUOTAS = '/zookeeper/quota';
 
 const lasting = (node) => node.kind !== 'ephemeral';
 const hasChildren = (node) => node.num_children > 0;
@@ -71,7 +74,40 @@ async function restorableZxid(nodes) {
         get(treeAddress(parent), { limit: 1, data_max: 0 }),
         get(pastAddress(nodes.length === 1 ? nodes[0].path : parent), { at: '0s', shallow: !nodes.some(hasChildren) }),
     ]);
-    if (acl?.length && !acl.some(({ perms }) => perms.includes('c')))
-        throw new Error(`the ACL of ${parent} does not allow creating nodes`);
+    checkAcl({ path: parent, acl });
+    for (const { path } of nodes.filter(hasChildren))
+        (await readSubtree(path, { acl: true })).filter(({ stat }) => stat && hasChildren(stat)).forEach(checkAcl);
+    await checkQuotas(nodes);
     return zxid;
+}
+
+async function readSubtree(path, parts) {
+    const { lines } = await fetchLines(treeAddress(path), { recursive: true, ...parts });
+    return (await lines.text()).trimEnd().split('\n').map((line) => JSON.parse(line));
+}
+
+/// Throws unless all who may delete the node's children may also create them.
+function checkAcl({ path, acl }) {
+    const having = (permission) => (acl ?? []).filter(({ perms }) => perms.includes(permission));
+    const mayCreate = ({ scheme, id }) =>
+        having('c').some((entry) => entry.scheme === 'world' || (entry.scheme === scheme && entry.id === id));
+    if (!having('d').every(mayCreate)) throw new Error(`the ACL of ${path} allows deleting nodes, but not creating them`);
+}
+
+/// Throws if the nodes count for a hard quota that is exceeded.
+async function checkQuotas(nodes) {
+    const stored = await readSubtree(QUOTAS, { data: true }).catch((error) => {
+        if (error.code === 'NoAuth') return []; // an ACL may hide the quotas, and most trees have none
+        throw error;
+    });
+    const texts = new Map(stored.map(({ path, data }) => [path, String(data?.value)]));
+    const figure = (path, name) => Number(texts.get(path)?.match(`${name}=(\\d+)`)?.[1]);
+    for (const limits of texts.keys()) {
+        if (nameOf(limits) !== 'zookeeper_limits') continue;
+        const top = parentOf(limits).slice(QUOTAS.length);
+        const exceeds = (used, limit) => figure(`${parentOf(limits)}/zookeeper_stats`, used) > figure(limits, limit);
+        const applies = ({ path }) => isAtOrBelow(path, top) || isAtOrBelow(top, path);
+        if ((exceeds('count', 'countHardLimit') || exceeds('bytes', 'byteHardLimit')) && nodes.some(applies))
+            throw new Error(`${top} exceeds its hard quota`);
+    }
 }

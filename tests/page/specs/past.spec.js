@@ -80,6 +80,25 @@ test('a delete is final where nobody may create the node again', async ({ at }) 
     await expect(undoButton(page)).toHaveCount(0);
 });
 
+test('a recursive delete is final if an ACL further down forbids creating', async ({ at }) => {
+    await order('create', { nodes: { '/past/deep/closed/node': '' } });
+    await order('permit', { path: '/past/deep/closed', perms: 'rd' });
+    await order('set', { path: '/past/deep', data: 'last' });
+    const page = await at('tree/past/deep');
+    await page.getByRole('button', { name: 'Delete', exact: true }).click();
+    await expect(page.getByRole('dialog')).toContainText(/is final.*ACL of \/past\/deep\/closed/);
+});
+
+test('a delete is final only while a hard quota is exceeded', async ({ at }) => {
+    const quota = '/zookeeper/quota/past/full';
+    const limits = { [`${quota}/zookeeper_limits`]: 'count=-1,bytes=-1=;countHardLimit=2', [`${quota}/zookeeper_stats`]: '' };
+    await order('create', { nodes: { '/past/full/a': '', '/past/full/b': 'second', ...limits } });
+    await deleteShown(await at('tree/past/full/a'), /is final.*\/past\/full exceeds its hard quota/);
+    const page = await at('tree/past/full/b');
+    await page.reload();
+    await deleteShown(page, 'You can undo this.');
+});
+
 test('a delete is final without an archive, once the log is purged', async ({ at }) => {
     const page = await at('tree/traffic', await order('standalone', { purged: true }));
     await deleteShown(page, /is final.*set zabd\.archive\.directory/);
