@@ -154,7 +154,7 @@ export function lagOf({ role, lag_txns, lag_ms }) {
     return lag_txns === 0 ? 'none' : `${count(lag_txns)} txns${lag_ms === null ? '' : `, ${duration(lag_ms)}`}`;
 }
 
-export const addressOf = (server) => `${server.host}:${server.client_port ?? '–'}`;
+export const addressOf = ({ host, client_port }) => (client_port ? `${host}:${client_port}` : host);
 
 function drawServer(server) {
     const fact = (name, value, title = '') => [h('dt', { title }, name), h('dd', value)];

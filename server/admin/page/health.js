@@ -55,7 +55,7 @@ export class HealthLine {
     }
 }
 
-const lost = () => !live.state.connected && live.state.error !== null;
+export const lost = () => !live.state.connected && live.state.error !== null;
 const age = () => `Last answer ${ago(live.state.heard_at)}; all data shown is from then.`;
 
 function nextAttempt() {

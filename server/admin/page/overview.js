@@ -9,6 +9,8 @@ import { clientsOf, namedSession } from './clients.js';
 import { badge, breakable, errorBox, h, loading, meter, panel } from './dom.js';
 import { addressOf, lagOf, stateBadge, stateOf } from './ensemble.js';
 import { bytes, count } from './format.js';
+import { lost } from './health.js';
+import * as live from './live.js';
 import { lockLink, readLocks, waitCycles } from './locks.js';
 import { MetricsHistory } from './metrics_history.js';
 import { poll } from './poll.js';
@@ -20,7 +22,8 @@ const COSTLY_REFRESH_MS = 10_000; // for the search for locks, and for all metri
 const LOAD_SECONDS = 300;
 const LOCKS_SHOWN = 5;
 const CYCLES_SHOWN = 3;
-const VERDICTS = { ok: 'Healthy', warning: 'Needs attention', critical: 'Unhealthy' };
+const VERDICTS = { ok: 'Healthy', warning: 'Needs attention', critical: 'Unhealthy', unknown: 'Health unknown' };
+const UNKNOWN = { health: { level: 'unknown', text: 'this server does not answer' }, servers: [], warnings: [] };
 const LOCK_KINDS = ['lock', 'read_write_lock', 'semaphore']; // in elections, barriers and queues, waiting is normal
 
 const link = (href, ...text) => h('a', { href }, ...text);
@@ -45,6 +48,7 @@ export function open(shell) {
             return contentionView(answer);
         }),
     };
+    const stopListening = live.on('state', () => lost() && health.show({ ensemble: UNKNOWN }));
     shell.setAddress('/api/v1/ensemble');
     shell.view.replaceChildren(
         h(
@@ -59,7 +63,12 @@ export function open(shell) {
             ),
         ),
     );
-    return { close: () => Object.values(parts).forEach((part) => part.stop()) };
+    return {
+        close() {
+            stopListening();
+            Object.values(parts).forEach((part) => part.stop());
+        },
+    };
 }
 
 /// Shows the element that `read(signal)` returns. After a failure, the last one stays below the error.

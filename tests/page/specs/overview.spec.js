@@ -48,6 +48,19 @@ test('warnings and members that are down come with their remedies', async ({ at,
     }
 });
 
+test('the health is unknown while the server of the page hangs', async ({ at, page, stage }) => {
+    const number = stage.followers[0];
+    await at('overview', { server: number });
+    await expect(part(page, 'Health')).toContainText('all 3 servers serve');
+    await order('pause', { number });
+    try {
+        await expect(verdict(page)).toHaveText('Health unknown');
+    } finally {
+        await order('resume', { number });
+    }
+    await expect(part(page, 'Health')).toContainText('all 3 servers serve');
+});
+
 test('only contended locks are listed, the longest queue first, and a deadlock needs attention', async ({ at, page }) => {
     const queues = { a: ['gus', 'hana'], b: ['hana', 'gus', 'ivo'], calm: ['ivo'] };
     for (const [lock, names] of Object.entries(queues))
