@@ -92,7 +92,7 @@ def test_a_raised_timeout_is_in_the_state_of_every_member(peer, tmp_path):
 
 
 @pytest.mark.parametrize("leader", [pytest.param(ZOOKEEPER, marks=mixed.needs_java),
-                                    pytest.param("0.4.0", marks=pytest.mark.full)])
+                                    pytest.param("0.4.0", marks=pytest.mark.older_release)])
 def test_a_timeout_that_the_leader_cannot_replicate_is_not_granted(leader, tmp_path):
     with with_short_timeouts(tmp_path, {3: ZOOKEEPER} if leader == ZOOKEEPER else {}) as ensemble:
         if leader in releases.VERSIONS:

@@ -343,9 +343,9 @@ def test_every_member_has_the_operations_and_keeps_its_flags_while_one_is_down(t
         await_flags(ensemble, FLAGS)
 
 
-@pytest.mark.parametrize("release", releases.since("0.4.0"))
-def test_a_rolling_upgrade_brings_the_flags_and_a_rollback_takes_them(tmp_path, release, monkeypatch):
-    new, old = harness.zabd_binary(), releases.program_of(release)
+@pytest.mark.older_release
+def test_a_rolling_upgrade_brings_the_flags_and_a_rollback_takes_them(tmp_path, monkeypatch):
+    new, old = harness.zabd_binary(), releases.program_of("0.4.0")      # the last release without them
     monkeypatch.setenv("ZABD_BINARY", str(old))
 
     def run(number, program):

@@ -30,9 +30,9 @@ CALLS = """create -p /app/db one; create -s /app/n- two; ls /app; ls -s /app; ls
     sessions -n 1; session show {session}; backup backups {http}; archive now {http}; at {zxid} get /past {http}
     undo /past --to {zxid} --yes {http}; top {http}; bench --seconds 0.1 --clients 1; watch /ticks -n 1; version
     <addWatch /app; <watches; <printwatches; <connect; <close; <history; <redo 0; <removewatches /app/db; <quit
-    <exit"""
-UNRECORDED = {"help", "step-down"}      # for people; in no release yet
-HEAD_ONLY = ("top",)                    # the further lines depend on the load
+    <exit; step-down {http}"""
+UNRECORDED = {"help"}       # for people
+HEAD_ONLY = ("top",)        # the further lines depend on the load
 
 
 def plain(text):
