@@ -5,7 +5,7 @@
 # Clients connect to localhost:2181,localhost:2182,localhost:2183.
 
 x-zabd: &zabd
-  image: zabd:0.5.0
+  image: zabd:0.6.0
   restart: unless-stopped
   read_only: true
   stop_grace_period: 30s
