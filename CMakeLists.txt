@@ -142,7 +142,7 @@ endif()
 
 # --- One target per directory; the LINK lines are the dependency diagram of docs/internals/architecture.md -------------
 
-include(scripts/targets.cmake)
+include(cmake/targets.cmake)
 
 set(zabd_common_libraries zabd_asio fmt::fmt nlohmann_json::nlohmann_json)
 set(zabd_common_headers
@@ -183,7 +183,7 @@ elseif(CMAKE_CXX_COMPILER_ID STREQUAL GNU)      # each request passes through ma
 endif()
 
 if(ZABD_PROFILE)
-    include(scripts/profile.cmake)
+    include(cmake/profile.cmake)
 endif()
 
 # Short fuzzing uses the sanitizer build, and needs to know which branches were taken. ZABD_FUZZ also traces
