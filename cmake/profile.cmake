@@ -1,6 +1,9 @@
 # The two stages of scripts/build-profiled. Only the deterministic libraries take part, and only their branches are
 # counted: profiles of values would record addresses, which differ from run to run.
 
+if(NOT ZABD_PROFILE)
+    return()
+endif()
 if(NOT CMAKE_CXX_COMPILER_ID STREQUAL GNU)
     message(FATAL_ERROR "the profile-guided build needs g++: unset CXX, or use scripts/package --quick")
 endif()
@@ -14,7 +17,7 @@ if(ZABD_PROFILE STREQUAL generate)
     zabd_link_first(zabd-train ${profiled})
 else()
     set(profile_options -fprofile-use -fprofile-partial-training -flto)
-    target_link_options(zabd PRIVATE -flto=${compilers} -w)
+    target_link_options(zabd PRIVATE -flto=${zabd_compilers} -w)
 endif()
 
 foreach(target ${profiled})

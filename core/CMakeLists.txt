@@ -1,1 +1,1 @@
-zabd_folder(zabd_core LINK zabd_znode zabd_session zabd_zab)
+zabd_folder(zabd_core LEVEL HOT LINK zabd_znode zabd_session zabd_zab)

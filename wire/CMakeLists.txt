@@ -1,1 +1,1 @@
-zabd_folder(zabd_wire LINK zabd_base)
+zabd_folder(zabd_wire LEVEL HOT LINK zabd_base)

@@ -1,1 +1,1 @@
-zabd_folder(zabd_zab LINK zabd_wire Boost::headers)
+zabd_folder(zabd_zab LEVEL HOT LINK zabd_wire Boost::headers)

@@ -1,1 +1,1 @@
-zabd_folder(zabd_znode LINK zabd_wire Boost::headers deflate::deflate OpenSSL::Crypto)
+zabd_folder(zabd_znode LEVEL HOT LINK zabd_wire Boost::headers deflate::deflate OpenSSL::Crypto)

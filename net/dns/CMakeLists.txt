@@ -1,1 +1,1 @@
-zabd_folder(zabd_dns COLD LINK zabd_asio)
+zabd_folder(zabd_dns LEVEL COLD LINK zabd_asio)

@@ -1,1 +1,1 @@
-zabd_folder(zabd_http COLD LINK zabd_net)
+zabd_folder(zabd_http LEVEL COLD LINK zabd_net)
