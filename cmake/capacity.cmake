@@ -10,7 +10,7 @@ if(ZABD_MEMORY_MIB)
 endif()
 if(memory_mib GREATER_EQUAL 6144)
     math(EXPR zabd_compilers "${memory_mib} / 3072")
-    set(zabd_group_size 0)
+    set(zabd_group_size -1)       # all files
     set(garbage_collection --param=ggc-min-heapsize=1048576)
 else()
     math(EXPR zabd_compilers "${memory_mib} / 1536")

@@ -16,11 +16,11 @@ endif()
 find_package(Catch2 REQUIRED)
 add_library(zabd_catch INTERFACE)
 target_link_libraries(zabd_catch INTERFACE zabd_options Catch2::Catch2 nlohmann_json::nlohmann_json)
-target_compile_definitions(zabd_catch INTERFACE
-    ZABD_CATCH_VERSION=${Catch2_VERSION_MAJOR} ZABD_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
+target_compile_definitions(zabd_catch INTERFACE ZABD_CATCH_VERSION=${Catch2_VERSION_MAJOR}
     CATCH_CONFIG_FAST_COMPILE)      # an exception in an assertion fails the whole test case
 
-add_library(zabd_catch_main OBJECT catch_main.cpp)
+add_library(zabd_catch_main OBJECT catch_main.cpp source_root.cpp)
+set_source_files_properties(source_root.cpp PROPERTIES COMPILE_DEFINITIONS ZABD_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 target_link_libraries(zabd_catch_main PUBLIC zabd_catch)
 # Catch2's own code, none of ours: what matters is that it compiles soon.
 set_source_files_properties(catch_main.cpp PROPERTIES COMPILE_OPTIONS "-O0;-g0;-fno-sanitize=all")

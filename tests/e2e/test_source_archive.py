@@ -59,10 +59,10 @@ def test_the_build_is_planned_below_an_odd_path_and_within_the_memory(unpacked, 
     plan = (build / "CMakeFiles/rules.ninja").read_text()
     assert re.findall(r"^pool .*\n +depth = (\d+)", plan, re.MULTILINE) == [str(jobs)]
     files = [pathlib.Path(job["file"]) for job in json.loads((build / "compile_commands.json").read_text())]
-    groups = [file.read_text() for file in files if "zabd_admin.dir" in file.parts]
+    groups = [file.read_text() for file in files if file.match("zabd_admin_[0-9].cxx")]
     assert (len(groups) == 1) == whole_folders
-    server = "".join(file.read_text() for file in files if "zabd_server.dir" in file.parts)
-    assert "/server/clients/" in server and "/server/admin/" not in server
+    server = "".join(file.read_text() for file in files if file.match("zabd_server_[0-9].cxx"))
+    assert "server/clients/" in server and "server/admin/" not in server
 
 
 def compile_commands(build):
@@ -75,6 +75,19 @@ def test_the_tests_reuse_the_objects_of_the_first_command(unpacked):
     first = compile_commands(build)
     harness.run("cmake", "-S", unpacked, "--preset", "release")
     assert first.items() < compile_commands(build).items()
+
+
+@pytest.mark.skipif(not shutil.which("ccache"), reason="needs ccache")
+def test_another_clone_compiles_nothing_again(unpacked, tmp_path):
+    """Of a library, of cold code and of a test. The last two have precompiled headers."""
+    objects = [f"{folder}/CMakeFiles/zabd_{name}.dir/zabd_{name}_1.cxx.o"
+               for folder, name in (("base", "base"), ("net/dns", "dns"), ("tests/unit", "unit_layering"))]
+    for number, clone in enumerate([unpacked, shutil.copytree(unpacked, tmp_path / "other")]):
+        log = tmp_path / f"results{number}"
+        harness.run("cmake", "-S", clone, "--preset", "release")
+        harness.run("ninja", "-C", clone / "build/release", *objects, env={**os.environ, "CCACHE_STATSLOG": str(log)})
+    results = log.read_text().split()
+    assert results.count("direct_cache_hit") == results.count("#") >= len(objects), results
 
 
 @pytest.mark.full

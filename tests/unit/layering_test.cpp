@@ -2,6 +2,7 @@
 // use.
 // C++ does not refuse an include by itself, so this takes the compiler's place.
 #include "tests/catch.hpp"
+#include "tests/source_root.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -265,7 +266,7 @@ Findings check(const Sources& sources) {
 
 Sources read_sources() {
     namespace fs = std::filesystem;
-    const fs::path root = ZABD_SOURCE_DIR;
+    const fs::path root = zabd::source_root();
     const std::set<std::string> not_product{"build", "tests", "examples", "docs", "scripts"};
     Sources sources;
     for (const auto& top : fs::directory_iterator{root}) {

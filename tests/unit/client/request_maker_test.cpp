@@ -3,6 +3,7 @@
 
 #include "client/error.hpp"
 #include "tests/catch.hpp"
+#include "tests/source_root.hpp"
 #include "tests/unit/wire/hex.hpp"
 #include "wire/requests.hpp"
 
@@ -19,7 +20,7 @@ namespace {
 
 /// The n-th frame that the client sent in a recorded conversation, without its xid.
 std::string recorded(const std::string& name, std::size_t n) {
-    std::ifstream file(ZABD_SOURCE_DIR "/tests/vectors/client-vectors.json");
+    std::ifstream file(source_root() + "/tests/vectors/client-vectors.json");
     static const auto kVectors = nlohmann::json::parse(file);
     for (const auto& vector : kVectors) {
         if (vector["name"] != name) continue;

@@ -4,6 +4,7 @@
 #include "server/data/restore.hpp"
 #include "storage/recovery.hpp"
 #include "tests/catch.hpp"
+#include "tests/source_root.hpp"
 #include "wire/jute.hpp"
 
 #include <nlohmann/json.hpp>
@@ -18,12 +19,12 @@
 namespace zabd::server {
 
 inline std::filesystem::path archived(const std::string& name) {
-    return std::filesystem::path(ZABD_SOURCE_DIR "/tests/vectors/zookeeper-3.8-data") / name;
+    return std::filesystem::path(source_root() + "/tests/vectors/zookeeper-3.8-data") / name;
 }
 
 inline const nlohmann::json& archived_trees() {
     static const auto trees =
-        nlohmann::json::parse(std::ifstream(ZABD_SOURCE_DIR "/tests/vectors/zookeeper-3.8-data.json"))["directories"];
+        nlohmann::json::parse(std::ifstream(source_root() + "/tests/vectors/zookeeper-3.8-data.json"))["directories"];
     return trees;
 }
 

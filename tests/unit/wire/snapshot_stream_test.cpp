@@ -1,6 +1,7 @@
 #include "wire/snapshot_stream.hpp"
 
 #include "tests/catch.hpp"
+#include "tests/source_root.hpp"
 #include "tests/unit/wire/hex.hpp"
 #include "wire/jute.hpp"
 
@@ -25,7 +26,7 @@ using Elements = std::vector<SnapshotElement>;
 
 /// A file that ZooKeeper 3.8.0 wrote, as the stream it would send.
 std::string real_stream() {
-    std::ifstream file(ZABD_SOURCE_DIR "/tests/vectors/zookeeper-3.8.snapshot.31", std::ios::binary);
+    std::ifstream file(source_root() + "/tests/vectors/zookeeper-3.8.snapshot.31", std::ios::binary);
     const std::string content{std::istreambuf_iterator<char>(file), {}};
     REQUIRE(content.starts_with("ZKSN"));
     const auto body = content.substr(kFileHeaderBytes, content.size() - kFileHeaderBytes - kSealsBytes);

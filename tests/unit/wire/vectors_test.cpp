@@ -1,6 +1,7 @@
 // Recorded conversations with Apache ZooKeeper (tests/vectors/client-vectors.json, which describes its form in its
 // first element): every frame decodes to the recorded fields and encodes to the recorded bytes again.
 #include "tests/catch.hpp"
+#include "tests/source_root.hpp"
 #include "wire/connect.hpp"
 #include "wire/requests.hpp"
 
@@ -239,7 +240,7 @@ private:
 // --- the vectors -----------------------------------------------------------------------------------------------------
 
 Json read_vectors() {
-    std::ifstream file(ZABD_SOURCE_DIR "/tests/vectors/client-vectors.json");
+    std::ifstream file(source_root() + "/tests/vectors/client-vectors.json");
     REQUIRE(file.is_open());
     return Json::parse(file);
 }

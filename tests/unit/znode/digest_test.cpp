@@ -1,6 +1,7 @@
 // The running digest against ZooKeeper's own: a log that a 3.8 server wrote carries its digest behind each transaction.
 #include "replica.hpp"
 #include "tests/catch.hpp"
+#include "tests/source_root.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -13,7 +14,7 @@ namespace zabd::znode {
 namespace {
 
 std::string read_data(const std::string& name) {
-    std::ifstream file(std::string(ZABD_SOURCE_DIR) + "/tests/unit/znode/data/" + name, std::ios::binary);
+    std::ifstream file(source_root() + "/tests/unit/znode/data/" + name, std::ios::binary);
     REQUIRE(file);
     std::ostringstream content;
     content << file.rdbuf();

@@ -2,6 +2,7 @@
 // environment, the test updates the page instead.
 #include "server/config/keys.hpp"
 #include "tests/catch.hpp"
+#include "tests/source_root.hpp"
 
 #include <boost/algorithm/string/replace.hpp>
 #include <fmt/format.h>
@@ -69,7 +70,7 @@ std::string table_on_page(std::span<const ConfigKey> keys) {
 }  // namespace
 
 TEST_CASE("docs/reference/keys.md has the table that the keys generate", "[server][config]") {
-    const auto* file = ZABD_SOURCE_DIR "/docs/reference/keys.md";
+    const auto file = source_root() + "/docs/reference/keys.md";
     const std::string_view head = "| key | default | meaning |\n| --- | --- | --- |\n";
     std::ostringstream text;
     text << std::ifstream(file).rdbuf();

@@ -4,6 +4,7 @@
 #include "storage/zookeeper/log_file.hpp"
 #include "storage/zookeeper/snapshot_file.hpp"
 #include "tests/catch.hpp"
+#include "tests/source_root.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 #include "wire/jute.hpp"
 #include "wire/zookeeper_txn.hpp"
@@ -28,7 +29,7 @@ namespace {
 namespace fs = std::filesystem;
 using wire::OpCode;
 
-const fs::path kArchive = ZABD_SOURCE_DIR "/tests/vectors/zookeeper-3.8-data";
+const fs::path kArchive = source_root() + "/tests/vectors/zookeeper-3.8-data";
 
 std::string read(const fs::path& path) {
     std::ifstream file(path, std::ios::binary);
