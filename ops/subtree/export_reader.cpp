@@ -12,6 +12,7 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <array>
 #include <iterator>
 #include <stdexcept>
 #include <utility>
@@ -20,6 +21,8 @@ namespace zabd::ops::subtree {
 namespace {
 
 using nlohmann::json;
+
+constexpr std::size_t kFieldsNamedMax = 8;  // in a warning
 
 /// Does not leave this file.
 struct BadLine : std::runtime_error {
@@ -83,38 +86,60 @@ void check_path(const std::string& path) {
                                   path.starts_with('/') ? "" : ": it must begin with /"));
 }
 
-znode::Kind kind_named(const std::string& name) {
+std::optional<znode::Kind> kind_named(const std::string& name) {
     if (name == "persistent") return znode::Kind::kPersistent;
     if (name == "ephemeral") return znode::Kind::kEphemeral;
     if (name == "container") return znode::Kind::kContainer;
     if (name == "ttl") return znode::Kind::kTtl;
-    throw BadLine(fmt::format("unknown kind of node: '{}'", printable(name)));
+    return std::nullopt;
 }
 
 void read_kind(const json& line, ExportedNode& node) {
-    node.kind = kind_named(string_of(line, "kind"));
+    const auto& name = string_of(line, "kind");
+    const auto kind = kind_named(name);
+    if (!kind) throw BadLine(fmt::format("unknown kind of node: '{}'", printable(name)));
+    node.kind = *kind;
     if (node.kind == znode::Kind::kTtl) {
         node.ttl_ms = member_of(line, "ttl_ms", json::value_t::number_unsigned).get<std::int64_t>();
         if (node.ttl_ms <= 0 || node.ttl_ms > znode::kTtlMsMax) throw BadLine("\"ttl_ms\" is out of range");
     }
 }
 
-/// All fields but the path have a default, so a misspelt one would empty the node or open it to everybody.
-void check_fields(const json& line) {
-    static const std::vector<std::string> kFields{"path", "data", "data_base64", "null", "acl", "kind", "ttl_ms"};
+/// The missing field that the unknown field `name` seems to stand for, if any.
+std::string misspelt_field(const json& line, const std::string& name) {
+    std::vector<std::string> missing;
+    if (!line.contains("data") && !line.contains("data_base64") && !flag_of(line, "null")) {
+        if (lowered(name) == "value") return "data";
+        missing = {"data", "data_base64", "null"};
+    }
+    for (const auto* field : {"path", "acl"})
+        if (!line.contains(field)) missing.emplace_back(field);
+    // Most lines have no kind, and "line" and "link" are as close to it as "kidn".
+    if (!line.contains("kind") && line.at(name).is_string() && kind_named(string_of(line, name.c_str())))
+        missing.emplace_back("kind");
+    for (const auto& field : missing)
+        if (std::ranges::is_permutation(name, field)) return field;  // "alc" is too short for closest_name()
+    return closest_name(name, missing);
+}
+
+/// Adds the fields without an effect to `ignored`. All fields but the path have a default, so a misspelt one would
+/// empty the node or open it to everybody.
+void check_fields(const json& line, std::set<std::string>& ignored) {
+    constexpr std::array kFields{"path", "data", "data_base64", "null", "acl", "kind", "ttl_ms"};
+    const auto ignore = [&](std::string_view name) {
+        if (ignored.size() <= kFieldsNamedMax) ignored.insert(printable(name));
+    };
     for (const auto& field : line.items()) {
         if (std::ranges::count(kFields, field.key()) != 0) continue;
-        const auto meant = field.key() == "value" ? "data" : closest_name(field.key(), kFields);
-        throw BadLine(fmt::format(
-            "unknown field \"{}\": {}", printable(field.key()),
-            meant.empty() ? fmt::format("the fields are {}", fmt::join(kFields, ", ")) : "write \"" + meant + '"'));
+        if (const auto meant = misspelt_field(line, field.key()); !meant.empty())
+            throw BadLine(fmt::format(R"(unknown field "{}": write "{}")", printable(field.key()), meant));
+        ignore(field.key());
     }
-    if (line.contains("data") && line.contains("data_base64")) throw BadLine(R"(give either "data" or "data_base64")");
-    if (line.contains("ttl_ms") && !line.contains("kind")) throw BadLine(R"("ttl_ms" needs "kind":"ttl")");
+    if (line.contains("data") && line.contains("data_base64")) ignore("data (beside data_base64)");
+    if (line.contains("ttl_ms") && !line.contains("kind")) ignore(R"(ttl_ms (without "kind":"ttl"))");
 }
 
 ExportedNode node_of_zabctl(const json& line) {
-    check_fields(line);
     ExportedNode node{
         .path = string_of(line, "path"), .data = "", .acl = {{wire::kAllPermissions, {"world", "anyone"}}}};
     if (node.path == "/") node.path.clear();
@@ -184,6 +209,7 @@ std::optional<ExportedNode> ExportReader::node_in(std::string_view text) {
     if (++nodes_ == 1 && line.contains("stat")) http_root_ = string_of(line, "path");
     if (http_root_) return node_of_http(line, *http_root_);
     if (line.contains("stat")) throw BadLine("the format is not that of the first node");
+    check_fields(line, ignored_);
     return node_of_zabctl(line);
 }
 
@@ -194,6 +220,13 @@ Result<void> ExportReader::finish() const {
                        fmt::format("the export is cut off after line {}: its end line is missing", lines_));
     }
     return {};
+}
+
+std::optional<std::string> ExportReader::warning() const {
+    if (ignored_.empty()) return std::nullopt;
+    std::vector<std::string> names(ignored_.begin(), ignored_.end());
+    if (names.size() > kFieldsNamedMax) names.back() = "and others";
+    return fmt::format("these fields are ignored: {}", fmt::join(names, ", "));
 }
 
 Result<std::vector<ExportedNode>> read_export(std::string_view text) {

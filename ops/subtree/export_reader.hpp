@@ -5,9 +5,9 @@
 //           The other one is what GET /api/v1/tree/PATH?recursive=true&data=true&acl=true and the admin UI produce.
 //           Paths are absolute, and the last line is {"end":true,"nodes":N}. Of an export of "/", /zookeeper is left
 //           out, as zabctl does.
-// Errors    The reader refuses a malformed line, an unknown field, no node at all, a missing end line, a wrong count,
+// Errors    The reader refuses a malformed line, a misspelt field, no node at all, a missing end line, a wrong count,
 //           and a node whose data or ACL the export lacks or has only in part. Errors are kMalformed, and begin with
-//           "line N: " if one line is at fault.
+//           "line N: " if one line is at fault. Other unknown fields give only a warning.
 // Effects   none.
 #pragma once
 
@@ -18,6 +18,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -46,6 +47,8 @@ public:
     /// nullopt: the line is blank, is the end line, or has a node that is left out.
     [[nodiscard]] Result<std::optional<ExportedNode>> read_line(std::string_view line);
     [[nodiscard]] Result<void> finish() const;
+    /// Names the fields that had no effect in the lines so far.
+    [[nodiscard]] std::optional<std::string> warning() const;
 
 private:
     std::optional<ExportedNode> node_in(std::string_view text);
@@ -53,6 +56,7 @@ private:
     std::size_t lines_ = 0;
     std::size_t nodes_ = 0;                 // also those that are left out
     std::optional<std::string> http_root_;  // set if the first node is in the format of HTTP
+    std::set<std::string> ignored_;         // the first few
     bool ended_ = false;
 };
 

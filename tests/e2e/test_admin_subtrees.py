@@ -304,6 +304,12 @@ def test_an_import_treats_existing_nodes_as_it_is_told(server, zk, base):
     assert (zk.get(base)[0], zk.get_acls(base)[0][0].perms) == (b"new", 23)
 
 
+def test_an_import_warns_of_an_extra_field_and_refuses_a_misspelt_one(server, zk, base):
+    refused(upload(server, f"{base}/a", b'{"path":"","dat":"x"}'), 400, "BadArguments")
+    assert "ignored: note" in upload(server, f"{base}/a", b'{"path":"","data":"x","note":1}').json()["warning"]
+    assert zk.get(f"{base}/a")[0] == b"x"
+
+
 def test_a_faulty_import_writes_nothing(server, tree, zk, base):
     for n in range(4):
         zk.create(f"{base}/a/{n}", LARGE, makepath=True)

@@ -139,14 +139,20 @@ def test_an_import_loses_nothing_by_a_misspelt_or_missing_field(ask, zk, base):
     assert zk.get(base)[0] == b"old"
 
 
+def test_an_empty_acl_and_an_extra_field_give_a_warning(ask, zk, base):
+    assert "open to everybody" in ask("create", f"{base}/a", "x", "").err
+    assert "ignored: note" in ask("import", f"{base}/b", stdin=b'{"path": "", "data": "x", "note": "y"}').err
+    for path in (f"{base}/a", f"{base}/b"):
+        assert zk.get(path)[0] == b"x" and zk.get_acls(path)[0] == zk.get_acls("/")[0]
+
+
 @pytest.mark.parametrize("words, code, cause", [
     ("ls app", FAILED, "as in /app"), ("get /a/", FAILED, "at its end"), ("get /a//b", NO_NODE, "empty name"),
     ("get /a/..", NO_NODE, "whole path"), ("create /\U0001F600", FAILED, "U+1F600"),
     ("multi delete a", FAILED, "as in /a"),
     ("delete /zookeeper", FAILED, "belongs to the server"), ("deleteall / --batch 1", FAILED, "belongs to the server"),
     ("create /no/b", NO_NODE, "/no, the parent"), ("ls / --recursiv", USAGE, "mean --recursive?"),
-    ("create /s x ''", USAGE, "is empty"), ("delete /s -v ''", USAGE, "is empty"),
-    ("lock '' -- true", FAILED, "is empty"),
+    ("delete /s -v ''", USAGE, "is empty"), ("lock '' -- true", FAILED, "is empty"),
     ("lock /l --", USAGE, "is missing"), ("reconfig --remove server.3", USAGE, "only the ids"),
     ("step-down", FAILED, "standalone")])
 def test_an_error_names_its_cause(ask, zk, base, words, code, cause):

@@ -159,10 +159,13 @@ public:
         while (next()) continue;
         in_->clear();
         in_->seekg(start);
+        warning_ = reader_.warning();
         reader_ = {};
         decoder_ = {};
         checked_ = true;
     }
+
+    [[nodiscard]] const std::optional<std::string>& warning() const { return warning_; }
 
     /// nullopt: the end.
     std::optional<ops::subtree::ExportedNode> next() {
@@ -197,6 +200,7 @@ private:
     std::istream* in_ = nullptr;
     LineDecoder decoder_;
     ops::subtree::ExportReader reader_;
+    std::optional<std::string> warning_;
     bool checked_ = false;
 };
 
@@ -225,6 +229,7 @@ class Import : public Command {
     asio::awaitable<void> run(Context& context) override {
         if (!znode::valid_path(path_)) throw failure_of(make_error_code(client::Errc::kBadArguments), path_);
         CheckedExport in(file_);
+        if (in.warning()) context.output.warning(*in.warning());
         auto* client = co_await context.client();
         const auto parent = path_.substr(0, path_.rfind('/'));
         if (!parent.empty()) co_await at(parent, client->ensure_path(parent));

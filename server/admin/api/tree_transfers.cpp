@@ -146,9 +146,12 @@ private:
     client::Client& writer_;
 };
 
-http::Response written_reply(const std::string& path, const ops::subtree::Written& written) {
-    return json_reply(
-        {{"path", path}, {"written", written.nodes}, {"skipped", written.skipped}, {"ephemerals", written.ephemerals}});
+http::Response written_reply(const std::string& path, const ops::subtree::Written& written,
+                             const std::optional<std::string>& warning = {}) {
+    nlohmann::json reply{
+        {"path", path}, {"written", written.nodes}, {"skipped", written.skipped}, {"ephemerals", written.ephemerals}};
+    if (warning) reply["warning"] = *warning;
+    return json_reply(reply);
 }
 
 asio::awaitable<http::Response> relocate(Services& services, const Call& call, bool moves) {
@@ -169,10 +172,10 @@ asio::awaitable<http::Response> relocate(Services& services, const Call& call, b
 }
 
 /// Returns the nodes with their new paths. Yields periodically to other requests.
-asio::awaitable<std::vector<ops::subtree::ExportedNode>> parse_import(std::string_view text, const std::string& root,
+asio::awaitable<std::vector<ops::subtree::ExportedNode>> parse_import(ops::subtree::ExportReader& reader,
+                                                                      std::string_view text, const std::string& root,
                                                                       http::Reservation& memory) {
     const auto executor = co_await asio::this_coro::executor;
-    ops::subtree::ExportReader reader;
     std::vector<ops::subtree::ExportedNode> nodes;
     for (std::size_t lines = 1, path_bytes = 0; !text.empty(); ++lines) {
         const auto line = text.substr(0, text.find('\n'));
@@ -199,12 +202,13 @@ asio::awaitable<http::Response> import_subtree(Services& services, const Call& c
     if (existing == ops::subtree::kExistingNames.end())
         throw BadRequest{"the parameter existing must be fail, skip or overwrite"};
     const auto root = transferable(znode_path(call));
-    auto nodes = co_await parse_import(call.request.body, root, *call.request.memory);
+    ops::subtree::ExportReader reader;
+    auto nodes = co_await parse_import(reader, call.request.body, root, *call.request.memory);
     const auto writer = co_await services.sessions.shared_only(call);
     CallersTree tree(services, call, *writer);
     ops::subtree::Written written;
     co_await ops::subtree::import_nodes(tree, std::move(nodes), existing->second, written);
-    co_return written_reply(root, written);
+    co_return written_reply(root, written, reader.warning());
 }
 
 enum class Transfer : std::uint8_t { kCopy, kMove, kImport };

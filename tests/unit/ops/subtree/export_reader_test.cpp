@@ -69,6 +69,28 @@ TEST_CASE("an export of HTTP that is cut anywhere is refused", "[export]") {
     for (std::size_t size = 0; size + 1 < whole.size(); ++size) CHECK(!read_export(whole.substr(0, size)));
 }
 
+TEST_CASE("fields without an effect are named in a warning", "[export]") {
+    struct Case {
+        std::string fields, named;
+    };
+    const auto c = GENERATE(values<Case>({
+        {R"("note":"y")", "note"},
+        {R"("date":1,"value":2,"link":"y")", "date, link, value"},
+        {R"("acl":["world:anyone:r"],"acls":1)", "acls"},
+        {R"("\u001b":1)", "\\x1b"},
+        {R"("data_base64":"eA==")", "data (beside data_base64)"},
+        {R"("ttl_ms":5)", R"(ttl_ms (without "kind":"ttl"))"},
+        {R"("0":0,"1":0,"2":0,"3":0,"4":0,"5":0,"6":0,"7":0,"8":0,"9":0)", "0, 1, 2, 3, 4, 5, 6, 7, and others"},
+    }));
+    CAPTURE(c.fields);
+    ExportReader reader;
+    REQUIRE(reader.read_line(R"({"path":""})"));
+    CHECK(!reader.warning());
+    const auto node = reader.read_line(R"({"path":"/a","data":"x",)" + c.fields + "}");
+    CHECK(node.value().value().data == "x");
+    CHECK(reader.warning().value() == "these fields are ignored: " + c.named);
+}
+
 TEST_CASE("a faulty export is refused with its line", "[export]") {
     struct Case {
         std::string text, error;
@@ -82,6 +104,10 @@ TEST_CASE("a faulty export is refused with its line", "[export]") {
         {R"({"path":"/../\u001b"})", "line 1: '/../\\x1b' is not a valid path"},
         {R"({"path":"","data":5})", "line 1: \"data\" is missing, or is no string"},
         {R"({"path":"","data_base64":"?"})", "line 1: the data is not base64"},
+        {R"({"pth":""})", R"(line 1: unknown field "pth": write "path")"},
+        {R"({"path":"","Data":"x"})", R"(line 1: unknown field "Data": write "data")"},
+        {R"({"path":"","data":"x","alc":[]})", R"(line 1: unknown field "alc": write "acl")"},
+        {R"({"path":"","knd":"container"})", R"(line 1: unknown field "knd": write "kind")"},
         {R"({"path":"","acl":[]})", "line 1: the ACL is empty"},
         {R"({"path":"","acl":["world:r"]})", "line 1: an entry of the ACL is not"},
         {R"({"path":"","acl":["world:anyone:x"]})", "line 1: 'x' are not permissions"},
