@@ -12,6 +12,7 @@ endif()
 
 # Options. A plain `cmake -B build` makes the programs and the libraries; CMakePresets.json adds the tests.
 option(ZABD_TESTS "Configure tests and benchmarks, which need more packages than the programs (scripts/setup)" OFF)
+option(ZABD_QUICK_BUILD "Optimize fully only what the requests of clients run (cmake/optimization.cmake)" OFF)
 option(ZABD_OPTIMIZE_TESTS "Optimize the tests themselves, which take long to compile and not to run" OFF)
 option(ZABD_GROUPS "Compile the files of a folder as one (cmake/unity.cmake)" ON)
 option(ZABD_FUZZ "Build the fuzz targets and nothing else (needs clang)" OFF)

@@ -13,8 +13,8 @@ target_compile_options(zabd_options INTERFACE
 target_link_options(zabd_options INTERFACE -fsanitize=${ZABD_SANITIZE})
 
 # Optimizing these takes longer than all that the tests do with them.
-foreach(target client contenders net recipes server testing)
-    zabd_use_headers(zabd_${target} zabd_cold)
+foreach(target client net server)
+    zabd_optimize(zabd_${target} COLD)
 endforeach()
 foreach(target asio sasl simple)
     target_compile_options(zabd_${target} PRIVATE -O0)

@@ -6,6 +6,7 @@ set(lock_sources attempts.cpp contenders.cpp grant.cpp grant_monitor.cpp lock.cp
 add_library(zabd_contenders STATIC ${lock_sources})
 target_link_libraries(zabd_contenders PUBLIC zabd_client)
 zabd_group_files(zabd_contenders)
+zabd_optimize(zabd_contenders COLD)
 
-zabd_folder(zabd_recipes EXCEPT ${lock_sources} LINK zabd_contenders)
+zabd_folder(zabd_recipes LEVEL COLD EXCEPT ${lock_sources} LINK zabd_contenders)
 target_link_libraries(zabd_recipes PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)

@@ -1,1 +1,1 @@
-zabd_folder(zabd_testing LINK zabd_client)
+zabd_folder(zabd_testing LEVEL COLD LINK zabd_client)

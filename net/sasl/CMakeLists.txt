@@ -1,1 +1,1 @@
-zabd_folder(zabd_sasl LINK zabd_base sasl2 gssapi_krb5)
+zabd_folder(zabd_sasl LEVEL WARM LINK zabd_base sasl2 gssapi_krb5)

@@ -2,9 +2,7 @@ zabd_folder(zabd_admin LEVEL COLD
     LINK zabd_server zabd_ops zabd_http zabd_contenders nlohmann_json::nlohmann_json prometheus-cpp::core re2::re2)
 # Called for each audited write, and for each node of an export.
 zabd_unit(zabd_admin hot audit/audit_log audit/audit_records json_text node_values)
-zabd_unit(zabd_admin tree LEVEL COLD api/tree_* api/limits api/lock_grants api/long_polls api/past locks/lock_claim caller_sessions)
-zabd_unit(zabd_admin commands LEVEL COLD commands/* metrics/* api/backup api/openapi api/server_info)
-zabd_unit(zabd_admin clients LEVEL COLD api/audit api/load api/locks api/sessions api/slow_requests api/top api/watches client_info)
+zabd_unit(zabd_admin api LEVEL COLD api/* locks/lock_claim caller_sessions client_info)
 
 # Embeds the OpenAPI description as a C++ string.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS api/openapi.json)

@@ -39,7 +39,7 @@ def main():
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=3, help="of each run")
     parser.add_argument("--in-flight", type=int, default=512)
-    parser.add_argument("--build", type=pathlib.Path, default=ROOT / "build" / "release")
+    parser.add_argument("--build", type=pathlib.Path, default=ROOT / "build" / "optimized")
     arguments = parser.parse_args()
 
     programs = contestants.Programs(arguments.build)

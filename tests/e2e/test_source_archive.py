@@ -55,7 +55,8 @@ def test_the_sources_are_found_without_git_and_without_generated_files(unpacked)
 def test_the_build_is_planned_below_an_odd_path_and_within_the_memory(unpacked, capacity, jobs, whole_folders):
     with_programs(unpacked / "scripts", {"capacity": f"echo {capacity}"})
     build = unpacked / "build"
-    harness.run("cmake", "-G", "Ninja", "-S", unpacked, "-B", build)
+    with_programs(unpacked / "scripts", {"setup": "", "with-jemalloc": ""})       # configures, but compiles nothing
+    harness.run(unpacked / "scripts/build", "zabd/zabd")
     plan = (build / "CMakeFiles/rules.ninja").read_text()
     assert re.findall(r"^pool .*\n +depth = (\d+)", plan, re.MULTILINE) == [str(jobs)]
     files = [pathlib.Path(job["file"]) for job in json.loads((build / "compile_commands.json").read_text())]
@@ -75,6 +76,16 @@ def test_the_tests_reuse_the_objects_of_the_first_command(unpacked):
     first = compile_commands(build)
     harness.run("cmake", "-S", unpacked, "--preset", "release")
     assert first.items() < compile_commands(build).items()
+
+
+def test_a_plain_build_optimizes_all_code_and_shares_the_core_with_the_quick_one(unpacked):
+    build = unpacked / "build"
+    harness.run("cmake", "-G", "Ninja", "-S", unpacked, "-B", build)
+    plain = compile_commands(build)
+    assert set(re.findall(r" -O\w+", " ".join(plain.values()))) == {" -O2"}
+    harness.run("cmake", build, "-DZABD_QUICK_BUILD=ON")
+    shared = {pathlib.Path(file).name for file, _ in plain.items() & compile_commands(build).items()}
+    assert shared >= {f"zabd_{name}_1.cxx" for name in ("core", "net", "server", "storage", "wire", "zab", "znode")}
 
 
 @pytest.mark.skipif(not shutil.which("ccache"), reason="needs ccache")

@@ -64,6 +64,14 @@ def test_debug_symbols_are_in_a_package_of_their_own(tmp_path: pathlib.Path) -> 
     assert any(size > MEBIBYTE for size in files_of(package("zabd-dbgsym")).values())
 
 
+def test_all_code_is_fully_optimized(tmp_path: pathlib.Path) -> None:
+    subprocess.run(["dpkg-deb", "--extract", package("zabd-dbgsym"), tmp_path], check=True)
+    units = subprocess.run(["readelf", "--debug-dump=info", "--dwarf-depth=1", *tmp_path.glob("**/.build-id/*/*")],
+                           capture_output=True, text=True).stdout
+    assert all(f"zabd_{name}_1.cxx" in units for name in ("admin", "client", "http", "zabctl"))
+    assert set(re.findall(r" -O\w+", units)) == {" -O2"}
+
+
 def test_libraries_of_two_versions_can_be_installed_beside_each_other() -> None:
     (name,) = (name for name in packages() if re.fullmatch(r"libzabd[0-9.]+", name))
     version = name.removeprefix("libzabd")
