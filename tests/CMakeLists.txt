@@ -1,5 +1,5 @@
-# What ctest runs. The labels unit, sim and e2e are for scripts/test; with -full at their end for scripts/test --full, and
-# with -long for scripts/test --long. The fuzz targets (label fuzz) are in the preset asan, and alone in the preset fuzz.
+# What ctest runs. Each entry has a label, by which a stage of scripts/test selects it (runner/stages.py). The fuzz targets
+# are in the preset asan, and alone in the preset fuzz.
 
 if(ZABD_FUZZ)
     add_subdirectory(fuzz)
@@ -66,4 +66,5 @@ if(zabd_branch_counters)
 endif()
 if(NOT ZABD_SANITIZE)
     add_subdirectory(bench EXCLUDE_FROM_ALL)
+    add_subdirectory(install)
 endif()

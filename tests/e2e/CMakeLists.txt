@@ -1,5 +1,8 @@
 # End to end: pytest with the programs just built. Each file is an entry of ctest.
 
+add_custom_target(e2e-tests)
+add_dependencies(e2e-tests zabd zabctl zabd-client-tests zabd-client-soak zabd-recipes-tests zabd-recipes-contender)
+
 # zabd_e2e_test(<name> <file> <label> <timeout> <arguments of pytest>...)
 function(zabd_e2e_test name file label timeout)
     add_test(NAME e2e/${name} COMMAND ${zabd_pytest} ${CMAKE_CURRENT_SOURCE_DIR}/${file} --server zabd ${ARGN}
@@ -25,38 +28,81 @@ if(ZABD_SANITIZE)       # the client, the recipes, zabctl and the take-over, whi
     return()
 endif()
 
+add_dependencies(e2e-tests zabd_shared zabd_simple_shared)      # some tests install the build
+
 # LD_PRELOAD cannot hold a path with a blank, so the shims go by their names, and LD_LIBRARY_PATH has their folder.
 foreach(shim machine_shim slow_disk_shim full_disk_shim interrupting_shim stalling_shim)
     add_library(zabd_${shim} MODULE ${shim}.cpp)
     target_link_libraries(zabd_${shim} PRIVATE zabd_options ${CMAKE_DL_LIBS})
+    add_dependencies(e2e-tests zabd_${shim})
     string(TOUPPER zabd_${shim} variable)
     list(APPEND zabd_pytest_environment ${variable}=$<TARGET_FILE_NAME:zabd_${shim}>)
 endforeach()
 
-# The mark `full` (pytest.ini) on a whole file moves its entry to scripts/test --full. On some tests, it makes two entries.
-set(mark "(needs_java|mark\\.full|releases\\.since)")
+# --- The label of each file: `features`, unless it is named here ---------------------------------------------------------
+
+macro(zabd_label label)
+    foreach(name ${ARGN})
+        set(label_of_${name} ${label})
+    endforeach()
+endmacro()
+
+# For every change: the binary protocol; the C++ client and its recipes; HTTP; failover; earlier releases; the project.
+zabd_label(e2e
+    vectors own_rules create_flags process clients/kazoo clients/kazoo_recipes clients/kazoo_sessions clients/words
+    client recipes zabctl first_mistakes
+    admin_http admin_tree admin_tree_acls admin_events admin_subtrees http_sessions http_values openapi
+    ensemble ensemble_sessions ensemble_textbook ensemble_nemesis silent_failures hot_restart
+    releases released_headers released_input released_output released_programs
+    hazards manual reference runner)
+zabd_label(library examples programs simple_library source_archive subproject)
+zabd_label(manual documentation)
+zabd_label(previous-release upgrade)
+zabd_label(browser page)
+zabd_label(kubernetes kubernetes_alerts kubernetes_chart kubernetes_pods kubernetes_values)
+zabd_label(applications-long flink solr)
+zabd_label(e2e-long ensemble_rollover kubernetes_cluster kubernetes_max_unavailable kubernetes_scaling kubernetes_upgrades
+    migrate migration_guide mixed_failures mixed_heavy nginx_timeout recipe_sweeps simple_fetched)
+
+# Tests with a mark of pytest.ini get an entry of their own, with the label of that mark.
+set(full "(needs_java|mark\\.full)")
 file(GLOB files RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS test_*.py */test_*.py)
 foreach(file ${files})
     string(REGEX REPLACE "test_(.*)\\.py$" "\\1" name ${file})
     file(READ ${file} text)
-    if(text MATCHES "\npytestmark = [^\n]*${mark}")
-        zabd_e2e_test(${name} ${file} e2e-full 900 -m "not older_release")
-    elseif(text MATCHES ${mark})
-        zabd_e2e_test(${name} ${file} e2e 900 -m "not full and not older_release")
-        zabd_e2e_test(${name}-full ${file} e2e-full 900 -m "full and not older_release")
+    if(DEFINED label_of_${name})
+        set(label ${label_of_${name}})
+    elseif(text MATCHES "\npytestmark = [^\n]*${full}")
+        set(label zookeeper)
     else()
-        zabd_e2e_test(${name} ${file} e2e 900 -m "not older_release")
+        set(label features)
     endif()
+
+    set(rest "not older_release")
     if(text MATCHES "mark\\.older_release|releases\\.since")
         zabd_e2e_test(${name}-releases ${file} releases-long 1800 -m older_release)
     endif()
+    if(text MATCHES "releases\\.since" AND NOT label STREQUAL previous-release)
+        zabd_e2e_test(${name}-previous ${file} previous-release 900 -m previous_release)
+        string(APPEND rest " and not previous_release")
+    endif()
+    if(text MATCHES ${full} AND label MATCHES "^(e2e|features)$")
+        zabd_e2e_test(${name}-full ${file} zookeeper 900 -m "full and ${rest}")
+        string(APPEND rest " and not full")
+    endif()
+    zabd_e2e_test(${name} ${file} ${label} 900 -m ${rest})
 endforeach()
-set_tests_properties(e2e/kubernetes_cluster e2e/mixed_heavy e2e/mixed_failures e2e/migrate e2e/ensemble_rollover
-    e2e/recipe_sweeps e2e/simple_fetched e2e/nginx_timeout PROPERTIES LABELS e2e-long)
+set_tests_properties(e2e/released_programs-full PROPERTIES LABELS library)
+set_tests_properties(e2e/procedures PROPERTIES LABELS "features;manual")
 set_tests_properties(e2e/kubernetes_upgrades e2e/kubernetes_scaling e2e/kubernetes_max_unavailable e2e/migration_guide
-    PROPERTIES LABELS e2e-long TIMEOUT 2400)
-set_tests_properties(e2e/solr e2e/flink PROPERTIES LABELS applications-long RUN_SERIAL ON)      # each has several JVMs
-zabd_e2e_test(kubernetes_scaling-usual test_kubernetes_scaling.py e2e-full 900 -k usual)
+    PROPERTIES TIMEOUT 2400)
+
+# --- Files that run again, with other options ---------------------------------------------------------------------------
+
+zabd_e2e_test(differential-sample test_differential.py samples 900 --operations 5000)
+zabd_e2e_test(mixed-sample test_mixed.py samples 900 -k "every_kind or moves_between")
+zabd_e2e_test(page-sample test_page.py samples 900 --specs "overview browse edit")
+zabd_e2e_test(kubernetes_scaling-usual test_kubernetes_scaling.py kubernetes 900 -k usual)
 
 zabd_e2e_test(differential-long test_differential.py e2e-long 7200 --operations 400000)
 zabd_e2e_test(corruption-long test_corruption.py e2e-long 7200 --stride 1)
@@ -67,12 +113,12 @@ zabd_e2e_test(ensemble_nemesis-long test_ensemble_nemesis.py e2e-long 7200 --rou
 zabd_e2e_test(ensemble_rollover-long test_ensemble_rollover.py e2e-long 7200 --rounds 300)
 zabd_e2e_test(mixed_random-long test_mixed_random.py e2e-long 7200 --rounds 100)
 
-# Beside ZooKeeper 3.9: the most telling tests for every change, and the others in a long stage of their own.
-zabd_e2e_test(differential-3.9 test_differential.py e2e-full 900 --zookeeper 3.9 --operations 5000)
-zabd_e2e_test(mixed-3.9 test_mixed.py e2e-full 900 --zookeeper 3.9 -k "every_kind or moves_between")
-zabd_e2e_test(migration_guide-3.9 test_migration_guide.py e2e-full 900 --zookeeper 3.9 -k "old_files and all-serve")
+# Beside ZooKeeper 3.9: the most telling tests, and the others in a long stage of their own.
+zabd_e2e_test(differential-3.9 test_differential.py zookeeper 900 --zookeeper 3.9 --operations 5000)
+zabd_e2e_test(mixed-3.9 test_mixed.py zookeeper 900 --zookeeper 3.9 -k "every_kind or moves_between")
+zabd_e2e_test(migration_guide-3.9 test_migration_guide.py zookeeper 900 --zookeeper 3.9 -k "old_files and all-serve")
 foreach(name migrate mixed_features)
-    zabd_e2e_test(${name}-3.9 test_${name}.py e2e-full 900 --zookeeper 3.9)
+    zabd_e2e_test(${name}-3.9 test_${name}.py zookeeper 900 --zookeeper 3.9)
 endforeach()
 foreach(name differential mixed mixed_failures mixed_heavy mixed_random reconfig_mixed late_writes link_breaker
         data_directories adoption migration_guide tls_quorum sasl_quorum word_formats)
@@ -83,15 +129,13 @@ endforeach()
 zabd_e2e_test(clients/kazoo-restless clients e2e 600 --server zabd-ensemble -k kazoo)
 zabd_e2e_test(clients/all-restless clients e2e-long 3600 --server zabd-ensemble)
 
-# The Debian packages and the image. They are built once for all these tests.
-add_test(NAME install COMMAND ${zabd_pytest} --durations=5 ${PROJECT_SOURCE_DIR}/tests/install -m "not long")
-set_tests_properties(install PROPERTIES LABELS e2e-full TIMEOUT 3600 ENVIRONMENT "${zabd_pytest_environment}")
+# --- Scheduling ---------------------------------------------------------------------------------------------------------
 
-# The browser needs a processor to itself: beside compilers and Java, single steps of its specs run out of time.
-set_tests_properties(e2e/page PROPERTIES RUN_SERIAL ON COST 300)
+# Solr and Flink have several JVMs each. Beside Java, single steps of the browser's specs run out of time.
+set_tests_properties(e2e/solr e2e/flink e2e/page e2e/page-sample PROPERTIES RUN_SERIAL ON)
 
 # ctest begins with these, which take longest, so that none of them runs alone at the end.
-set_tests_properties(install e2e/mixed e2e/migrate-3.9 e2e/recipes e2e/kill9 e2e/corruption e2e/procedures
+set_tests_properties(e2e/mixed e2e/migrate-3.9 e2e/recipes e2e/kill9 e2e/corruption e2e/procedures
     PROPERTIES COST 200)
 set_tests_properties(e2e/differential e2e/examples e2e/recipes-full e2e/reconfig_mixed
     e2e/ensemble_textbook e2e/ensemble e2e/new_ensemble e2e/tls e2e/self_repair e2e/reconfig e2e/ensemble_nemesis

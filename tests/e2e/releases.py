@@ -49,10 +49,10 @@ CONFIG: dict[str, object] = {**SETTINGS, "4lw.commands.whitelist": "*"}
 
 
 def since(first: str) -> list[Any]:
-    """Parameters for a test: that release and all later ones. The last is for scripts/test --full."""
+    """Parameters for a test: that release and all later ones."""
     *older, previous = VERSIONS[VERSIONS.index(first):]
     return [*(pytest.param(version, marks=pytest.mark.older_release) for version in older),
-            pytest.param(previous, marks=pytest.mark.full)]
+            pytest.param(previous, marks=pytest.mark.previous_release)]
 
 
 def program_of(release: str, *build_options: str) -> pathlib.Path:

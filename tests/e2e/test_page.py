@@ -24,12 +24,13 @@ RUN_SECONDS = 800
 
 
 @pytest.mark.timed
-def test_the_page_in_a_browser(only_zabd, tmp_path):
+def test_the_page_in_a_browser(only_zabd, tmp_path, request):
+    specs = [f"/{name}.spec.js" for name in request.config.getoption("--specs").split()]
     install_playwright()
     with Stage(tmp_path / "stage") as stage:
         environment = {**os.environ, "ZABD_PAGE_STAGE": stage.url, "CI": "1"}
         # Its output goes straight to pytest, which shows it also after a timeout.
-        run = subprocess.run(["npx", "--no-install", "playwright", "test"], cwd=PAGE, env=environment,
+        run = subprocess.run(["npx", "--no-install", "playwright", "test", *specs], cwd=PAGE, env=environment,
                              stdin=subprocess.DEVNULL, timeout=RUN_SECONDS)
         assert run.returncode == 0
 

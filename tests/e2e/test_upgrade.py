@@ -11,8 +11,6 @@ import releases
 from histories import finish, playing
 from split import SplitEnsemble
 
-pytestmark = pytest.mark.full
-
 
 @pytest.fixture(scope="module", params=releases.since("0.1.0"))
 def old_program(request: pytest.FixtureRequest) -> pathlib.Path:

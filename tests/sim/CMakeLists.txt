@@ -5,11 +5,13 @@ list(FILTER sources EXCLUDE REGEX "(main|_test)\\.cpp$")
 add_library(zabd_sim STATIC ${sources})
 target_link_libraries(zabd_sim PUBLIC zabd_server)
 zabd_group_files(zabd_sim)
+zabd_optimize(zabd_sim WARM)
 
 file(GLOB sources CONFIGURE_DEPENDS degraded/*.cpp mishandled/*.cpp)
 add_library(zabd_sim_worlds STATIC ${sources})
 target_link_libraries(zabd_sim_worlds PUBLIC zabd_sim)
 zabd_group_files(zabd_sim_worlds)
+zabd_optimize(zabd_sim_worlds WARM)
 
 set(simulated core znode zab wire storage sim sim_worlds)
 add_executable(zabd-sim main.cpp)
@@ -23,19 +25,22 @@ zabd_link_first(zabd_sim_tests ${simulated})
 string(COMPARE NOTEQUAL "${ZABD_SANITIZE}" "" slow)
 target_compile_definitions(zabd_sim_tests PRIVATE ZABD_SIM_SLOW=${slow})
 
+add_custom_target(sim-tests)
+add_dependencies(sim-tests zabd-sim zabd_sim_tests)
+
 # zabd_sim_test(<name> <label> <command>...)
 function(zabd_sim_test name label)
     add_test(NAME sim/${name} COMMAND ${ARGN})
     set_tests_properties(sim/${name} PROPERTIES LABELS ${label} TIMEOUT 1500)
 endfunction()
 
-if(zabd_sanitizes_briefly)      # scripts/test --long sim builds it, to compare its histories with the release build's
+if(zabd_sanitizes_briefly)      # same_histories builds it, to compare its histories with the release build's
     set_target_properties(zabd_sim zabd_sim_worlds zabd-sim zabd_sim_tests PROPERTIES EXCLUDE_FROM_ALL ON)
     return()
 endif()
 
 zabd_sim_test(disk sim zabd_sim_tests [disk])
-if(ZABD_SANITIZE)       # scripts/test runs the usual seeds itself, to compare their histories with the release build's
+if(ZABD_SANITIZE)       # same_histories runs the usual seeds
     zabd_sim_test(reconfig sim zabd-sim --reconfigure --seeds 20 --report)
     zabd_sim_test(crowded sim zabd-sim --crowded --seeds 6 --report)
     zabd_sim_test(aged sim zabd-sim --aged --from 2 --seeds 3 --report)
@@ -46,6 +51,7 @@ if(ZABD_SANITIZE)       # scripts/test runs the usual seeds itself, to compare t
 endif()
 
 add_subdirectory(scenario)
+add_dependencies(sim-tests zabd-scenarios)
 
 # Always the same seeds, of which three in four are ensembles.
 zabd_sim_test(seeds sim zabd-sim --seeds 40 --report)

@@ -29,7 +29,7 @@ target_link_libraries(zabd_unit_znode PRIVATE ZLIB::ZLIB)     # the digest's CRC
 zabd_catch_program(zabd_unit_layering layering_test.cpp)
 zabd_unit_test(layering zabd_unit_layering)
 
-# [.] are the measurements. A [sweep] repeats with many cases what other tests do with a few, and is left to --full.
+# [.] are the measurements. A [sweep] repeats with many cases what other tests do with a few, and has its own stage.
 zabd_unit_test(zab zabd_unit_zab "~[.]~[sweep]")
 # These take as long as all others together, so they run in two halves.
 zabd_unit_test(storage-checkpoint zabd_unit_storage "[checkpoint],[snapshot]")
@@ -41,4 +41,6 @@ if(NOT zabd_sanitizes_briefly AND NOT ZABD_SANITIZE STREQUAL thread)
         zabd_unit_test(${folder}-sweeps zabd_unit_${folder} [sweep])
         set_tests_properties(unit/${folder}-sweeps PROPERTIES LABELS unit-full)
     endforeach()
+    zabd_unit_test(zab-long zabd_unit_zab [long])
+    set_tests_properties(unit/zab-long PROPERTIES LABELS unit-long TIMEOUT 3600)
 endif()
