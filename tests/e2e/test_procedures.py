@@ -249,7 +249,9 @@ def turn_the_archive_on(site, key, archive_now):
 
 @procedure("backup.md#verify", keys=ARCHIVE)
 def verify(site, commands):
-    site.type(1, block("backup.md#archive", having="archive now"))
+    for path in "/first", "/second":        # the first file is a base backup, and the sample output also has logs
+        create(site[1], path)
+        site.type(1, block("backup.md#archive", having="archive now"))
     site.type(3, commands)
 
 
