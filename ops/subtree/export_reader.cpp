@@ -105,20 +105,27 @@ void read_kind(const json& line, ExportedNode& node) {
     }
 }
 
-/// The missing field that the unknown field `name` seems to stand for, if any.
-std::string misspelt_field(const json& line, const std::string& name) {
+bool resembles_acl(const json& value) {
+    if (!value.is_array() || value.empty() || !value.front().is_string()) return false;
+    const auto word = wire::split_acl_word(value.front().get_ref<const std::string&>());
+    return word && wire::parse_permissions(word->letters);
+}
+
+/// The missing field that an unknown one seems to stand for, if any. The value counts too, because the names are short:
+/// "link" is as close to "kind" as "kidn" is.
+std::string misspelt_field(const json& line, const std::string& name, const json& value) {
     std::vector<std::string> missing;
     if (!line.contains("data") && !line.contains("data_base64") && !flag_of(line, "null")) {
         if (lowered(name) == "value") return "data";
-        missing = {"data", "data_base64", "null"};
+        if (name.ends_with("b64") || name.ends_with("base64")) return "data_base64";
+        if (value.is_string()) missing = {"data", "data_base64"};
+        if (value.is_boolean()) missing = {"null"};
     }
+    if (!line.contains("acl") && resembles_acl(value)) return "acl";
     for (const auto* field : {"path", "acl"})
         if (!line.contains(field)) missing.emplace_back(field);
-    // Most lines have no kind, and "line" and "link" are as close to it as "kidn".
-    if (!line.contains("kind") && line.at(name).is_string() && kind_named(string_of(line, name.c_str())))
+    if (!line.contains("kind") && value.is_string() && kind_named(value.get<std::string>()))
         missing.emplace_back("kind");
-    for (const auto& field : missing)
-        if (std::ranges::is_permutation(name, field)) return field;  // "alc" is too short for closest_name()
     return closest_name(name, missing);
 }
 
@@ -131,7 +138,7 @@ void check_fields(const json& line, std::set<std::string>& ignored) {
     };
     for (const auto& field : line.items()) {
         if (std::ranges::count(kFields, field.key()) != 0) continue;
-        if (const auto meant = misspelt_field(line, field.key()); !meant.empty())
+        if (const auto meant = misspelt_field(line, field.key(), field.value()); !meant.empty())
             throw BadLine(fmt::format(R"(unknown field "{}": write "{}")", printable(field.key()), meant));
         ignore(field.key());
     }

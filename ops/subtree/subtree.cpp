@@ -274,6 +274,11 @@ private:
 
 }  // namespace
 
+std::optional<std::string> Written::warning() const {
+    if (opened == 0) return std::nullopt;
+    return fmt::format("{} existing nodes are now open to everybody, because their lines have no \"acl\"", opened);
+}
+
 asio::awaitable<Written> relocate(Tree& tree, const Relocation& wanted) {
     Relocator relocator(tree, wanted);
     co_return co_await relocator.run();

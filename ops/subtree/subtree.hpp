@@ -38,6 +38,8 @@ struct Written {
     std::size_t ephemerals = 0;  // left out
     std::size_t opened = 0;      // by an import, to everybody, because their lines had no ACL
     bool numbered = false;       // a copy or move has seen names of sequential nodes, whose counters start again
+
+    [[nodiscard]] std::optional<std::string> warning() const;
 };
 
 struct Relocation {

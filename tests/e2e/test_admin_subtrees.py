@@ -302,11 +302,12 @@ def test_an_import_treats_existing_nodes_as_it_is_told(server, zk, base):
     assert (zk.get(base)[0], zk.get(f"{base}/child")[0]) == (b"old", b"x")
     assert upload(server, base, file, "?existing=overwrite").json()["written"] == 2
     assert (zk.get(base)[0], zk.get_acls(base)[0][0].perms) == (b"new", 23)
+    assert "open to everybody" in upload(server, base, b'{"path":""}', "?existing=overwrite").json()["warnings"][0]
 
 
 def test_an_import_warns_of_an_extra_field_and_refuses_a_misspelt_one(server, zk, base):
     refused(upload(server, f"{base}/a", b'{"path":"","dat":"x"}'), 400, "BadArguments")
-    assert "ignored: note" in upload(server, f"{base}/a", b'{"path":"","data":"x","note":1}').json()["warning"]
+    assert "ignored: note" in upload(server, f"{base}/a", b'{"path":"","data":"x","note":1}').json()["warnings"][0]
     assert zk.get(f"{base}/a")[0] == b"x"
 
 

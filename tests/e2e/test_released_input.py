@@ -29,8 +29,8 @@ CALLS = """create /b x world:anyone:cdrwa; create /b -t 9000; create /b -f data;
 CORRECTED = {
     "`-v ''`": {"set /a x -v ''", "delete /a -v ''", "setAcl /a world:anyone:r -v ''"},
     "`-f ''`": {"create /b -f ''", "set /a -f ''"},
-    "without a path": {"elect '' --id ann -- true",
-                       "lock '' --id ann --acl world:anyone:cdrwa --layout both --wait 60 --kill-after 9 -- true x"},
+    "empty path": {"elect '' --id ann -- true",
+                   "lock '' --id ann --acl world:anyone:cdrwa --layout both --wait 60 --kill-after 9 -- true x"},
     "without a program": {"elect /b --id ann -- ''", "elect /b --id ann --"},
 }
 

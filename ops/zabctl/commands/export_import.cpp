@@ -245,9 +245,7 @@ class Import : public Command {
         }
         context.output.show({{"path", path_}, {"imported", written.nodes}, {"skipped", written.skipped}},
                             fmt::format("{} nodes imported, {} skipped", written.nodes, written.skipped));
-        if (written.opened != 0)
-            context.output.warning(fmt::format(
-                "{} existing nodes are now open to everybody, because their lines have no \"acl\"", written.opened));
+        if (const auto warning = written.warning()) context.output.warning(*warning);
         if (written.ephemerals != 0)
             context.output.message(fmt::format("zabctl: {} ephemeral nodes were left out", written.ephemerals));
         if (acls_hidden_ != 0) {

@@ -46,7 +46,7 @@ void CreateOperation::declare(CLI::App& app) {
     app.add_option("acl", acl_words, "ACL as scheme:id:cdrwa,... (default: world:anyone:cdrwa)")
         ->type_name("ACL")
         ->each([](const std::string& words) {
-            if (words.empty()) Output(false).warning("the ACL is empty, so the node is open to everybody");
+            if (words.empty()) Output(false).warning("an empty ACL means open to everybody");
         });
     app.add_flag("-s,--sequential", sequential, "Sequential node: the server appends an increasing number to the name");
     auto* of_session = app.add_flag("-e,--ephemeral", ephemeral, "Ephemeral node: deleted when the session ends");

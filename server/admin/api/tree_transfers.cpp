@@ -147,10 +147,11 @@ private:
 };
 
 http::Response written_reply(const std::string& path, const ops::subtree::Written& written,
-                             const std::optional<std::string>& warning = {}) {
+                             const std::optional<std::string>& of_input = {}) {
     nlohmann::json reply{
         {"path", path}, {"written", written.nodes}, {"skipped", written.skipped}, {"ephemerals", written.ephemerals}};
-    if (warning) reply["warning"] = *warning;
+    for (const auto& warning : {of_input, written.warning()})
+        if (warning) reply["warnings"].push_back(*warning);
     return json_reply(reply);
 }
 

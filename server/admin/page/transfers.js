@@ -20,10 +20,10 @@ function targetField(value) {
     return { field, ready, element: [h('label', 'Target path', field), completePaths(field)] };
 }
 
-function told(verb, { path, written, skipped, ephemerals, warning }) {
+function told(verb, { path, written, skipped, ephemerals, warnings = [] }) {
     const left = [skipped && `${count(skipped)} existing`, ephemerals && `${count(ephemerals)} ephemeral`];
     const without = skipped || ephemerals ? `; left out: ${left.filter(Boolean).join(', ')}` : '';
-    note(`${verb} ${nodes(written)} to ${path}${without}${warning ? `; ${warning}` : ''}`);
+    note([`${verb} ${nodes(written)} to ${path}${without}`, ...warnings].join('; '));
     return path;
 }
 

@@ -91,6 +91,10 @@ TEST_CASE("fields without an effect are named in a warning", "[export]") {
     CHECK(reader.warning().value() == "these fields are ignored: " + c.named);
 }
 
+TEST_CASE("a field whose value cannot be data is no misspelling of it", "[export]") {
+    CHECK(read_export(R"({"path":"","meta":{},"date":1,"full":"y","tags":["a:b:x"]})"));
+}
+
 TEST_CASE("a faulty export is refused with its line", "[export]") {
     struct Case {
         std::string text, error;
@@ -106,7 +110,8 @@ TEST_CASE("a faulty export is refused with its line", "[export]") {
         {R"({"path":"","data_base64":"?"})", "line 1: the data is not base64"},
         {R"({"pth":""})", R"(line 1: unknown field "pth": write "path")"},
         {R"({"path":"","Data":"x"})", R"(line 1: unknown field "Data": write "data")"},
-        {R"({"path":"","data":"x","alc":[]})", R"(line 1: unknown field "alc": write "acl")"},
+        {R"({"path":"","perms":["world:anyone:r"]})", R"(line 1: unknown field "perms": write "acl")"},
+        {R"({"path":"","data_b64":"eA=="})", R"(line 1: unknown field "data_b64": write "data_base64")"},
         {R"({"path":"","knd":"container"})", R"(line 1: unknown field "knd": write "kind")"},
         {R"({"path":"","acl":[]})", "line 1: the ACL is empty"},
         {R"({"path":"","acl":["world:r"]})", "line 1: an entry of the ACL is not"},
