@@ -5,13 +5,11 @@ list(FILTER sources EXCLUDE REGEX "(main|_test)\\.cpp$")
 add_library(zabd_sim STATIC ${sources})
 target_link_libraries(zabd_sim PUBLIC zabd_server)
 zabd_group_files(zabd_sim)
-zabd_optimize(zabd_sim WARM)
 
 file(GLOB sources CONFIGURE_DEPENDS degraded/*.cpp mishandled/*.cpp)
 add_library(zabd_sim_worlds STATIC ${sources})
 target_link_libraries(zabd_sim_worlds PUBLIC zabd_sim)
 zabd_group_files(zabd_sim_worlds)
-zabd_optimize(zabd_sim_worlds WARM)
 
 set(simulated core znode zab wire storage sim sim_worlds)
 add_executable(zabd-sim main.cpp)
