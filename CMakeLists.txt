@@ -36,7 +36,7 @@ zabd_import_library(re2::re2 re2 re2/re2.h)
 include(cmake/compiler.cmake)
 include(cmake/targets.cmake)
 
-# The layers (docs/internals/architecture.md). Each folder is a target, and uses no layer that comes after its own.
+# The layers (docs/internals/architecture.md). Each folder is a target, and uses no later layer: a unit test checks that.
 zabd_layer(base wire)                                                       # ids, time, and ZooKeeper's records
 zabd_layer(znode session zab core)                                          # the deterministic core
 zabd_layer(storage storage/backup net net/dns net/http net/sasl net/tls)    # disk and network

@@ -43,6 +43,7 @@ endforeach()
 
 macro(zabd_label label)
     foreach(name ${ARGN})
+        list(APPEND labelled e2e/${name})
         set(label_of_${name} ${label})
     endforeach()
 endmacro()
@@ -52,7 +53,7 @@ zabd_label(e2e
     vectors own_rules create_flags process clients/kazoo clients/kazoo_recipes clients/kazoo_sessions clients/words
     client recipes zabctl first_mistakes
     admin_http admin_tree admin_tree_acls admin_events admin_subtrees http_sessions http_values openapi
-    ensemble ensemble_sessions ensemble_textbook ensemble_nemesis silent_failures hot_restart
+    ensemble ensemble_sessions ensemble_nemesis silent_failures hot_restart
     releases released_headers released_input released_output released_programs
     hazards manual reference runner)
 zabd_label(library examples programs simple_library source_archive subproject)
@@ -91,7 +92,11 @@ foreach(file ${files})
         string(APPEND rest " and not full")
     endif()
     zabd_e2e_test(${name} ${file} ${label} 900 -m ${rest})
+    list(REMOVE_ITEM labelled e2e/${name})
 endforeach()
+if(labelled)
+    message(FATAL_ERROR "these have a label, but no file: ${labelled}")
+endif()
 set_tests_properties(e2e/released_programs-full PROPERTIES LABELS library)
 set_tests_properties(e2e/procedures PROPERTIES LABELS "features;manual")
 set_tests_properties(e2e/kubernetes_upgrades e2e/kubernetes_scaling e2e/kubernetes_max_unavailable e2e/migration_guide
@@ -105,13 +110,15 @@ zabd_e2e_test(page-sample test_page.py samples 900 --specs "overview browse edit
 zabd_e2e_test(kubernetes_scaling-usual test_kubernetes_scaling.py kubernetes 900 -k usual)
 
 zabd_e2e_test(differential-long test_differential.py e2e-long 7200 --operations 400000)
-zabd_e2e_test(corruption-long test_corruption.py e2e-long 7200 --stride 1)
 zabd_e2e_test(interruption-long test_interruption.py e2e-long 7200 --stride 1)
-zabd_e2e_test(procedures-long test_procedures.py e2e-long 7200 --stride 1)
 zabd_e2e_test(kill9-long test_kill9.py e2e-long 7200 --rounds 500)
-zabd_e2e_test(ensemble_nemesis-long test_ensemble_nemesis.py e2e-long 7200 --rounds 300)
 zabd_e2e_test(ensemble_rollover-long test_ensemble_rollover.py e2e-long 7200 --rounds 300)
-zabd_e2e_test(mixed_random-long test_mixed_random.py e2e-long 7200 --rounds 100)
+foreach(part RANGE 1 5)     # as a whole, each would take too long for one part of a stage
+    zabd_e2e_test(corruption-long-${part} test_corruption.py e2e-long 7200 --stride 1 --part ${part}/5)
+    zabd_e2e_test(procedures-long-${part} test_procedures.py e2e-long 7200 --stride 1 --part ${part}/5)
+    zabd_e2e_test(ensemble_nemesis-long-${part} test_ensemble_nemesis.py e2e-long 7200 --rounds 60)
+    zabd_e2e_test(mixed_random-long-${part} test_mixed_random.py e2e-long 7200 --rounds 20)
+endforeach()
 
 # Beside ZooKeeper 3.9: the most telling tests, and the others in a long stage of their own.
 zabd_e2e_test(differential-3.9 test_differential.py zookeeper 900 --zookeeper 3.9 --operations 5000)

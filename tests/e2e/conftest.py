@@ -29,6 +29,7 @@ def pytest_addoption(parser):
     parser.addoption("--seed", type=int, default=None, help="replays a random test; default: a new seed, printed")
     parser.addoption("--operations", type=int, default=20000, help="length of the differential test")
     parser.addoption("--stride", type=int, help="sweeps of damage, interruption and procedures take every n-th case")
+    parser.addoption("--part", default="1/1", metavar="K/N", help="runs every N-th test, from the K-th on")
     parser.addoption("--specs", default="", help="the browser runs only these files of tests/page/specs")
     parser.addoption("--rounds", type=int, default=None,
                      help="of the kill -9 test (default 50, ZooKeeper 4), of the ensemble's nemesis (4) and rollover (20); "
@@ -38,6 +39,11 @@ def pytest_addoption(parser):
 def pytest_configure(config):
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))        # so that servers are still stopped
     harness.zookeeper_version = config.getoption("--zookeeper")
+
+
+def pytest_collection_modifyitems(config, items):
+    first, step = map(int, config.getoption("--part").split("/"))
+    items[:] = items[first - 1::step]
 
 
 @pytest.hookimpl(hookwrapper=True)

@@ -71,6 +71,8 @@ def test_a_stage_without_tests_or_with_a_failed_build_fails(project):
     with_programs(project / "scripts", {"build": '[ "$3" != unit-tests ]'})
     code, lines = run(project)
     assert (code, lines[-1]) == (1, "0 passed, 2 failed, 0 skipped")
+    with_programs(project / "scripts", {"setup": '[ "$1" != test ]'})
+    assert run(project, "usual", "lint")[1][-1] == "3 passed, 1 failed, 0 skipped"
 
 
 def test_the_parts_of_a_stage_run_each_test_once(project):
@@ -78,7 +80,7 @@ def test_the_parts_of_a_stage_run_each_test_once(project):
     code, lines = run(project, "--long", "packages")
     assert (code, lines[-1]) == (0, "7 passed, 0 failed, 0 skipped")
     assert run(project, "--list", "packages:2") == (0, ["packages:2"])
-    assert run(project, "packages:4")[0] == run(project, "package")[0] == 2
+    assert run(project, "packages:4")[0] == run(project, "package")[0] == run(project, "e2e")[0] == 2
 
 
 @pytest.mark.parametrize("succeeded, output, counts", [
@@ -115,6 +117,9 @@ def test_a_change_runs_the_stages_that_it_touches(project):
     assert touches() == "usual lint manual kubernetes"
     assert touches("tests/e2e/test_a.py") == "lint features"
     assert touches("tests/e2e/test_b.py") == "lint applications"
+    write(project, {"tests/e2e/test_a.py": "\nimport helper", "tests/e2e/helper.py": "read('guide.md')"})
+    assert touches() == "lint features"
+    assert touches("docs/guide.md") == "usual features manual"
     assert touches("unknown/a.cpp").split() == run(project, "--list", "--ci", "--full")[1]
 
 

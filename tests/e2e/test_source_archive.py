@@ -55,8 +55,7 @@ def test_the_sources_are_found_without_git_and_without_generated_files(unpacked)
 def test_the_build_is_planned_below_an_odd_path_and_within_the_memory(unpacked, capacity, jobs, whole_folders):
     with_programs(unpacked / "scripts", {"capacity": f"echo {capacity}"})
     build = unpacked / "build"
-    with_programs(unpacked / "scripts", {"setup": "", "with-jemalloc": ""})       # configures, but compiles nothing
-    harness.run(unpacked / "scripts/build", "zabd/zabd")
+    harness.run("cmake", "-G", "Ninja", "-S", unpacked, "-B", build)
     plan = (build / "CMakeFiles/rules.ninja").read_text()
     assert re.findall(r"^pool .*\n +depth = (\d+)", plan, re.MULTILINE) == [str(jobs)]
     files = [pathlib.Path(job["file"]) for job in json.loads((build / "compile_commands.json").read_text())]
@@ -72,7 +71,8 @@ def compile_commands(build):
 
 def test_the_tests_reuse_the_objects_of_the_first_command(unpacked):
     build = unpacked / "build/release"
-    harness.run("cmake", "-G", "Ninja", "-S", unpacked, "-B", build)
+    with_programs(unpacked / "scripts", {"setup": "", "with-jemalloc": ""})       # configures, but compiles nothing
+    harness.run(unpacked / "scripts/build", "zabd/zabd")
     first = compile_commands(build)
     harness.run("cmake", "-S", unpacked, "--preset", "release")
     assert first.items() < compile_commands(build).items()

@@ -6,7 +6,7 @@ import sys
 import time
 
 from stages import CI, FULL, LONG, STAGES, USUAL
-from steps import Prepare, Step
+from steps import Part, Prepare, run_part
 from tally import Tally
 from touched import changed_since, touched_by
 
@@ -31,7 +31,7 @@ def make_parser() -> argparse.ArgumentParser:
     parser.add_argument("--since", metavar="COMMIT", help="the stages that the changes since this commit touch")
     parser.add_argument("--ci", action="store_true", help="what .ci/run checks, which includes `usual`")
     parser.add_argument("--full", action="store_true", help="all stages but `usual` and the long ones")
-    parser.add_argument("--long", action="store_true", help="the long stages: those that are named, or else all")
+    parser.add_argument("--long", action="store_true", help="all long stages, unless stages are named")
     parser.add_argument("--list", action="store_true", help="print the stages instead of running them")
     return parser
 
@@ -44,7 +44,7 @@ def chosen_names(arguments: argparse.Namespace) -> list[str]:
     return names or [USUAL.name]
 
 
-def parts_of(name: str) -> dict[str, list[Step]]:
+def parts_of(name: str) -> dict[str, Part]:
     """Of STAGE or STAGE:PART, by their names. Empty if there is no such stage or part."""
     stage = STAGES.get(name.partition(":")[0])
     if stage is None:
@@ -54,7 +54,7 @@ def parts_of(name: str) -> dict[str, list[Step]]:
     return {part: steps for part, steps in parts.items() if name in (stage.name, part)}
 
 
-def run(parts: dict[str, list[Step]]) -> int:
+def run(parts: dict[str, Part]) -> int:
     tallies = {name: Tally() for name in parts}
     results = dict.fromkeys(parts, "not finished")
     code = 0
@@ -62,8 +62,7 @@ def run(parts: dict[str, list[Step]]) -> int:
         for name, steps in parts.items():
             print(f"\n=== {name}", flush=True)
             start = time.monotonic()
-            for step in steps:
-                step.run(tallies[name])
+            run_part(steps, tallies[name])
             results[name] = f"{(time.monotonic() - start) / 60:4.1f} min  {tallies[name]}"
     except KeyboardInterrupt:
         code = INTERRUPTED
@@ -71,20 +70,22 @@ def run(parts: dict[str, list[Step]]) -> int:
     for name, tally in tallies.items():
         print(f"{name:18}{results[name]}", *(f"    FAILED: {failure}" for failure in tally.failures), sep="\n")
     total = sum(tallies.values(), Tally())
-    print(f"interrupted after {total}" if code else total)
+    print(f"interrupted; without the step that was running: {total}" if code else total)
     return code or int(total.failed > 0)
 
 
 def main() -> int:
     parser = make_parser()
     arguments = parser.parse_intermixed_args()
+    if {"sim", "e2e"}.intersection(arguments.stages) and not arguments.long:
+        parser.error("the stages sim and e2e take hours, so they need --long; `usual` has their quick tests")
     try:
         names = chosen_names(arguments)
-    except (subprocess.CalledProcessError, FileNotFoundError):
-        parser.error(f"cannot tell what has changed since '{arguments.since}'")
-    parts: dict[str, list[Step]] = {}
+    except (subprocess.CalledProcessError, FileNotFoundError) as error:
+        parser.error(f"--since {arguments.since}: {error}")
+    parts: dict[str, Part] = {}
     for name in names:
-        parts |= parts_of(name) or parser.error(f"there is no stage '{name}'; --help lists them")
+        parts |= parts_of(name) or parser.error(f"there is no stage or part '{name}'; --help lists them")
     if not parts:
         print(f"test: nothing has changed since {arguments.since}", file=sys.stderr)
     if arguments.list:

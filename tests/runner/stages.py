@@ -3,25 +3,27 @@
 import dataclasses
 import pathlib
 
-from steps import Check, Prepare, Step, Tests
+from steps import Check, Part, Prepare, Tests
 
 # For --since. All rows apply that have a beginning of the changed path, and a path without a row runs all of --full.
 FOLDERS = {
     "base/ wire/": "usual features sweeps instructions zookeeper previous-release library asan",
     "znode/ session/ zab/ core/": "usual features sweeps instructions zookeeper previous-release asan",
-    "storage/ server/": "usual features sweeps zookeeper previous-release asan",
+    "storage/ server/": "usual features sweeps zookeeper previous-release manual asan",
+    "server/config/ server/hot_restart/ server/program/ server/system/": "install image kubernetes",
     "net/": "usual features zookeeper previous-release library asan",
     "server/admin/ tests/page/": "samples browser",
     "client/ recipes/": "usual features zookeeper library manual asan",
-    "ops/": "usual features zookeeper manual",
+    "ops/": "usual features zookeeper previous-release manual browser asan",
     "examples/ tests/programs/": "features library manual",
     "deploy/debian/ tests/install/ scripts/package scripts/build-profiled": "install image",
     "deploy/container/ scripts/image": "image kubernetes",
     "deploy/kubernetes/ docs/monitoring/": "kubernetes",
     "docs/ README.md CONTRIBUTING.md tests/hazards.md": "usual manual",
     "scripts/migrate tests/clickhouse/": "zookeeper",
-    "tests/unit/ tests/sim/ tests/vectors/": "usual sweeps",
-    "tests/client/ tests/recipes/": "usual features zookeeper",
+    "tests/unit/": "usual sweeps asan",
+    "tests/sim/": "usual sweeps",
+    "tests/client/ tests/recipes/ tests/vectors/": "usual features zookeeper asan",
     "tests/fuzz/": "asan",
     "tests/bench/ scripts/bench": "instructions zookeeper",
     "tests/releases/": "usual previous-release library",
@@ -35,18 +37,18 @@ class Stage:
     name: str
     summary: str
     setup: str      # the job of scripts/setup
-    parts: tuple[list[Step], ...]
+    parts: tuple[Part, ...]
 
 
-def stage(name: str, summary: str, setup: str, *parts: list[Step]) -> Stage:
+def stage(name: str, summary: str, setup: str, *parts: Part) -> Stage:
     return Stage(name, summary, setup, parts)
 
 
-def divided(count: int, tests: Tests) -> list[list[Step]]:
+def divided(count: int, tests: Tests) -> list[Part]:
     return [[dataclasses.replace(tests, part=(number, count))] for number in range(1, count + 1)]
 
 
-def servers_of(*releases: str) -> list[Step]:
+def servers_of(*releases: str) -> Part:
     """Without a release's commit (exit code 3), the tests that need it are skipped."""
     return [Prepare(f"CXX=clang++-19 tests/releases/build {release} || (($? == 3))") for release in releases]
 
@@ -103,12 +105,12 @@ LONG = [
     stage("sim", "thousands of fixed seeds, new seeds for 20 minutes, and the planted bugs of ensembles", "full",
           *divided(6, Tests("sim-long", "sim-tests")), [Check("tests/sim/same_histories asan")]),
     stage("e2e", "hundreds of rounds of faults; all corruptions, interruptions and procedures; clusters", "all",
-          *divided(11, Tests("e2e-long"))),
+          *divided(19, Tests("e2e-long"))),
     stage("io-threads", "the end-to-end tests of zabd alone with four I/O threads", "test",
           [Tests("e2e features", per_processor=4, environment=IO_THREADS)]),
     stage("busy", "usual and features beside busy loops, with stalls of 2 s", "test",
-          *([Prepare("scripts/build --preset release"), Check(f"tests/busy --stall 2 scripts/test {name}")]
-            for name in ("usual", "features"))),
+          [Prepare("scripts/build --preset release")],
+          *([Check(f"tests/busy --stall 2 scripts/test {name}")] for name in ("usual", "features"))),
     stage("timings", "the upper bounds on time that the tests record; needs an idle machine", "all",
           [Check("scripts/bench timings")]),
     stage("zookeeper-3.9", "all mixed ensembles and conversions beside ZooKeeper 3.9", "full",

@@ -1,10 +1,11 @@
-"""What a stage consists of. A step runs in the project's root, and only records a failure, so the next ones run too."""
+"""What a stage consists of. A step runs in the project's root, and adds its results to a tally."""
 
 import dataclasses
 import os
 import pathlib
 import subprocess
 import tempfile
+from collections.abc import Sequence
 
 from tally import Tally
 
@@ -22,7 +23,7 @@ class Check:
 
 @dataclasses.dataclass(frozen=True)
 class Prepare:
-    """A command of bash that counts only if it fails."""
+    """A command of bash that counts only if it fails. The rest of its part depends on it."""
     command: str
 
     def run(self, tally: Tally) -> bool:
@@ -60,4 +61,12 @@ class Tests:
             tally.add(f"ctest with the labels {self.labels}", False)
 
 
-Step = Check | Prepare | Tests
+Part = Sequence[Check | Prepare | Tests]
+
+
+def run_part(part: Part, tally: Tally) -> None:
+    for step in part:
+        if not isinstance(step, Prepare):
+            step.run(tally)
+        elif not step.run(tally):
+            return

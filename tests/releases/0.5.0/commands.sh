@@ -7,8 +7,7 @@ ln -s "$(command -v zabctl)" zkCli.sh
 zk() { ./zkCli.sh -server "$ZABD_SERVER" "$@"; }
 zk get /app 2>&1
 echo "a missing node: $?"
-zk create /app 2>&1 >>messages
-zk create -s /app/n- x 2>&1 >>messages
+{ zk create /app >>messages && zk create -s /app/n- x >>messages; } 2>&1
 zk ls /app
 zk delete /app 2>&1
 echo "a node with children: $?"
