@@ -117,9 +117,9 @@ def test_a_change_runs_the_stages_that_it_touches(project):
     assert touches() == "usual lint manual kubernetes"
     assert touches("tests/e2e/test_a.py") == "lint features"
     assert touches("tests/e2e/test_b.py") == "lint applications"
-    write(project, {"tests/e2e/test_a.py": "\nimport helper", "tests/e2e/helper.py": "read('guide.md')"})
+    write(project, {"tests/e2e/test_a.py": "\nimport helper", "tests/e2e/helper.py": "read('backup.md')"})
     assert touches() == "lint features"
-    assert touches("docs/guide.md") == "usual features manual"
+    assert touches("docs/backup.md") == "usual features manual"
     assert touches("unknown/a.cpp").split() == run(project, "--list", "--ci", "--full")[1]
 
 
