@@ -89,7 +89,9 @@ TEST_CASE("one daemon continues the session of its parent, which has exited", "[
         const auto daemon = [&, launcher = ::getpid()] {
             while (::getppid() == launcher) ::sched_yield();
             if (notifies) context.notify_fork(asio::io_context::fork_child);
-            const bool continues = !sync_on(context, client) && client.session_id() == session;
+            // Otherwise both share one epoll instance, and by running it the loser would take the winner's events.
+            const bool runs = notifies || client.state() != State::kClosed;
+            const bool continues = runs && !sync_on(context, client) && client.session_id() == session;
             ::close(both_asked[1]);
             char none = 0;
             return ::read(both_asked[0], &none, 1) == 0 && continues;
