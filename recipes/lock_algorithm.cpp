@@ -68,7 +68,7 @@ asio::awaitable<QueuePlace> await_turn(Handle client, std::string node, Deadline
     const std::string path(parent_of(node));
     const auto path_of = [&](std::string_view name) { return name.empty() ? std::string() : child_of(path, name); };
     for (;;) {
-        const auto queue = co_await read_contenders(client, path);
+        auto queue = co_await read_contenders(client, path);
         const auto index = place_of(queue, node.substr(node.rfind('/') + 1));
         if (!index) co_return QueuePlace();
         const auto* blocker = blocker_of(queue, *index);
@@ -86,6 +86,7 @@ asio::awaitable<QueuePlace> await_turn(Handle client, std::string node, Deadline
             continue;
         }
         if (!blocker) co_return place;
+        queue = std::vector<Contender>();  // or n waiters in one process would hold n lists of n
         const bool changed = co_await wait(client, place.blocker, deadline);
         if (!changed) co_return place;
     }
