@@ -30,7 +30,8 @@ ConnectionId id_of(std::uint64_t serial, std::size_t slot) { return ConnectionId
 ConnectionLimiter::Limits limits_of(const ServerOptions& options) {
     return {.per_address_max = options.connections_per_address_max,
             .total_max = options.connections_max == 0 ? kSlotsMax : std::min(options.connections_max, kSlotsMax),
-            .descriptors_max = options.descriptors_max};
+            .descriptors_max = options.descriptors_max,
+            .spare = options.spare_descriptors};
 }
 
 milliseconds sweep_interval(const ServerOptions& options) {

@@ -27,6 +27,7 @@
 #include "base/result.hpp"
 #include "base/system/descriptor.hpp"
 #include "net/listener.hpp"
+#include "net/spare_descriptors.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -147,6 +148,7 @@ struct ServerOptions {
     std::size_t connections_per_address_max = 60;  // 0: no limit
     std::size_t connections_max = 0;               // 0: no limit
     std::size_t descriptors_max = 0;  // a connection takes one, and two during a TLS handshake. 0: no limit
+    std::shared_ptr<SpareDescriptors> spare_descriptors = std::make_shared<SpareDescriptors>();
     std::chrono::milliseconds first_frame_timeout{10'000};
     std::chrono::milliseconds frame_timeout{30'000};
     std::chrono::milliseconds write_grace{10'000};

@@ -18,6 +18,7 @@ bool ConnectionLimiter::try_admit(const std::string& address) {
 void ConnectionLimiter::force_admit(const std::string& address) {
     ++by_address_[address];
     ++total_;
+    offer_spare();
 }
 
 void ConnectionLimiter::release(const std::string& address) {
@@ -25,6 +26,7 @@ void ConnectionLimiter::release(const std::string& address) {
     ZABD_ASSERT(found != by_address_.end());
     if (--found->second == 0) by_address_.erase(found);
     --total_;
+    offer_spare();
 }
 
 void ConnectionLimiter::freeze_clients(std::optional<std::size_t> allowed) {

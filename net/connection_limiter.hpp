@@ -4,7 +4,10 @@
 // answers four-letter words, and can tell why it refuses.
 #pragma once
 
+#include "net/spare_descriptors.hpp"
+
 #include <cstddef>
+#include <memory>
 #include <optional>
 #include <string>
 #include <unordered_map>
@@ -17,8 +20,9 @@ public:
         std::size_t per_address_max = 0;  // 0: none
         std::size_t total_max = 0;        // 0: none
         std::size_t descriptors_max = 0;  // 0: none
+        std::shared_ptr<SpareDescriptors> spare = std::make_shared<SpareDescriptors>();
     };
-    explicit ConnectionLimiter(const Limits& limits) : limits_(limits) {}
+    explicit ConnectionLimiter(const Limits& limits) : limits_(limits) { offer_spare(); }
 
     /// Counts a new connection. If a limit is reached, returns false and does not count it.
     [[nodiscard]] bool try_admit(const std::string& address);
@@ -44,7 +48,10 @@ public:
 
 private:
     [[nodiscard]] bool has_descriptor() const {
-        return limits_.descriptors_max == 0 || total_ + handshakes_ < limits_.descriptors_max;
+        return limits_.descriptors_max == 0 || total_ + handshakes_ + limits_.spare->lent() < limits_.descriptors_max;
+    }
+    void offer_spare() const {
+        limits_.spare->set_own_use({.used = total_ + handshakes_, .max = limits_.descriptors_max});
     }
 
     Limits limits_;
