@@ -198,6 +198,7 @@ void CoreImpl::on(const SnapshotInstalled& installed, Outputs& out) {
     pipeline_.finish_replacement();
     first_in_line_.skip_to(pipeline_.zxid_applied());
     clients_.state_replaced(out);
+    shared_watches_.skipped(out);
     pipeline_.step_zab(installed, out);
 }
 
@@ -223,6 +224,7 @@ void CoreImpl::change_role(const zab::RoleChanged& changed, Outputs& out) {
         router_.stop_serving();
         pipeline_.sessions().stop_serving();
         clients_.handshakes().leader_lost();
+        read_barriers_.leader_lost();
         reaper_.leader_lost();
     }
     role_.change(changed, out);
@@ -249,6 +251,7 @@ void CoreImpl::applied(const Applied& applied, Outputs& out) {
         role_.count_applied(header);
     }
     clients_.applied(applied, out);
+    shared_watches_.applied(applied, out);
     if (!applied.complete) return;
     if (header.type == wire::OpCode::kCloseSession) clients_.replies().disconnect(header.session, out);
     if (pipeline_.standalone())
@@ -269,6 +272,7 @@ void CoreImpl::assert_step_complete() {
 void CoreImpl::run_follow_ups(Outputs& out) {
     role_.note_election();
     clients_.handshakes().detect_key_rotation(out);
+    read_barriers_.submit(out);
     do {
         router_.leader().handle_deferred(out);
         clients_.handshakes().handle_revalidations(out);
@@ -276,6 +280,7 @@ void CoreImpl::run_follow_ups(Outputs& out) {
         router_.leader().answer_learners(out);
         clients_.handshakes().resume_waiting(out);
     } while (clients_.serve_woken_clients(out));
+    read_barriers_.release(out);
     router_.leader().note_requests_handled();
     clients_.release_closed(out);
 }

@@ -30,6 +30,14 @@ struct LookupAnswered {
     ConnectionId connection;
     std::shared_ptr<TreeAnswer> answer;  // not inline, which would make every output larger
 };
+/// Comes once for each ReadBarrier, in their order.
+struct ReadBarrierEnded {
+    bool passed = false;
+};
+struct NodeEvent;
+struct SharedWatchFired {
+    std::shared_ptr<const NodeEvent> event{};  // null: any node may have changed, as by a snapshot from the leader
+};
 /// Whole frames with their prefixes. Several clients may share one range.
 struct SendToClient {
     ConnectionId connection;
@@ -56,7 +64,8 @@ struct CheckSaslToken {
     std::string token;
 };
 
-using ClientOutputs = TypeGroup<SendToClient, CloseClient, PauseClient, AwaitSent, CheckSaslToken, LookupAnswered>;
+using ClientOutputs = TypeGroup<SendToClient, CloseClient, PauseClient, AwaitSent, CheckSaslToken, LookupAnswered,
+                                ReadBarrierEnded, SharedWatchFired>;
 
 // --- storage ---------------------------------------------------------------------------------------------------------
 

@@ -60,6 +60,13 @@ LocalEnd local_end_of(int descriptor) {
 
 LocalEnd local_end_of(const Descriptor& socket) { return local_end_of(socket.get()); }
 
+std::optional<Accepted> as_accepted(Descriptor socket) {
+    tcp::endpoint peer;
+    auto size = static_cast<socklen_t>(peer.capacity());
+    if (::getpeername(socket.get(), peer.data(), &size) != 0) return std::nullopt;
+    return describe(socket.release(), peer);
+}
+
 bool this_process_listens_on(std::uint16_t port) {
     std::error_code error;
     for (std::filesystem::directory_iterator entry{"/proc/self/fd", error}, end; !error && entry != end;

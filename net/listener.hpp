@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 namespace boost::asio {
@@ -38,6 +39,9 @@ struct Accepted {
     std::string unread{};                // already read from the socket, for its next owner
     bool stranger = false;               // see peer_links.hpp
 };
+
+/// For a socket that another process has accepted. nullopt: it is no longer connected.
+[[nodiscard]] std::optional<Accepted> as_accepted(Descriptor socket);
 
 struct LocalEnd {
     std::string address;  // as in Accepted

@@ -21,6 +21,13 @@ namespace zabd::net {
 
 using ListeningSockets = std::vector<Descriptor>;
 
+/// A port on its way to another process, with connections of which nothing is buffered in this one.
+struct HandedPort {
+    std::string name;  // its address and port, as configured
+    ListeningSockets listening{};
+    std::vector<Descriptor> connections{};
+};
+
 /// Blocks for the lookup of a name, 30 s at most.
 Result<ListeningSockets> listen_on(const std::string& host, std::uint16_t port, int backlog);
 /// For a host name that is already resolved.

@@ -3,6 +3,9 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 
+#include <chrono>
+#include <utility>
+
 namespace zabd::server {
 
 void QueryQueue::ask(Query query) {
@@ -10,20 +13,31 @@ void QueryQueue::ask(Query query) {
         const std::lock_guard lock(mutex_);
         if (closed_) return;
         waiting_.push_back(std::move(query));
+        if (std::exchange(posted_, true)) return;
     }
-    boost::asio::post(io_, [this] { run_next(); });
+    boost::asio::post(io_, [this] { run_some(); });
 }
 
-void QueryQueue::run_next() {
-    if (!may_run_()) return boost::asio::post(io_, [this] { run_next(); });
-    Query query;
-    {
-        const std::lock_guard lock(mutex_);
-        if (waiting_.empty()) return;
-        query = std::move(waiting_.front());
-        waiting_.pop_front();
+/// With a handler for each query, thousands of them could run before the event loop next looks at its sockets.
+void QueryQueue::run_some() {
+    constexpr std::chrono::microseconds kTurnMax{200};
+    const auto until = std::chrono::steady_clock::now() + kTurnMax;
+    while (may_run_() && !io_.stopped()) {
+        auto query = take_next();
+        if (!query) return;
+        run_(query);
+        if (std::chrono::steady_clock::now() >= until) break;
     }
-    run_(query);
+    boost::asio::post(io_, [this] { run_some(); });
+}
+
+Queries::Query QueryQueue::take_next() {
+    const std::lock_guard lock(mutex_);
+    posted_ = !waiting_.empty();
+    if (waiting_.empty()) return {};
+    auto query = std::move(waiting_.front());
+    waiting_.pop_front();
+    return query;
 }
 
 void QueryQueue::close() {

@@ -1,6 +1,6 @@
 // Queries that other threads put to a running server: the admin endpoint and metrics do.
 //
-// Threads   ask() is thread-safe. The core thread runs queries one by one, in order, each between two of its turns.
+// Threads   ask() is thread-safe. The core thread runs queries one by one, in order, a few between two of its turns.
 //           Clients wait meanwhile, so a query looks at a thousand nodes at most; longer ones are asked in slices, each
 //           of which returns where the next one begins (core/inspect/inspect.hpp).
 // Errors    The server drops queries that it has not run when it stops, with all that they hold.
@@ -23,6 +23,7 @@ class io_context;
 namespace zabd::server {
 
 using LookupHandler = std::move_only_function<void(core::TreeAnswer)>;
+using BarrierHandler = std::move_only_function<void(bool passed)>;
 
 /// What a query may look at and do. Valid during the query.
 class QueryContext {
@@ -45,6 +46,8 @@ public:
     virtual void connect(const LocalClient& client, Descriptor socket) = 0;
     /// See core::Lookup. The handler is called on the core thread, and must not use the server. A stop drops it.
     virtual void look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler) = 0;
+    /// See core::ReadBarrier. The handler is treated likewise.
+    virtual void add_read_barrier(BarrierHandler handler) = 0;
 
 protected:
     ~QueryContext() = default;
@@ -73,13 +76,16 @@ public:
     void close();
 
 private:
-    void run_next();
+    void run_some();
+    /// Empty: there is none, and the next ask() posts run_some() again.
+    [[nodiscard]] Query take_next();
 
     boost::asio::io_context& io_;
     std::function<bool()> may_run_;
     std::function<void(Query&)> run_;
     std::mutex mutex_;
     bool closed_ = false;        // guarded by mutex_
+    bool posted_ = false;        // guarded by mutex_
     std::deque<Query> waiting_;  // guarded by mutex_
 };
 

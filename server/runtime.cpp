@@ -47,6 +47,9 @@ public:
     }
     [[nodiscard]] Queries& queries() override { return shells_.queries(); }
     [[nodiscard]] DataAccess& data() override { return shells_.data(); }
+    [[nodiscard]] std::shared_ptr<net::SpareDescriptors> spare_descriptors() override {
+        return shells_.spare_descriptors();
+    }
     void set_observer(RuntimeObserver& observer) override { shells_.set_observer(observer); }
     void set_process_context(ProcessContext process) override {
         process_ = std::move(process);
@@ -169,6 +172,7 @@ void Runtime::Impl::on_ready() {
         const auto why = hot_restart::why_unsupported(service_manager_);
         return why.empty() ? process_.on_restart() : failure(ErrorKind::kUnsupported, why);
     });
+    if (auto* observer = shells_.observer()) observer->resume_http();
     process_.on_ready();
 }
 
@@ -199,7 +203,8 @@ void Runtime::Impl::listen_for_successors() {
             reloads_.extend_deadline(process);
     };
     const auto on_handover = [this](hot_restart::Successor successor) {
-        hot_restart_->begin_handover(std::move(successor), shells_.hot_restart_objection(), process_.check_reopening);
+        hot_restart_->begin_handover(std::move(successor), shells_.hot_restart_objection(), process_.check_reopening,
+                                     shells_.observer());
     };
     successors_.emplace(io_, config_.data_dir, service_manager_, on_preload, on_handover);
 }

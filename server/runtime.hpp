@@ -52,6 +52,7 @@ public:
     /// For other threads, until the runtime is destroyed. Queries that are asked before run() wait for it.
     [[nodiscard]] virtual Queries& queries() = 0;
     [[nodiscard]] virtual DataAccess& data() = 0;
+    [[nodiscard]] virtual std::shared_ptr<net::SpareDescriptors> spare_descriptors() = 0;
     /// Call it before run(). `observer` must outlive the runtime.
     virtual void set_observer(RuntimeObserver& observer) = 0;
 

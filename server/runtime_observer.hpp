@@ -7,6 +7,7 @@
 #include "wire/member_message.hpp"
 
 #include <chrono>
+#include <future>
 #include <span>
 
 namespace zabd::server {
@@ -28,10 +29,13 @@ struct StageTimes {
 class RuntimeObserver {
 public:
     virtual void on_event(const core::Event& event, WallTime time) = 0;
+    /// This server has joined a quorum, or lost it. At first it has none.
+    virtual void on_quorum(bool has_quorum) = 0;
+    virtual void on_shared_watch(core::SharedWatchFired fired) = 0;
     virtual void on_audited(std::span<const core::Audited> records) = 0;
     /// How full the queue of audit records is: see core::Backpressure.
     [[nodiscard]] virtual int audit_pressure_percent() const = 0;
-    /// Adds the metrics of the HTTPS ports.
+    /// Adds the metrics of the HTTP ports.
     virtual void add_stats(ServerStats& stats) const = 0;
     virtual void on_stages(const StageTimes& stages) = 0;
     /// A reconfiguration was committed.
@@ -40,6 +44,10 @@ public:
     virtual void on_message(wire::MemberMessage message) = 0;
     /// SIGHUP: another program has renamed the log files. Reopen them under their original names.
     virtual void on_hangup() = 0;
+    /// A hot restart begins: new HTTP requests wait for the next process. Ready when those in flight are answered.
+    [[nodiscard]] virtual std::future<void> pause_http() = 0;
+    /// The hot restart is called off, or this process has completed it.
+    virtual void resume_http() = 0;
 
 protected:
     ~RuntimeObserver() = default;

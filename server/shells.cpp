@@ -115,6 +115,7 @@ void Shells::open_clients() {
             descriptor_limit());
     dns::limit_queries(std::max<std::size_t>(descriptors.lookups, 1));
     options.descriptors_max = descriptors.clients;
+    options.spare_descriptors = spare_descriptors_;
     options.tls = security_.client_tls();
     clients_.open(io_, options);
 }
@@ -144,7 +145,13 @@ void Shells::on_tick() {
     finish_batch();  // or the next inputs would get the time of this tick
     warn_of_address_problems();
     move_client_ports();
+    report_quorum();
     warnings_.log_counts();
+}
+
+void Shells::report_quorum() {
+    const bool now = core_->inspect().status().serving;
+    if (observer_ && std::exchange(has_quorum_, now) != now) observer_->on_quorum(now);
 }
 
 /// A member's host name may resolve to its machine only some time after the start, as is usual in containers.
@@ -252,6 +259,7 @@ void Shells::execute(core::Event& output) {
     if (output.kind == core::Event::Kind::kUnserved) owner_.show_status("clients are not served: " + output.detail);
     if (output.kind == core::Event::Kind::kCompacted) memory_.on_compacted();
     if (output.kind != core::Event::Kind::kRole) return;
+    report_quorum();
     owner_.show_status(output.detail);
     core_.stages().cancel();
     proposals_ = {};

@@ -111,6 +111,7 @@ public:
     [[nodiscard]] StorageShell& storage() { return storage_; }
     [[nodiscard]] MemoryShell& memory() { return memory_; }
     [[nodiscard]] QueryQueue& queries() { return queries_; }
+    [[nodiscard]] const std::shared_ptr<net::SpareDescriptors>& spare_descriptors() const { return spare_descriptors_; }
     [[nodiscard]] DataAccess& data() { return data_; }
     [[nodiscard]] RuntimeObserver* observer() const { return observer_; }
 
@@ -142,6 +143,9 @@ private:
         void look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler) override {
             shells_.clients_.look_up(client, std::move(query), continues, std::move(handler));
         }
+        void add_read_barrier(BarrierHandler handler) override {
+            shells_.clients_.add_read_barrier(std::move(handler));
+        }
 
     private:
         Shells& shells_;
@@ -154,6 +158,7 @@ private:
     template <class Output>
     void execute(Output& output);
     void execute(core::LimitHit& output) { event_log_.write(output); }
+    void execute(core::SharedWatchFired& output) { observer_->on_shared_watch(std::move(output)); }
     void execute(core::SendToPeer& output) { peers_->send(output.link, core_.bytes_of(output)); }
     void execute(core::SendElection& output) { peers_->send_election(output, core_.bytes_of(output)); }
     void execute(core::DistrustData& output);
@@ -161,6 +166,7 @@ private:
     void execute(core::Event& output);
     void execute(core::MembersChanged& output);
     void execute(core::CheckLine& output) { reconfig_.execute(output); }
+    void report_quorum();
     void move_client_ports();
     void warn_of_address_problems();
     [[nodiscard]] HealthShell::ClosedPorts closed_ports();
@@ -175,6 +181,8 @@ private:
     int pressure_percent_ = 0;           // as the core was last told
     bool deferred_work_posted_ = false;  // a RunDeferredWork is posted
     Zxid zxid_applied_;                  // at the last flush()
+    bool has_quorum_ = false;            // as the observer was last told
+    std::shared_ptr<net::SpareDescriptors> spare_descriptors_ = std::make_shared<net::SpareDescriptors>();
     Context context_{*this};
     QueryQueue queries_{io_, [this] { return core_->inspect().is_consistent(); },
                         [this](Queries::Query& query) {

@@ -77,7 +77,8 @@ using NameTest = bool (*)(std::string_view name);
 template <class Place>
 struct NamedNodes {
     std::vector<NodeView> nodes{};
-    std::optional<Place> next{};  // nullopt: there are no more
+    std::vector<std::string> hidden{};  // paths of parents whose children were left out because of ACLs
+    std::optional<Place> next{};        // nullopt: there are no more
     std::size_t looked_at = 0;
 };
 

@@ -256,8 +256,12 @@ NamedNodes<znode::Ephemerals::Key> ephemerals_named(const WalkContext& context, 
     auto entry = slots.lower_bound(from);
     for (; entry != slots.end() && found.looked_at < max; ++entry, ++found.looked_at) {
         const auto& node = tree.at(entry->second);
-        if (test(node.name()) && !highest_unreadable(context, tree.at(node.parent)))
+        if (!test(node.name())) continue;
+        if (const auto& parent = tree.at(node.parent); highest_unreadable(context, parent)) {
+            found.hidden.push_back(tree.path_of(parent));
+        } else {
             found.nodes.push_back(view_of(context, node, false, false));
+        }
     }
     if (entry != slots.end()) found.next = entry->first;
     return found;
@@ -278,8 +282,12 @@ NamedNodes<znode::Slot> parents_of_named(const WalkContext& context, NameTest te
         ++found.looked_at;
         const auto& node = store.at(slot);
         const auto& first = tree.at(node.first_child());
-        if ((fits(first) || fits(tree.at(first.previous_sibling))) && !highest_unreadable(context, node))
+        if (!fits(first) && !fits(tree.at(first.previous_sibling))) continue;
+        if (highest_unreadable(context, node)) {
+            found.hidden.push_back(tree.path_of(node));
+        } else {
             found.nodes.push_back(view_of(context, node, false, false));
+        }
     }
     if (slot < store.slot_count()) found.next = slot;
     return found;

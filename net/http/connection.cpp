@@ -1,55 +1,21 @@
 #include "net/http/connection.hpp"
 
-#include <boost/asio/as_tuple.hpp>
+#include "net/http/response_head.hpp"
+
 #include <boost/asio/error.hpp>
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/use_awaitable.hpp>
-#include <boost/beast/http/status.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/system/system_error.hpp>
 
-#include <algorithm>
-#include <array>
-#include <ctime>
 #include <exception>
-#include <iterator>
 #include <utility>
 
 namespace zabd::admin::http {
 namespace {
 
 namespace asio = boost::asio;
-using std::chrono::milliseconds;
 
-constexpr auto kAsValue = asio::as_tuple(asio::use_awaitable);
-constexpr std::size_t kDrainedBytesMax = 16 << 20;
-
-/// Day and month names are English in every locale.
-std::string http_date() {
-    static constexpr const char* kDays[] = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
-    static constexpr const char* kMonths[] = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
-                                              "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
-    const auto now = std::time(nullptr);
-    std::tm utc{};
-    ::gmtime_r(&now, &utc);
-    std::array<char, 32> rest{};
-    const auto two = [](int value) { return (value < 10 ? "0" : "") + std::to_string(value); };
-    std::strftime(rest.data(), rest.size(), "%Y %H:%M:%S GMT", &utc);
-    return std::string(kDays[utc.tm_wday]) + ", " + two(utc.tm_mday) + " " + kMonths[utc.tm_mon] + " " + rest.data();
-}
-
-bool is_header_value(std::string_view value) {
-    return std::ranges::none_of(value, [](unsigned char c) { return (c < ' ' && c != '\t') || c == 0x7f; });
-}
-
-bool is_header_name(std::string_view name) {
-    return !name.empty() &&
-           std::ranges::none_of(name, [](unsigned char c) { return c <= ' ' || c >= 0x7f || c == ':'; });
-}
-
-constexpr std::size_t kHttpReadBytes = 16 << 10;
-constexpr std::size_t kPieceBytes = 64 << 10;  // bytes per write; write_timeout applies to each
-constexpr milliseconds kFinishTimeout{2000};   // for the client to close the connection
-constexpr milliseconds kNoTimeout{0};
+constexpr std::size_t kCopiedBytesMax = 16 << 10;  // a body up to this size leaves in one write with its framing
 constexpr std::string_view kNoException = "a handler threw an object that is not a std::exception";
 
 std::string chunk_size(std::size_t bytes) {
@@ -59,67 +25,16 @@ std::string chunk_size(std::size_t bytes) {
     return size + "\r\n";
 }
 
+/// `why` is written into JSON without escaping.
+Response refusal_response(unsigned status, std::string_view why) {
+    Response response;
+    response.status = status;
+    response.body = R"({"error":{"code":"Refused","message":")" + std::string(why) + "\"}}\n";
+    response.headers = {{"Cache-Control", "no-store"}, {"X-Content-Type-Options", "nosniff"}};
+    return response;
+}
+
 }  // namespace
-
-asio::awaitable<std::size_t> Transport::read_some(std::span<char> buffer) {
-    for (;;) {
-        if (!socket_.stream().more()) co_await socket_.tcp().async_wait(asio::socket_base::wait_read, kAsValue);
-        if (!socket_.tcp().is_open()) co_return 0;
-        boost::system::error_code error;
-        const auto size = socket_.stream().read_some(buffer, error);
-        if (error != asio::error::would_block) co_return size;
-    }
-}
-
-/// Waits before each write, so that other connections get their turn.
-asio::awaitable<bool> Transport::write(std::string_view bytes) {
-    while (!bytes.empty()) {
-        co_await socket_.tcp().async_wait(asio::socket_base::wait_write, kAsValue);
-        if (!socket_.tcp().is_open()) co_return false;
-        boost::system::error_code error;
-        bytes.remove_prefix(socket_.stream().write_some(bytes, error));
-        if (error && error != asio::error::would_block) co_return false;
-    }
-    co_return true;
-}
-
-bool Transport::peer_has_closed() {
-    if (peer_closed_ || !socket_.tcp().is_open()) return peer_closed_;
-    std::array<char, 1024> discarded{};
-    boost::system::error_code error;
-    socket_.stream().read_some(discarded, error);
-    peer_closed_ = error && error != asio::error::would_block;
-    return peer_closed_;
-}
-
-asio::awaitable<void> Transport::finish() {
-    if (!socket_.tcp().is_open()) co_return;
-    (void)socket_.stream().finish_sending();
-    std::array<char, 16 << 10> discarded{};
-    for (std::size_t drained = 0; drained < kDrainedBytesMax;) {
-        const auto size = co_await read_some(discarded);
-        if (size == 0) co_return;
-        drained += size;
-    }
-}
-
-bool valid_http_headers(const Response& response) {
-    return is_header_value(response.content_type) && std::ranges::all_of(response.headers, [](const auto& header) {
-               return is_header_name(header.first) && is_header_value(header.second);
-           });
-}
-
-std::string http_head(const Response& response, std::optional<std::size_t> length, bool chunked) {
-    std::string head = "HTTP/1.1 " + std::to_string(response.status) + " ";
-    head.append(boost::beast::http::obsolete_reason(boost::beast::http::int_to_status(response.status)));
-    head.append("\r\nDate: ").append(http_date());
-    head += "\r\nConnection: close\r\n";
-    if (!response.content_type.empty()) head += "Content-Type: " + response.content_type + "\r\n";
-    if (length) head += "Content-Length: " + std::to_string(*length) + "\r\n";
-    if (chunked) head += "Transfer-Encoding: chunked\r\n";
-    for (const auto& [name, value] : response.headers) head.append(name).append(": ").append(value).append("\r\n");
-    return head + "\r\n";
-}
 
 asio::awaitable<void> Request::read_body(std::size_t copies) {
     body.reserve(body_bytes);
@@ -130,42 +45,143 @@ asio::awaitable<void> Request::read_body(std::size_t copies) {
     body.shrink_to_fit();
 }
 
-Connection::Connection(asio::io_context& io, std::shared_ptr<Shared> shared, const net::Accepted& accepted)
+// --- a connection's life ---------------------------------------------------------------------------------------------
+
+Permit Shared::admit() {
+    constexpr int kCandidatesMax = 16;
+    auto permit = options.capacity->try_acquire(Capacity::Use::kConnection);
+    for (int tried = 0; !permit && !evictable.empty() && tried < kCandidatesMax; ++tried)
+        permit = evictable.front()->evict();
+    return permit;
+}
+
+Connection::Connection(asio::io_context& io, std::shared_ptr<Shared> shared, const net::Accepted& accepted,
+                       Permit permit, Arrival arrival)
     : shared_(std::move(shared)),
+      permit_(std::move(permit)),
+      refused_(arrival == Arrival::kRefused),
       transport_(io, accepted),
-      deadline_(io),
       parser_({.head_bytes_max = shared_->options.head_bytes_max, .body_bytes_max = shared_->options.body_bytes_max}),
-      remote_address_(accepted.address) {
-    shared_->connections.insert(this);
+      remote_address_(accepted.address),
+      place_(list().insert(list().end(), this)),
+      has_answered_(arrival == Arrival::kInherited),
+      wakeup_(io) {}
+
+Connection::~Connection() { list().erase(place_); }
+
+std::list<Connection*>& Connection::list() const {
+    return refused_ || phase_ == Phase::kBusy || phase_ == Phase::kClosed ? shared_->others : shared_->evictable;
 }
 
-Connection::~Connection() { shared_->connections.erase(this); }
+void Connection::enter(Phase phase) {
+    if (phase_ == Phase::kClosed) return;
+    auto& from = list();
+    phase_ = phase;
+    list().splice(list().end(), from, place_);
+}
 
-asio::awaitable<void> Connection::run(bool refused) {
-    expire_after(shared_->options.request_timeout);
-    if (refused) {
-        co_await send_refusal(503, "too many connections");
-    } else {
-        bool complete = co_await read_head();  // named: g++ 12 miscompiles it as the condition
-        if (complete) complete = co_await answer();
-        if (!complete && parser_.state() == Parser::State::kRefused)
-            co_await send_refusal(parser_.refusal().status, parser_.refusal().why);
+void Connection::begin_idling() {
+    enter(Phase::kIdle);
+    idle_since_ = Clock::now();
+    transport_.expire_after(has_answered_ ? shared_->options.idle_timeout : shared_->options.request_timeout);
+}
+
+asio::awaitable<void> Connection::run() {
+    bool goes_on = true;  // named: g++ 12 miscompiles co_await in a condition
+    if (shared_->tls) goes_on = co_await handshake();
+    if (!goes_on) co_return close();
+    if (refused_) co_await send_refusal(503, "too many connections");
+    while (reusable_) {
+        goes_on = co_await read_head();
+        if (goes_on) goes_on = co_await answer();
+        if (!goes_on) break;
+        has_answered_ = true;
+        // A client that pipelines its requests must not keep the thread.
+        if (parser_.next() != Parser::State::kHead) co_await asio::post(wakeup_.get_executor(), asio::use_awaitable);
     }
-    expire_after(kFinishTimeout);
-    co_await transport_.finish();
-    expire_after(kNoTimeout);
+    if (parser_.state() == Parser::State::kRefused)
+        co_await send_refusal(parser_.refusal().status, parser_.refusal().why);
+    enter(Phase::kLingering);
+    co_await transport_.linger();
+    close();
+}
+
+/// Begins only when the client has sent something. Until then the connection is idle, and needs one descriptor.
+asio::awaitable<bool> Connection::handshake() {
+    begin_idling();
+    co_await await_input();
+    if (!transport_.is_open()) co_return false;
+    enter(Phase::kBusy);
+    transport_.expire_after(kNoTimeout);
+    auto second_descriptor = shared_->options.capacity->try_acquire(Capacity::Use::kBrief);
+    if (!second_descriptor) second_descriptor = shared_->admit();
+    if (!second_descriptor) co_return false;
+    const tls::HandshakeOptions options{.timeout = shared_->options.request_timeout,
+                                        .plain_too = shared_->options.plain_too};
+    co_return co_await transport_.handshake(*shared_->tls, options);
+}
+
+void Connection::close() {
+    enter(Phase::kClosed);
     transport_.close();
+    wake();
 }
 
-/// False: the connection broke, or the parser has refused the request.
-asio::awaitable<bool> Connection::read_head() {
-    std::array<char, kHttpReadBytes> buffer{};
-    while (parser_.state() == Parser::State::kHead) {
-        const auto size = co_await transport_.read_some(buffer);
-        if (size == 0) co_return false;
-        parser_.feed({buffer.data(), size});
+Permit Connection::evict() {
+    if (phase_ == Phase::kIdle && transport_.has_input()) {
+        enter(phase_);
+        return nullptr;
     }
-    co_return parser_.state() != Parser::State::kRefused;
+    // Clients expect that a used connection may be closed, and retry. A new one gets a reason.
+    if (!has_answered_ && phase_ != Phase::kLingering && (!shared_->tls || transport_.tls())) {
+        const auto refusal = refusal_response(503, "too many connections");
+        transport_.write_some(response_head(refusal, {}) + refusal.body);
+    }
+    close();
+    return std::move(permit_);
+}
+
+bool Connection::drain() {
+    constexpr std::chrono::milliseconds kSilence{250};  // a busy client's next request would have come by then
+    if (phase_ == Phase::kIdle && transport_.tls() && Clock::now() - idle_since_ >= kSilence && !transport_.has_input())
+        close();
+    return can_be_handed_over() || phase_ == Phase::kLingering || phase_ == Phase::kClosed;
+}
+
+std::optional<Descriptor> Connection::release() {
+    if (!can_be_handed_over() || !transport_.is_open()) return std::nullopt;
+    return transport_.release();
+}
+
+// --- requests --------------------------------------------------------------------------------------------------------
+
+/// During a pause, the next request stays in the socket.
+asio::awaitable<void> Connection::await_input() {
+    co_await transport_.readable();
+    while (shared_->paused && can_be_handed_over() && transport_.is_open()) {
+        transport_.expire_after(kNoTimeout);
+        wakeup_.expires_at(Clock::time_point::max());
+        co_await wakeup_.async_wait(kAsValue);
+        transport_.expire_after(shared_->options.request_timeout);
+    }
+}
+
+/// False: the connection has ended, or the parser has refused the request.
+asio::awaitable<bool> Connection::read_head() {
+    begin_idling();
+    while (parser_.state() == Parser::State::kHead) {
+        if (phase_ == Phase::kIdle && parser_.has_begun()) {
+            enter(Phase::kHead);
+            transport_.expire_after(shared_->options.request_timeout);
+        }
+        co_await await_input();
+        const auto bytes = transport_.read_some();
+        if (!bytes) co_return false;
+        parser_.feed(*bytes);
+    }
+    enter(Phase::kBusy);
+    transport_.expire_after(kNoTimeout);
+    co_return parser_.state() != Parser::State::kRefused&& transport_.is_open();
 }
 
 asio::awaitable<bool> Connection::read_more(std::string& body, std::uint64_t bytes_max) {
@@ -173,81 +189,107 @@ asio::awaitable<bool> Connection::read_more(std::string& body, std::uint64_t byt
     const bool first = !std::exchange(body_begun_, true);
     if (first && parser_.continue_wanted()) co_await send_bytes("HTTP/1.1 100 Continue\r\n\r\n");
     const auto is_file = [this] { return parser_.known_body_bytes() > kPlainBodyBytesMax; };
-    if (first || is_file()) expire_after(shared_->options.request_timeout);
-    std::array<char, kHttpReadBytes> buffer{};
-    const auto size = co_await transport_.read_some(buffer);
-    const auto state = parser_.feed_body({buffer.data(), size}, body, bytes_max);
-    if (size == 0 || state == Parser::State::kRefused) throw BrokenBody{};
-    if (state == Parser::State::kComplete || is_file()) expire_after(kNoTimeout);
+    if (first || is_file()) transport_.expire_after(shared_->options.request_timeout);
+    co_await transport_.readable();
+    const auto bytes = transport_.read_some();
+    if (!bytes || parser_.feed_body(*bytes, body, bytes_max) == Parser::State::kRefused) throw BrokenBody{};
+    if (parser_.state() == Parser::State::kComplete || is_file()) transport_.expire_after(kNoTimeout);
     co_return true;
 }
 
 Request Connection::take_request() {
+    body_begun_ = woken_ = false;
     auto request = parser_.take_request();
     request.remote_address = remote_address_;
     request.tls = transport_.tls() != nullptr;
     if (request.tls) request.certificate = transport_.tls()->peer_subject();
-    request.hung_up = [weak = weak_from_this()] {
-        const auto self = weak.lock();
-        return self && self->transport_.peer_has_closed();
-    };
-    request.body_source = [this](std::string& body, std::uint64_t bytes_max) { return read_more(body, bytes_max); };
+    request.exchange = this;
     shared_->memory->bytes_max = shared_->options.memory_bytes_max(shared_->memory->bytes_used);
     request.memory = std::make_shared<Reservation>(shared_->memory);
     return request;
 }
 
-/// False: the body is broken, and nothing was sent.
+/// True: another request may follow. If the body is broken, nothing is sent.
 asio::awaitable<bool> Connection::answer() {
-    expire_after(kNoTimeout);
     auto request = take_request();
     const auto memory = request.memory;
-    Response response;
     try {
-        response = co_await shared_->handler(std::move(request));
+        const auto response = co_await shared_->handler(std::move(request));
+        if (valid_http_headers(response)) co_return co_await send(response);
+        report_failure("the response has a header with characters that are not allowed in headers");
     } catch (const BrokenBody&) {
         co_return false;
     } catch (const std::exception& exception) {
         report_failure(exception.what());
-        response = {};
-        response.status = 0;
     } catch (...) {
         report_failure(kNoException);
-        response = {};
-        response.status = 0;
     }
-    if (response.status != 0 && !valid_http_headers(response)) {
-        report_failure("the response has a header with characters that are not allowed in headers");
-        response.status = 0;
-    }
-    if (response.status == 0) {
-        co_await send_refusal(500, "internal error; the cause is in the server's log");
-    } else if (response.stream) {
-        co_await send_stream(response);
-    } else {
-        co_await send(response);
-    }
-    co_return true;
+    co_await send_refusal(500, "internal error; the cause is in the server's log");
+    co_return false;
 }
 
-asio::awaitable<void> Connection::send(const Response& response) {
-    const auto head = http_head(response, response.body.size(), false);
-    if (!co_await send_bytes(head) || parser_.is_head()) co_return;
-    co_await send_bytes(response.body);
+// --- waiting handlers ------------------------------------------------------------------------------------------------
+
+bool Connection::hung_up() {
+    if (hung_up_ || !transport_.is_open()) return hung_up_;
+    const auto bytes = transport_.read_some();
+    hung_up_ = !bytes;
+    if (!bytes || bytes->empty()) return hung_up_;
+    // A few pipelined requests are kept. Once anything is discarded, the connection ends with this response.
+    reusable_ = reusable_ && parser_.state() == Parser::State::kComplete &&
+                parser_.unparsed_bytes() < shared_->options.head_bytes_max;
+    if (reusable_) parser_.feed(*bytes);
+    return false;
 }
 
-/// `why` is written into JSON without escaping.
+void Connection::watch_for_hang_up() {
+    if (hung_up_ || !transport_.is_open() || std::exchange(watches_, true)) return;
+    transport_.on_readable([weak = weak_from_this()] {
+        const auto self = weak.lock();
+        if (!self) return;
+        self->watches_ = false;
+        if (self->handler_waits_) self->hung_up() ? self->wake() : self->watch_for_hang_up();
+    });
+}
+
+asio::awaitable<void> Connection::wait_until(Clock::time_point deadline) {
+    if (!woken_) {
+        handler_waits_ = true;
+        watch_for_hang_up();
+        wakeup_.expires_at(deadline);
+        co_await wakeup_.async_wait(kAsValue);
+    }
+    woken_ = handler_waits_ = false;
+}
+
+void Connection::wake() {
+    woken_ = true;
+    wakeup_.cancel();
+}
+
+// --- responses -------------------------------------------------------------------------------------------------------
+
+/// True: another request may follow.
+asio::awaitable<bool> Connection::send(const Response& response) {
+    reusable_ = reusable_ && parser_.state() == Parser::State::kComplete && parser_.wants_keep_alive() &&
+                (!response.stream || parser_.accepts_chunks()) && !(shared_->paused && transport_.tls());
+    const auto body = parser_.is_head() || response.stream ? std::string_view() : response.body;
+    auto head = response_head(response, {.is_http_1_1 = parser_.accepts_chunks(), .keep_alive = reusable_});
+    if (body.size() <= kCopiedBytesMax) head.append(body);
+    if (const auto rest = transport_.write_some(head); !rest.empty()) co_await send_bytes(rest);
+    if (body.size() > kCopiedBytesMax) co_await send_bytes(body);
+    if (response.stream && !parser_.is_head() && transport_.is_open()) co_await send_stream(response);
+    co_return reusable_&& transport_.is_open();
+}
+
 asio::awaitable<void> Connection::send_refusal(unsigned status, std::string_view why) {
-    Response response;
-    response.status = status;
-    response.body = R"({"error":{"code":"Refused","message":")" + std::string(why) + "\"}}\n";
-    response.headers = {{"Cache-Control", "no-store"}, {"X-Content-Type-Options", "nosniff"}};
+    enter(Phase::kBusy);
+    reusable_ = false;
+    const auto response = refusal_response(status, why);
     co_await send(response);
 }
 
 asio::awaitable<void> Connection::send_stream(const Response& response) {
-    const auto head = http_head(response, std::nullopt, parser_.accepts_chunks());
-    if (!co_await send_bytes(head) || parser_.is_head()) co_return;
     bool complete = false;
     try {
         co_await response.stream(*this);
@@ -267,38 +309,21 @@ asio::awaitable<void> Connection::send_stream(const Response& response) {
 
 asio::awaitable<void> Connection::write(std::string_view bytes) {
     if (bytes.empty()) co_return;  // a chunk of size 0 would end the body
-    expire_after(shared_->options.write_timeout);
-    const auto size = parser_.accepts_chunks() ? chunk_size(bytes.size()) : std::string{};
-    const std::string_view end = parser_.accepts_chunks() ? "\r\n" : "";
-    bool taken = co_await send_bytes(size);
-    if (taken) taken = co_await send_bytes(bytes);
-    if (taken) taken = co_await send_bytes(end);
-    expire_after(kNoTimeout);
+    auto framed = parser_.accepts_chunks() ? chunk_size(bytes.size()) : std::string{};
+    if (bytes.size() > kCopiedBytesMax) {
+        co_await send_bytes(framed);
+        co_await send_bytes(bytes);
+        framed.clear();
+    } else {
+        framed.append(bytes);
+    }
+    if (parser_.accepts_chunks()) framed.append("\r\n");
+    const bool taken = co_await send_bytes(framed);
     if (!taken) throw boost::system::system_error(asio::error::broken_pipe);
 }
 
-/// True if all bytes were written.
 asio::awaitable<bool> Connection::send_bytes(std::string_view bytes) {
-    while (!bytes.empty()) {
-        const auto piece = bytes.substr(0, kPieceBytes);
-        bytes.remove_prefix(piece.size());
-        expire_after(shared_->options.write_timeout);
-        const bool written = co_await transport_.write(piece);
-        if (!written) co_return false;
-    }
-    co_return true;
-}
-
-void Connection::expire_after(milliseconds timeout) {
-    if (timeout == kNoTimeout) {
-        deadline_.cancel();
-        return;
-    }
-    deadline_.expires_after(timeout);
-    deadline_.async_wait([weak = weak_from_this()](const boost::system::error_code& error) {
-        const auto self = weak.lock();
-        if (!error && self) self->transport_.close();
-    });
+    return transport_.write(bytes, shared_->options.write_timeout);
 }
 
 void Connection::report_failure(std::string_view why) const {

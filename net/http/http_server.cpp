@@ -3,62 +3,62 @@
 #include "net/listener.hpp"
 
 #include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/post.hpp>
 #include <unistd.h>
 
 #include <exception>
 #include <utility>
+#include <vector>
 
 namespace zabd::admin::http {
 namespace {
 
 namespace asio = boost::asio;
 
-constexpr int kBacklog = 128;
-/// Connections beyond connections_max that still get the answer 503; further ones are only closed.
-constexpr std::size_t kRefusedMax = 64;
+constexpr int kBacklog = -1;  // the system's maximum: thousands of waiters reconnect at once
 
 }  // namespace
 
-struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
+struct Server::Impl {
     Impl(asio::io_context& context, Options options, Handler handler)
         : io(context),
           shared(std::make_shared<Shared>(Shared{.options = std::move(options), .handler = std::move(handler)})) {}
 
-    void handle_connection(const net::Accepted& accepted) {
-        const auto descriptors = shared->connections.size() + 2 * handshakes + (tls ? 2 : 1);
-        if (shared->connections.size() + handshakes >= shared->options.connections_max + kRefusedMax ||
-            descriptors > shared->options.descriptors_max) {
+    [[nodiscard]] std::vector<Connection*> connections() const {
+        std::vector<Connection*> all(shared->evictable.begin(), shared->evictable.end());
+        all.insert(all.end(), shared->others.begin(), shared->others.end());
+        return all;
+    }
+
+    Result<void> open_tls() {
+        if (shared->options.tls) tls = ZABD_TRY(tls::Endpoint::open(*shared->options.tls));
+        shared->tls = tls.get();
+        return {};
+    }
+
+    void accept_from(net::ListeningSockets listening) {
+        listener = net::Listener::adopt(io, std::move(listening), kBacklog,
+                                        [this](const auto& one) { serve(one, Connection::Arrival::kNew); });
+        port = listener->port();
+    }
+
+    void set_paused(bool paused) const {
+        shared->paused = paused;
+        for (auto* connection : connections()) connection->wake();
+    }
+
+    void serve(const net::Accepted& accepted, Connection::Arrival arrival) {
+        auto permit = shared->admit();
+        if (!permit) {
+            arrival = Connection::Arrival::kRefused;
+            permit = shared->options.capacity->try_acquire(Capacity::Use::kBrief);
+        }
+        if (!permit) {
             ::close(accepted.descriptor);
             return;
         }
-        if (!tls) return serve(accepted);
-        ++handshakes;
-        const tls::HandshakeOptions options{.timeout = shared->options.request_timeout,
-                                            .plain_too = shared->options.plain_too};
-        const auto socket = std::make_shared<Descriptor>(accepted.descriptor);
-        tls->accept(socket->get(), options,
-                    [weak = weak_from_this(), &io = io, accepted, socket](const tls::Handshake& handshake) {
-                        asio::post(io, [weak, accepted, socket, handshake] {
-                            if (const auto self = weak.lock()) self->on_handshake(accepted, *socket, handshake);
-                        });
-                    });
-    }
-
-    void on_handshake(net::Accepted accepted, Descriptor& socket, const tls::Handshake& handshake) {
-        --handshakes;
-        if (listeners.empty() || (!handshake.stream && !handshake.plain)) return;
-        accepted.descriptor = socket.release();
-        accepted.tls = handshake.stream;
-        serve(accepted);
-    }
-
-    void serve(const net::Accepted& accepted) {
-        const bool refused = shared->connections.size() >= shared->options.connections_max;
-        const auto connection = std::make_shared<Connection>(io, shared, accepted);
-        auto task = connection->run(refused);
+        const auto connection = std::make_shared<Connection>(io, shared, accepted, std::move(permit), arrival);
+        auto task = connection->run();
         auto done = [connection, shared = shared](const std::exception_ptr& exception) {
             if (!exception || !shared->options.on_failure) return;
             try {
@@ -73,34 +73,69 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
     asio::io_context& io;
     std::shared_ptr<Shared> shared;
     std::unique_ptr<tls::Endpoint> tls;
-    std::size_t handshakes = 0;
-    std::vector<std::unique_ptr<net::Listener>> listeners;
+    std::unique_ptr<net::Listener> listener;
+    std::uint16_t port = 0;
+    net::HandedPort parked;  // while paused
 };
 
 Server::Server(asio::io_context& io, Options options, Handler handler)
-    : impl_(std::make_shared<Impl>(io, std::move(options), std::move(handler))) {}
+    : impl_(std::make_unique<Impl>(io, std::move(options), std::move(handler))) {}
 
 Server::~Server() { stop(); }
 
 Result<void> Server::listen(const std::string& address, std::uint16_t port) {
-    const auto& options = impl_->shared->options;
-    if (!impl_->tls && options.tls) impl_->tls = ZABD_TRY(tls::Endpoint::open(*options.tls));
-    auto on_accept = [weak = impl_->weak_from_this()](const net::Accepted& accepted) {
-        if (const auto self = weak.lock()) return self->handle_connection(accepted);
-        ::close(accepted.descriptor);
-    };
-    auto listener = ZABD_TRY(net::Listener::open(impl_->io, address, port, kBacklog, std::move(on_accept)));
-    impl_->listeners.push_back(std::move(listener));
+    ZABD_TRY(impl_->open_tls());
+    auto listening = ZABD_TRY(net::listen_on(address, port, kBacklog));
+    impl_->accept_from(std::move(listening));
     return {};
 }
 
-std::uint16_t Server::port() const { return impl_->listeners.empty() ? 0 : impl_->listeners.front()->port(); }
+Result<void> Server::inherit(net::HandedPort port) {
+    ZABD_TRY(impl_->open_tls());
+    impl_->port = net::local_end_of(port.listening.at(0)).port;
+    impl_->parked = std::move(port);
+    impl_->set_paused(true);
+    return {};
+}
+
+std::uint16_t Server::port() const { return impl_->port; }
 
 const tls::Endpoint* Server::tls() const { return impl_->tls.get(); }
 
-void Server::stop() {
-    impl_->listeners.clear();
-    for (auto* connection : impl_->shared->connections) connection->close();
+void Server::pause() {
+    if (!impl_->listener) return;
+    impl_->parked.listening = impl_->listener->duplicate();
+    if (impl_->parked.listening.empty()) return;  // no descriptor is left, so the next process binds the port anew
+    impl_->listener.reset();
+    impl_->set_paused(true);
+}
+
+bool Server::drain() {
+    bool drained = true;
+    for (auto* connection : impl_->connections()) drained &= connection->drain();
+    return drained;
+}
+
+void Server::resume() {
+    auto parked = std::exchange(impl_->parked, {});
+    if (parked.listening.empty()) return;
+    impl_->set_paused(false);
+    impl_->accept_from(std::move(parked.listening));
+    for (auto& socket : parked.connections)
+        if (const auto accepted = net::as_accepted(std::move(socket)))
+            impl_->serve(*accepted, Connection::Arrival::kInherited);
+}
+
+net::HandedPort Server::stop() {
+    auto parked = std::exchange(impl_->parked, {});
+    impl_->listener.reset();
+    impl_->shared->paused = true;
+    for (auto* connection : impl_->connections()) {
+        if (auto socket = parked.listening.empty() ? std::nullopt : connection->release())
+            parked.connections.push_back(std::move(*socket));
+        connection->close();
+    }
+    return parked;
 }
 
 }  // namespace zabd::admin::http

@@ -38,6 +38,7 @@ void Reservation::reserve_now(std::size_t bytes) {
 }
 
 boost::asio::awaitable<void> Reservation::reserve(std::size_t bytes) {
+    if (try_reserve(bytes)) co_return;
     constexpr std::chrono::milliseconds kRetryInterval{10};
     const auto deadline = std::chrono::steady_clock::now() + pool_->wait_max;
     boost::asio::steady_timer pause(co_await boost::asio::this_coro::executor);

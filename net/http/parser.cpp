@@ -1,11 +1,10 @@
 #include "net/http/parser.hpp"
 
 #include "base/assert.hpp"
-#include "base/number.hpp"
 #include "base/text.hpp"
 
 #include <boost/asio/buffer.hpp>
-#include <boost/beast/http/empty_body.hpp>
+#include <boost/beast/http/buffer_body.hpp>
 #include <boost/beast/http/error.hpp>
 #include <boost/beast/http/parser.hpp>
 
@@ -18,12 +17,6 @@ namespace {
 
 namespace beast = boost::beast;
 
-Parser::Refusal refusal_of(const boost::beast::error_code& error) {
-    if (error == beast::http::error::header_limit) return {431, "the head of the request is too large"};
-    if (error == beast::http::error::bad_version) return {505, "only HTTP/1.0 and HTTP/1.1 are supported"};
-    return {400, "this is not a valid HTTP/1.1 request"};
-}
-
 /// Joins repeated headers into a list (RFC 9110, 5.3). Returns false if this header must not repeat, because a proxy
 /// may have used the other value.
 bool add_header(const std::string& name, std::string_view value, Request& request) {
@@ -35,6 +28,7 @@ bool add_header(const std::string& name, std::string_view value, Request& reques
 
 /// The path and query of a target in any form (RFC 9112, 3.2). The host of a whole URL replaces the Host header.
 std::string origin_form(std::string target, Request& request) {
+    if (target.starts_with('/')) return target;
     if (target == "*" && request.method == "OPTIONS") return "/";
     const auto scheme = lowered(target.substr(0, target.find("//")));
     if (!target.contains("//") || (scheme != "http:" && scheme != "https:")) return target;
@@ -44,7 +38,7 @@ std::string origin_form(std::string target, Request& request) {
     return target.starts_with('/') ? target : '/' + target;
 }
 
-bool add_parameters(std::string_view query, std::multimap<std::string, std::string>& parameters) {
+bool add_parameters(std::string_view query, decltype(Request::query)& parameters) {
     while (!query.empty()) {
         const auto item = query.substr(0, query.find('&'));
         query.remove_prefix(std::min(query.size(), item.size() + 1));
@@ -67,47 +61,6 @@ int digit(char c) {
 
 }  // namespace
 
-BodyDecoder::BodyDecoder(std::optional<std::uint64_t> length)
-    : data_bytes_left_(length.value_or(0)), next_(length ? Line::kNone : Line::kChunkSize) {}
-
-bool BodyDecoder::feed(std::string_view bytes, std::string& body) {
-    while (!bytes.empty() && !done()) {
-        if (const auto data = bytes.substr(0, std::min<std::uint64_t>(data_bytes_left_, bytes.size())); !data.empty()) {
-            body.append(data);
-            bytes.remove_prefix(data.size());
-            data_bytes_left_ -= data.size();
-            decoded_bytes_ += data.size();
-            framing_bytes_ = 0;
-            continue;
-        }
-        if (++framing_bytes_ > kFramingBytesMax) return false;
-        line_ += bytes.front();
-        bytes.remove_prefix(1);
-        if (line_.ends_with('\n') && !parse_line(std::exchange(line_, {}))) return false;
-    }
-    return true;
-}
-
-bool BodyDecoder::parse_line(std::string_view line) {
-    if (!line.ends_with("\r\n")) return false;
-    line.remove_suffix(2);
-    if (line.contains('\r')) return false;
-    if (next_ == Line::kTrailer) {
-        if (line.empty()) next_ = Line::kNone;
-        return true;
-    }
-    if (next_ == Line::kChunkEnd) {
-        next_ = Line::kChunkSize;
-        return line.empty();
-    }
-    const auto size = take_number<std::uint64_t>(line, 16);
-    const auto extensions = trimmed(line);
-    if (!size || !(extensions.empty() || extensions.starts_with(';'))) return false;
-    data_bytes_left_ = *size;
-    next_ = *size == 0 ? Line::kTrailer : Line::kChunkEnd;
-    return true;
-}
-
 std::optional<std::string> percent_decoded(std::string_view text, bool plus_is_blank) {
     std::string decoded;
     decoded.reserve(text.size());
@@ -127,26 +80,31 @@ std::optional<std::string> percent_decoded(std::string_view text, bool plus_is_b
 }
 
 std::optional<std::string> Request::parameter(std::string_view name) const {
-    const auto [first, last] = query.equal_range(std::string(name));
+    const auto [first, last] = query.equal_range(name);
     return first == last ? std::nullopt : std::optional(first->second);
 }
 
 std::string_view Request::header(std::string_view lower_case_name) const {
-    const auto found = headers.find(std::string(lower_case_name));
+    const auto found = headers.find(lower_case_name);
     return found == headers.end() ? std::string_view{} : std::string_view{found->second};
 }
 
 struct Parser::Impl {
-    beast::http::request_parser<beast::http::empty_body> parser;  // gets only the head
-    std::string unparsed;           // an incomplete line that the Beast parser did not accept yet
-    std::size_t skipped_bytes = 0;  // of empty lines before the request (RFC 9112, 2.2)
+    explicit Impl(const Limits& limits) {
+        ZABD_ASSERT(limits.head_bytes_max < std::numeric_limits<std::uint32_t>::max());
+        parser.header_limit(static_cast<std::uint32_t>(limits.head_bytes_max + 1));
+        parser.body_limit(boost::none);  // feed_body() checks it
+        parser.on_chunk_header(check_extensions);
+    }
+
+    /// Beast allows a line feed inside quotes, where a proxy may see the end of the line.
+    static inline auto check_extensions = [](std::uint64_t, beast::string_view text, beast::error_code& error) {
+        if (text.find('\n') != text.npos) error = beast::http::error::bad_chunk_extension;
+    };
+    beast::http::request_parser<beast::http::buffer_body> parser;
 };
 
-Parser::Parser(Limits limits) : impl_(std::make_unique<Impl>()), limits_(limits) {
-    ZABD_ASSERT(limits.head_bytes_max <= std::numeric_limits<std::uint32_t>::max());
-    impl_->parser.header_limit(static_cast<std::uint32_t>(limits.head_bytes_max));
-    impl_->parser.body_limit(boost::none);  // feed_body() checks it
-}
+Parser::Parser(Limits limits) : impl_(std::make_unique<Impl>(limits)), limits_(limits) {}
 
 Parser::~Parser() = default;
 
@@ -155,39 +113,65 @@ Parser::State Parser::refuse(unsigned status, std::string_view why) {
     return state_ = State::kRefused;
 }
 
+bool Parser::has_begun() const { return impl_->parser.got_some(); }
+
+Parser::State Parser::next() {
+    ZABD_ASSERT(state_ == State::kComplete);
+    impl_ = std::make_unique<Impl>(limits_);
+    state_ = State::kHead;
+    request_ = {};
+    head_ = {};
+    framing_bytes_ = decoded_bytes_ = 0;
+    return feed({});
+}
+
 Parser::State Parser::feed(std::string_view bytes) {
-    auto& [parser, unparsed, skipped_bytes] = *impl_;
-    for (; !parser.got_some() && (bytes.starts_with('\r') || bytes.starts_with('\n')); bytes.remove_prefix(1))
-        if (++skipped_bytes > limits_.head_bytes_max) return refuse(431, "the head of the request is too large");
-    unparsed.append(bytes);
-    while (state_ == State::kHead) {
-        boost::beast::error_code error;
-        const auto taken = parser.put(boost::asio::buffer(unparsed), error);
-        unparsed.erase(0, taken);
-        if (error == beast::http::error::need_more) {
-            // Beast's limit counts complete lines only.
-            if (!parser.is_header_done() && unparsed.size() > limits_.head_bytes_max) {
-                return refuse(431, "the head of the request is too large");
-            }
-            if (taken == 0 || unparsed.empty()) return state_;
-            continue;
-        }
-        if (error) {
-            const auto refusal = refusal_of(error);
-            return refuse(refusal.status, refusal.why);
-        }
-        if (parser.is_header_done()) examine_head();
-        if (unparsed.empty()) break;
-    }
-    if (state_ != State::kBody) return state_;
-    return feed_body(std::exchange(unparsed, {}), request_.body, limits_.body_bytes_max);
+    unparsed_.append(bytes);
+    if (state_ == State::kHead) parse_head();
+    return state_ == State::kBody ? feed_body({}, request_.body, limits_.body_bytes_max) : state_;
+}
+
+Parser::State Parser::parse_head() {
+    // Empty lines may precede a request (RFC 9112, 2.2).
+    auto taken = has_begun() ? 0 : std::min(unparsed_.find_first_not_of("\r\n"), unparsed_.size());
+    beast::error_code error;
+    taken += impl_->parser.put(boost::asio::buffer(unparsed_) + taken, error);
+    unparsed_.erase(0, taken);
+    framing_bytes_ += taken;
+    // Beast's own limit counts anew in each call.
+    const bool incomplete = error == beast::http::error::need_more || error == beast::http::error::header_limit;
+    if (framing_bytes_ + (incomplete ? unparsed_.size() : 0) > limits_.head_bytes_max)
+        return refuse(431, "the head of the request is too large");
+    if (incomplete) return state_;
+    if (error == beast::http::error::bad_version) return refuse(505, "only HTTP/1.0 and HTTP/1.1 are supported");
+    if (error) return refuse(400, "this is not a valid HTTP/1.1 request");
+    framing_bytes_ = 0;
+    return examine_head();
 }
 
 Parser::State Parser::feed_body(std::string_view bytes, std::string& body, std::uint64_t bytes_max) {
     ZABD_ASSERT(state_ == State::kBody);
-    if (!body_.feed(bytes, body)) return refuse(400, "the chunks of the body are malformed");
+    auto& parser = impl_->parser;
+    unparsed_.append(bytes);
+    std::string_view input = unparsed_;
+    // Beast 1.81 fails an assertion if it sees the start of the shortest chunked body twice.
+    if (parser.chunked() && decoded_bytes_ == 0 && input.starts_with("0\r\n") && input.size() < 5) return state_;
+    std::string decoded(parser.is_done() ? 0 : input.size(), '\0');
+    auto& space = parser.get().body() = {decoded.data(), decoded.size()};
+    for (beast::error_code error; !error && !input.empty() && !parser.is_done();) {
+        const auto space_before = space.size;
+        const auto taken = parser.put(boost::asio::buffer(input), error);
+        input.remove_prefix(taken);
+        framing_bytes_ = space.size == space_before ? framing_bytes_ + taken : 0;
+        const bool incomplete = error == beast::http::error::need_more;
+        if ((error && !incomplete) || framing_bytes_ + (incomplete ? input.size() : 0) > limits_.head_bytes_max)
+            return refuse(400, "the chunks of the body are malformed");
+    }
+    body.append(decoded, 0, decoded.size() - space.size);
+    decoded_bytes_ += decoded.size() - space.size;
+    std::string(input).swap(unparsed_);  // a waiting request keeps no buffer
     if (known_body_bytes() > bytes_max) return refuse(413, "the body of the request is too large");
-    if (body_.done()) state_ = State::kComplete;
+    if (parser.is_done()) state_ = State::kComplete;
     return state_;
 }
 
@@ -199,9 +183,9 @@ Parser::State Parser::examine_head() {
             return refuse(400, "Host, Authorization, Content-Type or Content-Length occurs twice");
     }
     request_.method = std::string(message.method_string());
-    is_head_ = request_.method == "HEAD";
-    accepts_chunks_ = message.version() >= 11;
-    if (accepts_chunks_ && !request_.headers.contains("host")) return refuse(400, "the Host header is missing");
+    head_.is_head = request_.method == "HEAD";
+    head_.accepts_chunks = message.version() >= 11;
+    if (head_.accepts_chunks && !request_.headers.contains("host")) return refuse(400, "the Host header is missing");
     const auto target = origin_form(std::string(message.target()), request_);
     if (!target.starts_with('/') || target.find('#') != target.npos)
         return refuse(400, "the request target must be a URL, or a path that begins with /");
@@ -219,16 +203,18 @@ Parser::State Parser::examine_framing() {
     request_.chunked = request_.headers.contains("transfer-encoding");
     if (request_.chunked) {
         const auto codings = lowered(trimmed(request_.header("transfer-encoding"), ", \t"));
-        if (!accepts_chunks_ || request_.headers.contains("content-length") || !codings.ends_with("chunked"))
+        if (!head_.accepts_chunks || request_.headers.contains("content-length") || !codings.ends_with("chunked"))
             return refuse(400, "Transfer-Encoding needs HTTP/1.1, chunked as the last coding, and no Content-Length");
         if (codings != "chunked") return refuse(501, "the only supported transfer coding is chunked");
     }
-    request_.body_bytes = content_length_ = impl_->parser.content_length().value_or(0);
+    request_.body_bytes = head_.content_length = impl_->parser.content_length().value_or(0);
     request_.body_bytes_max = limits_.body_bytes_max;
-    body_ = BodyDecoder(request_.chunked ? std::nullopt : std::optional(content_length_));
+    if (request_.chunked != impl_->parser.chunked()) return refuse(400, "Transfer-Encoding is ambiguous");
+    head_.keep_alive = impl_->parser.keep_alive();
+    impl_->parser.get().clear();  // the request has its own copy of the headers
     if (const auto expected = trimmed(request_.header("expect"), ", \t"); !expected.empty()) {
         if (lowered(expected) != "100-continue") return refuse(417, "the only supported expectation is 100-continue");
-        continue_wanted_ = accepts_chunks_;
+        head_.continue_wanted = head_.accepts_chunks;
     }
     return state_ = State::kBody;
 }

@@ -8,6 +8,7 @@
 #include "znode/acl_rules.hpp"
 
 #include <boost/asio/ip/address.hpp>
+#include <fmt/format.h>
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/sha.h>
@@ -112,7 +113,8 @@ Caller named(AccessRole role, std::string user) {
     return caller;
 }
 
-Caller token_holder(AccessRole role, const std::string& name) {
+Caller token_holder(AccessRole role) {
+    const std::string name(name_of(role));
     auto caller = named(role, "token:" + name);
     caller.identities.push_back({"token", name});
     return caller;
@@ -135,6 +137,39 @@ std::optional<Refused> check_write(const http::Request& request, bool accepts_fi
     return std::nullopt;
 }
 
+/// If credentials are listed for several roles, the last of these counts.
+constexpr std::pair<AccessRole, server::RoleCredentials server::AdminConfig::*> kGrantedRoles[] = {
+    {AccessRole::kReader, &server::AdminConfig::readers},
+    {AccessRole::kApplication, &server::AdminConfig::applications},
+    {AccessRole::kOperator, &server::AdminConfig::operators},
+};
+
+Caller certificate_holder(const server::AdminConfig& config, const std::vector<std::string>& subjects) {
+    auto caller = named(AccessRole::kReader, "x509:" + subjects.front());
+    for (const auto& [role, credentials] : kGrantedRoles)
+        if (std::ranges::find_first_of(subjects, (config.*credentials).certificates) != subjects.end())
+            caller.role = role;
+    return caller;
+}
+
+/// Tells what to configure, on a server that has no credentials at all.
+Refused without_credentials(const server::AdminConfig& config, AccessRole needs) {
+    const std::string remedy = "set zabd.admin.readerToken or zabd.admin.operatorToken, and restart the server";
+    if (config.reads_need_credentials())
+        return refused(403, "Forbidden",
+                       "this port answers only health checks, because other machines can reach it and no credentials "
+                       "are configured: " +
+                           remedy);
+    if (needs == AccessRole::kReader)
+        return refused(
+            403, "Forbidden",
+            "clients of this server must authenticate, so this needs credentials too, and none are configured: " +
+                remedy);
+    return refused(403, "Forbidden",
+                   "changes are disabled because no operator credentials are configured: set zabd.admin.operatorToken, "
+                   "zabd.admin.operatorTokenFile or zabd.admin.operators, and restart the server");
+}
+
 AccessRole anonymous_role_of(const server::Config& config) {
     if (config.admin.reads_need_credentials()) return AccessRole::kNobody;
     return config.requires_authentication() ? AccessRole::kMonitor : AccessRole::kReader;
@@ -142,17 +177,18 @@ AccessRole anonymous_role_of(const server::Config& config) {
 
 }  // namespace
 
-TrustedProxies::TrustedProxies(const std::vector<std::string>& networks) {
-    for (const auto& network : networks) networks_.push_back({wire::kRead, {"ip", network}});
+Networks::Networks(const std::vector<std::string>& networks) {
+    for (const auto& network : networks) entries_.push_back({wire::kRead, {"ip", network}});
 }
 
-bool TrustedProxies::contains(const std::string& address) const {
+bool Networks::contains(const std::string& address) const {
     const wire::Id identity{"ip", address};
-    return !networks_.empty() && znode::allowed(networks_, wire::kRead, {&identity, 1});
+    return !entries_.empty() && znode::allowed(entries_, wire::kRead, {&identity, 1});
 }
 
 std::optional<std::string> TrustedProxies::caller_address(std::string peer, std::string_view forwarded_for) const {
-    for (auto entries = server::comma_list(forwarded_for); !entries.empty() && contains(peer); entries.pop_back()) {
+    for (auto entries = server::comma_list(forwarded_for); !entries.empty() && networks_.contains(peer);
+         entries.pop_back()) {
         auto earlier = forwarded_address(entries.back());
         if (!earlier) return std::nullopt;
         peer = std::move(*earlier);
@@ -160,21 +196,25 @@ std::optional<std::string> TrustedProxies::caller_address(std::string peer, std:
     return peer;
 }
 
-void Access::update_config(const server::Config& config) { anonymous_role_ = anonymous_role_of(config); }
+void Access::update_config(const server::Config& config) {
+    anonymous_role_ = anonymous_role_of(config);
+    for (const auto& [role, credentials] : kGrantedRoles)
+        if (const auto& token = (config.admin.*credentials).token; !token.empty()) token_hashes_[role] = sha256(token);
+}
 
 Access::Access(const server::Config& config)
     : config_(config.admin),
+      monitors_(config.admin.monitors),
       proxies_(config.admin.trusted_proxies),
       super_digest_(config.core.authentication.super_digest),
       super_certificate_(config.core.authentication.super_certificate),
       digest_algorithm_(config.core.authentication.digest_algorithm),
       digest_identities_(config.core.authentication.digest_enabled),
-      anonymous_role_(anonymous_role_of(config)),
       login_limit_(config.core.authentication.failed_logins_max) {
     // The configuration parser does this already; a Config that a test builds by hand may lack it.
-    if (!super_digest_.empty() && std::ranges::find(config_.operators, super_digest_) == config_.operators.end()) {
-        config_.operators.push_back(super_digest_);
-    }
+    if (!super_digest_.empty() && std::ranges::count(config_.operators.users, super_digest_) == 0)
+        config_.operators.users.push_back(super_digest_);
+    update_config(config);
     if (!config.ensemble) return;
     const auto& own = config.ensemble->own();
     for (const auto& address : own.addresses()) config_.hosts.push_back(address.host);
@@ -211,55 +251,48 @@ std::optional<Refused> Access::check_site(const http::Request& request, bool is_
     return std::nullopt;
 }
 
-std::variant<Caller, Refused> Access::caller_of(const http::Request& request, AccessRole needs, Instant now,
+std::variant<Caller, Refused> Access::caller_of(const http::Request& request, RolesNeeded needs, Instant now,
                                                 bool accepts_file) {
-    if (needs == AccessRole::kNobody) return named(AccessRole::kNobody, "anonymous");
+    if (needs.least == AccessRole::kNobody) return named(AccessRole::kNobody, "anonymous");
     auto caller = named(anonymous_role_, "anonymous");
-    const auto authorization = request.header("authorization");
-    const bool may_be_anonymous = needs <= anonymous_role_ && authorization.empty();
-    if (authorization.empty() && !request.certificate.empty()) {
-        const bool operates = std::ranges::any_of(
-            request.certificate, [&](const auto& subject) { return among(config_.operator_certificates, subject); });
-        caller = named(operates ? AccessRole::kOperator : AccessRole::kReader, "x509:" + request.certificate.front());
-    } else if (!config_.has_credentials() && config_.reads_need_credentials()) {
-        return refused(
-            403, "Forbidden",
-            "this port answers only health checks, because other machines can reach it and no credentials "
-            "are configured: set zabd.admin.readerToken or zabd.admin.operatorToken, and restart the server");
-    } else if (!config_.has_credentials() && needs == AccessRole::kReader && anonymous_role_ < needs) {
-        return refused(
-            403, "Forbidden",
-            "clients of this server must authenticate, so this needs credentials too, and none are configured: "
-            "set zabd.admin.readerToken or zabd.admin.operatorToken, and restart the server");
-    } else if (config_.has_credentials() && !may_be_anonymous) {
-        if (authorization.empty()) return unauthorized("this server requires credentials");
-        const bool password =
-            !equal_but_for_case("bearer ", authorization.substr(0, 7));  // tokens are too long to guess
-        if (password && login_limit_.reached(request.remote_address, now))
-            return unauthorized("too many wrong passwords from this address: try again in a minute");
-        auto known = authenticated(authorization);
-        if (!known) {
-            if (password) login_limit_.failed(request.remote_address, now);
-            auto refusal = unauthorized("wrong credentials");
-            refusal.delay = delay_after_failure(request.remote_address, now);
-            return refusal;
-        }
-        failures_.erase(request.remote_address);
-        caller = std::move(*known);
+    const bool authorizes = !request.header("authorization").empty();
+    if (authorizes && config_.has_credentials()) {
+        auto outcome = log_in(request, now);
+        if (std::holds_alternative<Refused>(outcome)) return outcome;
+        caller = std::get<Caller>(std::move(outcome));
+    } else if (!authorizes && !request.certificate.empty()) {
+        caller = certificate_holder(config_, request.certificate);
+    } else {
+        if (monitors_.contains(request.remote_address)) caller.role = std::max(caller.role, AccessRole::kMonitor);
+        if (!needs.admits(caller.role))
+            return config_.has_credentials() ? unauthorized("this server requires credentials")
+                                             : without_credentials(config_, needs.least);
     }
-    if (caller.role < needs && !config_.has_credentials()) {
-        return refused(
-            403, "Forbidden",
-            "changes are disabled because no operator credentials are configured: set zabd.admin.operatorToken, "
-            "zabd.admin.operatorTokenFile or zabd.admin.operators, and restart the server");
-    }
-    if (caller.role < needs)
-        return refused(403, "Forbidden", "this needs the role operator; the caller has the role reader");
+    if (!needs.admits(caller.role))
+        return refused(403, "Forbidden",
+                       fmt::format("this needs the role {}{}; the caller has the role {}",
+                                   name_of(std::max(needs.least, AccessRole::kReader)),
+                                   needs.or_application ? " or application" : "", name_of(caller.role)));
     if (!is_read(request)) {
         if (auto refusal = check_write(request, accepts_file)) return std::move(*refusal);
     }
     add_connection_identities(caller, request);
     return caller;
+}
+
+std::variant<Caller, Refused> Access::log_in(const http::Request& request, Instant now) {
+    const auto authorization = request.header("authorization");
+    const bool password = !equal_but_for_case("bearer ", authorization.substr(0, 7));  // tokens are too long to guess
+    if (password && login_limit_.reached(request.remote_address, now))
+        return unauthorized("too many wrong passwords from this address: try again in a minute");
+    if (auto known = authenticated(authorization)) {
+        failures_.erase(request.remote_address);
+        return std::move(*known);
+    }
+    if (password) login_limit_.failed(request.remote_address, now);
+    auto refusal = unauthorized("wrong credentials");
+    refusal.delay = delay_after_failure(request.remote_address, now);
+    return refusal;
 }
 
 /// If the request has other credentials, its client certificate is ignored, because it may belong to a proxy.
@@ -278,23 +311,22 @@ std::optional<Caller> Access::authenticated(std::string_view authorization) cons
     const auto blank = authorization.find(' ');
     const auto scheme = authorization.substr(0, blank);
     const auto given = blank == authorization.npos ? std::string_view{} : trimmed(authorization.substr(blank));
+    std::optional<AccessRole> granted;
     if (equal_but_for_case("bearer", scheme)) {
-        const bool is_operator = same_secret(config_.operator_token, given);
-        const bool is_reader = same_secret(config_.reader_token, given);
-        if (is_operator) return token_holder(AccessRole::kOperator, "operator");
-        if (is_reader) return token_holder(AccessRole::kReader, "reader");
-        return std::nullopt;
+        const auto offered = sha256(given);
+        for (const auto& [role, hash] : token_hashes_)
+            if (::CRYPTO_memcmp(hash.data(), offered.data(), hash.size()) == 0) granted = role;
+        return granted ? std::optional(token_holder(*granted)) : std::nullopt;
     }
     const bool plain = scheme == "digest";  // ZooKeeper's form: user:password, not encoded
     if (!plain && !equal_but_for_case("basic", scheme)) return std::nullopt;
     const auto digest = plain ? std::optional(std::string(given)) : from_base64(given);
     if (!digest || digest->find(':') == std::string::npos) return std::nullopt;
     const auto identity = znode::digest_identity(*digest);
-    const bool is_operator = among(config_.operators, identity) ||
-                             same_secret(super_digest_, znode::digest_identity(*digest, digest_algorithm_));
-    const bool is_reader = among(config_.readers, identity);
-    if (!is_operator && !is_reader) return std::nullopt;
-    return user_of(*digest, is_operator ? AccessRole::kOperator : AccessRole::kReader);
+    for (const auto& [role, credentials] : kGrantedRoles)
+        if (among((config_.*credentials).users, identity)) granted = role;
+    if (same_secret(super_digest_, znode::digest_identity(*digest, digest_algorithm_))) granted = AccessRole::kOperator;
+    return granted ? std::optional(user_of(*digest, *granted)) : std::nullopt;
 }
 
 Caller Access::user_of(const std::string& digest, AccessRole role) const {

@@ -22,6 +22,7 @@
 #include "server/config/config.hpp"
 #include "wire/acl.hpp"
 
+#include <array>
 #include <chrono>
 #include <cstddef>
 #include <map>
@@ -33,6 +34,16 @@
 
 namespace zabd::admin {
 
+/// IP addresses and CIDR ranges, such as "10.0.0.7" and "fd00::/8".
+class Networks {
+public:
+    explicit Networks(const std::vector<std::string>& networks);
+    [[nodiscard]] bool contains(const std::string& address) const;
+
+private:
+    wire::AclList entries_;
+};
+
 /// Finds the address of a caller behind reverse proxies.
 ///
 /// Each proxy appends its peer to X-Forwarded-For, and the caller can invent all earlier entries. So the list is read
@@ -40,16 +51,13 @@ namespace zabd::admin {
 /// that sets only one header passes on the others as the caller wrote them.
 class TrustedProxies {
 public:
-    /// `networks`: addresses and CIDR ranges, such as "10.0.0.7" and "fd00::/8".
-    explicit TrustedProxies(const std::vector<std::string>& networks);
+    explicit TrustedProxies(const std::vector<std::string>& networks) : networks_(networks) {}
 
     /// The address in canonical form. nullopt: a trusted proxy's entry is not an IP address.
     [[nodiscard]] std::optional<std::string> caller_address(std::string peer, std::string_view forwarded_for) const;
 
 private:
-    [[nodiscard]] bool contains(const std::string& address) const;
-
-    wire::AclList networks_;
+    Networks networks_;
 };
 
 /// The response to a refused request, to be sent after `delay`.
@@ -65,7 +73,7 @@ public:
     static constexpr std::chrono::milliseconds kForgetAfter{60'000};
 
     explicit Access(const server::Config& config);
-    /// Call after a reconfiguration, which may have closed the last port for anonymous clients.
+    /// Call after a reconfiguration, which may have closed the last port for anonymous clients, and after a token has changed.
     void update_config(const server::Config& config);
 
     [[nodiscard]] const TrustedProxies& proxies() const { return proxies_; }
@@ -74,7 +82,7 @@ public:
     [[nodiscard]] std::optional<Refused> check_site(const http::Request& request, bool is_public = false) const;
     /// Call after check_site(). Returns the authenticated caller if it has the role `needs`. AccessRole::kNobody:
     /// everybody is accepted, as an anonymous caller without a role. `accepts_file`: the body need not be JSON.
-    [[nodiscard]] std::variant<Caller, Refused> caller_of(const http::Request& request, AccessRole needs, Instant now,
+    [[nodiscard]] std::variant<Caller, Refused> caller_of(const http::Request& request, RolesNeeded needs, Instant now,
                                                           bool accepts_file = false);
 
 private:
@@ -83,18 +91,21 @@ private:
         Instant last;
     };
     [[nodiscard]] bool is_own_host(std::string_view host) const;
+    [[nodiscard]] std::variant<Caller, Refused> log_in(const http::Request& request, Instant now);
     [[nodiscard]] std::optional<Caller> authenticated(std::string_view authorization) const;
     [[nodiscard]] Caller user_of(const std::string& digest, AccessRole role) const;
     void add_connection_identities(Caller& caller, const http::Request& request) const;
     std::chrono::milliseconds delay_after_failure(const std::string& address, Instant now);
 
     server::AdminConfig config_;
+    std::map<AccessRole, std::array<unsigned char, 32>> token_hashes_;  // SHA-256
+    Networks monitors_;
     TrustedProxies proxies_;
     std::string super_digest_;
     std::string super_certificate_;
     std::string digest_algorithm_;  // for ACLs and the super user; the user lists always use SHA-1
     bool digest_identities_;
-    AccessRole anonymous_role_;  // of callers without credentials
+    AccessRole anonymous_role_ = AccessRole::kNobody;  // of callers without credentials
     core::LoginLimit login_limit_;
     std::map<std::string, Failures> failures_;
 };

@@ -1,28 +1,25 @@
 #include "server/admin/admin.hpp"
 
 #include "base/host_port.hpp"
-#include "base/text.hpp"
 #include "net/http/http.hpp"
 #include "server/admin/access.hpp"
 #include "server/admin/audit/audit_log.hpp"
 #include "server/admin/caller_sessions.hpp"
 #include "server/admin/dispatch.hpp"
 #include "server/admin/local_token.hpp"
-#include "server/admin/long_poll_limiter.hpp"
 #include "server/admin/member_queries.hpp"
 #include "server/admin/metrics/role_changes.hpp"
 #include "server/admin/metrics/sampler.hpp"
 #include "server/admin/metrics/slow_requests.hpp"
 #include "server/admin/metrics/stages.hpp"
+#include "server/admin/ports.hpp"
 #include "server/admin/reply.hpp"
 #include "server/admin/services.hpp"
+#include "server/admin/token_files.hpp"
+#include "server/admin/waiting/node_watches.hpp"
 #include "server/admin/wanted_members.hpp"
-#include "server/config/budgets.hpp"
-#include "server/config/derived_options.hpp"
-#include "server/config/listeners.hpp"
-#include "server/memory/memory_shell.hpp"
 #include "server/monitor/server_log.hpp"
-#include "server/system/process.hpp"
+#include "server/runtime.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
@@ -42,34 +39,6 @@ namespace {
 namespace asio = boost::asio;
 
 constexpr std::chrono::milliseconds kStopMax{200};  // for coroutines to end after their connections are closed
-constexpr std::size_t kMetricsConnectionsMax = 16;
-
-void log_failure(std::string_view why) { server::log_error("admin: a request failed: {}", printable(why)); }
-
-/// A quarter of the descriptors is reserved for rejecting excess connections with 503.
-void fit_into(std::size_t descriptors, http::Options& options) {
-    options.descriptors_max = descriptors;
-    options.connections_max = std::min(options.connections_max, descriptors - descriptors / 4);
-}
-
-http::Options admin_options(const server::Config& config) {
-    const auto& admin = config.admin;
-    http::Options options;
-    fit_into(server::descriptor_budget(config, server::descriptor_limit()).admin_port, options);
-    if (admin.tls) options.tls = server::endpoint_options(*admin.tls, config.tls_ticket_seconds);
-    options.plain_too = admin.plain_too;
-    options.on_failure = log_failure;
-    return options;
-}
-
-http::Options metrics_options(const server::Config& config) {
-    http::Options options;
-    options.connections_max = kMetricsConnectionsMax;
-    fit_into(server::descriptor_budget(config, server::descriptor_limit()).metrics_port, options);
-    options.body_bytes_max = 0;
-    options.on_failure = log_failure;
-    return options;
-}
 
 /// Everybody who reaches the provider's port may read the metrics, so any Host header is accepted. If the port listens
 /// on loopback only, pages of other sites must not reach it through a browser on this machine.
@@ -81,17 +50,19 @@ server::Config metrics_access(server::Config config) {
 }  // namespace
 
 struct Admin::Impl final : public server::RuntimeObserver {
-    Impl(const server::Config& given, server::Queries& queries, server::DataAccess& data,
-         std::unique_ptr<AuditLog> audit_log)
+    Impl(const server::Config& given, server::Runtime& runtime, std::unique_ptr<AuditLog> audit_log)
         : config(given),
           audit(std::move(audit_log)),
-          sessions(io, config, queries, admin_options(config).connections_max * 5 / 8),
+          queries(runtime.queries()),
+          ports(io, config, runtime.spare_descriptors()),
+          sessions(io, config, queries, ports.capacity(), gate),
           history_file(config.data_dir / "zabd" / "figures", disk_jobs),
           slow_requests(config.data_dir / "zabd" / "slow-requests", disk_jobs),
           sampler(io, queries, history_file, stages),
           member_queries(io, queries, config),
-          services{io,      config,       queries,       data,   sessions, waiting_locks, waiting_reads,
-                   sampler, role_changes, slow_requests, stages, *audit,   member_queries},
+          services{io,     config,   queries,       runtime.data(), sessions,     ports.capacity(),
+                   gate,   *watches, role_waiters,  sampler,        role_changes, slow_requests,
+                   stages, *audit,   member_queries},
           access(config),
           provider_access(metrics_access(config)) {}
 
@@ -122,41 +93,15 @@ struct Admin::Impl final : public server::RuntimeObserver {
         add_page_routes(router, services);
     }
 
-    Result<void> listen() {
+    Result<void> listen(std::vector<net::HandedPort> inherited) {
         if (config.admin.enabled) add_routes();
-        if (const auto listener = listener_to_open(config, server::Listener::Kind::kAdmin)) {
-            auto handler = [this](http::Request request) { return dispatch(router, access, std::move(request)); };
-            auto options = admin_options(config);
-            options.body_bytes_max = SIZE_MAX;  // each route has its own limit
-            const auto memory = server::memory_budget(config, server::memory_limit()).limit;
-            options.memory_bytes_max = [memory](std::size_t used) {
-                return server::measured_account(memory).buffer_bytes_max(used);
-            };
-            endpoint.emplace(io, std::move(options), std::move(handler));
-            const auto listening = endpoint->listen(listener->address, listener->port);
-            const bool needed = listener->required || (!listening && listening.error().code != ErrorKind::kIo);
-            if (!listening && needed) return failure(listening.error().code, "admin: " + listening.error().where);
-            if (!listening) {
-                server::log_warning(
-                    "admin: {}; continuing without the admin endpoint: set admin.serverPort to a free port",
-                    listening.error().where);
-                endpoint.reset();
-            }
-        }
+        const Ports::Handlers handlers{
+            .endpoint = [this](http::Request request) { return dispatch(router, access, gate, std::move(request)); },
+            .metrics = [this](http::Request request) { return answer_metrics(std::move(request)); }};
+        ZABD_TRY(ports.open(handlers, std::move(inherited)));
+        endpoint = ports.find(Ports::Kind::kAdmin);
         if (endpoint && endpoint->tls() != nullptr) services.https["admin"] = endpoint->tls();
-        ZABD_TRY(open_provider(secure_provider, server::Listener::Kind::kSecureMetrics));
-        return open_provider(provider, server::Listener::Kind::kMetrics);
-    }
-
-    Result<void> open_provider(std::optional<http::Server>& port, server::Listener::Kind kind) {
-        const auto listener = listener_to_open(config, kind);
-        if (!listener) return {};
-        auto options = metrics_options(config);
-        if (listener->tls) options.tls = server::endpoint_options(*listener->tls, config.tls_ticket_seconds);
-        port.emplace(io, options, [this](http::Request request) { return answer_metrics(std::move(request)); });
-        const auto listening = port->listen(listener->address, listener->port);
-        if (!listening) return failure(listening.error().code, std::string(listener->prefix) + listening.error().where);
-        if (listener->tls) services.https["metrics"] = port->tls();
+        if (const auto* secure = ports.find(Ports::Kind::kSecureMetrics)) services.https["metrics"] = secure->tls();
         return {};
     }
 
@@ -181,9 +126,8 @@ struct Admin::Impl final : public server::RuntimeObserver {
         ::pthread_setname_np(::pthread_self(), "zabd-admin");
         while (!io.stopped()) run_some([this] { io.run(); });
         token_listener.reset();
-        if (endpoint) endpoint->stop();
-        if (provider) provider->stop();
-        if (secure_provider) secure_provider->stop();
+        released = ports.stop();
+        token_files.stop();
         sampler.stop();
         wanted_members.stop();
         sessions.stop();
@@ -209,6 +153,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
             slow_requests.open();
             sampler.start();
             wanted_members.start();
+            if (endpoint) token_files.start();
         });
         if (endpoint)
             token_listener = announce_local_token(io, config, {.client = client_port, .http = endpoint->port()});
@@ -229,11 +174,23 @@ struct Admin::Impl final : public server::RuntimeObserver {
     // RuntimeObserver
     void add_stats(server::ServerStats& stats) const override {
         for (const auto& [port, https] : services.https) stats.certificates_expire[port] = https->expires();
+        using enum http::Capacity::Use;
+        stats.http_connections = ports.capacity().in_use(kConnection);
+        stats.http_waiting_requests = ports.capacity().in_use(kWaitingRead) + ports.capacity().in_use(kWaitingLock);
     }
     void on_event(const core::Event& event, WallTime time) override {
         role_changes.on_event(event, time);
         slow_requests.on_event(event, time);
+        if (endpoint && event.role) asio::post(io, [this] { role_waiters.wake_all(); });
     }
+    void on_quorum(bool has_quorum) override {
+        if (!thread.joinable()) return;
+        asio::post(io, [this, has_quorum] {
+            gate.set_quorum(has_quorum);
+            role_waiters.wake_all();
+        });
+    }
+    void on_shared_watch(core::SharedWatchFired fired) override { watches->receive(std::move(fired)); }
     [[nodiscard]] int audit_pressure_percent() const override { return audit->pressure_percent(); }
     void on_audited(std::span<const core::Audited> records) override { audit->write(records); }
     void on_stages(const server::StageTimes& times) override { stages.add(times); }
@@ -245,6 +202,19 @@ struct Admin::Impl final : public server::RuntimeObserver {
     }
     void on_message(wire::MemberMessage message) override { member_queries.receive(std::move(message)); }
     void on_hangup() override { audit->reopen(); }
+    std::future<void> pause_http() override {
+        const auto drained = std::make_shared<std::promise<void>>();
+        auto future = drained->get_future();
+        const auto report = [this, drained] {
+            drained->set_value();
+            queries.ask([](server::QueryContext&) {});  // the hot restart advances after each query
+        };
+        thread.joinable() ? asio::post(io, [this, report] { ports.pause(report); }) : report();
+        return future;
+    }
+    void resume_http() override {
+        asio::post(io, [this] { ports.resume(); });
+    }
 
     // Members with timers and sockets are declared after the io_context, so they are destroyed before it. Coroutines
     // that are still suspended are destroyed with the io_context, not resumed.
@@ -253,9 +223,12 @@ struct Admin::Impl final : public server::RuntimeObserver {
     StageHistograms stages;
     asio::io_context io{1};
     std::optional<asio::executor_work_guard<asio::io_context::executor_type>> work{asio::make_work_guard(io)};
-    CallerSessions sessions;  // larger than waiting_locks, because each lock wait holds a shared session
-    LongPollLimiter waiting_locks{admin_options(config).connections_max / 2};
-    LongPollLimiter waiting_reads{admin_options(config).connections_max / 4};
+    server::Queries& queries;
+    Ports ports;
+    ReadGate gate{config, queries};
+    std::shared_ptr<NodeWatches> watches = std::make_shared<NodeWatches>(io.get_executor(), queries);
+    WaitList role_waiters;
+    CallerSessions sessions;
     HistoryFile history_file;
     SlowRequests slow_requests;
     DiskJobs disk_jobs;
@@ -267,9 +240,9 @@ struct Admin::Impl final : public server::RuntimeObserver {
     Router router;
     Access access;
     Access provider_access;
-    std::optional<http::Server> endpoint;
-    std::optional<http::Server> provider;
-    std::optional<http::Server> secure_provider;
+    TokenFiles token_files{io, config.admin, [this] { access.update_config(config); }};
+    const http::Server* endpoint = nullptr;
+    std::vector<net::HandedPort> released;
     std::unique_ptr<server::LocalListener> token_listener;
     std::thread thread;
 };
@@ -278,19 +251,23 @@ Admin::Admin(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 Admin::~Admin() { stop(); }
 
-Result<std::unique_ptr<Admin>> Admin::open(const server::Config& config, server::Queries& queries,
-                                           server::DataAccess& data) {
+Result<std::unique_ptr<Admin>> Admin::open(const server::Config& config, server::Runtime& runtime,
+                                           std::vector<net::HandedPort> inherited) {
     auto audit = ZABD_TRY(AuditLog::open(config));
-    auto impl = std::make_unique<Impl>(with_local_token(config), queries, data, std::move(audit));
-    ZABD_TRY(impl->listen());
+    auto impl = std::make_unique<Impl>(with_local_token(config), runtime, std::move(audit));
+    ZABD_TRY(impl->listen(std::move(inherited)));
     return std::unique_ptr<Admin>(new Admin(std::move(impl)));
 }
 
 server::RuntimeObserver& Admin::observer() { return *impl_; }
 void Admin::start(std::uint16_t client_port) { impl_->start(client_port); }
 void Admin::stop() { impl_->stop(); }
+std::vector<net::HandedPort> Admin::release_ports() { return std::move(impl_->released); }
 std::uint16_t Admin::port() const { return impl_->endpoint ? impl_->endpoint->port() : 0; }
-std::uint16_t Admin::metrics_port() const { return impl_->provider ? impl_->provider->port() : 0; }
+std::uint16_t Admin::metrics_port() const {
+    const auto* provider = impl_->ports.find(Ports::Kind::kMetrics);
+    return provider ? provider->port() : 0;
+}
 
 std::string Admin::token_file() const { return local_token_file(impl_->config).string(); }
 

@@ -1,7 +1,7 @@
 // The admin endpoint: HTTP server, API, metrics and audit log, on a thread of its own. ZooKeeper clients wait for it
 // only during the short queries that it sends to the runtime.
 //
-// Order     open() binds the ports, start() begins to serve, stop() ends. The runtime behind `queries` must outlive
+// Order     open() binds the ports, start() begins to serve, stop() ends. The runtime must outlive
 //           this object and get observer() before it runs.
 // Threads   Call open(), start() and stop() from the same thread. The core thread calls observer().
 //
@@ -10,16 +10,17 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "net/listening_sockets.hpp"
 #include "server/config/config.hpp"
-#include "server/queries.hpp"
 #include "server/runtime_observer.hpp"
 
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace zabd::server {
-class DataAccess;
+class Runtime;
 }
 
 namespace zabd::admin {
@@ -27,9 +28,9 @@ namespace zabd::admin {
 class Admin {
 public:
     /// ErrorKind::kIo: a configured port is in use, or the audit log cannot be opened. If the default port is in use,
-    /// that is only a warning. ErrorKind::kBadConfig: a TLS file is not usable. `queries` must outlive the object.
-    static Result<std::unique_ptr<Admin>> open(const server::Config& config, server::Queries& queries,
-                                               server::DataAccess& data);
+    /// that is only a warning. ErrorKind::kBadConfig: a TLS file is not usable. `inherited`: from a hot restart.
+    static Result<std::unique_ptr<Admin>> open(const server::Config& config, server::Runtime& runtime,
+                                               std::vector<net::HandedPort> inherited);
     /// Calls stop() if it has not been called.
     ~Admin();
 
@@ -39,6 +40,8 @@ public:
     void start(std::uint16_t client_port);
     /// Closes all connections and joins the thread, in less than a second.
     void stop();
+    /// After stop(): the ports that a hot restart has paused.
+    [[nodiscard]] std::vector<net::HandedPort> release_ports();
 
     /// The endpoint's port; 0: it does not listen.
     [[nodiscard]] std::uint16_t port() const;

@@ -7,6 +7,7 @@
 #include "server/admin/ask.hpp"
 #include "server/admin/body.hpp"
 #include "server/admin/node_values.hpp"
+#include "server/admin/read_gate.hpp"
 #include "server/admin/reply.hpp"
 #include "wire/connect.hpp"
 #include "wire/frame_writer.hpp"
@@ -17,12 +18,12 @@
 #include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/read.hpp>
 #include <boost/asio/write.hpp>
-#include <fmt/format.h>
 #include <sys/socket.h>
 
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <set>
 #include <utility>
 
 namespace zabd::admin {
@@ -118,28 +119,23 @@ std::string SessionSecret::text() const {
 }
 
 struct CallerSessions::Slots {
-    [[nodiscard]] bool is_free(SessionId id, const std::string& address) const {
-        std::size_t own = 0;
-        for (const auto& [session, from] : taken) {
-            if (session == id && (id != SessionId::kNone || from == address)) return false;
-            own += from == address ? 1 : 0;
-        }
-        return taken.size() < kAttachedMax && own < kAttachedMax / 2;
-    }
-
-    std::multimap<SessionId, std::string> taken;  // with the caller's address
+    /// The address is empty unless a session is being opened.
+    std::set<std::pair<SessionId, std::string>> taken;
+    std::multiset<std::string> without_permit;  // the callers' addresses
     // Cancelled when a slot is released; also expires periodically, so that waiters check their deadlines.
     asio::steady_timer freed;
 };
 
 CallerSessions::CallerSessions(asio::io_context& io, const server::Config& config, server::Queries& queries,
-                               std::size_t shared_max)
+                               http::Capacity& capacity, const ReadGate& gate)
     : config_(config),
       queries_(queries),
       executor_(io.get_executor()),
-      shared_max_(shared_max),
+      capacity_(capacity),
+      gate_(gate),
       idle_timer_(io),
-      slots_(std::make_shared<Slots>(Slots{.taken = {}, .freed = asio::steady_timer(io)})) {
+      slots_(std::make_shared<Slots>(Slots{.taken = {}, .without_permit = {}, .freed = asio::steady_timer(io)})),
+      opened_(config, queries) {
     close_idle_later();
 }
 
@@ -148,12 +144,12 @@ void CallerSessions::stop() {
     shared_.clear();
 }
 
-/// Fails fast without a quorum. The client would notice only after its timeout.
-asio::awaitable<core::Status> CallerSessions::require_serving() const {
+/// Fails fast without a quorum. The client would notice only after its timeout. Returns whether the disk has space.
+asio::awaitable<bool> CallerSessions::require_serving() const {
     auto query = [](server::QueryContext& context) { return context.core().inspect().status(); };
     auto status = co_await ask(queries_, query);
     if (!status.serving) fail_not_serving("this server has no quorum: try another member");
-    co_return status;
+    co_return status.has_space_for_writes;
 }
 
 CallerClient CallerSessions::connect(const Caller& caller, client::Options options) const {
@@ -168,11 +164,12 @@ CallerClient CallerSessions::connect(const Caller& caller, client::Options optio
 // --- shared sessions -------------------------------------------------------------------------------------------------
 
 asio::awaitable<CallerClient> CallerSessions::shared(const Caller& caller) {
-    const auto status = co_await require_serving();
+    bool has_space = true;
+    if (!shared_.contains(caller.identities) || !gate_.has_quorum()) has_space = co_await require_serving();
     if (!shared_.contains(caller.identities)) {
         // On a full disk, keep the space reserved for sessions for clients that can still read.
-        if (!status.has_space_for_writes) throw RequestFailed{error_reply(wire::ErrorCode::kSystemError, "")};
-        evict_if_full();
+        if (!has_space) throw RequestFailed{error_reply(wire::ErrorCode::kSystemError, "")};
+        make_room_for_shared();
         shared_.emplace(caller.identities, std::make_shared<Shared>(Shared{connect(caller, {})}));
     }
     const auto session = shared_.at(caller.identities);
@@ -186,8 +183,13 @@ asio::awaitable<CallerClient> CallerSessions::shared(const Caller& caller) {
     co_return client;
 }
 
-void CallerSessions::evict_if_full() {
-    if (shared_.size() < shared_max_) return;
+/// More than the waiting locks of the port's own share, because each of those holds a shared session.
+std::size_t CallerSessions::shared_own() const { return capacity_.share().connections * 5 / 8; }
+
+void CallerSessions::make_room_for_shared() {
+    if (shared_.size() < shared_own() + shared_permits_.size()) return;
+    if (auto permit = capacity_.try_acquire(http::Capacity::Use::kSession))
+        return shared_permits_.push_back(std::move(permit));
     const auto need = [](const auto& entry) { return std::pair(entry.second->client.use_count(), entry.second->used); };
     const auto spare = std::ranges::min_element(shared_, {}, need);
     if (spare->second->client.use_count() > 1) fail_not_serving("too many different callers write at once: try again");
@@ -201,6 +203,7 @@ void CallerSessions::close_idle_later() {
         std::erase_if(shared_, [](const auto& entry) {
             return entry.second->client.use_count() == 1 && Clock::now() - entry.second->used >= kIdleMax;
         });
+        shared_permits_.resize(shared_.size() - std::min(shared_.size(), shared_own()));
         close_idle_later();
     });
 }
@@ -220,12 +223,12 @@ asio::awaitable<CallerClient> CallerSessions::shared_only(const Call& call) {
 asio::awaitable<CallerClient> CallerSessions::open(const Call& call, client::Millis timeout) {
     co_await require_serving();
     const auto slot = co_await acquire_slot(SessionId::kNone, call.caller.address);
-    co_await check_session_limit(call.caller.address);
+    co_await opened_.require_room(call.caller.address);
     timeout = config_.core.sessions.negotiate(timeout);
     auto client = connect(call.caller, {.session_timeout = timeout, .renew_session = false});
     const auto [error] = co_await client->sync("/", kAsValue);
     require_admitted(error);
-    opened_.emplace(client->session().id, call.caller.address);  // after session(), it outlives its client
+    opened_.add(client->session().id, call.caller.address);  // after session(), it outlives its client
     co_return client;
 }
 
@@ -265,45 +268,34 @@ asio::awaitable<std::shared_ptr<void>> CallerSessions::slot_to_resume(const Call
     co_await require_serving();
     auto slot = co_await acquire_slot(id, call.caller.address);
     // The caller may have retried at another member long ago, so this request may be stale.
-    if (call.request.hung_up()) fail_not_serving("the caller has closed its connection; nothing was done");
+    if (call.request.exchange->hung_up()) fail_not_serving("the caller has closed its connection; nothing was done");
     co_return slot;
 }
 
 asio::awaitable<std::shared_ptr<void>> CallerSessions::acquire_slot(SessionId id, std::string address) {
     const auto deadline = Clock::now() + kOperationMax;
-    while (!slots_->is_free(id, address)) {
+    const std::pair key(id, id == SessionId::kNone ? address : "");
+    auto& own = slots_->without_permit;
+    http::Permit permit;
+    const auto has_room = [&] {
+        if (own.size() < kAttachedOwn && own.count(address) < kAttachedOwn / 2) return true;
+        permit = capacity_.try_acquire(http::Capacity::Use::kSession);
+        return permit != nullptr;
+    };
+    while (slots_->taken.contains(key) || !has_room()) {
         if (Clock::now() >= deadline) fail_not_serving("too many session requests are in flight: try again");
         if (slots_->freed.expiry() <= Clock::now()) slots_->freed.expires_after(kOperationMax / 10);
         co_await slots_->freed.async_wait(kAsValue);
     }
-    const auto slot = slots_->taken.emplace(id, address);
-    co_return std::shared_ptr<void>(this, [weak = std::weak_ptr(slots_), slot](void*) {
+    slots_->taken.insert(key);
+    const auto counted = permit ? own.end() : own.insert(address);
+    co_return std::shared_ptr<void>(this, [weak = std::weak_ptr(slots_), key, permit, counted](void*) {
         const auto slots = weak.lock();
         if (!slots) return;
-        slots->taken.erase(slot);
+        slots->taken.erase(key);
+        if (!permit) slots->without_permit.erase(counted);
         slots->freed.cancel();
     });
-}
-
-asio::awaitable<void> CallerSessions::check_session_limit(std::string address) {
-    const auto max = config_.net.connections_per_address_max;
-    const auto within_limit = [&] {
-        const auto count = std::ranges::count_if(opened_, [&](const auto& entry) { return entry.second == address; });
-        return opened_.size() + slots_->taken.count(SessionId::kNone) <= kOpenedMax &&
-               (max == 0 || std::cmp_less(count, max));
-    };
-    if (within_limit()) co_return;
-    auto query = [opened = opened_](server::QueryContext& context) mutable {
-        std::erase_if(opened,
-                      [&](const auto& entry) { return context.core().inspect().session(entry.first).has_value(); });
-        return std::move(opened);
-    };
-    const auto ended = co_await ask(queries_, std::move(query));
-    for (const auto& entry : ended) opened_.erase(entry.first);
-    if (within_limit()) co_return;
-    const auto why = fmt::format(
-        "this server opens at most {} sessions over HTTP, and maxClientCnxns={} for one address", kOpenedMax, max);
-    throw RequestFailed{error_reply(503, "TooManySessions", why)};
 }
 
 asio::awaitable<bool> CallerSessions::is_open(SessionId id) const {

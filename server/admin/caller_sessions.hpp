@@ -9,9 +9,9 @@
 // Order     A session has one connection, so its requests at this member run one at a time, and must not wait long
 //           while attached. A request at another member moves the session there; a write in flight then fails with
 //           kConnectionLoss.
-// Bounds    At most kAttachedMax sessions are attached. One address gets half of these slots, because it may be
-//           throttled and hold them for long. Further requests wait up to kOperationMax. This process keeps at most
-//           kOpenedMax owned sessions open, and maxClientCnxns per address.
+// Bounds    Some shared sessions and kAttachedOwn attached ones are always possible. One address gets half of the
+//           latter, because it may be throttled and hold them for long. More need a permit of the http::Capacity, for
+//           which a request waits up to kOperationMax. OpenedSessions limits the owned sessions.
 // Errors    A function that cannot return a connected client throws RequestFailed. Nothing was written then.
 // Threads   Used on the admin thread only. Arguments must outlive the coroutines.
 #pragma once
@@ -19,6 +19,7 @@
 #include "base/ids.hpp"
 #include "client/options.hpp"
 #include "client/types.hpp"
+#include "server/admin/opened_sessions.hpp"
 #include "server/admin/services.hpp"
 
 #include <boost/asio/awaitable.hpp>
@@ -59,14 +60,13 @@ using CallerClient = std::shared_ptr<client::Client>;
 
 class CallerSessions {
 public:
-    static constexpr std::size_t kOpenedMax = 1000;
-    static constexpr std::size_t kAttachedMax = 32;
+    static constexpr std::size_t kAttachedOwn = 32;
     static constexpr std::chrono::seconds kIdleMax{60};
     static constexpr std::chrono::milliseconds kOperationMax{5000};  // for each operation, and to connect
 
     /// The references must outlive this object.
     CallerSessions(boost::asio::io_context& io, const server::Config& config, server::Queries& queries,
-                   std::size_t shared_max);
+                   http::Capacity& capacity, const ReadGate& gate);
 
     [[nodiscard]] boost::asio::awaitable<CallerClient> shared(const Caller& caller);
     /// Opens an owned session.
@@ -94,23 +94,25 @@ private:
     };
     struct Slots;
 
-    boost::asio::awaitable<core::Status> require_serving() const;
+    boost::asio::awaitable<bool> require_serving() const;
     [[nodiscard]] CallerClient connect(const Caller& caller, client::Options options) const;
     boost::asio::awaitable<std::shared_ptr<void>> slot_to_resume(const Call& call, SessionId id);
-    void evict_if_full();
+    void make_room_for_shared();
+    [[nodiscard]] std::size_t shared_own() const;
     void close_idle_later();
     /// Waits for exclusive use of a session. Pass SessionId::kNone to open one; an address opens one at a time.
     boost::asio::awaitable<std::shared_ptr<void>> acquire_slot(SessionId id, std::string address);
-    boost::asio::awaitable<void> check_session_limit(std::string address);
 
     const server::Config& config_;
     server::Queries& queries_;
     boost::asio::any_io_executor executor_;
-    std::size_t shared_max_;
+    http::Capacity& capacity_;
+    const ReadGate& gate_;
     std::map<std::vector<wire::Id>, std::shared_ptr<Shared>> shared_;  // by the callers' identities
+    std::vector<http::Permit> shared_permits_;                         // for those beyond shared_own()
     boost::asio::steady_timer idle_timer_;
-    std::shared_ptr<Slots> slots_;             // a slot may outlive this object
-    std::map<SessionId, std::string> opened_;  // with the caller's address; some may have ended
+    std::shared_ptr<Slots> slots_;  // a slot may outlive this object
+    OpenedSessions opened_;
 };
 
 /// Whether the request has the header with a session's secret.

@@ -1,9 +1,9 @@
 #include "server/admin/dispatch.hpp"
 
-#include "base/text.hpp"
 #include "base/time.hpp"
 #include "client/as_value.hpp"
 #include "server/admin/body.hpp"
+#include "server/admin/preconditions.hpp"
 #include "server/admin/reply.hpp"
 #include "server/config/key_values.hpp"
 
@@ -31,11 +31,6 @@ constexpr std::pair<std::string_view, std::string_view> kCommonHeaders[] = {
     {"Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'"},
 };
 
-bool has_header(const http::Response& response, std::string_view name) {
-    return std::ranges::any_of(response.headers,
-                               [&](const auto& header) { return equal_but_for_case(header.first, name); });
-}
-
 http::Response no_such_route(const std::vector<std::string>& allowed) {
     if (allowed.empty()) return error_reply(404, "NotFound", "unknown path");
     auto response = error_reply(405, "MethodNotAllowed", "the path does not support this method; see the Allow header");
@@ -61,21 +56,48 @@ asio::awaitable<void> receive_body(const Route& route, http::Request& request) {
     request.memory->use(request.body.size() + (is_json ? parsed_bytes(request.body) : 0));
 }
 
-asio::awaitable<http::Response> call_within_memory(const Route& route, Call call) {
+/// To ignore a condition would do what the caller has ruled out. Caches may send If-None-Match with any read, though.
+void refuse_unknown_conditions(const Route& route, const http::Request& request) {
+    const auto refuse_header = [&](std::string_view name) {
+        if (request.headers.contains(name))
+            throw BadRequest{fmt::format("this route does not support the header {}", name)};
+    };
+    if (!route.takes_conditions) refuse_header("if-match");
+    if (route.method == "GET") return;
+    if (!route.takes_conditions) refuse_header("if-none-match");
+    if (!request.headers.contains("if-match")) refuse_header("if-unmodified-since");
+}
+
+asio::awaitable<http::Response> run_read(const Route& route, const ReadGate& gate, Call& call) {
     const auto memory = call.request.memory;
-    const bool reads = route.method == "GET";
-    if (!reads && !route.streams_body) co_await receive_body(route, call.request);
-    co_await memory->reserve(route.work_bytes);
+    const auto conditions = route.takes_conditions ? Preconditions::of(call.request) : Preconditions();
+    const bool linearizable =
+        route.needs.least != AccessRole::kNobody && gate.must_be_linearizable(route, call.request);
+    if (linearizable) co_await gate.confirm();
+    call.linearizable = linearizable;
+    if (route.work_bytes != 0) co_await memory->reserve(route.work_bytes);
     auto task = route.handler(std::move(call));
     auto response = co_await std::move(task);
+    conditions.apply_to_read(response);
+    if (route.reads_state && !linearizable) gate.mark_unconfirmed(response);
     if (response.stream) co_return response;
     response.body.shrink_to_fit();
-    // A write's response may exceed the memory budget: the caller must learn that the write was applied.
-    reads ? memory->keep(response.body.size()) : memory->reset(response.body.size());
+    memory->keep(response.body.size());
     co_return response;
 }
 
-asio::awaitable<http::Response> answer(const Router& router, Access& access, http::Request request) {
+asio::awaitable<http::Response> run_write(const Route& route, Call& call) {
+    const auto memory = call.request.memory;
+    if (!route.streams_body) co_await receive_body(route, call.request);
+    auto task = route.handler(std::move(call));
+    auto response = co_await std::move(task);
+    response.body.shrink_to_fit();
+    memory->reset(response.body.size());  // even above the budget: the caller must learn that the write was applied
+    co_return response;
+}
+
+asio::awaitable<http::Response> answer(const Router& router, Access& access, const ReadGate& gate,
+                                       http::Request request) {
     auto address = access.proxies().caller_address(request.remote_address, request.header("x-forwarded-for"));
     if (!address) co_return error_reply(400, "Refused", "the proxy's entry in X-Forwarded-For is not an IP address");
     request.remote_address = std::move(*address);
@@ -84,7 +106,7 @@ asio::awaitable<http::Response> answer(const Router& router, Access& access, htt
     if (request.body_bytes > request.body_bytes_max)
         co_return error_reply(413, "Refused", "the body of the request is too large");
     const bool probe = found.route != nullptr && found.route->is_probe;
-    const bool is_public = found.route != nullptr && found.route->needs == AccessRole::kNobody;
+    const bool is_public = found.route != nullptr && found.route->needs.least == AccessRole::kNobody;
     if (auto refused = access.check_site(request, is_public); refused && !probe) co_return std::move(refused->response);
     if (found.route == nullptr) co_return no_such_route(found.allowed);
     // Clients send raw values with any Content-Type. CSRF protection rests on X-Zabd-Request, which is still required.
@@ -98,7 +120,8 @@ asio::awaitable<http::Response> answer(const Router& router, Access& access, htt
     Call call{
         .request = std::move(request), .caller = std::get<Caller>(std::move(decision)), .rest = std::move(found.rest)};
     try {
-        auto task = call_within_memory(*found.route, std::move(call));
+        refuse_unknown_conditions(*found.route, call.request);
+        auto task = found.route->method == "GET" ? run_read(*found.route, gate, call) : run_write(*found.route, call);
         co_return co_await std::move(task);
     } catch (const BadRequest& wrong) {
         co_return error_reply(400, "BadArguments", wrong.message);
@@ -113,12 +136,13 @@ asio::awaitable<http::Response> answer(const Router& router, Access& access, htt
 
 void add_common_headers(http::Response& response) {
     for (const auto& [name, value] : kCommonHeaders) {
-        if (!has_header(response, name)) response.headers.emplace_back(name, value);
+        if (response.header(name).empty()) response.headers.emplace_back(name, value);
     }
 }
 
-asio::awaitable<http::Response> dispatch(const Router& router, Access& access, http::Request request) {
-    auto task = answer(router, access, std::move(request));
+asio::awaitable<http::Response> dispatch(const Router& router, Access& access, const ReadGate& gate,
+                                         http::Request request) {
+    auto task = answer(router, access, gate, std::move(request));
     auto response = co_await std::move(task);
     add_common_headers(response);
     if (response.stream) response.headers.emplace_back("X-Accel-Buffering", "no");  // or nginx buffers the events

@@ -3,6 +3,7 @@
 
 #include "net/http/http.hpp"
 #include "server/admin/access.hpp"
+#include "server/admin/read_gate.hpp"
 #include "server/admin/router.hpp"
 
 #include <boost/asio/awaitable.hpp>
@@ -10,9 +11,9 @@
 namespace zabd::admin {
 
 /// Checks access, and only then reserves memory and reads the body. Calls the route's handler, and adds the common
-/// headers. `router` and `access` must outlive the coroutine.
+/// headers. The references must outlive the coroutine.
 [[nodiscard]] boost::asio::awaitable<http::Response> dispatch(const Router& router, Access& access,
-                                                              http::Request request);
+                                                              const ReadGate& gate, http::Request request);
 
 /// Adds the headers against caching, MIME sniffing, framing and referrers, unless the handler has set them.
 void add_common_headers(http::Response& response);

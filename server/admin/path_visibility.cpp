@@ -2,6 +2,8 @@
 
 #include "server/admin/ask.hpp"
 
+#include <nlohmann/json.hpp>
+
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -22,6 +24,16 @@ boost::asio::awaitable<std::vector<std::string>> redact_paths(server::Queries& q
         begin = std::ranges::move(shown, begin).out;
     }
     co_return paths;
+}
+
+boost::asio::awaitable<bool> is_hidden(server::Queries& queries, PathVisibility visibility, std::string path) {
+    const std::vector wanted{std::move(path)};
+    const auto shown = co_await redact_paths(queries, std::move(visibility), wanted);
+    co_return shown != wanted;
+}
+
+void put_hidden(nlohmann::json& body, bool hidden) {
+    if (hidden) body["hidden_by_acls"] = true;
 }
 
 }  // namespace zabd::admin

@@ -11,6 +11,7 @@
 #include "wire/acl.hpp"
 
 #include <boost/asio/awaitable.hpp>
+#include <nlohmann/json_fwd.hpp>
 
 #include <string>
 #include <string_view>
@@ -39,5 +40,11 @@ struct PathVisibility {
 [[nodiscard]] boost::asio::awaitable<std::vector<std::string>> redact_paths(server::Queries& queries,
                                                                             PathVisibility visibility,
                                                                             std::vector<std::string> paths);
+
+/// Whether redaction changes the path. A list that is filtered by such a path is empty.
+[[nodiscard]] boost::asio::awaitable<bool> is_hidden(server::Queries& queries, PathVisibility visibility,
+                                                     std::string path);
+/// Sets "hidden_by_acls" if ACLs may have shortened the answer.
+void put_hidden(nlohmann::json& body, bool hidden);
 
 }  // namespace zabd::admin

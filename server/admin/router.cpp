@@ -17,25 +17,36 @@ std::optional<std::string_view> match(std::string_view pattern, std::string_view
     return rest;
 }
 
-/// True if `one` is the more specific of two matching patterns.
-bool more_specific(std::string_view one, std::string_view other) {
-    if (one.size() != other.size()) return one.size() > other.size();
-    return !one.ends_with('*') && other.ends_with('*');
+}  // namespace
+
+std::string_view name_of(AccessRole role) {
+    switch (role) {
+        case AccessRole::kNobody: break;
+        case AccessRole::kApplication: return "application";
+        case AccessRole::kMonitor: return "monitor";
+        case AccessRole::kReader: return "reader";
+        case AccessRole::kOperator: return "operator";
+    }
+    return "none";
 }
 
-}  // namespace
+void Router::add(Route route) {
+    (route.pattern.ends_with('*') ? wildcards_ : exact_[route.pattern]).push_back(routes_.size());
+    routes_.push_back(std::move(route));
+}
 
 Router::Found Router::find(std::string_view method, std::string_view path) const {
     const auto wanted = method == "HEAD" ? std::string_view{"GET"} : method;
-    const bool has_own_route = std::ranges::any_of(routes_, [&](const Route& route) { return route.pattern == path; });
+    const auto own = exact_.find(path);
     Found found;
-    for (const auto& route : routes_) {
+    for (const auto index : own == exact_.end() ? wildcards_ : own->second) {
+        const auto& route = routes_[index];
         const auto rest = match(route.pattern, path);
-        if (!rest || (has_own_route && route.pattern != path)) continue;
+        if (!rest) continue;
         found.allowed.push_back(route.method);
         if (route.method == "GET") found.allowed.emplace_back("HEAD");
         if (route.method != wanted) continue;
-        if (found.route != nullptr && !more_specific(route.pattern, found.route->pattern)) continue;
+        if (found.route != nullptr && route.pattern.size() <= found.route->pattern.size()) continue;
         found.route = &route;
         found.rest = *rest;
     }

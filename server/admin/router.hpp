@@ -12,6 +12,7 @@
 #include <boost/asio/awaitable.hpp>
 
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,7 +21,28 @@ namespace zabd::admin {
 
 /// kMonitor is for routes that show no data or paths of nodes. Where clients must authenticate, only those
 /// stay open to callers without credentials. Elsewhere it is the same as kReader.
-enum class AccessRole { kNobody, kMonitor, kReader, kOperator };
+/// From kMonitor on, each role includes the earlier ones. An application has only the routes that name it.
+enum class AccessRole { kNobody, kApplication, kMonitor, kReader, kOperator };
+[[nodiscard]] std::string_view name_of(AccessRole role);
+
+/// Who may call a route.
+struct RolesNeeded {
+    constexpr RolesNeeded(AccessRole role) : least(role) {}
+    [[nodiscard]] static constexpr RolesNeeded application_or(AccessRole role) {
+        RolesNeeded needs(role);
+        needs.or_application = true;
+        return needs;
+    }
+    [[nodiscard]] bool admits(AccessRole role) const {
+        return role >= least || (or_application && role == AccessRole::kApplication);
+    }
+
+    AccessRole least;
+    bool or_application = false;
+};
+/// For what a ZooKeeper client could do too: its own sessions, and nodes under their ACLs.
+inline constexpr auto kReadsNodes = RolesNeeded::application_or(AccessRole::kReader);
+inline constexpr auto kWritesNodes = RolesNeeded::application_or(AccessRole::kOperator);
 
 /// The authenticated caller of a request.
 struct Caller : server::LocalClient {
@@ -32,6 +54,7 @@ struct Call {
     http::Request request;
     Caller caller;
     std::string rest;  // the part matched by * in the pattern: "/a/b" in "/api/v1/tree/a/b", "" in "/api/v1/tree"
+    bool linearizable = false;  // see read_gate.hpp
 };
 
 using Handler = std::function<boost::asio::awaitable<http::Response>(Call)>;
@@ -39,14 +62,21 @@ using Handler = std::function<boost::asio::awaitable<http::Response>(Call)>;
 struct Route {
     std::string method;   // GET also serves HEAD
     std::string pattern;  // exact, or ending in *: "/api/v1/tree*"; the longest match wins
-    AccessRole needs = AccessRole::kReader;
+    RolesNeeded needs = AccessRole::kReader;
     Handler handler;
     std::size_t file_bytes_max = 0;  // above 0: the body is a file upload, not JSON
     bool is_probe = false;           // public and read-only, so any Host header is accepted
     bool accepts_any_type = false;   // the body is a value, whatever its Content-Type says
     bool streams_body = false;       // the handler reads it
-    std::size_t work_bytes = 0;      // memory reserved before the handler runs
+    std::size_t work_bytes = 0;      // memory reserved before a read's handler runs
+    bool reads_state = false;        // the replicated state: see read_gate.hpp
+    bool takes_conditions = false;   // see preconditions.hpp
 };
+
+[[nodiscard]] inline Route reading_state(Route route) {
+    route.reads_state = true;
+    return route;
+}
 
 /// Memory reservations for Router::add_list(): for one page of entries, and for a scan of tens of thousands.
 inline constexpr std::size_t kPageWorkBytes = 1 << 20;
@@ -54,7 +84,7 @@ inline constexpr std::size_t kScanWorkBytes = 6 << 20;
 
 class Router {
 public:
-    void add(Route route) { routes_.push_back(std::move(route)); }
+    void add(Route route);
     /// For a route whose handler collects a bounded list over several queries.
     void add_list(std::size_t work_bytes, Route route) {
         route.work_bytes = work_bytes;
@@ -75,6 +105,9 @@ public:
 
 private:
     std::vector<Route> routes_;
+    // Indexes of routes_.
+    std::map<std::string, std::vector<std::size_t>, std::less<>> exact_;
+    std::vector<std::size_t> wildcards_;
 };
 
 }  // namespace zabd::admin

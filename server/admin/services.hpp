@@ -26,7 +26,9 @@ class RoleChanges;      // role_changes.hpp
 class Sampler;          // sampler.hpp
 class SlowRequests;     // slow_requests.hpp
 class StageHistograms;  // stages.hpp
-class LongPollLimiter;  // long_poll_limiter.hpp
+class NodeWatches;      // node_watches.hpp
+class ReadGate;         // read_gate.hpp
+class WaitList;         // wait_list.hpp
 
 struct Services {
     boost::asio::io_context& io;
@@ -34,8 +36,10 @@ struct Services {
     server::Queries& queries;
     server::DataAccess& data;
     CallerSessions& sessions;
-    LongPollLimiter& waiting_locks;
-    LongPollLimiter& waiting_reads;
+    http::Capacity& capacity;
+    ReadGate& gate;
+    NodeWatches& watches;
+    WaitList& role_waiters;  // woken when this member's role changes, or it gains or loses its quorum
     Sampler& sampler;
     RoleChanges& role_changes;
     SlowRequests& slow_requests;

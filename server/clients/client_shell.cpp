@@ -14,6 +14,7 @@ void ClientShell::open(boost::asio::io_context& io, const net::ServerOptions& op
 }
 
 void ClientShell::close() {
+    barriers_.clear();
     lookups_.clear();
     listings_.reset();
     core_.follow_send_buffers({});
@@ -39,6 +40,18 @@ void ClientShell::execute(core::LookupAnswered& output) {
     const auto waiting = lookups_.extract(output.connection);
     ZABD_ASSERT(!waiting.empty());
     waiting.mapped()(std::move(*output.answer));
+}
+
+void ClientShell::add_read_barrier(BarrierHandler handler) {
+    barriers_.push_back(std::move(handler));
+    core_.submit(core::ReadBarrier{});
+    feed_.finish_batch();
+}
+
+void ClientShell::execute(core::ReadBarrierEnded& output) {
+    ZABD_ASSERT(!barriers_.empty());
+    barriers_.front()(output.passed);
+    barriers_.pop_front();
 }
 
 void ClientShell::execute(core::CheckSaslToken& output) {

@@ -19,6 +19,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <string_view>
@@ -42,6 +43,7 @@ public:
     /// See QueryContext.
     void connect(const LocalClient& client, Descriptor socket);
     void look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler);
+    void add_read_barrier(BarrierHandler handler);
 
     void execute(core::SendToClient& output) { server_->send(output.connection, core_.bytes_of(output)); }
     void execute(core::CloseClient& output) { server_->close_after_send(output.connection); }
@@ -49,6 +51,7 @@ public:
     void execute(core::AwaitSent& output) { server_->await_sent(output.connection); }
     void execute(core::CheckSaslToken& output);
     void execute(core::LookupAnswered& output);
+    void execute(core::ReadBarrierEnded& output);
 
     /// Fills in the metrics of connections and four-letter words.
     void add_stats(ServerStats& stats) const;
@@ -86,6 +89,7 @@ private:
     std::uint64_t bytes_received_ = 0;  // since start
     std::optional<net::ClientServer> server_;
     std::optional<Listings> listings_;  // uses server_
+    std::deque<BarrierHandler> barriers_;
     std::map<ConnectionId, LookupHandler> lookups_;
     std::uint64_t lookup_id_last_ = std::uint64_t{1} << 62;  // far above the ids of sockets
 };

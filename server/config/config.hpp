@@ -32,30 +32,41 @@ namespace zabd::server {
 using std::chrono::milliseconds;
 
 /// The admin endpoint over HTTP. Without credentials it allows no writes, and beyond loopback only health checks.
+/// What grants one role at the HTTP endpoint.
+struct RoleCredentials {
+    std::string token{};                      // secret: never printed; empty: none
+    std::filesystem::path token_file{};       // if the token is from a file
+    std::vector<std::string> users{};         // "user:base64(SHA-1(user:password))"; secret
+    std::vector<std::string> certificates{};  // subjects
+
+    [[nodiscard]] bool has_secrets() const { return !token.empty() || !users.empty(); }
+};
+
 struct AdminConfig {
     bool enabled = true;
     std::string address = "127.0.0.1";  // empty: all addresses
     std::uint16_t port = 8080;
     bool port_given = false;  // set in the file: a port in use is then an error, otherwise a warning
     std::string command_url = "/commands";
-    std::string operator_token;             // secret: never printed; empty: none
-    std::string reader_token;               // secret
-    std::vector<std::string> operators;     // "user:base64(SHA-1(user:password))"; secret
-    std::vector<std::string> readers;       // secret
-    std::vector<std::string> hosts;         // names allowed in the Host header, besides loopback's and `address`
-    std::filesystem::path tls_certificate;  // PEM; set together with tls_key
-    std::filesystem::path tls_key;          // PEM
-    std::optional<tls::Options> tls;        // from these two, or from the stores of other ports
-    bool plain_too = false;                 // beside TLS
-    bool needs_certificate = false;         // mTLS: a trusted certificate grants the reader role
-    std::vector<std::string> operator_certificates;  // subjects
-    std::vector<std::string> trusted_proxies;        // addresses and networks, as in ACLs of the scheme ip
-    bool local_token = false;                        // the server creates operator_token itself
+    std::chrono::milliseconds idle_timeout{120'000};  // longer than that of usual clients and load balancers. 0: none
+    RoleCredentials operators;
+    RoleCredentials readers;
+    RoleCredentials applications;
+    std::vector<std::string> hosts;            // names allowed in the Host header, besides loopback's and `address`
+    std::filesystem::path tls_certificate;     // PEM; set together with tls_key
+    std::filesystem::path tls_key;             // PEM
+    std::optional<tls::Options> tls;           // from these two, or from the stores of other ports
+    bool plain_too = false;                    // beside TLS
+    bool needs_certificate = false;            // mTLS: a trusted certificate grants the reader role
+    std::vector<std::string> trusted_proxies;  // addresses and networks, as in ACLs of the scheme ip
+    std::vector<std::string> monitors;         // likewise
+    bool local_token = false;                  // the server creates the operators' token itself
 
     [[nodiscard]] bool has_credentials() const {
-        return !operator_token.empty() || !reader_token.empty() || !operators.empty() || !readers.empty() ||
-               needs_certificate;
+        return operators.has_secrets() || readers.has_secrets() || applications.has_secrets() || needs_certificate;
     }
+    /// An error message if two roles have the same token, else empty.
+    [[nodiscard]] std::string token_conflict() const;
     /// Whether reading needs credentials: if readers have credentials, or if other machines can connect.
     [[nodiscard]] bool reads_need_credentials() const;
 };

@@ -296,8 +296,18 @@ KeyValue as_token(std::string& field) {
     return KeyValue{[&field](KeyInput input) { return set_token(field, input.value); }, as_text(field).show}.secret();
 }
 
-KeyValue as_token_file(std::string& field) {
-    return {[&field](KeyInput input) { return set_token_file(field, input.value); }};
+KeyValue as_token_file(std::string& token, std::filesystem::path& file) {
+    return {[&token, &file](KeyInput input) {
+        file = input.value;
+        return set_token_file(token, input.value);
+    }};
+}
+
+Result<std::string> read_token_file(const std::filesystem::path& file) {
+    std::string token;
+    const auto outcome = set_token_file(token, file.string());
+    if (token.empty()) return failure(ErrorKind::kBadConfig, file.string() + " " + outcome.text);
+    return token;
 }
 
 }  // namespace zabd::server

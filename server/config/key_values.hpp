@@ -7,6 +7,7 @@
 //           ZooKeeper reads as false is false here, with a warning unless it is a word for false.
 #pragma once
 
+#include "base/result.hpp"
 #include "base/text.hpp"
 
 #include <chrono>
@@ -169,6 +170,8 @@ struct Flag {
 /// A bearer token for HTTP. Secret.
 [[nodiscard]] KeyValue as_token(std::string& field);
 /// The name of a file with such a token.
-[[nodiscard]] KeyValue as_token_file(std::string& field);
+[[nodiscard]] KeyValue as_token_file(std::string& token, std::filesystem::path& file);
+/// Reads such a file again.
+[[nodiscard]] Result<std::string> read_token_file(const std::filesystem::path& file);
 
 }  // namespace zabd::server

@@ -350,13 +350,22 @@ void add_admin_keys(KeyTable& keys, ConfigDraft& draft) {
              "path of ZooKeeper's commands");
     keys.add("admin.forceHttps", as_flag(draft.admin_tls_wanted).shown_by(only_https),
              "speak only [HTTPS](security.md#https)", {.restricts = true, .derived = true});
-    keys.add("zabd.admin.operatorToken", as_token(admin.operator_token),
+    keys.add("admin.idleTimeout", as_millis(admin.idle_timeout, {.min = kIntMin, .raised_to = 0, .property = true}),
+             "ms after which a connection without a request is closed; 0: never");
+    keys.add("zabd.admin.operatorToken", as_token(admin.operators.token),
              "each role's token, 16 to 512 characters. Once readers have credentials, reading needs them");
-    keys.add("zabd.admin.readerToken", as_token(admin.reader_token), kAsAbove);
-    keys.add("zabd.admin.operatorTokenFile", as_token_file(admin.operator_token), "files with these tokens");
-    keys.add("zabd.admin.readerTokenFile", as_token_file(admin.reader_token), kAsAbove);
-    keys.add("zabd.admin.operators", as_digests(admin.operators), "lists of `user:base64(SHA-1(user:password))`");
-    keys.add("zabd.admin.readers", as_digests(admin.readers), kAsAbove);
+    keys.add("zabd.admin.readerToken", as_token(admin.readers.token), kAsAbove);
+    keys.add("zabd.admin.applicationToken", as_token(admin.applications.token), kAsAbove);
+    const auto token_file = [](RoleCredentials& role) { return as_token_file(role.token, role.token_file); };
+    keys.add("zabd.admin.operatorTokenFile", token_file(admin.operators),
+             "files with these tokens. A change needs no restart");
+    keys.add("zabd.admin.readerTokenFile", token_file(admin.readers), kAsAbove);
+    keys.add("zabd.admin.applicationTokenFile", token_file(admin.applications), kAsAbove);
+    keys.add("zabd.admin.operators", as_digests(admin.operators.users), "lists of `user:base64(SHA-1(user:password))`");
+    keys.add("zabd.admin.readers", as_digests(admin.readers.users), kAsAbove);
+    keys.add("zabd.admin.applications", as_digests(admin.applications.users), kAsAbove);
+    keys.add("zabd.admin.monitors", as_list(admin.monitors, check_network),
+             "IP addresses or networks that may read metrics without credentials");
     keys.add("zabd.admin.hosts", as_host_names(admin.hosts), "further names for the `Host` header");
     keys.add("zabd.admin.trustedProxies", as_list(admin.trusted_proxies, check_network),
              "IP addresses or networks of [reverse proxies](admin.md#behind-a-reverse-proxy) whose `X-Forwarded-For` "
@@ -369,8 +378,10 @@ void add_admin_keys(KeyTable& keys, ConfigDraft& draft) {
     keys.add("admin.needClientAuth", as_flag(draft.admin_needs_certificate),
              "require mTLS. A trusted client certificate grants the reader role",
              {.restricts = true, .as_given = true});
-    keys.add("zabd.admin.operatorCertificate.*", as_item_of(admin.operator_certificates).checked_by(check_subject),
-             "subject of an operator's certificate");
+    keys.add("zabd.admin.operatorCertificate.*", as_item_of(admin.operators.certificates).checked_by(check_subject),
+             "subject of a certificate that grants this role");
+    keys.add("zabd.admin.applicationCertificate.*",
+             as_item_of(admin.applications.certificates).checked_by(check_subject), kAsAbove);
 }
 
 void add_monitoring_keys(KeyTable& keys, Config& config) {
@@ -465,8 +476,6 @@ void add_ignored_keys(KeyTable& keys) {
                 "throttledOpWaitTime largeRequest* connection_throttle_* connectionMaxTokens connectionTokenFill* "
                 "connectionFreezeTime connectionDrop* connectionDecreaseRatio admin.* letAnySaslUserDoX "
                 "IPAuthenticationProvider.usexforwardedfor");
-    keys.ignore("zabd keeps no idle HTTP connections", "zabd closes each HTTP connection after its response",
-                "admin.idleTimeout");
     keys.ignore("Java's metrics", "it is for internals of the Java server's metrics", "metricsProvider.*");
     keys.ignore("Java's audit loggers", "it is for the Java server's audit loggers. Set zabd.audit.file instead",
                 "audit.*");

@@ -57,14 +57,27 @@ std::string complete_admin_tls(const std::string& name, ConfigDraft& draft) {
     }
     admin.tls = std::move(tls);
     if (!config.core.authentication.super_certificate.empty())
-        admin.operator_certificates.push_back(config.core.authentication.super_certificate);
+        admin.operators.certificates.push_back(config.core.authentication.super_certificate);
     return {};
 }
 
 }  // namespace
 
 bool AdminConfig::reads_need_credentials() const {
-    return !reader_token.empty() || !readers.empty() || needs_certificate || !is_loopback(address);
+    return readers.has_secrets() || needs_certificate || !is_loopback(address);
+}
+
+std::string AdminConfig::token_conflict() const {
+    const auto conflict = [](const char* higher, const char* lower) {
+        return fmt::format(
+            "zabd.admin.{0}Token and zabd.admin.{1}Token are equal, which would make {1}s {0}s. Use two different "
+            "tokens",
+            higher, lower);
+    };
+    if (!readers.token.empty() && readers.token == operators.token) return conflict("operator", "reader");
+    if (applications.token.empty()) return {};
+    if (applications.token == operators.token) return conflict("operator", "application");
+    return applications.token == readers.token ? conflict("application", "reader") : "";
 }
 
 Result<void> complete_admin(const std::string& name, ConfigDraft& draft) {
@@ -82,17 +95,14 @@ Result<void> complete_admin(const std::string& name, ConfigDraft& draft) {
             return {};
         }
     }
+    if (why.empty()) why = admin.token_conflict();
     if (!why.empty()) return refuse(std::move(why));
-    if (!admin.operator_token.empty() && admin.operator_token == admin.reader_token) {
-        return refuse(
-            "zabd.admin.operatorToken and zabd.admin.readerToken are equal, which would make readers operators. Use "
-            "two different tokens");
-    }
+    if (!admin.applications.certificates.empty() && !admin.needs_certificate)
+        draft.config.warnings.push_back(
+            name + ": zabd.admin.applicationCertificate has no effect without admin.needClientAuth=true");
     const auto& super = draft.config.core.authentication.super_digest;
-    if (!super.empty() && std::ranges::find(admin.operators, super) == admin.operators.end()) {
-        admin.operators.push_back(super);
-    }
-    if (is_loopback(admin.address)) return {};
+    if (!super.empty() && std::ranges::count(admin.operators.users, super) == 0) admin.operators.users.push_back(super);
+    if (is_loopback(admin.address) || (!admin.has_credentials() && !admin.monitors.empty())) return {};
     const auto shown = printable(admin.address);
     if (!admin.has_credentials()) {
         draft.config.warnings.push_back(
@@ -101,7 +111,7 @@ Result<void> complete_admin(const std::string& name, ConfigDraft& draft) {
                         name, shown, kCredentialKeys));
         return {};
     }
-    if (admin.reader_token.empty() && admin.readers.empty() && !admin.needs_certificate) {
+    if (!admin.readers.has_secrets() && admin.monitors.empty() && !admin.needs_certificate) {
         draft.config.warnings.push_back(fmt::format(
             "{}: admin.serverAddress={} accepts connections from other machines, so reading needs credentials too. Set "
             "zabd.admin.readerToken for programs that read /metrics and /commands",

@@ -33,8 +33,9 @@ struct Handover {
     net::ListeningSockets listening;
     Zxid zxid;  // the last transaction whose events the clients have got
     std::vector<HandedClient> clients;
-    wire::RecordedEpochs recorded{};  // after the clients. 0.2.0 neither writes nor reads them
-    std::string ticket_keys{};        // secret (net/tls/ticket_keys.hpp). After those, where 0.3.0 does not look
+    wire::RecordedEpochs recorded{};      // after the clients. 0.2.0 neither writes nor reads them
+    std::string ticket_keys{};            // secret (net/tls/ticket_keys.hpp). After those, where 0.3.0 does not look
+    std::vector<net::HandedPort> http{};  // a message of its own (http_ports.hpp)
 };
 
 [[nodiscard]] std::string encoded_handover(const Handover& handover);

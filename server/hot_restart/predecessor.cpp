@@ -1,6 +1,7 @@
 #include "server/hot_restart/predecessor.hpp"
 
 #include "base/text.hpp"
+#include "server/hot_restart/http_ports.hpp"
 #include "server/hot_restart/processes.hpp"
 #include "server/hot_restart/protocol.hpp"
 #include "server/memory/allocator.hpp"
@@ -37,11 +38,16 @@ struct Message {
     char kind = 0;
     std::string text;
     std::vector<Descriptor> descriptors;
+    std::vector<net::HandedPort> http;
 };
 
 std::expected<Message, LocalLink::Failure> receive_message(LocalLink& link) {
     Message message;
     ZABD_TRY(link.receive({&message.kind, 1}));
+    if (message.kind == kHttpPorts) {
+        ZABD_TRY(receive_http_ports(link, message.http));
+        ZABD_TRY(link.receive({&message.kind, 1}));
+    }
     message.text = ZABD_TRY(link.receive_text());
     message.descriptors =
         ZABD_TRY(link.receive_descriptors(message.kind == kHandover ? handed_descriptors(message.text) : 0));
@@ -142,7 +148,8 @@ Result<std::optional<IncomingHandover>> Predecessor::ask_for_clients(const Confi
         return std::nullopt;
     }
     if (const auto why = why_unsupported(*holder); !why.empty()) return aborted(why);  // 0.2.0 would agree
-    auto link = LocalLink::connect(kSocket, config.data_dir);
+    auto link = LocalLink::connect(kSocketWithHttp, config.data_dir);
+    if (!link) link = LocalLink::connect(kSocket, config.data_dir);
     if (!link) {
         log_info("process={} does not answer in this network namespace: starting if it ends", *holder);
         return std::nullopt;
@@ -156,6 +163,7 @@ Result<std::optional<IncomingHandover>> Predecessor::ask_for_clients(const Confi
     if (message && message->kind != kHandover) return refuses(message->text);
     if (message) {
         auto handover = ZABD_TRY(decode_handover(message->text, std::move(message->descriptors)));
+        handover.http = std::move(message->http);
         const auto fetched = fetch_more_sockets(*link, handover.listening);
         if (fetched) return IncomingHandover{std::move(handover), Predecessor(std::move(*link))};
         message = std::unexpected(fetched.error());

@@ -17,6 +17,8 @@
 // - All this is the same since 0.2.0, which confirms as soon as it has opened its data. Only the preload and
 //   kMoreSockets are new in 0.4.0.
 //   So an earlier successor keeps only the clients at the first address of the port's host name.
+// - From 0.6.0 on, the new process tries kSocketWithHttp before kSocket. There the HTTP ports come before the handover
+//   (http_ports.hpp). The old process closes them before the handover in any case, so the new one can bind any port.
 #pragma once
 
 #include "server/config/config.hpp"
@@ -28,11 +30,13 @@
 namespace zabd::server::hot_restart {
 
 inline constexpr std::string_view kSocket = "zabd";  // see local_socket.hpp
+inline constexpr std::string_view kSocketWithHttp = "zabd-with-http";
 inline constexpr std::string_view kPreloadSocket = "zabd-preload";
 
 // A message is one of these bytes, and what the comment names.
 inline constexpr char kRefused = 'n';         // a text: why
 inline constexpr char kHandover = 'h';        // a text and descriptors (handover.hpp)
+inline constexpr char kHttpPorts = 'w';       // see http_ports.hpp
 inline constexpr char kConfirmed = 'y';       // nothing
 inline constexpr char kPreloadGranted = 'p';  // an empty text. kPreloadDenied or kRefused may follow
 inline constexpr char kPreloadDenied = 'd';   // a text: why

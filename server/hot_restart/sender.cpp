@@ -15,13 +15,15 @@ namespace zabd::server::hot_restart {
 using std::chrono::steady_clock;
 
 constexpr milliseconds kSlowClientsWaitMax{200};  // all other clients wait meanwhile
+constexpr milliseconds kHttpWaitMax{1000};        // only new HTTP requests wait meanwhile
 
 HotRestartSender::HotRestartSender(Successor successor, bool preloaded, const Config& config, const core::Core& core,
-                                   net::ClientServer& server)
+                                   net::ClientServer& server, RuntimeObserver* http)
     : successor_(std::move(successor)),
       config_(config),
       core_(core),
       server_(server),
+      http_(http),
       preloaded_(preloaded),
       zxid_awaited_(preloaded ? core.inspect().status().zxid_proposed : core.inspect().zxid_applied()),
       deadline_(steady_clock::now() + step_timeout(config)) {}
@@ -34,6 +36,7 @@ HotRestartSender::State HotRestartSender::advance(Zxid checkpointed, const std::
             if (steady_clock::now() < deadline_) return State::kWaiting;
             return refuse(preloaded_ ? "requests stay in flight" : "its checkpoint is not written in time");
         }
+        if (!drain_http()) return State::kWaiting;
         if (listening_ = server_.pause(); listening_.empty()) return refuse("it has no descriptor left");
         deadline_ = steady_clock::now() + step_timeout(config_);
         slow_clients_until_ = steady_clock::now() + kSlowClientsWaitMax;
@@ -45,9 +48,19 @@ HotRestartSender::State HotRestartSender::advance(Zxid checkpointed, const std::
     return steady_clock::now() < deadline_ ? State::kWaiting : refuse("requests stay in flight");
 }
 
+bool HotRestartSender::drain_http() {
+    if (!http_) return true;
+    if (!http_drained_.valid()) {
+        http_drained_ = http_->pause_http();
+        deadline_ = steady_clock::now() + std::min(kHttpWaitMax, step_timeout(config_) / 2);
+    }
+    return http_drained_.wait_for(milliseconds{0}) == std::future_status::ready || steady_clock::now() >= deadline_;
+}
+
 HotRestartSender::State HotRestartSender::refuse(const std::string& why) {
     log_warning("this process goes on: {}", why);
     successor_.refuse(why);
+    if (http_drained_.valid()) http_->resume_http();
     if (listening_.empty()) return State::kDeclined;
     server_.resume(std::exchange(listening_, {}));
     if (const auto secure = listener_to_open(config_, Listener::Kind::kSecureClient))

@@ -2,9 +2,10 @@
 //
 // Order     1. It writes its checkpoint while it still serves. That shortens the pause, and shows that the disk works.
 //              After a preload it waits instead until it has applied all that the successor may have read in the log.
-//           2. It reads no more requests, and answers those in flight. Clients for which requests or events
+//           2. It pauses HTTP, whose requests in flight need the core to answer them.
+//           3. It reads no more requests, and answers those in flight. Clients for which requests or events
 //              still wait after a moment have to reconnect.
-//           After either step it can still refuse, and then serves as before.
+//           After each step it can still refuse, and then serves as before.
 // Threads   the core thread only.
 #pragma once
 
@@ -12,6 +13,7 @@
 #include "net/client_server.hpp"
 #include "server/config/config.hpp"
 #include "server/hot_restart/successor.hpp"
+#include "server/runtime_observer.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -33,14 +35,14 @@ public:
     enum class State : std::uint8_t { kWaiting, kDeclined, kDrained };
 
     /// The references must outlive the object. Unless the successor has `preloaded`, the caller has asked for a
-    /// checkpoint of all that is applied.
+    /// checkpoint of all that is applied. `http` may be null.
     HotRestartSender(Successor successor, bool preloaded, const Config& config, const core::Core& core,
-                     net::ClientServer& server);
+                     net::ClientServer& server, RuntimeObserver* http);
 
     /// Call it whenever something has happened, as long as it returns kWaiting. `checkpointed`: how far the checkpoint
     /// has come. `objection`: why the server cannot be replaced now; empty: it can.
     State advance(Zxid checkpointed, const std::string& objection);
-    /// The second step has begun.
+    /// The last step has begun.
     [[nodiscard]] bool has_paused() const { return !listening_.empty(); }
     /// Call it when the server shuts down. No other call may follow.
     void cancel() { successor_.refuse("it was told to stop"); }
@@ -48,15 +50,19 @@ public:
     [[nodiscard]] OutgoingHandover collect() &&;
 
 private:
+    /// True: HTTP is drained, or has had its time.
+    [[nodiscard]] bool drain_http();
     State refuse(const std::string& why);
 
     Successor successor_;
     const Config& config_;
     const core::Core& core_;
     net::ClientServer& server_;
+    RuntimeObserver* http_;
+    std::future<void> http_drained_;  // valid from the second step on
     bool preloaded_;
     Zxid zxid_awaited_;                               // in the first step
-    net::ListeningSockets listening_;                 // empty before the second step
+    net::ListeningSockets listening_;                 // empty before the last step
     std::chrono::steady_clock::time_point deadline_;  // of the step
     std::chrono::steady_clock::time_point slow_clients_until_;
 };

@@ -61,13 +61,13 @@ void HotRestartShell::advance_preload(const std::string& objection) {
 }
 
 void HotRestartShell::begin_handover(Successor successor, const std::string& objection,
-                                     const std::function<Result<void>()>& check_reopening) {
+                                     const std::function<Result<void>()>& check_reopening, RuntimeObserver* http) {
     advance_preload(objection);
     if (const auto why = why_busy(successor); !why.empty()) return successor.refuse(why);
     if (const auto could = check_reopening(); !could)
         return successor.refuse("it could not resume if this process failed: " + could.error().where);
     log_info("process={} requests a hot restart", successor.process());
-    sender_.emplace(std::move(successor), has_preload(), config_, core_, server_);
+    sender_.emplace(std::move(successor), has_preload(), config_, core_, server_, http);
     feed_.submit(core::FlushImages{});
     feed_.finish_batch();
     if (!has_preload()) storage_.hurry_checkpoint(core_.inspect().zxid_applied());

@@ -28,7 +28,7 @@ public:
     [[nodiscard]] bool begin_preload(Successor successor, const std::string& objection);
     /// `check_reopening`: whether this process could open everything again if the new one fails.
     void begin_handover(Successor successor, const std::string& objection,
-                        const std::function<Result<void>()>& check_reopening);
+                        const std::function<Result<void>()>& check_reopening, RuntimeObserver* http);
     /// Call it after each batch of the core while a preload or a handover is in progress. True: the requests are
     /// drained, and the runtime must now end without touching its clients.
     [[nodiscard]] bool advance(const std::string& objection);

@@ -1,6 +1,7 @@
 #include "server/hot_restart/successor.hpp"
 
 #include "base/assert.hpp"
+#include "server/hot_restart/http_ports.hpp"
 #include "server/hot_restart/processes.hpp"
 #include "server/monitor/server_log.hpp"
 
@@ -44,7 +45,11 @@ Result<void> Successor::hand_over(Handover& handover, std::chrono::milliseconds 
         fmt::format("the new process did not serve within zabd.takeOverTimeoutMs={}: killed it", timeout.count()));
 }
 
-LocalLink::Outcome Successor::send(const Handover& handover) {
+LocalLink::Outcome Successor::send(Handover& handover) {
+    if (const auto http = std::exchange(handover.http, {}); takes_http_) {
+        ZABD_TRY(link_.send({&kHttpPorts, 1}));
+        ZABD_TRY(send_http_ports(link_, http));
+    }
     auto sent = link_.send({&kHandover, 1});
     if (sent) sent = link_.send_text(encoded_handover(handover));
     return sent ? link_.send_descriptors(descriptors_of(handover)) : sent;
@@ -90,6 +95,12 @@ LocalListener::OnLink if_eligible(const ServiceManager& service_manager, Success
 
 SuccessorListener::SuccessorListener(boost::asio::io_context& io, const std::filesystem::path& data_dir,
                                      const ServiceManager& service_manager, Handler on_preload, Handler on_handover) {
+    const auto with_http = [on_handover](Successor successor) {
+        successor.note_takes_http();
+        on_handover(std::move(successor));
+    };
+    handovers_with_http_ =
+        LocalListener::open(io, kSocketWithHttp, data_dir, if_eligible(service_manager, with_http)).value_or(nullptr);
     if (auto opened =
             LocalListener::open(io, kSocket, data_dir, if_eligible(service_manager, std::move(on_handover)))) {
         handovers_ = std::move(*opened);

@@ -25,6 +25,8 @@ public:
     /// Why the new process must not get the clients, regardless of this server's state. Empty: it may.
     [[nodiscard]] std::string objection() const;
 
+    /// It has connected to kSocketWithHttp.
+    void note_takes_http() { takes_http_ = true; }
     void refuse(const std::string& why) { send_message(kRefused, why); }
     void grant_preload() { send_message(kPreloadGranted, ""); }
     void deny_preload(const std::string& why) { send_message(kPreloadDenied, why); }
@@ -36,18 +38,19 @@ public:
 
 private:
     void send_message(char kind, const std::string& text);
-    LocalLink::Outcome send(const Handover& handover);
+    LocalLink::Outcome send(Handover& handover);
     LocalLink::Outcome await_confirmation(const Handover& handover);
     void signal(int number) const;
 
     LocalLink link_;
     LocalLink::Peer peer_;
+    bool takes_http_ = false;
 };
 
 /// Why this process cannot be hot-restarted at all, given how it was started. Empty: it can.
 [[nodiscard]] std::string why_unsupported(const ServiceManager& service_manager);
 
-/// Listens on the two sockets of protocol.hpp until it is destroyed. It refuses a new process that could never replace
+/// Listens on the sockets of protocol.hpp until it is destroyed. It refuses a new process that could never replace
 /// this one, such as another user's, and passes all others to the handlers, on the thread of `io`.
 class SuccessorListener {
 public:
@@ -58,6 +61,7 @@ public:
 
 private:
     std::unique_ptr<LocalListener> handovers_;
+    std::unique_ptr<LocalListener> handovers_with_http_;
     std::unique_ptr<LocalListener> preloads_;
 };
 

@@ -272,6 +272,9 @@ void service(Metrics& out, const Status& status, const ServerStats& stats) {
     out.counter("zabd_io_thread_transfers_total", stats.connections.transfers_offloaded,
                 "Times that an I/O thread has read or written a socket");
     out.gauge("zabd_io_uring", stats.io_uring, "1 if io_uring serves the sockets of clients");
+    out.gauge("zabd_http_connections", stats.http_connections, "Open connections of the HTTP endpoint");
+    out.gauge("zabd_http_waiting_requests", stats.http_waiting_requests,
+              "Long polls, event streams and requests for locks that wait at the HTTP endpoint");
     out.counter("zabd_server_log_lines_dropped_total", stats.server_log_lines_dropped,
                 "Lines of the server's own log that were dropped because nobody read standard error");
     out.counter("zabd_tls_full_handshakes_total", stats.handshakes.full, "Full TLS handshakes with clients");

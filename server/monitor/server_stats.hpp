@@ -83,6 +83,8 @@ struct ServerStats {
     std::uint64_t memory_bytes = 0;      // this and the next: see MemoryAccount
     std::uint64_t memory_waste_bytes = 0;
     std::uint64_t longest_turn_cpu_us = 0;  // since start or srst; see turn_meter.hpp
+    std::uint64_t http_connections = 0;
+    std::uint64_t http_waiting_requests = 0;
     std::uint64_t descriptors_open = 0;
     std::uint64_t descriptors_max = 0;
     std::uint64_t server_log_lines_dropped = 0;                             // since start

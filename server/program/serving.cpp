@@ -163,7 +163,7 @@ ServerProcess::End ServerProcess::serve_once() {
     if (!opened) return fail(opened.error(), kExitNoData);
     if (stops_()) (*runtime)->stop();  // the signal may have come before the runtime caught any
     current_ = current_config(config_);
-    auto admin = admin::Admin::open(current_, (*runtime)->queries(), (*runtime)->data());
+    auto admin = admin::Admin::open(current_, **runtime, std::exchange(incoming_.handover.http, {}));
     if (!admin) return fail(admin.error(), kExitUnexpected);
     if (const auto listening = (*runtime)->listen(std::exchange(incoming_, {})); !listening)
         return fail(listening.error(), kExitUnexpected);
@@ -171,6 +171,7 @@ ServerProcess::End ServerProcess::serve_once() {
 
     const auto end = run(**runtime, **admin, retry);
     auto outgoing = (*runtime)->release_handover();
+    if (auto http = (*admin)->release_ports(); outgoing) outgoing->handover.http = std::move(http);
     cleanup_.add([admin = std::move(*admin), runtime = std::move(*runtime)]() mutable {
         admin.reset();
         runtime.reset();

@@ -1,10 +1,11 @@
-// Any bytes as a request: the same parts or the same refusal, however they are cut up on their way, within the bounds.
+// Any bytes as the requests of one connection: the same requests, however they are cut up on their way, within the bounds.
 #include "base/assert.hpp"
 #include "net/http/parser.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
+#include <vector>
 
 namespace {
 
@@ -24,28 +25,40 @@ void check(const Request& request) {
     }
 }
 
+/// Up to the first that is refused or incomplete. As in a connection, a request is taken before the rest of its body.
+std::vector<Request> requests_in(std::string_view text, std::size_t piece_bytes) {
+    const auto next_piece = [&] {
+        const auto piece = text.substr(0, piece_bytes);
+        text.remove_prefix(piece.size());
+        return piece;
+    };
+    std::vector<Request> requests;
+    for (Parser parser{kLimits};; parser.next()) {
+        while (parser.state() == State::kHead && !text.empty()) parser.feed(next_piece());
+        if (parser.state() == State::kRefused) ZABD_ASSERT(parser.refusal().status >= 400);
+        if (parser.state() == State::kHead || parser.state() == State::kRefused) return requests;
+        auto request = parser.take_request();
+        while (parser.state() == State::kBody && !text.empty()) {
+            ZABD_ASSERT(parser.unparsed_bytes() <= kLimits.head_bytes_max);
+            parser.feed_body(next_piece(), request.body, kLimits.body_bytes_max);
+        }
+        if (parser.state() != State::kComplete) return requests;
+        check(requests.emplace_back(std::move(request)));
+        if (requests.size() % 2 == 0) parser.feed(next_piece());  // as while a handler waits
+    }
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     if (size == 0) return 0;
     const std::string_view text(reinterpret_cast<const char*>(data) + 1, size - 1);
-    const std::size_t piece = 1 + data[0] % 16;
-    Parser whole{kLimits};
-    Parser cut{kLimits};
-    whole.feed(text);
-    for (std::size_t at = 0; at < text.size(); at += piece) {
-        const auto state = cut.feed(text.substr(at, piece));
-        if (state == State::kComplete || state == State::kRefused) break;
+    const auto whole = requests_in(text, text.size());
+    const auto cut = requests_in(text, 1 + data[0] % 16);
+    ZABD_ASSERT(whole.size() == cut.size());
+    for (std::size_t i = 0; i < whole.size(); ++i) {
+        ZABD_ASSERT(whole[i].method == cut[i].method && whole[i].path == cut[i].path && whole[i].query == cut[i].query);
+        ZABD_ASSERT(whole[i].headers == cut[i].headers && whole[i].body == cut[i].body);
     }
-    // What is refused as soon as it is too long may be refused for what is wrong with it, if that comes along.
-    const bool refused = whole.state() == State::kRefused || cut.state() == State::kRefused;
-    ZABD_ASSERT(refused || whole.state() == cut.state());
-    if (whole.state() == State::kRefused) ZABD_ASSERT(whole.refusal().status >= 400);
-    if (whole.state() != State::kComplete || cut.state() != State::kComplete) return 0;
-    const auto one = whole.take_request();
-    const auto other = cut.take_request();
-    check(one);
-    ZABD_ASSERT(one.method == other.method && one.path == other.path && one.query == other.query);
-    ZABD_ASSERT(one.headers == other.headers && one.body == other.body);
     return 0;
 }

@@ -305,6 +305,7 @@ void Server::go_down(bool power) {
     outputs_.clear();
     connections_.clear();
     peers_.clear();
+    barriers_.clear();
     inputs_.clear();
     mesh_.server_down(id(), power);
     network_.server_down(*this, power);
@@ -434,6 +435,22 @@ void Server::execute(core::SendToClient& output) {
     for_each_frame(bytes, [&](std::string_view frame) { oracle_.frame_out(output.connection, frame); });
     connections_.at(output.connection).sent_bytes += bytes.size();
     network_.send(*this, output.connection, bytes);
+}
+
+void Server::add_read_barrier(Zxid acknowledged) {
+    input([this, acknowledged] {
+        begin_batch();
+        barriers_.push_back(acknowledged);
+        step(core::ReadBarrier{});
+    });
+}
+
+void Server::execute(const core::ReadBarrierEnded& output) {
+    if (output.passed && core_->inspect().zxid_applied() < barriers_.at(0))
+        violated("I-READ",
+                 fmt::format("server {} passed a read barrier without {:#x}", number(id()), barriers_.at(0).value));
+    barriers_passed_ += output.passed ? 1 : 0;
+    barriers_.pop_front();
 }
 
 void Server::execute(core::AwaitSent& output) {

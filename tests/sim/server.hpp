@@ -121,6 +121,10 @@ public:
     void step_down();
     void set_wall_clock(std::int64_t by_ms) { wall_offset_ms_ += by_ms; }
 
+    /// Once the barrier has passed, this server must have applied `acknowledged`.
+    void add_read_barrier(Zxid acknowledged);
+    [[nodiscard]] std::size_t barriers_passed() const { return barriers_passed_; }
+
     // --- links ---
     ConnectionId accept();
     void receive(ConnectionId connection, std::string bytes);
@@ -204,6 +208,8 @@ private:
     void execute(const core::CheckLine& output);
     void execute(const core::CheckSaslToken&) {}  // simulated servers have no SASL
     void execute(const core::LookupAnswered&) {}  // nor HTTP
+    void execute(const core::SharedWatchFired&) {}
+    void execute(const core::ReadBarrierEnded& output);
 
     void send_to_peer(LinkId link, std::string bytes);
     void stream_slice(LinkId link, std::string rest);
@@ -262,6 +268,8 @@ private:
     Network& network_;
     Mesh& mesh_;
     Oracle oracle_;
+    std::deque<Zxid> barriers_;
+    std::size_t barriers_passed_ = 0;
 
     // The machine.
     Store store_;

@@ -17,6 +17,7 @@
 // - I-PREFIX: a server applies a prefix of one history.
 // - I-CONT: a server's log has no gap.
 // - I-LIVE: once all faults are healed, a leader is elected and requests are answered.
+// - I-READ: a read barrier passes only when all that was acknowledged before it is applied.
 // - I-STOP: a full disk does not end the process.
 // - I-JAVA: zabd sends no COMMIT that would end ZooKeeper's process or break its connection.
 #pragma once

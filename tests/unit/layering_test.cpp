@@ -94,11 +94,11 @@ const std::map<std::string, Folder> kFolders{
 
 /// These subdirectories only group files by subject. They are not layers, so the rules of their parent apply.
 const std::set<std::string> kSubjectDirectories{
-    "core/clients",        "core/ensemble",         "core/inspect",         "server/monitor",     "server/maintenance",
-    "server/admin/audit",  "server/admin/commands", "server/admin/metrics", "server/admin/locks", "server/admin/page",
-    "ops/zabctl/commands", "ops/zabctl/job",        "ops/zabctl/shell",     "zab/election",       "zab/leader",
-    "zab/learner",         "server/clients",        "server/ensemble",      "server/data",        "server/memory",
-    "server/system",       "recipes/subtree",
+    "core/clients",         "core/ensemble",         "core/inspect",         "server/monitor",     "server/maintenance",
+    "server/admin/audit",   "server/admin/commands", "server/admin/metrics", "server/admin/locks", "server/admin/page",
+    "server/admin/waiting", "ops/zabctl/commands",   "ops/zabctl/job",       "ops/zabctl/shell",   "zab/election",
+    "zab/leader",           "zab/learner",           "server/clients",       "server/ensemble",    "server/data",
+    "server/memory",        "server/system",         "recipes/subtree",
 };
 
 const std::set<std::string> kStandardNotForPure{

@@ -52,9 +52,8 @@ asio::awaitable<AuditRequest::Answer> answer_audit(Services& services, DataJobs&
     AuditRequest::Answer answer{.enabled = services.audit.enabled()};
     auto& query = request.query;
     // A search for a hidden path finds nothing, because a hit would reveal that the path exists.
-    const std::vector wanted{query.path};
-    const auto visible = co_await redact_paths(services.queries, request.visibility, wanted);
-    if (!answer.enabled || visible != wanted) co_return answer;
+    const bool hidden = co_await is_hidden(services.queries, request.visibility, query.path);
+    if (!answer.enabled || hidden) co_return answer;
     for (const auto& [server, position] : request.starts)
         if (server == std::to_underlying(services.members.self())) query.cursor = position;
     query.bytes_max = std::min(query.bytes_max, kAuthorsBytesMax);
@@ -123,6 +122,8 @@ asio::awaitable<http::Response> get_audit(Services& services, Call call) {
     }
     const auto page = audit_page(*std::move(cursors), found, static_cast<std::size_t>(request.query.limit));
     json body{{"enabled", enabled}, {"records", json::array()}, {"next", page.next.empty() ? json() : json(page.next)}};
+    const bool hidden = co_await is_hidden(services.queries, request.visibility, request.query.path);
+    put_hidden(body, hidden);
     put_missing(body, gathered.missing);
     for (const auto& [server, record] : page.records) {
         auto object = record_in(record);

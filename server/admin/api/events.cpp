@@ -1,13 +1,12 @@
 // GET /api/v1/events: changes of the server and of nodes as Server-Sent Events, so that pages need no polling.
 #include "client/as_value.hpp"
-#include "server/admin/api/tree_reads.hpp"
 #include "server/admin/ask.hpp"
 #include "server/admin/body.hpp"
 #include "server/admin/json_text.hpp"
 #include "server/admin/metrics/sampler.hpp"
-#include "server/admin/node_poller.hpp"
 #include "server/admin/reply.hpp"
 #include "server/admin/services.hpp"
+#include "server/admin/waiting/node_wait.hpp"
 #include "server/system/process.hpp"
 #include "znode/path.hpp"
 
@@ -17,10 +16,12 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
 #include <utility>
+#include <vector>
 
 namespace zabd::admin {
 namespace {
@@ -30,15 +31,11 @@ using client::kAsValue;
 using nlohmann::json;
 using Clock = std::chrono::steady_clock;
 
-constexpr std::size_t kStreamsMax = 32;
-constexpr std::size_t kPathsMax = 50;      // paths per stream
-constexpr std::size_t kNamesMax = 20'000;  // children remembered per stream, over all its paths
-// Nodes read per interval; all streams together use at most 4 % of the core thread's time.
-constexpr std::size_t kNodesPerIntervalMax = 4 * kSliceNodes;
-// Node events per interval; beyond that clients must read the nodes again.
-constexpr std::size_t kEventsMax = 1000;
-constexpr std::chrono::milliseconds kInterval{250};
-constexpr std::chrono::seconds kSilenceMax{15};  // proxies close connections that are silent for long
+constexpr std::size_t kPathsMax = 50;                  // per stream
+constexpr std::size_t kPathBytes = 512;                // of memory for a watch, besides the copies of its path
+constexpr std::size_t kQueuedBytesMax = 256 << 10;     // of events that wait for a slow client
+constexpr std::chrono::milliseconds kEventSpacing{2};  // between two writes, so that a busy node's events coalesce
+constexpr std::chrono::seconds kSilenceMax{15};        // proxies close connections that are silent for long
 
 std::string_view role_name(core::ServerState state) {
     switch (state) {
@@ -70,25 +67,57 @@ json sample_json(const Sample& sample) {
             {"sync_avg_us", number_or_null(sample.sync_avg_us)}};
 }
 
-/// The state of one event stream. It reads the tree at regular intervals and turns changes into events.
+std::string_view event_name(core::NodeEvent::Type type) {
+    using enum core::NodeEvent::Type;
+    return type == kCreated ? "created" : type == kDeleted ? "deleted" : type == kChildren ? "children" : "changed";
+}
+
+/// The state of one event stream. Whatever it reports wakes its request.
 class EventStream {
 public:
-    /// `bytes_max` is for the names of children, and again for the events of an interval.
-    EventStream(Services& services, const Caller& caller, const std::vector<std::string>& paths, std::size_t bytes_max)
+    EventStream(Services& services, const Call& call, const std::vector<std::string>& paths, bool with_samples)
         : services_(services),
-          bytes_max_(bytes_max),
-          identities_(std::make_shared<const std::vector<wire::Id>>(caller.identities)) {
-        for (const auto& path : paths) nodes_.emplace_back(path, kNamesMax / paths.size(), bytes_max / paths.size());
+          exchange_(*call.request.exchange),
+          memory_(call.request.memory),
+          identities_(call.caller.identities),
+          role_entry_(services.role_waiters.add(call.request)),
+          sample_entry_(with_samples ? services.sampler.waiters().add(call.request) : nullptr) {
+        for (const auto& path : paths) {
+            own_bytes_ += kPathBytes + 4 * path.size();
+            nodes_[path].subscription = services.watches.subscribe(path, core::WatchScope::kNodeAndChildren,
+                                                                   [this](const auto& events) { queue(events); });
+        }
+        memory_->keep(own_bytes_);
+    }
+    EventStream(const EventStream&) = delete;
+    EventStream& operator=(const EventStream&) = delete;
+
+    /// Turns what has happened since the last call into text to send. The first call takes the baseline.
+    asio::awaitable<void> collect() {
+        if (std::exchange(role_wakes_, services_.role_waiters.wakes()) != services_.role_waiters.wakes())
+            co_await read_role();
+        if (std::exchange(missed_, false)) co_await read_nodes();
+        add_queued();
+        if (sample_entry_) add_sample();
     }
 
-    /// The events since the last call, as text to send; empty if there are none.
-    asio::awaitable<std::string> next_events() {
-        auto query = [](server::QueryContext& context) { return context.core().inspect().status(); };
-        const auto status = co_await ask(services_.queries, std::move(query));
-        add_role(status);
-        if (!nodes_.empty()) co_await read_nodes(status.zxid_applied);
-        add_sample();
-        co_return std::exchange(text_, {});
+    asio::awaitable<void> run(http::Stream& out) {
+        asio::steady_timer spacing(co_await asio::this_coro::executor);
+        // Some clients half-close after the request. If samples are sent, a write shows soon enough who is gone.
+        for (auto written = Clock::now();;) {
+            if (text_.empty() && Clock::now() - written >= kSilenceMax) text_ = ": keep-alive\n\n";
+            if (!text_.empty()) {
+                co_await out.write(text_);  // throws when the client is gone
+                written = Clock::now();
+                std::string().swap(text_);
+            }
+            memory_->reset(own_bytes_ + queued_bytes_);
+            if (exchange_.must_answer() || (!sample_entry_ && exchange_.hung_up())) co_return;
+            co_await exchange_.wait_until(written + kSilenceMax);
+            spacing.expires_at(written + kEventSpacing);
+            if (Clock::now() < spacing.expiry()) co_await spacing.async_wait(kAsValue);
+            co_await collect();
+        }
     }
 
 private:
@@ -98,9 +127,13 @@ private:
         text_ += "\n\n";
     }
 
-    void add_role(const core::Status& status) {
-        const RoleState role{status.state, status.leader, status.epoch};
-        if (std::exchange(role_, role) == role) return;
+    asio::awaitable<void> read_role() {
+        auto query = [](server::QueryContext& context) {
+            const auto status = context.core().inspect().status();
+            return RoleState{status.state, status.leader, status.epoch};
+        };
+        const auto role = co_await ask(services_.queries, query);
+        if (std::exchange(role_, role) == role) co_return;
         json data{{"at_ms", static_cast<std::int64_t>(server::wall_now())},
                   {"role", role_name(role.state)},
                   {"leader", nullptr},
@@ -116,87 +149,68 @@ private:
         add("server", sample_json(*sample));
     }
 
-    asio::awaitable<void> read_nodes(Zxid applied) {
-        std::vector<NodeEvent> events;
-        if (applied != applied_) {
-            applied_ = applied;
-            co_await read_given_nodes(events);
+    void queue(const std::shared_ptr<const NodeEvents>& events) {
+        exchange_.wake();
+        missed_ = missed_ || events->missed || queued_bytes_ + events->bytes > kQueuedBytesMax ||
+                  !memory_->try_reserve(events->bytes);
+        if (missed_) {
+            queued_.clear();
+            queued_bytes_ = 0;
+            return;
         }
-        for (auto& node : nodes_) node.begin_sweep(applied);
-        for (std::size_t nodes_read = 0; nodes_read < kNodesPerIntervalMax;) {
-            const auto slice = co_await read_children(events);
-            if (slice == 0) break;
-            nodes_read += slice;
-            std::size_t bytes = 0;
-            for (const auto& event : events) bytes += event.path.size();
-            if (bytes > bytes_max_) break;
-        }
-        add_events(events);
+        memory_->use(events->bytes);
+        queued_bytes_ += events->bytes;
+        queued_.push_back(events);
     }
 
-    asio::awaitable<void> read_given_nodes(std::vector<NodeEvent>& events) {
-        std::vector<std::string> paths;
-        paths.reserve(nodes_.size());
-        for (const auto& node : nodes_) paths.push_back(node.path());
-        auto query = [identities = identities_, paths = std::move(paths)](server::QueryContext& context) {
-            std::vector<core::NodeAnswer> answers;
-            for (const auto& path : paths) {
-                const auto [error, node] = context.core().inspect().node(path, *identities);
-                answers.push_back({error, {.path = {}, .stat = node.stat}});
+    void add_node_event(const std::string& path, core::NodeEvent::Type type) {
+        add("node", {{"path", path}, {"type", event_name(type)}});
+    }
+
+    void add_queued() {
+        using enum core::NodeEvent::Type;
+        std::map<std::string_view, core::NodeEvent::Type> last;
+        for (const auto& events : queued_) {
+            for (const auto& event : events->list) {
+                const auto node = nodes_.find(event->path);
+                if ((event->of_child && node != nodes_.end()) || !event->is_visible_to(identities_)) continue;
+                const auto [before, first] = last.try_emplace(event->path, event->type);
+                if (!first && std::exchange(before->second, event->type) == event->type) continue;
+                if (node != nodes_.end()) node->second.exists = event->type != kDeleted;
+                add_node_event(event->path, event->type);
             }
-            return answers;
+        }
+        queued_ = std::vector<std::shared_ptr<const NodeEvents>>();
+        queued_bytes_ = 0;
+    }
+
+    /// After missed events, the client must read its nodes again.
+    asio::awaitable<void> read_nodes() {
+        using enum core::NodeEvent::Type;
+        const auto query = [this](server::QueryContext& context) {
+            std::vector<wire::ErrorCode> errors;
+            errors.reserve(nodes_.size());
+            for (const auto& [path, node] : nodes_)
+                errors.push_back(context.core().inspect().node(path, identities_).error);
+            return errors;
         };
-        const auto answers = co_await ask(services_.queries, std::move(query));
-        for (std::size_t i = 0; i < answers.size(); ++i) nodes_[i].update(answers[i], events);
+        const auto errors = co_await ask(services_.queries, query);
+        auto next = errors.begin();
+        for (auto& [path, node] : nodes_) {
+            const auto error = *next++;
+            const auto existed = std::exchange(node.exists, error != wire::ErrorCode::kNoNode);
+            if (!existed.has_value()) continue;
+            if (existed != node.exists) add_node_event(path, *existed ? kDeleted : kCreated);
+            if (error != wire::ErrorCode::kOk) continue;
+            add_node_event(path, kData);
+            add_node_event(path, kChildren);
+        }
     }
 
-    /// Reads the next slices of all running sweeps in one query. Returns the number of nodes read; 0: no sweep is
-    /// running.
-    asio::awaitable<std::size_t> read_children(std::vector<NodeEvent>& events) {
-        std::vector<NodePoller*> asked;
-        std::vector<core::WalkQuery> queries;
-        for (std::size_t i = 0; i < nodes_.size(); ++i) {
-            auto& node = nodes_[(next_node_ + i) % nodes_.size()];
-            if (!node.sweeping()) continue;
-            asked.push_back(&node);
-            queries.push_back(node.query(kSliceNodes));
-        }
-        if (asked.empty()) co_return 0;
-        auto query = [identities = identities_, queries = std::move(queries)](server::QueryContext& context) {
-            std::vector<core::WalkAnswer> answers;
-            for (std::size_t nodes_read = 0; answers.size() < queries.size() && nodes_read < kSliceNodes;) {
-                answers.push_back(context.core().inspect().walk(queries[answers.size()], *identities));
-                nodes_read += 1 + answers.back().nodes_read;
-            }
-            return answers;
-        };
-        const auto answers = co_await ask(services_.queries, std::move(query));
-        std::size_t nodes_read = 0;
-        for (std::size_t i = 0; i < answers.size(); ++i) {
-            if (answers[i].error == core::kTreeEvicted) co_return 0;
-            asked[i]->update(answers[i], events);
-            nodes_read += 1 + answers[i].nodes_read;
-        }
-        // So that a node with many children does not delay the others.
-        next_node_ = (next_node_ + answers.size()) % nodes_.size();
-        co_return nodes_read;
-    }
-
-    void add_events(const std::vector<NodeEvent>& events) {
-        std::set<std::string> sent;  // a node may be both requested and a child of a requested node
-        std::size_t count = 0;
-        for (const auto& event : events) {
-            if (text_.size() + event.path.size() > bytes_max_) count = kEventsMax;
-            if (count == kEventsMax) break;
-            const json data{{"path", event.path}, {"type", name_of(event.type)}};
-            if (!sent.insert(json_text(data)).second) continue;
-            add("node", data);
-            ++count;
-        }
-        if (count < kEventsMax) return;
-        for (const auto& node : nodes_) add("node", {{"path", node.path()}, {"type", "children"}});
-    }
-
+    struct Node {
+        NodeWatches::Subscription subscription;
+        std::optional<bool> exists;  // as the client knows it
+    };
     struct RoleState {
         core::ServerState state;
         std::optional<ServerId> leader;
@@ -205,34 +219,26 @@ private:
     };
 
     Services& services_;
-    std::size_t bytes_max_;
-    std::shared_ptr<const std::vector<wire::Id>> identities_;
-    std::vector<NodePoller> nodes_;
-    std::size_t next_node_ = 0;
+    http::Exchange& exchange_;
+    std::shared_ptr<http::Reservation> memory_;
+    std::size_t own_bytes_ = 0;
+    std::vector<wire::Id> identities_;
+    std::map<std::string, Node> nodes_;
+    std::vector<std::shared_ptr<const NodeEvents>> queued_;
+    std::size_t queued_bytes_ = 0;
+    bool missed_ = true;
+    WaitList::Entry role_entry_;
+    std::optional<std::uint64_t> role_wakes_;  // when the role was last read
     std::optional<RoleState> role_;
+    WaitList::Entry sample_entry_;  // null: no samples
     std::optional<WallTime> sample_at_;
-    std::optional<Zxid> applied_;
     std::string text_;
 };
-
-/// `text`: the first events.
-asio::awaitable<void> stream_events(std::shared_ptr<EventStream> stream, std::string text, http::Stream& out) {
-    asio::steady_timer timer(co_await asio::this_coro::executor);
-    auto written = Clock::now();
-    for (;; text = co_await stream->next_events()) {
-        if (text.empty() && Clock::now() - written >= kSilenceMax) text = ": keep-alive\n\n";
-        if (!text.empty()) {
-            co_await out.write(text);  // throws when the client is gone
-            written = Clock::now();
-        }
-        timer.expires_after(kInterval);
-        if (const auto [stopped] = co_await timer.async_wait(kAsValue); stopped) co_return;
-    }
-}
 
 std::vector<std::string> paths_of(const http::Request& request) {
     std::set<std::string> paths;
     for (const auto& [name, value] : request.query) {
+        if (name == "server") continue;
         if (name != "path") throw BadRequest{"unknown parameter: " + name};
         if (!znode::valid_path(value)) throw BadRequest{"invalid path: " + value};
         paths.insert(value);
@@ -241,48 +247,26 @@ std::vector<std::string> paths_of(const http::Request& request) {
     return {paths.begin(), paths.end()};
 }
 
-/// Limits the number of streams. Each stream holds its permit until it ends, which may be after this object is
-/// destroyed.
-class StreamLimiter {
-public:
-    [[nodiscard]] std::shared_ptr<const void> try_acquire() const {
-        if (*taken_ == kStreamsMax) return nullptr;
-        ++*taken_;
-        return {taken_.get(), [taken = taken_](const void*) { --*taken; }};
-    }
-
-private:
-    std::shared_ptr<std::size_t> taken_ = std::make_shared<std::size_t>(0);
-};
-
-asio::awaitable<http::Response> get_events(Services& services, StreamLimiter limiter, Call call) {
+asio::awaitable<http::Response> get_events(Services& services, Call call) {
     const auto paths = paths_of(call.request);
-    auto permit = limiter.try_acquire();
-    if (!permit) co_return error_reply(503, "NotServing", "too many event streams are open");
-    // Streams last long, so all of them together get only a quarter of the memory.
-    const auto bytes_max = call.request.memory->bytes_max() / 4 / kStreamsMax / 2;
-    co_await call.request.memory->reserve(paths.empty() ? 0 : 2 * bytes_max);
+    const bool with_samples = (!call.request.parameter("server") || Parameters(call.request).flag("server")) &&
+                              call.caller.role != AccessRole::kApplication;
+    const auto permit = services.capacity.try_acquire(http::Capacity::Use::kWaitingRead);
+    if (!permit) co_return too_many_waiting_reply(services.capacity, "NotServing");
     // The client reads the nodes when the response begins, and expects an event for each later change. So take the
     // baseline before responding.
-    auto stream = std::make_shared<EventStream>(services, call.caller, paths, bytes_max);
-    auto first = co_await stream->next_events();
+    const auto stream = std::make_shared<EventStream>(services, call, paths, with_samples);
+    co_await stream->collect();
     http::Response response;
     response.content_type = "text/event-stream";
-    response.stream = [permit, stream, first = std::move(first)](http::Stream& out) {
-        return stream_events(stream, first, out);
-    };
+    response.stream = [permit, stream](http::Stream& out) { return stream->run(out); };
     co_return response;
 }
 
 }  // namespace
 
 void add_event_routes(Router& router, Services& services) {
-    router.add({.method = "GET",
-                .pattern = "/api/v1/events",
-                .needs = AccessRole::kReader,
-                .handler = [&services, limiter = StreamLimiter()](Call call) {
-                    return get_events(services, limiter, std::move(call));
-                }});
+    router.add({"GET", "/api/v1/events", kReadsNodes, std::bind_front(get_events, std::ref(services))});
 }
 
 }  // namespace zabd::admin

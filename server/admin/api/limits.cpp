@@ -130,8 +130,8 @@ asio::awaitable<http::Response> change_limit(Services& services, Call call) {
 }  // namespace
 
 void add_limit_routes(Router& router, Services& services) {
-    router.add({"GET", "/api/v1/limits", AccessRole::kReader,
-                [&services](Call call) { return read_limits(services, std::move(call)); }});
+    router.add(reading_state({"GET", "/api/v1/limits", AccessRole::kReader,
+                              [&services](Call call) { return read_limits(services, std::move(call)); }}));
     for (const char* method : {"PUT", "DELETE"}) {
         router.add({method, "/api/v1/limits/*", AccessRole::kOperator,
                     [&services](Call call) { return change_limit(services, std::move(call)); }});

@@ -1,13 +1,14 @@
 // POST and DELETE /api/v1/locks/PATH and elections/PATH. A request attaches its session only to enter the queue. It
-// waits through the caller's shared session, so a wait neither keeps the session alive nor delays its renewals.
+// reads the queue through the caller's shared session, so a wait neither keeps the session alive nor delays its renewals.
 #include "base/number.hpp"
-#include "client/watch.hpp"
 #include "recipes/lock_algorithm.hpp"
+#include "server/admin/ask.hpp"
 #include "server/admin/body.hpp"
 #include "server/admin/caller_sessions.hpp"
 #include "server/admin/locks/lock_claim.hpp"
-#include "server/admin/long_poll_limiter.hpp"
 #include "server/admin/reply.hpp"
+#include "server/admin/waiting/node_wait.hpp"
+#include "znode/acl_rules.hpp"
 #include "znode/path.hpp"
 
 #include <boost/system/system_error.hpp>
@@ -18,6 +19,7 @@
 #include <functional>
 #include <optional>
 #include <utility>
+#include <vector>
 
 namespace zabd::admin {
 namespace {
@@ -44,15 +46,29 @@ http::Response queue_failure_reply(const boost::system::system_error& failure, s
                                    path));
 }
 
+/// The ACL goes on the contender and on missing parents. One that shuts the caller out would leave a node in the queue.
+wire::AclList lock_acl(Body& body, const Caller& caller) {
+    auto acl = body.acl("acl").value_or(client::open_acl());
+    for (const auto needed : {wire::kCreate, wire::kDelete, wire::kRead, wire::kAdmin}) {
+        const auto grants_creator = [&](const wire::Acl& entry) {
+            return entry.id.scheme == "auth" && (entry.permissions & needed) != 0;
+        };
+        if (acl.empty() ||
+            (!znode::allowed(acl, needed, caller.identities) && std::ranges::none_of(acl, grants_creator)))
+            throw BadRequest{"acl must give the caller the permissions cdra"};
+    }
+    return acl;
+}
+
 /// Runs recipes/lock_algorithm.hpp for one request.
 class GrantRequest {
 public:
-    GrantRequest(Services& services, const Call& call, recipes::Purpose purpose, std::string identifier)
+    GrantRequest(Services& services, const Call& call, recipes::Purpose purpose, recipes::LockOptions options)
         : services_(services),
           call_(call),
           path_(queue_path_of(call)),
           purpose_(purpose),
-          identifier_(std::move(identifier)) {}
+          options_(std::move(options)) {}
 
     /// If this throws, the node stays, so a retry keeps its position in the queue.
     asio::awaitable<http::Response> answer(recipes::Deadline deadline) {
@@ -60,10 +76,9 @@ public:
         const recipes::CreateContender create = std::bind_front(&GrantRequest::claim, this);
         const recipes::ReplaceTwin replace = std::bind_front(&GrantRequest::replace_twin, this);
         const recipes::AwaitDeletion wait = std::bind_front(&GrantRequest::await_change, this);
-        const recipes::LockOptions options{.container_parents = true};
         co_await attach();
         const auto shared = co_await services_.sessions.shared(call_.caller);
-        const bool entered = co_await recipes::enter_queue(*shared, path_, options, deadline, create, wait);
+        const bool entered = co_await recipes::enter_queue(*shared, path_, options_, deadline, create, wait);
         if (!entered) co_return not_granted_reply("its sequence counter is exhausted until it has no children");
         for (;;) {
             const auto place = co_await recipes::await_turn(*shared, claim_->node(), deadline, replace, wait);
@@ -87,33 +102,37 @@ private:
 
     asio::awaitable<void> claim() {
         co_await attach();
-        claim_ = co_await LockClaim::enter(*owner_, path_, purpose_, identifier_);
+        claim_ = co_await LockClaim::enter(*owner_, path_, purpose_, options_);
     }
 
     asio::awaitable<void> replace_twin(std::string former, std::string twin) {
         co_await attach();
-        co_await recipes::replace_twin(*owner_, former, twin, identifier_, client::open_acl());
+        co_await recipes::replace_twin(*owner_, former, twin, options_.identifier, options_.acl);
     }
 
-    /// Unlike recipes::await_deletion(), this needs a permit. It also returns when our own node is deleted, this server
-    /// loses its quorum, or the caller disconnects.
-    asio::awaitable<bool> await_change(client::Handle shared, std::string node, recipes::Deadline deadline) {
+    /// Like recipes::await_deletion(), but it also returns when our own node is deleted or the caller disconnects.
+    asio::awaitable<bool> await_change(client::Handle, std::string node, recipes::Deadline deadline) {
+        using enum NodeWait::Outcome;
         owner_.reset();
-        const auto over = [&] { return recipes::has_passed(deadline) || call_.request.hung_up(); };
-        if (over()) co_return false;
-        if (!permit_) permit_ = services_.waiting_locks.try_acquire();
-        limit_reached_ = !permit_;
-        if (limit_reached_) co_return false;
-        auto watch = shared.make_watch();
-        const client::ReadOptions watched{.watch = &watch};
-        auto present = co_await shared.exists(node, watched);
-        if (present && claim_) present = co_await shared.exists(claim_->node(), watched);
-        while (present && !over()) {
-            const auto until = std::min(deadline, recipes::deadline_in(kPollInterval));
-            const auto event = co_await client::next_until(watch, until);
-            if (event) break;
+        std::vector paths{std::move(node)};
+        if (claim_) paths.push_back(claim_->node());
+        wait_.watch(paths, WaitsFor::kData);
+        const auto look = [&](server::QueryContext& context) {
+            for (const auto& path : paths)
+                if (const auto error = context.core().inspect().node(path, call_.caller.identities).error;
+                    error != wire::ErrorCode::kOk)
+                    return error;
+            return wire::ErrorCode::kOk;
+        };
+        for (;;) {
+            const auto outcome = co_await wait_.next(deadline);
+            if (outcome == kInterrupted) recipes::fail(client::Errc::kClosed);
+            limit_reached_ = outcome == kRefused;
+            if (outcome != kLookAgain) co_return false;
+            const auto error = co_await ask(services_.queries, look);
+            if (error == wire::ErrorCode::kNoNode) co_return true;
+            if (error != wire::ErrorCode::kOk) throw RequestFailed{error_reply(error, path_)};
         }
-        co_return true;
     }
 
     asio::awaitable<http::Response> grant_reply(client::Handle shared) const {
@@ -134,7 +153,7 @@ private:
     }
 
     [[nodiscard]] http::Response not_granted_reply(std::string_view obstacle) const {
-        if (limit_reached_) return services_.waiting_locks.full_reply();
+        if (limit_reached_) return too_many_waiting_reply(services_.capacity);
         return error_reply(409, "NotGranted", fmt::format("{}: the wait timed out, and {}", path_, obstacle));
     }
 
@@ -142,11 +161,11 @@ private:
     const Call& call_;
     std::string path_;
     recipes::Purpose purpose_;
-    std::string identifier_;
+    recipes::LockOptions options_;
     std::shared_ptr<client::Client> owner_;  // the attached session; released before each wait
     SessionId session_ = SessionId::kNone;
     std::optional<LockClaim> claim_;
-    LongPollLimiter::Permit permit_;
+    NodeWait wait_{services_, call_.request, http::Capacity::Use::kWaitingLock};
     bool limit_reached_ = false;
 };
 
@@ -154,7 +173,9 @@ asio::awaitable<http::Response> request_grant(Services& services, bool election,
     Parameters(call.request).finish();
     auto body = Body::or_empty(call.request.body);
     GrantRequest request(services, call, election ? recipes::Purpose::kLatch : recipes::Purpose::kLock,
-                         body.text("identifier").value_or(call.request.remote_address));
+                         {.identifier = body.text("identifier").value_or(call.request.remote_address),
+                          .acl = lock_acl(body, call.caller),
+                          .container_parents = true});
     const client::Millis wait_max{body.number("wait_ms", 0, kWaitMsMax).value_or(kWaitMsDefault)};
     body.finish();
     try {
@@ -186,9 +207,8 @@ asio::awaitable<http::Response> release_grant(Services& services, Call call) {
 void add_grant_routes(Router& router, Services& services) {
     for (const bool election : {false, true}) {
         const auto* pattern = election ? "/api/v1/elections/*" : "/api/v1/locks/*";
-        router.add(
-            {"POST", pattern, AccessRole::kOperator, std::bind_front(request_grant, std::ref(services), election)});
-        router.add({"DELETE", pattern, AccessRole::kOperator, std::bind_front(release_grant, std::ref(services))});
+        router.add({"POST", pattern, kWritesNodes, std::bind_front(request_grant, std::ref(services), election)});
+        router.add({"DELETE", pattern, kWritesNodes, std::bind_front(release_grant, std::ref(services))});
     }
 }
 

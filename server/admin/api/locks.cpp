@@ -1,6 +1,6 @@
 // GET /api/v1/locks: holders and waiters of all locks below a path, with their clients.
 //
-// Bounds    A response is cached for kAgeMax, by caller and parameters.
+// Bounds    A response is cached for kAgeMax, by caller and parameters. Linearizable reads bypass the cache.
 #include "base/number.hpp"
 #include "server/admin/api/tree_reads.hpp"
 #include "server/admin/ask.hpp"
@@ -9,6 +9,7 @@
 #include "server/admin/json_text.hpp"
 #include "server/admin/locks/lock_layouts.hpp"
 #include "server/admin/locks/wait_cycles.hpp"
+#include "server/admin/read_gate.hpp"
 #include "server/admin/reply.hpp"
 #include "server/admin/router.hpp"
 #include "server/admin/services.hpp"
@@ -59,6 +60,7 @@ struct FoundLocks {
     std::size_t queues_unlisted = 0;
     std::size_t looked_at = 0;  // nodes
     bool complete = true;       // false: kContendersMax was exceeded
+    bool hidden_by_acls = false;
 };
 
 struct NodePreview {
@@ -138,6 +140,10 @@ public:
     }
 
 private:
+    void note_hidden(const std::vector<std::string>& parents) {
+        for (const auto& parent : parents) found_.hidden_by_acls |= znode::is_at_or_below(parent, below_);
+    }
+
     /// Service registries have many ephemerals whose names are only an id. They must not crowd the others out.
     asio::awaitable<void> scan_ephemerals() {
         std::size_t ids = 0;
@@ -149,6 +155,7 @@ private:
             };
             auto slice = co_await ask(queries_, std::move(query));
             found_.looked_at += slice.looked_at;
+            note_hidden(slice.hidden);
             next = slice.next;
             for (auto& node : slice.nodes) {
                 if (!znode::is_at_or_below(znode::parent_path(node.path), below_)) continue;
@@ -170,6 +177,7 @@ private:
             };
             auto slice = co_await ask(queries_, std::move(query));
             found_.looked_at += slice.looked_at;
+            note_hidden(slice.hidden);
             next = slice.next;
             for (auto& node : slice.nodes) {
                 if (!znode::is_at_or_below(node.path, below_)) continue;
@@ -353,7 +361,7 @@ asio::awaitable<http::Response> get_locks(Services& services, std::shared_ptr<Re
     const auto servers = services.members.select(parameters.text("servers"));
     parameters.finish();
     auto key = ResponseCache::key(call);
-    if (const auto* cached = cache->find(key)) co_return *cached;
+    if (const auto* cached = cache->find(key); cached && !call.linearizable) co_return *cached;
 
     auto found = co_await search_locks(services.queries, call.caller, below, limit);
     if (found.error != wire::ErrorCode::kOk) co_return error_reply(found.error, below);
@@ -366,13 +374,18 @@ asio::awaitable<http::Response> get_locks(Services& services, std::shared_ptr<Re
     for (const auto& cycle : cycles)
         for (const auto& step : cycle) details.in_cycles.insert(step.lock);
 
-    json body{{"locks", json::array()},       {"total", total},
-              {"scanned", found.looked_at},   {"complete", found.complete && locks.size() == total},
-              {"rings", cycles_json(cycles)}, {"rings_total", cycles.size()}};
+    json body{
+        {"locks", json::array()},       {"total", total},
+        {"scanned", found.looked_at},   {"complete", found.complete && !found.hidden_by_acls && locks.size() == total},
+        {"rings", cycles_json(cycles)}, {"rings_total", cycles.size()}};
+    put_hidden(body, found.hidden_by_acls);
     put_missing(body, details.clients.missing);
     for (const auto& lock : locks) body["locks"].push_back(lock_json(lock, details));
     auto response = json_reply(body);
-    cache->insert(std::move(key), response);
+    auto cached = response;
+    if (!services.config.ensemble)
+        cached.headers.emplace_back(kStaleHeader, "unconfirmed");  // or else the gate says so
+    cache->insert(std::move(key), std::move(cached));
     co_return response;
 }
 
@@ -380,9 +393,10 @@ asio::awaitable<http::Response> get_locks(Services& services, std::shared_ptr<Re
 
 void add_lock_routes(Router& router, Services& services) {
     const auto cache = std::make_shared<ResponseCache>();
-    router.add_list(kScanWorkBytes, {"GET", "/api/v1/locks", AccessRole::kReader, [&services, cache](Call call) {
-                                         return get_locks(services, cache, std::move(call));
-                                     }});
+    router.add_list(kScanWorkBytes,
+                    reading_state({"GET", "/api/v1/locks", AccessRole::kReader, [&services, cache](Call call) {
+                                       return get_locks(services, cache, std::move(call));
+                                   }}));
 }
 
 }  // namespace zabd::admin

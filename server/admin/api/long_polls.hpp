@@ -2,22 +2,16 @@
 //
 // The header names the state of the node that was read: the zxid of its last change, or "absent". Passed as `after`, it
 // makes the next read wait for a later state. That holds at any member, also at one that lags.
-//
-// Bounds    The node is read once per kPollInterval, for the reasons in node_poller.hpp. Changes between two polls
-//           coalesce.
 #pragma once
 
 #include "server/admin/services.hpp"
+#include "server/admin/waiting/node_wait.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
-#include <cstdint>
-
 namespace zabd::admin {
 
-enum class Watched : std::uint8_t { kData, kDataAndChildren };
-
 /// A handler that waits if the request has the parameter after, and then calls `read` without the two parameters.
-[[nodiscard]] Handler long_poll(Services& services, Watched watched, Handler read);
+[[nodiscard]] Handler long_poll(Services& services, WaitsFor watched, Handler read);
 
 }  // namespace zabd::admin

@@ -16,6 +16,7 @@ namespace {
 
 using nlohmann::ordered_json;  // keeps the order of the file
 
+constexpr RolesNeeded kReadsDescription = RolesNeeded::application_or(AccessRole::kMonitor);
 constexpr std::string_view kCommands = "/commands";  // the default of admin.commandURL, as in the file
 
 ordered_json document(const Router& router, const server::Config& config) {
@@ -42,14 +43,14 @@ boost::asio::awaitable<http::Response> point_to_description(Call) {
 void add_openapi_routes(Router& router, Services& services) {
     router.add({.method = "GET",
                 .pattern = "/api/v1/openapi.json",
-                .needs = AccessRole::kMonitor,
+                .needs = kReadsDescription,
                 .handler = [&router, &config = services.config](Call) -> boost::asio::awaitable<http::Response> {
                     http::Response response;
                     response.body = document(router, config).dump(2) + "\n";
                     co_return response;
                 }});
     for (const auto* path : {"/api", "/api/", "/api/v1", "/api/v1/"})
-        router.add({"GET", path, AccessRole::kMonitor, point_to_description});
+        router.add({"GET", path, kReadsDescription, point_to_description});
 }
 
 }  // namespace zabd::admin

@@ -136,10 +136,9 @@ http::Response set_level(const Call& call) {
 }
 
 json caller_json(const Caller& caller, const server::AdminConfig& admin) {
-    const bool is_operator = caller.role == AccessRole::kOperator;
-    return {{"role", is_operator ? "operator" : "reader"},
+    return {{"role", name_of(caller.role)},
             {"user", caller.user},
-            {"can_write", is_operator},
+            {"can_write", kWritesNodes.admits(caller.role)},
             {"credentials_configured", admin.has_credentials()}};
 }
 
@@ -160,7 +159,7 @@ void add_server_info_routes(Router& router, Services& services) {
                 [](Call) -> awaitable<http::Response> { co_return json_reply(level_json()); }});
     router.add({"PUT", "/api/v1/log-level", AccessRole::kOperator,
                 [](Call call) -> awaitable<http::Response> { co_return set_level(call); }});
-    router.add({"GET", "/api/v1/whoami", AccessRole::kReader, [config](Call call) -> awaitable<http::Response> {
+    router.add({"GET", "/api/v1/whoami", kReadsNodes, [config](Call call) -> awaitable<http::Response> {
                     co_return json_reply(caller_json(call.caller, config->admin));
                 }});
 }

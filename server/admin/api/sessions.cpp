@@ -8,6 +8,7 @@
 #include "server/admin/body.hpp"
 #include "server/admin/caller_sessions.hpp"
 #include "server/admin/client_info.hpp"
+#include "server/admin/read_gate.hpp"
 #include "server/admin/reply.hpp"
 #include "server/admin/services.hpp"
 #include "server/system/process.hpp"
@@ -207,6 +208,7 @@ asio::awaitable<http::Response> close_session(Services& services, Call call) {
     Parameters(call.request).finish();
     const auto id = session_in(call);
     if (!id) co_return no_session(call.rest);
+    co_await services.gate.confirm();  // it may just have been opened at another member
     auto query = [id = *id](server::QueryContext& context) {
         const auto inspector = context.core().inspect();
         const auto session = inspector.session(id);
@@ -262,15 +264,15 @@ void add_session_routes(Router& router, Services& services) {
         return [&services, handler](Call call) { return handler(services, std::move(call)); };
     };
     serve_clients(services.members, services.queries);
-    router.add_list(kPageWorkBytes, {"GET", "/api/v1/sessions", AccessRole::kReader, with(get_sessions)});
-    router.add_list(kPageWorkBytes, {"GET", "/api/v1/sessions/*", AccessRole::kReader, with(show_session)});
+    router.add_list(kPageWorkBytes,
+                    reading_state({"GET", "/api/v1/sessions", AccessRole::kReader, with(get_sessions)}));
+    router.add_list(kPageWorkBytes,
+                    reading_state({"GET", "/api/v1/sessions/*", AccessRole::kReader, with(show_session)}));
     router.add({"DELETE", "/api/v1/sessions/*", AccessRole::kOperator, with(close_session)});
     router.add_list(kPageWorkBytes, {"GET", "/api/v1/connections", AccessRole::kReader, with(get_connections)});
-    router.add({"POST", "/api/v1/sessions", AccessRole::kOperator, std::bind_front(open_owned, std::ref(services))});
-    router.add(
-        {"POST", "/api/v1/sessions/renew", AccessRole::kOperator, std::bind_front(renew_owned, std::ref(services))});
-    router.add(
-        {"POST", "/api/v1/sessions/close", AccessRole::kOperator, std::bind_front(close_owned, std::ref(services))});
+    router.add({"POST", "/api/v1/sessions", kWritesNodes, std::bind_front(open_owned, std::ref(services))});
+    router.add({"POST", "/api/v1/sessions/renew", kWritesNodes, std::bind_front(renew_owned, std::ref(services))});
+    router.add({"POST", "/api/v1/sessions/close", kWritesNodes, std::bind_front(close_owned, std::ref(services))});
 }
 
 }  // namespace zabd::admin

@@ -5,6 +5,7 @@
 #include "server/admin/api/long_polls.hpp"
 #include "server/admin/ask.hpp"
 #include "server/admin/body.hpp"
+#include "server/admin/preconditions.hpp"
 #include "server/admin/reply.hpp"
 #include "server/admin/search_pattern.hpp"
 #include "znode/path.hpp"
@@ -243,7 +244,9 @@ asio::awaitable<http::Response> show(TreeReader reader, NodeReadOptions wanted, 
     if (wanted.order && node.readable) {
         SortedPage page{.path = wanted.path, .order = *wanted.order, .limit = wanted.limit, .cursor = wanted.cursor};
         auto sorted = with_sorted_children(reader, std::move(page), std::move(object), memory);
-        co_return co_await std::move(sorted);
+        auto response = co_await std::move(sorted);
+        if (response.status == 200) add_entity_tag_of_body(response, node.stat);
+        co_return response;
     }
     auto items = json::array();
     std::size_t total = 0;
@@ -263,7 +266,9 @@ asio::awaitable<http::Response> show(TreeReader reader, NodeReadOptions wanted, 
         more = !cursor.empty() && items.size() < wanted.limit;
     }
     object["children"] = {{"total", total}, {"items", std::move(items)}, {"next", encode_cursor(cursor)}};
-    co_return json_reply(object);
+    auto response = json_reply(object);
+    if (node.readable) add_entity_tag_of_body(response, node.stat);
+    co_return response;
 }
 
 asio::awaitable<http::Response> get_tree(Services& services, Call call) {
@@ -296,7 +301,7 @@ asio::awaitable<core::TreeAnswer> TreeReader::look_up(core::TreeQuery query) con
     const auto prompt_until = std::chrono::steady_clock::now() + std::chrono::seconds(5);
     auto lookup = begin_on_core(queries_, std::move(begin));
     co_await std::move(lookup);
-    if (std::chrono::steady_clock::now() > prompt_until && hung_up_())
+    if (std::chrono::steady_clock::now() > prompt_until && exchange_->hung_up())
         std::visit([](auto& unwanted) { unwanted = {.error = wire::ErrorCode::kThrottledOp}; }, answer);
     co_return answer;
 }
@@ -384,7 +389,11 @@ json item_of(const core::NodeView& node) {
 
 void add_tree_routes(Router& router, Services& services) {
     const auto read = [&services](Call call) { return get_tree(services, std::move(call)); };
-    router.add({"GET", "/api/v1/tree*", AccessRole::kReader, long_poll(services, Watched::kDataAndChildren, read)});
+    router.add(reading_state({.method = "GET",
+                              .pattern = "/api/v1/tree*",
+                              .needs = kReadsNodes,
+                              .handler = long_poll(services, WaitsFor::kDataAndChildren, read),
+                              .takes_conditions = true}));
 }
 
 }  // namespace zabd::admin

@@ -27,7 +27,7 @@ inline constexpr std::size_t kSliceNodes = 256;  // nodes per query
 class TreeReader {
 public:
     TreeReader(server::Queries& queries, const Call& call)
-        : queries_(queries), caller_(call.caller), hung_up_(call.request.hung_up) {}
+        : queries_(queries), caller_(call.caller), exchange_(call.request.exchange) {}
 
     [[nodiscard]] boost::asio::awaitable<core::NodeAnswer> node(std::string path,
                                                                 std::size_t data_bytes_used = SIZE_MAX) const;
@@ -39,7 +39,7 @@ private:
 
     server::Queries& queries_;
     Caller caller_;
-    std::function<bool()> hung_up_;
+    http::Exchange* exchange_;
     mutable bool begun_ = false;
 };
 

@@ -1,6 +1,7 @@
 // GET /api/v1/tree/PATH with the parameters search and size.
 #include "server/admin/api/tree_reads.hpp"
 #include "server/admin/body.hpp"
+#include "server/admin/path_visibility.hpp"
 #include "server/admin/reply.hpp"
 #include "server/admin/search_pattern.hpp"
 #include "znode/path.hpp"
@@ -69,6 +70,7 @@ asio::awaitable<http::Response> search_tree(TreeReader reader, Call call) {
     const auto deadline = Clock::now() + kSearchMax;
     auto matches = json::array();
     std::size_t scanned = 0;
+    bool hidden = false;
     auto cursor = wanted.cursor;
     auto nodes_max = kSliceNodes;
     for (;;) {
@@ -86,6 +88,7 @@ asio::awaitable<http::Response> search_tree(TreeReader reader, Call call) {
             memory.use(kItemBytes + json_bytes(slice.nodes[index]));
             matches.push_back(item_of(slice.nodes[index]));
         }
+        hidden |= !std::ranges::all_of(slice.nodes, &core::NodeView::readable);
         scanned += slice.nodes_read;
         cursor = slice.next;
         nodes_max = kSliceNodes;
@@ -96,6 +99,7 @@ asio::awaitable<http::Response> search_tree(TreeReader reader, Call call) {
                 {"matches", std::move(matches)},
                 {"scanned", scanned},
                 {"next", encode_cursor(cursor)}};
+    put_hidden(answer, hidden);
     co_return json_reply(answer);
 }
 
@@ -111,11 +115,12 @@ asio::awaitable<http::Response> size_of_tree(TreeReader reader, Call call) {
     std::uint64_t bytes = 0;
     std::size_t ephemerals = 0;
     bool complete = true;
+    bool hidden = false;
     const auto count = [&](const core::NodeView& node) {
         ++nodes;
         bytes += node.path.size() + static_cast<std::uint64_t>(node.stat.data_length);
         ephemerals += node.readable && node.kind == znode::Kind::kEphemeral;
-        complete = complete && node.readable;  // the data of an unreadable node and the nodes below it are not counted
+        hidden |= !node.readable;  // the data of an unreadable node and the nodes below it are not counted
     };
     count(top.node);
     const auto deadline = Clock::now() + kSizeMax;
@@ -131,8 +136,12 @@ asio::awaitable<http::Response> size_of_tree(TreeReader reader, Call call) {
         complete = false;
         break;
     }
-    const json answer{
-        {"path", path}, {"nodes", nodes}, {"bytes", bytes}, {"ephemerals", ephemerals}, {"complete", complete}};
+    json answer{{"path", path},
+                {"nodes", nodes},
+                {"bytes", bytes},
+                {"ephemerals", ephemerals},
+                {"complete", complete && !hidden}};
+    put_hidden(answer, hidden);
     co_return json_reply(answer);
 }
 

@@ -2,10 +2,12 @@
 #include "server/admin/api/tree_reads.hpp"
 #include "server/admin/body.hpp"
 #include "server/admin/json_text.hpp"
+#include "server/admin/path_visibility.hpp"
 #include "server/admin/reply.hpp"
 
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <limits>
 #include <utility>
 
@@ -66,6 +68,7 @@ asio::awaitable<void> write_nodes(TreeReader reader, ExportOptions wanted, std::
         return bytes;
     };
     std::size_t nodes = 1;
+    bool hidden = false;
     for (bool more = true;; more = !query.cursor.empty()) {
         text.shrink_to_fit();
         memory.keep(text.size());
@@ -80,7 +83,11 @@ asio::awaitable<void> write_nodes(TreeReader reader, ExportOptions wanted, std::
         for (const auto& node : slice.nodes) append_line(text, node, wanted);
         nodes += slice.nodes.size();
         query.cursor = slice.next;
-        if (query.cursor.empty()) text += json_text({{"end", true}, {"nodes", nodes}}) + "\n";
+        hidden |= !std::ranges::all_of(slice.nodes, &core::NodeView::readable);
+        if (!query.cursor.empty()) continue;
+        json end{{"end", true}, {"nodes", nodes}};
+        put_hidden(end, hidden);
+        text += json_text(end) + "\n";
     }
 }
 

@@ -262,9 +262,9 @@ void add_transfer_routes(Router& router, Services& services) {
     const auto handler = [&services, running = std::make_shared<std::size_t>(0)](Transfer what) {
         return [&services, running, what](Call call) { return transfer(services, std::move(call), what, running); };
     };
-    router.add({"POST", "/api/v1/copy*", AccessRole::kOperator, handler(Transfer::kCopy)});
-    router.add({"POST", "/api/v1/move*", AccessRole::kOperator, handler(Transfer::kMove)});
-    router.add({"POST", "/api/v1/import*", AccessRole::kOperator, handler(Transfer::kImport), kTransferBytesMax});
+    router.add({"POST", "/api/v1/copy*", kWritesNodes, handler(Transfer::kCopy)});
+    router.add({"POST", "/api/v1/move*", kWritesNodes, handler(Transfer::kMove)});
+    router.add({"POST", "/api/v1/import*", kWritesNodes, handler(Transfer::kImport), kTransferBytesMax});
 }
 
 }  // namespace zabd::admin

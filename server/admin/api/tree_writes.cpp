@@ -5,10 +5,13 @@
 #include "server/admin/api/long_polls.hpp"
 #include "server/admin/api/tree_reads.hpp"
 #include "server/admin/api/tree_transfers.hpp"
+#include "server/admin/api/write_condition.hpp"
 #include "server/admin/ask.hpp"
 #include "server/admin/body.hpp"
 #include "server/admin/caller_sessions.hpp"
 #include "server/admin/json_text.hpp"
+#include "server/admin/preconditions.hpp"
+#include "server/admin/read_gate.hpp"
 #include "server/admin/reply.hpp"
 #include "znode/owner.hpp"
 #include "znode/path.hpp"
@@ -58,7 +61,7 @@ struct NewValue {
     client::VersionOptions options;
     std::optional<nlohmann::json> acl;  // as the GET has shown it
 
-    [[nodiscard]] static NewValue read(Body& body);
+    [[nodiscard]] static NewValue read(Body& body, const WriteCondition& condition);
 };
 
 client::CreateMode create_mode_of(const std::string& name, bool sequential) {
@@ -100,14 +103,15 @@ std::optional<client::CreateMode> parents_mode(Parameters& parameters) {
     return parameters.flag("parents") ? std::optional(client::CreateMode::kPersistent) : std::nullopt;
 }
 
-/// Reads the required JSON member `version`.
-std::int32_t expected_version(Body& body) {
+/// Reads the JSON member `version`, which is required unless a header has a condition.
+std::int32_t expected_version(Body& body, const WriteCondition& condition = {}) {
     const auto version = body.number("version", client::kAnyVersion, INT32_MAX);
-    if (!version) throw BadRequest{"version is missing; use -1 for any version"};
-    return static_cast<std::int32_t>(*version);
+    if (!version && !condition.present && !condition.absent)
+        throw BadRequest{"version is missing; use -1 for any version"};
+    return static_cast<std::int32_t>(version.value_or(client::kAnyVersion));
 }
 
-NewValue NewValue::read(Body& body) {
+NewValue NewValue::read(Body& body, const WriteCondition& condition) {
     NewValue value;
     auto stat = body.object("stat");
     if (stat) {
@@ -119,11 +123,12 @@ NewValue NewValue::read(Body& body) {
     }
     auto data = value.options.null_data ? std::optional(std::string()) : body.data("data");
     auto& expected = stat && !body.find("version") ? *stat : body;
-    value.options.version = expected_version(expected);
+    value.options.version = expected_version(expected, condition);
     value.options.czxid = (body.find("czxid") ? body : expected).zxid("czxid");
     body.finish();
     if (!data) throw BadRequest{"data is missing"};
     value.data = std::move(*data);
+    value.options = condition.with(value.options);
     return value;
 }
 
@@ -169,7 +174,17 @@ constexpr std::int64_t kVersionMax = std::numeric_limits<std::int32_t>::max();
 
 std::string valid_path_of(const Call& call) { return checked_path(znode_path(call)); }
 
-asio::awaitable<http::Response> create(Services& services, Call call) {
+http::Response node_written_reply(const std::string& path, const wire::Stat& stat, unsigned status) {
+    json answer;
+    answer["path"] = path;
+    answer["stat"] = json_of(stat);
+    auto response = json_reply(answer, status);
+    add_entity_tag(response, stat);
+    return response;
+}
+
+asio::awaitable<http::Response> create(Services& services, Call call, WriteCondition condition) {
+    if (condition.present) throw BadRequest{"POST creates a node, so its only condition is If-None-Match: *"};
     Parameters parameters(call.request);
     const auto parents = parents_mode(parameters);
     parameters.finish();
@@ -180,21 +195,20 @@ asio::awaitable<http::Response> create(Services& services, Call call) {
     const auto options = node.options();
     const auto [error, created] = co_await create_with_parents(*writer, node.path, node.data, options, parents);
     if (error) co_return creation_failure_reply(error, node.path);
-    const json answer{{"path", created.path}, {"stat", json_of(created.stat)}};
-    co_return json_reply(answer, 201);
+    co_return node_written_reply(created.path, created.stat, 201);
 }
 
 http::Response stat_reply(const std::error_code& error, const std::string& path, const wire::Stat& stat) {
-    if (error) return failure_reply(error, path);
-    return json_reply({{"path", path}, {"stat", json_of(stat)}});
+    return error ? failure_reply(error, path) : node_written_reply(path, stat, 200);
 }
 
-asio::awaitable<http::Response> set(Services& services, Call call) {
+asio::awaitable<http::Response> set(Services& services, Call call, WriteCondition condition) {
     Parameters(call.request).finish();
     Body body(call.request.body);
-    const auto value = NewValue::read(body);
+    const auto value = NewValue::read(body, condition);
     const auto path = valid_path_of(call);
     if (value.acl) {  // this route sets only data, so refuse an edited ACL
+        co_await services.gate.confirm();
         const TreeReader reader(services.queries, call);
         const auto now = co_await reader.node(path);
         if (now.node.readable && json_of(now.node.acl) != *value.acl)
@@ -205,11 +219,11 @@ asio::awaitable<http::Response> set(Services& services, Call call) {
     co_return stat_reply(error, path, stat);
 }
 
-asio::awaitable<http::Response> set_acl(Services& services, Call call) {
+asio::awaitable<http::Response> set_acl(Services& services, Call call, WriteCondition condition) {
     Parameters(call.request).finish();
     Body body(call.request.body);
     const auto acl = body.acl("acl");
-    const client::VersionOptions options{.version = expected_version(body), .czxid = body.zxid("czxid")};
+    const auto options = condition.with({.version = expected_version(body, condition), .czxid = body.zxid("czxid")});
     body.finish();
     if (!acl) throw BadRequest{"acl is missing"};
     const auto path = valid_path_of(call);
@@ -220,7 +234,7 @@ asio::awaitable<http::Response> set_acl(Services& services, Call call) {
 
 // --- delete ----------------------------------------------------------------------------------------------------------
 
-asio::awaitable<http::Response> remove(Services& services, Call call) {
+asio::awaitable<http::Response> remove(Services& services, Call call, WriteCondition condition) {
     const auto path = valid_path_of(call);
     if (!call.request.body.empty()) throw BadRequest{"a DELETE request cannot have a body"};
     Parameters parameters(call.request);
@@ -228,26 +242,18 @@ asio::awaitable<http::Response> remove(Services& services, Call call) {
     const auto version = parameters.number("version", client::kAnyVersion, kVersionMax);
     const auto czxid = parameters.zxid("czxid");
     parameters.finish();
-    if (!version && !recursive) throw BadRequest{"the parameter version is missing; use -1 for any version"};
+    const auto options =
+        condition.with({.version = static_cast<std::int32_t>(version.value_or(client::kAnyVersion)), .czxid = czxid});
+    if (!version && !recursive && !condition.present)
+        throw BadRequest{"the parameter version is missing; use -1 for any version"};
     if (recursive && znode::special_path(path)) throw BadRequest{path + " cannot be deleted"};
-    const client::VersionOptions options{.version = static_cast<std::int32_t>(version.value_or(client::kAnyVersion)),
-                                         .czxid = czxid};
     const auto writer = co_await services.sessions.named_or_shared(call);
-    const ops::subtree::Condition condition{options.version, czxid};
-    if (recursive) co_return co_await delete_subtree(services, call, *writer, condition);
+    const ops::subtree::Condition of_root{options.version, options.czxid};
+    if (recursive) co_return co_await delete_subtree(services, call, *writer, of_root);
     const auto [error] = co_await writer->remove(path, options, kAsValue);
     if (error) co_return failure_reply(error, path);
     const json answer{{"path", path}};
     co_return json_reply(answer);
-}
-
-using Operation = asio::awaitable<http::Response> (*)(Services&, Call);
-
-void add(Router& router, Services& services, const char* method, const char* pattern, Operation operation) {
-    router.add({.method = method,
-                .pattern = pattern,
-                .needs = AccessRole::kOperator,
-                .handler = [&services, operation](Call call) { return operation(services, std::move(call)); }});
 }
 
 // --- raw values ------------------------------------------------------------------------------------------------------
@@ -267,6 +273,7 @@ asio::awaitable<http::Response> get_raw(Services& services, Call call) {
     if (!node.data.null()) response.body = node.data.view();
     response.headers.emplace_back("X-Zabd-Version", std::to_string(node.stat.version));
     response.headers.emplace_back("X-Zabd-Czxid", hex(node.stat.czxid));
+    add_entity_tag(response, node.stat);
     co_return response;
 }
 
@@ -278,7 +285,7 @@ struct RawWrite {
     bool ephemeral = false;
 };
 
-RawWrite raw_write_of(const Call& call) {
+RawWrite raw_write_of(const Call& call, const WriteCondition& condition) {
     Parameters parameters(call.request);
     RawWrite write{.path = checked_path(znode_path(call)), .data = call.request.body};
     const auto version = parameters.number("version", client::kAnyVersion, INT32_MAX);
@@ -290,12 +297,12 @@ RawWrite raw_write_of(const Call& call) {
     parameters.finish();
     if (write.expected && (write.parents || write.ephemeral))
         throw BadRequest{"with version or czxid the node must exist, so parents and ephemeral cannot be used"};
+    if (write.expected || condition.present)
+        write.expected = condition.with(write.expected.value_or(client::VersionOptions()));
+    if (write.expected && write.ephemeral)
+        throw BadRequest{"with If-Match the node must exist, so ephemeral cannot be used"};
     if (write.ephemeral) require_session(call.request);
     return write;
-}
-
-http::Response raw_written_reply(const std::string& path, const wire::Stat& stat, unsigned status) {
-    return json_reply({{"path", path}, {"stat", json_of(stat)}}, status);
 }
 
 /// nullopt: the node must be created. A request for an ephemeral node overwrites only a node of its own session.
@@ -312,22 +319,24 @@ asio::awaitable<std::optional<http::Response>> overwrite_raw(client::Handle writ
     const auto [error, stat] = co_await writer.set(write.path, write.data, options, kAsValue);
     if (!write.expected && (error == client::Errc::kNoNode || error == client::Errc::kBadVersion))
         co_return std::nullopt;
-    co_return error ? failure_reply(error, write.path) : raw_written_reply(write.path, stat, 200);
+    co_return stat_reply(error, write.path, stat);
 }
 
-asio::awaitable<http::Response> put_raw(Services& services, Call call) {
+asio::awaitable<http::Response> put_raw(Services& services, Call call, WriteCondition condition) {
     constexpr int kAttemptsMax = 4;  // others may create and delete the node meanwhile
-    const auto write = raw_write_of(call);
+    const auto write = raw_write_of(call, condition);
     const auto writer = co_await services.sessions.named_or_shared(call);
     const client::CreateOptions options{.mode = write.ephemeral ? client::CreateMode::kEphemeral
                                                                 : client::CreateMode::kPersistent};
     for (int attempt = 1;; ++attempt) {
-        auto overwritten = co_await overwrite_raw(*writer, write);
-        if (overwritten) co_return std::move(*overwritten);
+        if (!condition.absent) {
+            auto overwritten = co_await overwrite_raw(*writer, write);
+            if (overwritten) co_return std::move(*overwritten);
+        }
         const auto [error, created] =
             co_await create_with_parents(*writer, write.path, write.data, options, write.parents);
-        if (!error) co_return raw_written_reply(write.path, created.stat, 201);
-        if (error != client::Errc::kNodeExists || attempt == kAttemptsMax)
+        if (!error) co_return node_written_reply(write.path, created.stat, 201);
+        if (error != client::Errc::kNodeExists || condition.absent || attempt == kAttemptsMax)
             co_return creation_failure_reply(error, write.path);
     }
 }
@@ -417,18 +426,22 @@ asio::awaitable<http::Response> post_multi(Services& services, Call call) {
 }  // namespace
 
 void add_tree_write_routes(Router& router, Services& services) {
-    add(router, services, "POST", "/api/v1/tree*", create);
-    add(router, services, "PUT", "/api/v1/tree*", set);
-    add(router, services, "DELETE", "/api/v1/tree*", remove);
-    add(router, services, "PUT", "/api/v1/acl*", set_acl);
-    router.add({"GET", "/api/v1/raw*", AccessRole::kReader,
-                long_poll(services, Watched::kData, std::bind_front(get_raw, std::ref(services)))});
-    router.add({.method = "PUT",
-                .pattern = "/api/v1/raw*",
-                .needs = AccessRole::kOperator,
-                .handler = std::bind_front(put_raw, std::ref(services)),
-                .accepts_any_type = true});
-    router.add({"POST", "/api/v1/multi", AccessRole::kOperator, std::bind_front(post_multi, std::ref(services))});
+    const auto add = [&](Route route) {
+        route.takes_conditions = true;
+        router.add(std::move(route));
+    };
+    add({"POST", "/api/v1/tree*", kWritesNodes, conditional(services, create)});
+    add({"PUT", "/api/v1/tree*", kWritesNodes, conditional(services, set)});
+    add({"DELETE", "/api/v1/tree*", kWritesNodes, conditional(services, remove)});
+    add({"PUT", "/api/v1/acl*", kWritesNodes, conditional(services, set_acl, &wire::Stat::aversion)});
+    add(reading_state({"GET", "/api/v1/raw*", kReadsNodes,
+                       long_poll(services, WaitsFor::kData, std::bind_front(get_raw, std::ref(services)))}));
+    add({.method = "PUT",
+         .pattern = "/api/v1/raw*",
+         .needs = kWritesNodes,
+         .handler = conditional(services, put_raw),
+         .accepts_any_type = true});
+    router.add({"POST", "/api/v1/multi", kWritesNodes, std::bind_front(post_multi, std::ref(services))});
 }
 
 }  // namespace zabd::admin

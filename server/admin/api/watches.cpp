@@ -279,14 +279,19 @@ asio::awaitable<http::Response> get_watches(Services& services, Call call) {
     const auto cursor = parameters.text("cursor").value_or("");
     const auto servers = services.members.select(parameters.text("servers"));
     parameters.finish();
+    json body;
     if (by == "path") {
         const ByPath request{wanted, cursor};
         const auto gathered = co_await services.members.ask(servers, request);
-        co_return json_reply(merged_by_path(gathered, wanted.limit));
+        body = merged_by_path(gathered, wanted.limit);
+    } else {
+        const BySession request{wanted, parse_watch_position(cursor)};
+        const auto gathered = co_await services.members.ask(servers, request);
+        body = merged_by_session(gathered, wanted.limit);
     }
-    const BySession request{wanted, parse_watch_position(cursor)};
-    const auto gathered = co_await services.members.ask(servers, request);
-    co_return json_reply(merged_by_session(gathered, wanted.limit));
+    const bool hidden = co_await is_hidden(services.queries, wanted.visibility, wanted.below);
+    put_hidden(body, hidden);
+    co_return json_reply(body);
 }
 
 }  // namespace

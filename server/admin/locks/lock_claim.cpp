@@ -60,7 +60,7 @@ client::Multi& add_removal(client::Multi& multi, const ContenderNodes& nodes) {
 /// Returns the new contender's path, or an empty one if the reply was lost. Handle::create_twins() is unsuitable: after
 /// a failure it deletes the node in the background, when a retry may already hold the lock with it.
 asio::awaitable<std::string> create_contender(client::Handle owner, std::string path, recipes::Purpose purpose,
-                                              std::string identifier) {
+                                              recipes::LockOptions options) {
     auto guid = client::random_id();
     for (const std::size_t end : {20, 16, 12, 8}) guid.insert(end, 1, '-');
     const auto name = [&](std::string_view prefix, std::string_view base) {
@@ -68,9 +68,10 @@ asio::awaitable<std::string> create_contender(client::Handle owner, std::string 
     };
     const auto contender = name("", recipes::base_name(recipes::Flavor::kCurator, purpose));
     client::Multi creation;
-    creation.create(contender, identifier, {.mode = client::CreateMode::kEphemeralSequential});
-    creation.create(name(client::kTwinPrefix, recipes::new_twin_name(purpose)), identifier,
-                    {.mode = client::CreateMode::kEphemeral});
+    creation.create(contender, options.identifier,
+                    {.mode = client::CreateMode::kEphemeralSequential, .acl = &options.acl});
+    creation.create(name(client::kTwinPrefix, recipes::new_twin_name(purpose)), options.identifier,
+                    {.mode = client::CreateMode::kEphemeral, .acl = &options.acl});
     auto [error, results] = co_await owner.multi(creation, kAsValue);
     if (!error) co_return std::move(results.at(0).path);
     if (error != client::Errc::kConnectionLoss) recipes::fail(error);
@@ -92,12 +93,12 @@ asio::awaitable<std::optional<std::int32_t>> raise_aversion(client::Handle owner
 }  // namespace
 
 asio::awaitable<LockClaim> LockClaim::enter(client::Handle owner, std::string path, recipes::Purpose purpose,
-                                            std::string identifier) {
+                                            recipes::LockOptions options) {
     std::string created;
     for (int attempt = 0; attempt < kClaimAttemptsMax; ++attempt) {
         const auto own = co_await own_contenders(owner, path);
         if (own.empty()) {
-            created = co_await create_contender(owner, path, purpose, identifier);
+            created = co_await create_contender(owner, path, purpose, options);
         } else if (own.size() > 1) {
             // Requests at two members have each created one. The later node cannot be granted while the first exists.
             client::Multi removal;

@@ -26,9 +26,10 @@ namespace zabd::admin {
 
 class LockClaim {
 public:
-    /// Finds the session's node, or creates it with `identifier` as data. For recipes::enter_queue().
+    /// Finds the session's node, or creates it with the identifier and ACL of `options`. For recipes::enter_queue().
     [[nodiscard]] static boost::asio::awaitable<LockClaim> enter(client::Handle owner, std::string path,
-                                                                 recipes::Purpose purpose, std::string identifier);
+                                                                 recipes::Purpose purpose,
+                                                                 recipes::LockOptions options);
     /// Deletes the node, unless it is first or a newer request has claimed it. False: `place` is out of date.
     [[nodiscard]] boost::asio::awaitable<bool> withdraw(client::Handle client, recipes::QueuePlace place) const;
 

@@ -144,6 +144,7 @@ void Sampler::add_reading(Reading now) {
     const auto before = std::exchange(reading_, std::move(now));
     if (!before || before->taken >= reading_->taken) return;
     newest_ = sample_of(*before, *reading_);
+    waiters_.wake_all();
     for (const auto& changed : history_.add(point_of(*newest_))) file_.write(changed);
 }
 

@@ -12,6 +12,7 @@
 #include "server/admin/metrics/history_file.hpp"
 #include "server/admin/metrics/load_history.hpp"
 #include "server/admin/metrics/metrics_history.hpp"
+#include "server/admin/waiting/wait_list.hpp"
 #include "server/queries.hpp"
 
 #include <boost/asio/steady_timer.hpp>
@@ -70,6 +71,8 @@ public:
 
     /// nullopt: there is no sample yet.
     [[nodiscard]] const std::optional<Sample>& newest() const { return newest_; }
+    /// Woken by each new sample.
+    [[nodiscard]] WaitList& waiters() { return waiters_; }
     [[nodiscard]] const MetricsHistory& history() const { return history_; }
     [[nodiscard]] const LoadHistory& loads() const { return loads_; }
 
@@ -85,6 +88,7 @@ private:
     bool asking_ = false;  // a query for the next reading is queued
     std::optional<Reading> reading_;
     std::optional<Sample> newest_;
+    WaitList waiters_;
     MetricsHistory history_;
     HistoryFile& file_;
     const StageHistograms& stages_;

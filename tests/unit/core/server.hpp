@@ -134,6 +134,9 @@ public:
         step(Lookup{{ConnectionId{++connections_}, address}, std::move(query), continues});
     }
     [[nodiscard]] const std::vector<TreeAnswer>& lookups() const { return lookups_; }
+    /// Whether each ReadBarrier that has ended has passed.
+    [[nodiscard]] const std::vector<bool>& barriers() const { return barriers_; }
+    [[nodiscard]] std::vector<SharedWatchFired> take_shared_events() { return std::exchange(shared_events_, {}); }
 
     struct Session {
         ConnectionId connection{};
@@ -321,6 +324,8 @@ private:
 
     void execute(AwaitSent& await, const std::string&) { awaited_.insert(await.connection); }
     void execute(LookupAnswered& done, const std::string&) { lookups_.push_back(*done.answer); }
+    void execute(ReadBarrierEnded& ended, const std::string&) { barriers_.push_back(ended.passed); }
+    void execute(SharedWatchFired& fired, const std::string&) { shared_events_.push_back(fired); }
     void execute(LimitHit& hit, const std::string&) { hits_.push_back(hit); }
     void execute(SendToClient& send, const std::string& bytes) {
         unreported_[send.connection] += send.size;
@@ -395,6 +400,8 @@ private:
     std::map<ConnectionId, std::size_t> unreported_;
     std::vector<LimitHit> hits_;
     std::vector<TreeAnswer> lookups_;
+    std::vector<bool> barriers_;
+    std::vector<SharedWatchFired> shared_events_;
     std::uint64_t connections_ = 0;
     std::vector<AppendToLog> log_;
     std::size_t synced_ = 0;  // records of log_

@@ -1,7 +1,6 @@
 // The server with real sockets, in the test's own thread.
 #include "net/http/http.hpp"
 
-#include "net/http/connection.hpp"
 #include "tests/catch.hpp"
 #include "tests/waiting.hpp"
 
@@ -60,7 +59,16 @@ public:
     }
     std::string ask(const std::string& bytes) {
         auto client = connect(bytes);
+        client.shutdown(tcp::socket::shutdown_send);
         return rest(client);
+    }
+
+    /// Sends the bytes, and returns what comes until it ends with `end`.
+    std::string exchange(tcp::socket& client, const std::string& bytes, std::string_view end = "127.0.0.1 ") {
+        asio::write(client, asio::buffer(bytes));
+        std::string received;
+        REQUIRE(until([&] { return !read_some(client, received) || received.ends_with(end); }));
+        return received;
     }
 
     /// False: the server has closed.
@@ -94,21 +102,79 @@ std::string body_of(const std::string& answer) { return answer.substr(answer.fin
 
 }  // namespace
 
-TEST_CASE("a request is answered and its connection closed", "[net][http]") {
+TEST_CASE("a request is answered", "[net][http]") {
     Loopback loopback{echo};
     const auto answer = loopback.ask("POST /a%20b HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\nhi");
     CHECK(status_line(answer) == "HTTP/1.1 200 OK");
     CHECK(body_of(answer) == "POST /a b 127.0.0.1 hi");
-    CHECK(answer.find("\r\nConnection: close\r\n") != std::string::npos);
+    CHECK(answer.find("Connection") == std::string::npos);
     CHECK(answer.find("\r\nContent-Type: text/plain\r\n") != std::string::npos);
     CHECK(answer.find("\r\nContent-Length: 22\r\n") != std::string::npos);
     CHECK(answer.find("\r\nDate: ") != std::string::npos);
 }
 
-TEST_CASE("a second request behind the first one has no answer", "[net][http]") {
+TEST_CASE("a connection is kept if the client wants it and the request has ended", "[net][http]") {
+    struct Case {
+        std::string first;
+        bool kept;
+    };
+    const auto c = GENERATE(values<Case>({
+        {"GET / HTTP/1.1\r\nHost: a\r\n\r\n", true},
+        {"HEAD / HTTP/1.1\r\nHost: a\r\n\r\n\r\n", true},
+        {"PUT / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n0\r\n\r\n", true},
+        {"GET / HTTP/1.0\r\nConnection: keep-alive\r\n\r\n", true},
+        {"GET / HTTP/1.0\r\n\r\n", false},
+        {"GET / HTTP/1.1\r\nHost: a\r\nConnection: Close\r\n\r\n", false},
+        {"GET /% HTTP/1.1\r\nHost: a\r\n\r\n", false},
+        {"PUT /unread HTTP/1.1\r\nHost: a\r\nContent-Length: 1000\r\n\r\n", false},
+    }));
+    CAPTURE(c.first);
+    Loopback loopback{[](Request request) -> asio::awaitable<Response> { co_return text(request.path); }};
+    const auto answer = loopback.ask(c.first + kGet);
+    CHECK(answer.ends_with("\r\n\r\n/a") == c.kept);
+    CHECK(answer.contains("\r\nConnection: close\r\n") != c.kept);
+}
+
+TEST_CASE("an idle connection is closed after its timeout", "[net][http]") {
+    Options options;
+    options.idle_timeout = 50ms;
+    Loopback loopback{echo, options};
+    auto client = loopback.connect(kGet);
+    CHECK(status_line(loopback.rest(client)) == "HTTP/1.1 200 OK");
+}
+
+TEST_CASE("a waiting handler is woken by a hang-up, and loses no pipelined request", "[net][http]") {
+    bool waits = false;
+    Loopback loopback{[&](Request request) -> asio::awaitable<Response> {
+        waits = true;
+        while (!request.exchange->hung_up()) co_await request.exchange->wait_until(Exchange::Clock::time_point::max());
+        co_return text(request.path);
+    }};
+    auto client = loopback.connect("GET /first HTTP/1.1\r\nHost: a\r\n\r\n");
+    REQUIRE(loopback.until([&] { return waits; }));
+    asio::write(client, asio::buffer(std::string(kGet)));
+    client.shutdown(tcp::socket::shutdown_send);
+    const auto answers = loopback.rest(client);
+    CHECK(body_of(answers).starts_with("/first"));
+    CHECK(answers.ends_with("/a"));
+}
+
+TEST_CASE("requests wait during a pause, for this server or the next", "[net][http]") {
     Loopback loopback{echo};
-    const auto answer = loopback.ask(std::string(kGet) + kGet);
-    CHECK(answer.find("HTTP/1.1") == answer.rfind("HTTP/1.1"));
+    auto kept = loopback.connect();
+    loopback.exchange(kept, kGet);
+    loopback.server.pause();
+    asio::write(kept, asio::buffer(std::string(kGet)));
+    auto fresh = loopback.connect(kGet);
+    loopback.io.restart();
+    loopback.io.poll();
+    CHECK(loopback.server.drain());
+    CHECK(kept.available() + fresh.available() == 0);
+    Server next{loopback.io, {}, echo};
+    const bool hands_over = GENERATE(false, true);
+    if (hands_over) REQUIRE(next.inherit(loopback.server.stop()));
+    (hands_over ? next : loopback.server).resume();
+    for (auto* client : {&kept, &fresh}) CHECK(status_line(loopback.exchange(*client, "")) == "HTTP/1.1 200 OK");
 }
 
 TEST_CASE("HEAD is answered without a body, but with its length", "[net][http]") {
@@ -124,8 +190,7 @@ TEST_CASE("a client that asks whether it may go on is told so", "[net][http]") {
     std::string received;
     REQUIRE(loopback.until([&] { return Loopback::read_some(client, received) && received.ends_with("\r\n\r\n"); }));
     CHECK(received == "HTTP/1.1 100 Continue\r\n\r\n");
-    asio::write(client, asio::buffer("ok", 2));
-    CHECK(body_of(loopback.rest(client)) == "POST / 127.0.0.1 ok");
+    CHECK(body_of(loopback.exchange(client, "ok", " ok")) == "POST / 127.0.0.1 ok");
 }
 
 TEST_CASE("what a handler throws is answered with 500 and told to the log, not to the client", "[net][http]") {
@@ -254,7 +319,7 @@ TEST_CASE("who takes too long is cut off", "[net][http]") {
     }
     SECTION("with reading the answer") {
         options.request_timeout = waiting::kOutOfReach;
-        options.connections_max = 1;
+        options.capacity = std::make_shared<Capacity>(Capacity::Share{.connections = 1});
         Loopback loopback{[](Request request) -> asio::awaitable<Response> {
                               co_return text(std::string(request.path == "/a" ? 64 << 20 : 0, 'x'));
                           },
@@ -280,15 +345,48 @@ TEST_CASE("a body that is too large is refused so that the client can read why",
 
 TEST_CASE("beyond the number of connections, one more is told so", "[net][http]") {
     Options options;
-    options.connections_max = 2;
+    options.capacity = std::make_shared<Capacity>(Capacity::Share{.connections = 2});
     Loopback loopback{echo, options};
-    auto one = loopback.connect();
-    auto two = loopback.connect();
+    const std::string busy = "PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\n";
+    auto one = loopback.connect(busy);
+    auto two = loopback.connect(busy);
     auto three = loopback.connect();
     CHECK(status_line(loopback.rest(three)) == "HTTP/1.1 503 Service Unavailable");
     three.close();
     one.close();
     REQUIRE(loopback.until([&] { return status_line(loopback.ask(kGet)) == "HTTP/1.1 200 OK"; }));
+}
+
+TEST_CASE("a new connection replaces the one that has been idle longest", "[net][http]") {
+    Options options;
+    options.capacity = std::make_shared<Capacity>(Capacity::Share{.connections = 2});
+    Loopback loopback{echo, options};
+    auto recent = loopback.connect();
+    auto oldest = loopback.connect();
+    loopback.exchange(oldest, kGet + std::string(GENERATE("", "GET /half")));
+    loopback.exchange(recent, kGet);
+    CHECK(status_line(loopback.ask(kGet)) == "HTTP/1.1 200 OK");
+    CHECK(loopback.rest(oldest).empty());
+    CHECK(status_line(loopback.exchange(recent, kGet)) == "HTTP/1.1 200 OK");
+}
+
+TEST_CASE("waiting reads leave room for locks and other requests, and the loan is repaid", "[net][http]") {
+    const std::size_t lendable = GENERATE(0, 884);
+    Capacity::Loan lent;
+    const auto capacity = std::make_shared<Capacity>(Capacity::Share{.connections = 16}, [&](auto loan, bool) {
+        if (loan.connections <= lendable) lent = loan;
+        return lent == loan;
+    });
+    std::vector<Permit> held;
+    const auto take_all = [&](Capacity::Use use) {
+        while (auto permit = capacity->try_acquire(use)) held.push_back(permit);
+        return capacity->in_use(use);
+    };
+    CHECK(take_all(Capacity::Use::kWaitingRead) == (lendable == 0 ? 4 : 792));
+    CHECK(take_all(Capacity::Use::kWaitingLock) == 8);
+    CHECK(take_all(Capacity::Use::kConnection) == 16 + lendable);
+    held.clear();
+    CHECK(lent == Capacity::Loan{});
 }
 
 TEST_CASE("stop ends what there is", "[net][http]") {
@@ -379,7 +477,7 @@ TEST_CASE("a request waits for memory until another one is answered", "[net][htt
     REQUIRE(loopback.until([&] { return asked == 2; }));
     CHECK(granted == 1);
     asio::write(first, asio::buffer("x", 1));
-    CHECK(body_of(loopback.rest(second)) == "done");
+    CHECK(body_of(loopback.exchange(second, "", "done")) == "done");
 }
 
 }  // namespace zabd::admin::http

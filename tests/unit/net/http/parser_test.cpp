@@ -80,10 +80,13 @@ TEST_CASE("requests that are refused, however their bytes come", "[net][http]") 
         {"POST /a HTTP/1.0\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n", 400},
         {chunked("0x1\r\n"), 400},
         {chunked("-1\r\n"), 400},
-        {chunked("1\na"), 400},
+        {chunked("1\na\r\n"), 400},
+        {chunked("1;x=\"\n\"\r\na\r\n"), 400},
+        {chunked("1;" + std::string(kLimits.head_bytes_max, 'x')), 400},
+        {chunked("0\r\n\n\r\n\r\n"), 400},
         {chunked("1\r\nab\r\n"), 400},
         {chunked("10000000000000000\r\n"), 400},
-        {chunked("0\r\nX: " + std::string(BodyDecoder::kFramingBytesMax, 'x')), 400},
+        {chunked("0\r\nX: " + std::string(kLimits.head_bytes_max, 'x')), 400},
         {chunked("20\r\n" + std::string(32, 'x') + "\r\n1\r\nx"), 413},
         {std::string(600, '\n'), 431},
         {post("Content-Length: -1\r\n", ""), 400},
@@ -117,6 +120,13 @@ TEST_CASE("requests that are refused, however their bytes come", "[net][http]") 
     }
     REQUIRE(parser.state() == State::kRefused);
     CHECK(parser.refusal().status == c.status);
+}
+
+TEST_CASE("the head's limit holds however its lines come", "[net][http]") {
+    Parser parser{kLimits};
+    parser.feed("GET / HTTP/1.1\r\n");
+    for (std::size_t fed = 0; fed < kLimits.head_bytes_max; fed += 5) parser.feed(fed == 0 ? "A:b\r\nA" : ":b\r\nA");
+    CHECK(parser.state() == State::kRefused);
 }
 
 TEST_CASE("a head that never ends is refused at its bound", "[net][http]") {

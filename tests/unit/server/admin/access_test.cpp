@@ -23,15 +23,15 @@ server::Config open_config() { return {}; }
 
 server::Config guarded_config() {
     server::Config config;
-    config.admin.operator_token = kOperatorToken;
-    config.admin.reader_token = kReaderToken;
-    config.admin.operators = {kAnn};
-    config.admin.readers = {kBen};
+    config.admin.operators.token = kOperatorToken;
+    config.admin.readers.token = kReaderToken;
+    config.admin.operators.users = {kAnn};
+    config.admin.readers.users = {kBen};
     config.core.authentication.super_digest = kSuper;
     return config;
 }
 
-http::Request request(std::string method = "GET", std::map<std::string, std::string> headers = {}) {
+http::Request request(std::string method = "GET", decltype(http::Request::headers) headers = {}) {
     http::Request made;
     made.method = std::move(method);
     made.path = "/api/v1/tree";
@@ -175,10 +175,10 @@ TEST_CASE("reading is closed by readers' credentials and by an address that othe
     const bool readers = (given & 3u) != 0;
     server::Config config;
     config.admin.address = address;
-    if ((given & 1u) != 0) config.admin.reader_token = kReaderToken;
-    if ((given & 2u) != 0) config.admin.readers = {kBen};
-    if ((given & 4u) != 0) config.admin.operator_token = kOperatorToken;
-    if ((given & 8u) != 0) config.admin.operators = {kAnn};
+    if ((given & 1u) != 0) config.admin.readers.token = kReaderToken;
+    if ((given & 2u) != 0) config.admin.readers.users = {kBen};
+    if ((given & 4u) != 0) config.admin.operators.token = kOperatorToken;
+    if ((given & 8u) != 0) config.admin.operators.users = {kAnn};
     if ((given & 16u) != 0) config.core.authentication.super_digest = kSuper;
     CAPTURE(address, given);
     const bool others_reach_it = address != "127.0.0.1" && address != "::1";

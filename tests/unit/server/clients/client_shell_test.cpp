@@ -21,6 +21,7 @@ struct MuteRuntime final : CoreFeed, QueryContext {
     void send(wire::MemberMessage) override {}
     void connect(const LocalClient&, Descriptor) override {}
     void look_up(const LocalClient&, core::TreeQuery, bool, LookupHandler) override {}
+    void add_read_barrier(BarrierHandler) override {}
 
     CoreDriver driver;
     int batches = 0;

@@ -84,12 +84,14 @@ TEST_CASE("keys for seeing into a server", "[server][config]") {
         {"admin.serverAddress = [::1]", [](auto& got) { return got.admin.address == "::1"; }},
         {"admin.commandURL=/zk/commands", [](auto& got) { return got.admin.command_url == "/zk/commands"; }},
         {std::string("zabd.admin.operatorToken=") + kToken,
-         [](auto& got) { return got.admin.operator_token == kToken && got.admin.has_credentials(); }},
+         [](auto& got) { return got.admin.operators.token == kToken && got.admin.has_credentials(); }},
         {std::string("zabd.admin.readerToken=") + kToken,
-         [](auto& got) { return got.admin.reader_token == kToken && got.admin.has_credentials(); }},
+         [](auto& got) { return got.admin.readers.token == kToken && got.admin.has_credentials(); }},
+        {"admin.idleTimeout=-1", [](auto& got) { return got.admin.idle_timeout.count() == 0; }},
         {"zabd.admin.operators=" + users,
-         [](auto& got) { return got.admin.operators == Strings{"ann:" + kHash, "bob:" + kHash}; }},
-        {"zabd.admin.readers=ann:" + kHash, [](auto& got) { return got.admin.readers == Strings{"ann:" + kHash}; }},
+         [](auto& got) { return got.admin.operators.users == Strings{"ann:" + kHash, "bob:" + kHash}; }},
+        {"zabd.admin.readers=ann:" + kHash,
+         [](auto& got) { return got.admin.readers.users == Strings{"ann:" + kHash}; }},
         {"zabd.admin.trustedProxies=10.0.0.0/24, ::1",
          [](auto& got) { return got.admin.trusted_proxies == Strings{"10.0.0.0/24", "::1"}; }},
         {"zabd.admin.hosts=Zk1.Example, zk2",
@@ -117,7 +119,7 @@ TEST_CASE("keys for seeing into a server", "[server][config]") {
          [](auto& got) { return got.core.slow_request == 5ms && core_options(got, WallTime{}).slow_request == 5ms; }},
         {"DigestAuthenticationProvider.superDigest=super:tpUq/4Pn5A64fVZyQ0gOJ8ZWqkY=",
          [](auto& got) {
-             return got.admin.operators == Strings{"super:tpUq/4Pn5A64fVZyQ0gOJ8ZWqkY="} &&
+             return got.admin.operators.users == Strings{"super:tpUq/4Pn5A64fVZyQ0gOJ8ZWqkY="} &&
                     !got.admin.reads_need_credentials();
          }},
         {"metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider",
@@ -179,8 +181,6 @@ TEST_CASE("what is only worth a warning", "[server][config]") {
         std::string lines, warning;
     };
     const auto c = GENERATE_COPY(values<Case>({
-        {"admin.idleTimeout=1",
-         "zoo.cfg:3: admin.idleTimeout has no effect: zabd closes each HTTP connection after its response"},
         {"admin.portUnification=true",
          "zoo.cfg: admin.portUnification=true needs a certificate: set ssl.quorum.keyStore.location, "
          "ssl.keyStore.location or zabd.admin.tlsCertificate"},
@@ -222,7 +222,7 @@ TEST_CASE("a token can have a file of its own", "[server][config]") {
     const TokenFile file{std::string(kToken) + "\n"};
     const auto line = "zabd.admin.operatorTokenFile=" + file.path().string();
     const auto config = parsed_keys(line);
-    CHECK(config.admin.operator_token == kToken);
+    CHECK(config.admin.operators.token == kToken);
     CHECK(config.warnings.empty());
     CHECK(setting(config, "zabd.admin.operatorToken").value == "***");
     CHECK(setting(config, "zabd.admin.operatorToken").source == "zoo.cfg:3");

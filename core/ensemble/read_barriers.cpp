@@ -1,0 +1,30 @@
+#include "core/ensemble/read_barriers.hpp"
+
+namespace zabd::core {
+
+void ReadBarriers::submit(Outputs& out) {
+    if (waiting_.empty() || submitted_ == waiting_.size() || !role_.available()) return;
+    // A standalone server has applied all that it has acknowledged. Group 0 has always passed.
+    const auto group = core_.pipeline.standalone() ? 0 : router_.syncs().join(ConnectionId::kNone);
+    while (submitted_ < waiting_.size()) waiting_[submitted_++].group = group;
+    router_.confirm_syncs(out);
+}
+
+void ReadBarriers::release(Outputs& out) {
+    while (!waiting_.empty()) {
+        const bool passed = submitted_ != 0 && router_.syncs().passed(waiting_.front().group);
+        if (!passed && !has_expired(waiting_.front())) return;
+        out.items.emplace_back(ReadBarrierEnded{passed});
+        waiting_.pop_front();
+        if (submitted_ != 0) --submitted_;
+    }
+}
+
+bool ReadBarriers::has_expired(const Barrier& barrier) const {
+    const auto now = core_.now.monotonic;
+    if (now - barrier.since >= kWaitMax) return true;
+    if (!role_.serving()) return now - role_.unserved_since() >= kOutageMax;
+    return core_.zab().partitioned() && now - core_.zab().confirmed_at() >= kOutageMax;
+}
+
+}  // namespace zabd::core

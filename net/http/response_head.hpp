@@ -1,0 +1,19 @@
+// The status line and headers of a response, as bytes.
+#pragma once
+
+#include "net/http/http.hpp"
+
+#include <string>
+
+namespace zabd::admin::http {
+
+struct Framing {
+    bool is_http_1_1 = true;  // else a stream ends with its connection, and keep-alive is not the default
+    bool keep_alive = false;
+};
+/// Ends with the empty line.
+[[nodiscard]] std::string response_head(const Response& response, Framing framing);
+/// False if a header name or value contains characters that could end its line and add another header.
+[[nodiscard]] bool valid_http_headers(const Response& response);
+
+}  // namespace zabd::admin::http

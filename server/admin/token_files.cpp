@@ -1,0 +1,62 @@
+#include "server/admin/token_files.hpp"
+
+#include "server/config/key_values.hpp"
+#include "server/monitor/server_log.hpp"
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/post.hpp>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace zabd::admin {
+
+TokenFiles::TokenFiles(boost::asio::io_context& io, server::AdminConfig& config, std::function<void()> on_change)
+    : io_(io), config_(config), on_change_(std::move(on_change)), timer_(io) {
+    using server::AdminConfig;
+    for (const auto role : {&AdminConfig::operators, &AdminConfig::readers, &AdminConfig::applications}) {
+        const auto& path = (config.*role).token_file;
+        std::error_code ignored;
+        if (!path.empty() && !std::filesystem::is_other(path, ignored)) files_.push_back({role, path});  // not a pipe
+    }
+}
+
+/// The first read is at once, because a server that reopens after a repair has the tokens of the process's start.
+void TokenFiles::start() {
+    if (files_.empty()) return;
+    reader_.post([this, files = files_]() mutable {
+        for (auto& file : files) file.token = server::read_token_file(file.path);
+        boost::asio::post(io_, [this, files = std::move(files)] {
+            use(files);
+            if (!files_.empty()) timer_.start(std::chrono::seconds(2), [this] { start(); });
+        });
+    });
+}
+
+void TokenFiles::stop() {
+    files_.clear();
+    timer_.stop();
+}
+
+void TokenFiles::use(const std::vector<File>& files) {
+    std::vector<std::string> problems;
+    for (const auto& [role, path, token] : files) {
+        if (!token) problems.push_back(token.error().where);
+        if (!token || *token == (config_.*role).token) continue;
+        auto before = std::exchange((config_.*role).token, *token);
+        if (const auto conflict = config_.token_conflict(); !conflict.empty()) {
+            (config_.*role).token = std::move(before);
+            problems.push_back(path.string() + ": " + conflict);
+            continue;
+        }
+        on_change_();
+        server::log_info("admin: using the new token in {}", path.string());
+    }
+    for (const auto& problem : problems)
+        if (std::ranges::count(problems_, problem) == 0)
+            server::log_warning("admin: the old token stays valid: {}", problem);
+    problems_ = std::move(problems);
+}
+
+}  // namespace zabd::admin
