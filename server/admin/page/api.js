@@ -5,7 +5,7 @@
 //             (cookies, its cache for Basic) are not sent, because the browser would then show its own login prompt
 //             after a refusal.
 
-const PREFIX = new URL('..', import.meta.url).pathname.slice(0, -1); // the sub-path of a proxy, or empty
+const PREFIX = new URL('../..', import.meta.url).pathname.slice(0, -1); // the sub-path of a proxy, or empty
 const KEY = `zabd.credentials${PREFIX}`; // another sub-path may lead to another ensemble
 const TIMEOUT_MS = 20000;
 const SLOW_TIMEOUT_MS = 300000;
@@ -69,7 +69,15 @@ export function curl(where) {
 
 const quoted = (text) => `'${text.replaceAll("'", "'\\''")}'`;
 
-export const get = (path, parameters, signal) => call('GET', address(path, parameters), undefined, signal);
+/// With zabd.linearizableReads, a server without a quorum refuses reads. Operators need them most just then.
+export async function get(path, parameters, signal) {
+    try {
+        return await call('GET', address(path, parameters), undefined, signal);
+    } catch (error) {
+        if (error.code !== 'NotServing') throw error;
+        return call('GET', address(path, { ...parameters, linearizable: false }), undefined, signal);
+    }
+}
 export const post = (path, body) => call('POST', address(path), body);
 export const put = (path, body) => call('PUT', address(path), body);
 export const remove = (path, parameters) => call('DELETE', address(path, parameters));

@@ -52,7 +52,8 @@ export function open(shell, route) {
     const draw = (answer) => {
         const { locks } = answer;
         const cut = locks.length < answer.total ? `The first ${count(locks.length)} of ` : answer.complete ? '' : 'At least ';
-        total.textContent = `${cut}${count(answer.total)}${answer.complete ? ' found' : '; choose a path further down'}`;
+        const advice = answer.hidden_by_acls ? '; ACLs hide others' : '; choose a path further down';
+        total.textContent = `${cut}${count(answer.total)}${answer.complete ? ' found' : advice}`;
         missing.show(answer.missing);
         rings.replaceChildren(...waitCycles(answer));
         live.follow(
@@ -74,13 +75,7 @@ export function open(shell, route) {
         list.replaceChildren(
             ...(locks.length
                 ? [...kept.values()].map((card) => card.element)
-                : [
-                      empty(
-                          'No locks, elections or queues',
-                          `None found below ${below}. They are recognised by the node names of `,
-                          "zabd's recipes, Curator, kazoo and ZooKeeper's examples.",
-                      ),
-                  ]),
+                : [noLocks(answer, below)]),
         );
     };
     shell.setAddress('/api/v1/locks', { ...ALL, below });
@@ -193,5 +188,14 @@ function place(entry, kind, role) {
             entry.fencing_token ? h('span.quiet', `token ${entry.fencing_token}`) : null,
             h('span.quiet', held ? `for ${duration(Math.max(0, Date.now() - entry.held_since_ms))}` : `queued ${ago(entry.since_ms)}`),
         ),
+    );
+}
+
+function noLocks(answer, below) {
+    if (answer.hidden_by_acls) return empty('ACLs hide locks from you', 'Sign in as the super user to see them.');
+    return empty(
+        'No locks, elections or queues',
+        `None found below ${below}. They are recognised by the node names of `,
+        "zabd's recipes, Curator, kazoo and ZooKeeper's examples.",
     );
 }

@@ -1,13 +1,18 @@
 // Serves the static files of the admin UI without credentials. They contain no data of the server; the API that the UI
 // calls requires credentials.
+//
+// The start page is never cached, and names the other files below /ui/VERSION/. The version is a hash of all files, so
+// browsers may keep those for ever, and never mix two releases.
 
 #include "server/admin/page/page_files.hpp"
 #include "server/admin/reply.hpp"
 #include "server/admin/services.hpp"
 
 #include <boost/asio/awaitable.hpp>
+#include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -44,9 +49,38 @@ http::Response file_reply(std::string_view name) {
     return response;
 }
 
-asio::awaitable<http::Response> start_page(Call) { co_return file_reply("index.html"); }
+/// With its slash.
+const std::string& version_directory() {
+    static const auto directory = [] {
+        std::string all;
+        for (const auto& file : page_files()) all.append(file.name).append(file.content);
+        return fmt::format("{:016x}/", std::hash<std::string>()(all));
+    }();
+    return directory;
+}
 
-asio::awaitable<http::Response> page_file(Call call) { co_return file_reply(call.rest); }
+/// Lists all modules, because the browser would otherwise discover them one level of imports at a time.
+asio::awaitable<http::Response> start_page(Call) {
+    constexpr std::string_view kLink = "\"ui/";
+    auto response = file_reply("index.html");
+    auto& html = response.body;
+    for (const auto& file : page_files()) {
+        if (!file.name.ends_with(".js") || html.contains(fmt::format("{}{}\"", kLink, file.name))) continue;
+        html.insert(html.find("</head>"),
+                    fmt::format("  <link rel=\"modulepreload\" href={}{}\">\n", kLink, file.name));
+    }
+    for (auto at = html.find(kLink); at != html.npos; at = html.find(kLink, at + 1))
+        html.insert(at + kLink.size(), version_directory());
+    co_return response;
+}
+
+asio::awaitable<http::Response> page_file(Call call) {
+    const bool versioned = call.rest.starts_with(version_directory());
+    auto response = file_reply(call.rest.substr(versioned ? version_directory().size() : 0));
+    if (versioned && response.status == 200)
+        response.headers.emplace_back("Cache-Control", "max-age=31536000, immutable");
+    co_return response;
+}
 
 }  // namespace
 

@@ -83,6 +83,7 @@ export function open(shell, route) {
     shell.setAddress(treeAddress(wanted.below), wanted.q ? parameters : {});
     let found = [];
     let scanned = 0;
+    let hidden = false;
     /// One request scans only a part of a large tree. So this continues until it has another page, or is stopped.
     async function look(cursor = null) {
         let goal = found.length + PAGE;
@@ -95,6 +96,7 @@ export function open(shell, route) {
                 const answer = await get(treeAddress(wanted.below), part, abort.signal);
                 found = [...found, ...answer.matches];
                 scanned += answer.scanned;
+                hidden ||= answer.hidden_by_acls;
                 cursor = answer.next;
                 progress.textContent = `${count(found.length)} found, ${count(scanned)} nodes searched`;
             } while (cursor && found.length < goal);
@@ -137,7 +139,7 @@ export function open(shell, route) {
 
     function draw(next) {
         table.update(found);
-        const words = `${count(found.length)} found, ${count(scanned)} nodes searched`;
+        const words = `${count(found.length)} found, ${count(scanned)} nodes searched${hidden ? '; ACLs may hide others' : ''}`;
         result.replaceChildren(
             found.length ? table.element : next ? '' : empty('Nothing found', `${words} below ${wanted.below}.`),
         );
