@@ -25,11 +25,15 @@ std::string cell_text(const Json& value, Cell cell) {
 }  // namespace
 
 boost::asio::awaitable<Json> get_from_all_members(HttpEndpoint endpoint, std::string target, std::string more) {
-    try {
-        auto asking = http_get(endpoint, target + (target.contains('?') ? "&" : "?") + "servers=all" + more);
-        co_return co_await std::move(asking);
-    } catch (const Failure& failure) {
-        if (failure.code() != kUsage) throw;
+    // Earlier releases refuse parameters that they do not know. An operator needs these lists without a quorum too.
+    for (const auto* parameters : {"linearizable=false&servers=all", "servers=all"}) {
+        try {
+            auto asking =
+                http_get(endpoint, fmt::format("{}{}{}{}", target, target.contains('?') ? '&' : '?', parameters, more));
+            co_return co_await std::move(asking);
+        } catch (const Failure& failure) {
+            if (failure.code() != kUsage) throw;
+        }
     }
     co_return co_await http_get(endpoint, target);
 }

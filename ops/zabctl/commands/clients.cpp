@@ -190,11 +190,16 @@ class Locks : public Command {
                                              {"identities", "IDENTITIES"},
                                              {"since_ms", "SINCE", Cell::kTime},
                                              {"data", "WHO"}});
-        output.show(answer, rows.empty() ? "no locks" : table);
+        const bool hidden = answer.value("hidden_by_acls", false);
+        output.show(answer, !rows.empty() ? table : hidden ? "no visible locks" : "no locks");
+        if (hidden)
+            output.message(
+                "zabctl: ACLs hide locks from you. To see all, unset ZABD_TOKEN, and set ZABD_HTTP_USER to the super "
+                "user's NAME:PASSWORD");
         constexpr std::string_view kHint = "give a path or a higher --limit";
         report_truncated(output, answer, "locks", kHint);
         const bool counted = answer.value("total", std::size_t{0}) > answer.at("locks").size();
-        if (!answer.value("complete", true) && !counted)
+        if (!answer.value("complete", true) && !counted && !hidden)
             output.message(
                 fmt::format("zabctl: the list is truncated, and the server does not report the total; {}", kHint));
         report_missing(output, answer);
