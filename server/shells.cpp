@@ -308,6 +308,7 @@ ServerStats Shells::stats() const {
     maintenance_->add_stats(stats);
     storage_.add_stats(stats);
     security_.add_stats(stats);
+    if (peers_) peers_->add_stats(stats);
     if (observer_) observer_->add_stats(stats);
     return stats;
 }

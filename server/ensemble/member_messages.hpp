@@ -41,6 +41,7 @@ public:
     void on_link(ServerId peer, bool up);
     /// Call it for every frame of the election port. True: it was a piece of a message, and is not for the core.
     [[nodiscard]] bool on_frame(ServerId peer, std::string_view frame);
+    [[nodiscard]] bool takes_messages(ServerId peer) const { return obstacle_of(peer).empty(); }
 
     /// `message.from` is set here.
     void send(wire::MemberMessage message, std::optional<ServerId> leader);

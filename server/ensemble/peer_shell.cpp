@@ -3,6 +3,7 @@
 #include "base/assert.hpp"
 #include "base/text.hpp"
 #include "server/monitor/server_log.hpp"
+#include "server/system/process.hpp"
 
 #include <boost/asio/post.hpp>
 
@@ -68,12 +69,19 @@ PeerShell::PeerShell(boost::asio::io_context& io, const Ensemble& ensemble, cons
               return links_ && links_->is_verified_member(peer) ? ticket_keys : nullptr;
           }) {
     links_.emplace(io, links_options(ensemble, security), *this);
+    track_members(ensemble);
 }
 
 Result<void> PeerShell::listen() { return links_->listen(); }
 
 void PeerShell::set_members(const Ensemble& ensemble, const std::optional<zab::Configuration>& proposed) {
     if (links_) links_->set_peers(addresses_of(ensemble, proposed));
+    track_members(ensemble);
+}
+
+void PeerShell::track_members(const Ensemble& ensemble) {
+    std::erase_if(heard_, [&](const auto& entry) { return !ensemble.servers.contains(entry.first); });
+    for (const auto& [member, line] : ensemble.servers) heard_.try_emplace(member);
 }
 
 void PeerShell::stop() {
@@ -209,6 +217,8 @@ void PeerShell::on_turn_end() {
 
 void PeerShell::on_election_frame(ServerId from, std::string_view payload) {
     if (!messages_.on_frame(from, payload)) feed_.submit(core::ElectionFrame{from, payload});
+    if (const auto heard = heard_.find(from); heard != heard_.end())
+        heard->second = messages_.takes_messages(from) ? std::optional(wall_now()) : std::nullopt;
 }
 
 void PeerShell::on_stranger_frame(ServerId from, std::string_view payload) {

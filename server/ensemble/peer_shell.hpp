@@ -11,6 +11,7 @@
 #include "server/ensemble/member_messages.hpp"
 #include "server/ensemble/snapshot_reader.hpp"
 #include "server/monitor/rate_limited_log.hpp"
+#include "server/monitor/server_stats.hpp"
 #include "server/policy/leader_throttle.hpp"
 
 #include <boost/asio/steady_timer.hpp>
@@ -49,6 +50,7 @@ public:
     [[nodiscard]] std::string obstacle() const { return links_ ? links_->listen_error() : std::string(); }
     /// Recent errors in reaching other members, formatted as " (error; error)". Empty: there were none.
     [[nodiscard]] std::string obstacles() const;
+    void add_stats(ServerStats& stats) const { stats.members_heard = heard_; }
     void execute(const core::WrongPeer& output);
     void execute(const core::DialLeader& output);
     void execute(const core::CloseLink& output);
@@ -71,6 +73,7 @@ private:
     [[nodiscard]] LeaderThrottle::Written written() const {
         return {storage_.zxid_durable(), storage_.install_queue_bytes()};
     }
+    void track_members(const Ensemble& ensemble);
     void await_disk();
     void forget(LinkId link);
 
@@ -89,6 +92,7 @@ private:
     RateLimitedLog& log_;
     std::optional<net::PeerLinks> links_;  // empty after stop()
     MemberMessages messages_;
+    MembersHeard heard_;  // has an entry for each member, and for no guest
     std::map<LinkId, Snapshot> snapshots_;
     LeaderThrottle throttle_;
     boost::asio::steady_timer hold_timer_{io_};

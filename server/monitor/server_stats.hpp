@@ -55,6 +55,10 @@ struct ArchiveStats {
 
 using LimitHits = std::array<std::uint64_t, kLimitNames.size()>;  // by Limit
 
+/// When each member last sent a frame on its election link. nullopt: not since this server's start, or it is ZooKeeper,
+/// which is silent there between elections.
+using MembersHeard = std::map<ServerId, std::optional<WallTime>>;
+
 /// Metrics of the process and its storage. Those of the replicated state are in core::Status.
 struct ServerStats {
     std::uint64_t words_received = 0;  // since start or srst
@@ -76,6 +80,7 @@ struct ServerStats {
     StepTimes steps{};
     std::size_t voters = 1;
     std::vector<zab::LearnerStatus> learners{};
+    MembersHeard members_heard{};
     ProposalSizes proposals{};
     Millis time_in_role{0};              // since this server became leader, follower, ...
     LimitHits limit_hits{};              // since start
