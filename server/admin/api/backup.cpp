@@ -3,6 +3,7 @@
 //
 // All backups share one thread, which also sleeps for their rate limit.
 #include "base/text.hpp"
+#include "server/admin/api/last_backup.hpp"
 #include "server/admin/body.hpp"
 #include "server/admin/data_jobs.hpp"
 #include "server/data/data_access.hpp"
@@ -25,14 +26,17 @@ struct Backups {
     std::shared_ptr<void> counted = std::make_shared<int>();  // each running backup holds a reference
 };
 
-boost::asio::awaitable<void> write_backup(DataJobs& jobs, std::shared_ptr<RunningBackup> running, http::Stream& out) {
+boost::asio::awaitable<void> write_backup(Services& services, DataJobs& jobs, std::shared_ptr<RunningBackup> running,
+                                          http::Stream& out) {
     const auto next = [running] { return running->stream->next(); };
     for (;;) {
         const auto piece = co_await jobs.run(next);
         if (!piece) throw std::runtime_error("a backup is incomplete: " + piece.error().where);
-        if (piece->empty()) co_return;
+        if (piece->empty()) break;
         co_await out.write(*piece);
     }
+    auto recording = record_backup(jobs, services.config.data_dir);
+    co_await std::move(recording);
 }
 
 boost::asio::awaitable<http::Response> get_backup(Services& services, Backups& backups, Call call) {
@@ -51,7 +55,9 @@ boost::asio::awaitable<http::Response> get_backup(Services& services, Backups& b
     response.headers.emplace_back("Content-Disposition",
                                   "attachment; filename=" + backup::Name::of(stream->header()).text());
     running->stream = std::move(*stream);
-    response.stream = [&backups, running](http::Stream& out) { return write_backup(backups.jobs, running, out); };
+    response.stream = [&services, &backups, running](http::Stream& out) {
+        return write_backup(services, backups.jobs, running, out);
+    };
     co_return response;
 }
 

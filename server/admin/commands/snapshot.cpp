@@ -3,6 +3,7 @@
 // Only operators, and not everybody with all permissions on the root as in ZooKeeper: in most trees that is everybody
 // (CVE-2025-58457).
 #include "base/text.hpp"
+#include "server/admin/api/last_backup.hpp"
 #include "server/admin/commands/commands.hpp"
 #include "server/admin/data_jobs.hpp"
 #include "server/maintenance/snapshot_commands.hpp"
@@ -64,7 +65,8 @@ struct SnapshotCommands {
     DataJobs jobs;
 };
 
-boost::asio::awaitable<void> write_snapshot(DataJobs& jobs, server::TakenSnapshot snapshot, http::Stream& out) {
+boost::asio::awaitable<void> write_snapshot(Services& services, DataJobs& jobs, server::TakenSnapshot snapshot,
+                                            http::Stream& out) {
     for (std::uint64_t at = 0; at < snapshot.bytes; at += kSnapshotPieceBytes) {
         const auto read = [file = snapshot.file, at] {
             std::string piece(kSnapshotPieceBytes, '\0');
@@ -76,6 +78,8 @@ boost::asio::awaitable<void> write_snapshot(DataJobs& jobs, server::TakenSnapsho
         const auto piece = co_await jobs.run(read);
         co_await out.write(piece);
     }
+    auto recording = record_backup(jobs, services.config.data_dir);
+    co_await std::move(recording);
 }
 
 boost::asio::awaitable<http::Response> snapshot_command(Services& services, SnapshotCommands& commands, Call call) {
@@ -89,8 +93,8 @@ boost::asio::awaitable<http::Response> snapshot_command(Services& services, Snap
     response.headers.emplace_back("snapshot_size", std::to_string(taken->bytes));
     if (!equal_but_for_case(call.request.parameter("streaming").value_or("true"), "true")) co_return response;
     response.content_type = "application/octet-stream";
-    response.stream = [&commands, snapshot = *taken](http::Stream& out) {
-        return write_snapshot(commands.jobs, snapshot, out);
+    response.stream = [&services, &commands, snapshot = *taken](http::Stream& out) {
+        return write_snapshot(services, commands.jobs, snapshot, out);
     };
     co_return response;
 }
