@@ -43,6 +43,7 @@ enum class Topic : std::int32_t {
     kAudit = 7,
     kState = 8,
     kHistory = 9,
+    kVitals = 10,
 };
 
 /// Members without an answer, and why.

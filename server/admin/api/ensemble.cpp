@@ -3,6 +3,7 @@
 #include "ops/member_probes.hpp"
 #include "ops/scaling/membership_change.hpp"
 #include "ops/survey.hpp"
+#include "server/admin/api/member_vitals.hpp"
 #include "server/admin/ask.hpp"
 #include "server/admin/body.hpp"
 #include "server/admin/caller_sessions.hpp"
@@ -43,13 +44,18 @@ using Clock = std::chrono::steady_clock;
 // Each member reports its output of the four-letter word hlth over the peer link; 0.3.0 reports that of srvr. Only
 // members that do not answer there, such as ZooKeeper servers, are probed at their client ports.
 
+struct MemberReports {
+    ops::ProbeResults states;
+    MemberVitals vitals;
+};
+
 class MemberStates {
 public:
     /// Starts serving the other members' requests. `services` must outlive them.
     explicit MemberStates(Services& services);
 
     /// Includes this server. Omits members that do not answer on the peer link and whose client port is unknown.
-    [[nodiscard]] boost::asio::awaitable<ops::ProbeResults> ask_all();
+    [[nodiscard]] boost::asio::awaitable<MemberReports> ask_all();
 
 private:
     Services& services_;
@@ -79,22 +85,30 @@ boost::asio::awaitable<StateRequest::Answer> answer_state(server::Queries& queri
 
 MemberStates::MemberStates(Services& services) : services_(services), probes_(services.io, {}) {
     services.members.serve<StateRequest>([&services](StateRequest) { return answer_state(services.queries); });
+    services.members.serve<VitalsRequest>([&services](VitalsRequest) { return own_vitals(services); });
 }
 
-boost::asio::awaitable<ops::ProbeResults> MemberStates::ask_all() {
+boost::asio::awaitable<MemberReports> MemberStates::ask_all() {
     auto& members = services_.members;
     auto asking = members.ask(members.select("all"), StateRequest(), ops::MemberProbes::kAnswerTimeout);
     const auto gathered = co_await std::move(asking);
-    ops::ProbeResults states;
-    for (const auto& [id, answer] : gathered.answers)
+    MemberReports reports;
+    auto& states = reports.states;
+    std::vector<ServerId> answering;  // so that a member that hangs costs no second timeout
+    for (const auto& [id, answer] : gathered.answers) {
         states[id] = {.checked = ops::MemberProbes::Clock::now(), .answer = ops::parse_srvr(answer.text)};
-    if (gathered.missing.empty()) co_return states;
+        answering.push_back(id);
+    }
+    auto asking_vitals = members.ask(std::move(answering), VitalsRequest(), ops::MemberProbes::kAnswerTimeout);
+    auto vitals = co_await std::move(asking_vitals);
+    reports.vitals = std::move(vitals.answers);
+    if (gathered.missing.empty()) co_return reports;
 
     auto silent = client_endpoints(*services_.config.ensemble, services_.config.client_port);
     std::erase_if(silent, [&](const auto& member) { return states.contains(member.first); });
     probes_.set_members(std::move(silent));
     states.merge(co_await probes_.probe_results());
-    co_return states;
+    co_return reports;
 }
 
 constexpr std::size_t kElectionsShown = 100;
@@ -179,13 +193,13 @@ json configured_rows(const server::Config& config) {
     return rows;
 }
 
-json rows_of(const Services& services, const core::Status& status, const ops::ProbeResults& reports,
+json rows_of(const Services& services, const core::Status& status, const MemberReports& reports,
              const ops::Survey& survey) {
     auto rows = configured_rows(services.config);
     for (auto& row : rows) {
         const ServerId id{row["id"].get<std::uint32_t>()};
         row["self"] = id == services.members.self();
-        if (const auto report = reports.find(id); report != reports.end()) {
+        if (const auto report = reports.states.find(id); report != reports.states.end()) {
             set_report(row, report->second);
         } else {
             row["problem"] = "unknown client port";
@@ -195,6 +209,8 @@ json rows_of(const Services& services, const core::Status& status, const ops::Pr
             row["role"] = status.leader == id ? "leader" : row["observer"].get<bool>() ? "observer" : "follower";
         }
         set_lag(row, id, survey);
+        row["vitals"] = vitals_json(reports.vitals, id);
+        row["down_since_ms"] = row["reachable"].get<bool>() ? json() : or_null(last_heard_ms(reports.vitals, id));
     }
     return rows;
 }
@@ -265,7 +281,7 @@ asio::awaitable<http::Response> show_ensemble(Services& services, std::shared_pt
     Parameters(call.request).finish();
     const auto& config = services.config;
     const auto reports = co_await states->ask_all();
-    const auto survey = survey_of(reports);
+    const auto survey = survey_of(reports.states);
     auto query = [](server::QueryContext& context) { return context.core().inspect().status(); };
     const auto status = co_await ask(services.queries, std::move(query));
     json body{{"self", config.ensemble ? number_of(config.ensemble->self) : json(0)},
@@ -279,6 +295,7 @@ asio::awaitable<http::Response> show_ensemble(Services& services, std::shared_pt
               {"version", server::zabd_version_text()}};
     body["health"] = health_json(health_of(config, survey), services.role_changes);
     body["warnings"] = survey.warnings();
+    if (const auto slow = slow_disk_warning(reports.vitals)) body["warnings"].push_back(*slow);
     body["reconfigurable"] = config.ensemble && config.core.zab.reconfig_enabled;
     body["quorum"] = quorum_of(config, status);
     body["servers"] = rows_of(services, status, reports, survey);
