@@ -99,8 +99,14 @@ export function open(shell, route, who) {
         const set = Object.entries({ ...chosen, ...change }).filter(([, value]) => value !== undefined);
         navigate(`#/charts?${new URLSearchParams(set)}`);
     };
-    const trouble = h('div');
+    const trouble = h('div.polling-error');
     const missing = new MissingNote();
+    const absent = { charts: [], tables: [] };
+    function showMissing(part, members = []) {
+        absent[part] = members;
+        const once = new Map([...absent.charts, ...absent.tables].map((member) => [member.server, member]));
+        missing.show([...once.values()]);
+    }
     const grid = h('div.charts', loading('Loading the metrics'));
     const readout = h('span.readout', { 'aria-live': 'off' });
     const all = CHARTS.map((chart) => new Chart(chart, point));
@@ -108,7 +114,7 @@ export function open(shell, route, who) {
         const at = all.map((chart) => chart.point(share)).find((ms) => ms !== null);
         readout.textContent = at ? moment(at, seconds) : '';
     }
-    const why = whySlow(chosen, go, who);
+    const why = whySlow(chosen, go, who, (members) => showMissing('tables', members));
     shell.setAddress('/api/v1/history', { ...ALL, [unit]: seconds / length, at: until });
     shell.view.replaceChildren(
         h(
@@ -133,7 +139,7 @@ export function open(shell, route, who) {
             const now = Date.now();
             const answer = await get('/api/v1/history', { ...ALL, [unit]: history.rowsWanted(now), at: until }, signal);
             history.add(answer, now);
-            missing.show(answer.missing, 'No charts');
+            showMissing('charts', answer.missing);
             if (!grid.contains(all[0].element)) grid.replaceChildren(...all.map((chart) => chart.element));
             all.forEach((chart) => chart.update(history));
             trouble.replaceChildren();

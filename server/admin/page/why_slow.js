@@ -7,7 +7,7 @@ import { breakable, empty, errorBox, h, loading, panel } from './dom.js';
 import { bytes, count, latency, micros, time } from './format.js';
 import { limitClient } from './limits.js';
 import { poll } from './poll.js';
-import { ALL, closeSession, MissingNote, NO_SESSION, pathAnchor, segments, serverColumn, sessionAnchor } from './servers.js';
+import { ALL, closeSession, NO_SESSION, pathAnchor, segments, serverColumn, sessionAnchor } from './servers.js';
 import { Table } from './table.js';
 
 const ROWS = 15;
@@ -24,9 +24,9 @@ const clientKey = (row) => (hasSession(row) ? row.session : JSON.stringify([row.
 const choices = (...names) => names.map((name) => [name, name]);
 
 /// `chosen`: {seconds, at, by, clients, group}; go(change) shows the view with other choices.
-export function whySlow(chosen, go, who) {
+/// showMissing(members) gets the members that have not answered.
+export function whySlow(chosen, go, who, showMissing) {
     const verdict = h('p.verdict');
-    const missing = new MissingNote();
     const again = () => reading.now();
     const clients = new Listing('Heaviest clients', clientColumns(who, again), clientKey);
     const stages = new Listing('Stages', STAGE_COLUMNS, (row) => row.server);
@@ -36,7 +36,7 @@ export function whySlow(chosen, go, who) {
     async function readSpan(signal) {
         const { seconds, at, group } = chosen;
         const load = await get('/api/v1/load', { ...ALL, seconds, at, group, by: chosen.clients, limit: ROWS }, signal);
-        missing.show(load.missing);
+        showMissing(load.missing);
         verdict.replaceChildren(verdictOf(load));
         stages.show(load.servers, load.servers.length, 'Average / maximum. The latency is that of reads and writes.');
         const rows = load.clients.map((row) => ({ ...row, share: Math.round((100 * row.cost_us) / (load.cost_us || 1)) }));
@@ -77,7 +77,7 @@ export function whySlow(chosen, go, who) {
         panel('Slow requests', null, slow.element),
         panel('Busiest nodes', segments('By', choices('reads', 'writes', 'bytes'), chosen.by, (by) => go({ by })), nodes.element),
     );
-    return { summary: h('div', verdict, missing.element), element, stop: () => reading.stop() };
+    return { summary: verdict, element, stop: () => reading.stop() };
 }
 
 /// A table of the first rows of a list, which says how many there are.
@@ -101,10 +101,14 @@ class Listing {
     }
 }
 
-function verdictOf({ slowest }) {
+function verdictOf({ slowest, servers }) {
     if (!slowest) return 'There was no write in this time range.';
     const where = slowest.server ? ` on server ${slowest.server}` : '';
-    return h('span', 'Slowest: ', h('b', `${slowest.stage}${where}`), `. Writes spent ${micros(slowest.avg_us)} on average ${STAGES[slowest.stage]}.`);
+    // The average of a long range hides an incident that has just begun.
+    const { stages, sync_max_us } = servers.find(({ server }) => server === slowest.server);
+    const max_us = Math.max(stages.find(({ stage }) => stage === slowest.stage).max_us, slowest.stage === 'fsync' ? sync_max_us : 0);
+    const spent = `${micros(slowest.avg_us)} on average ${STAGES[slowest.stage]}, and up to ${micros(max_us)}`;
+    return h('span', 'Slowest: ', h('b', `${slowest.stage}${where}`), `. Writes spent ${spent}.`);
 }
 
 const timed = (average, highest, title, show = micros) =>

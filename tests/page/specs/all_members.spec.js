@@ -99,7 +99,8 @@ test('a dead server is named, and has not just answered; the charts show it when
         await page.locator('nav a[data-view=ensemble]').click();
         await expect(page.getByRole('region', { name: `Server ${number}` }).locator('.age')).toHaveText('no answer');
         await page.locator('nav a[data-view=charts]').click();
-        await expect(page.getByText(`No charts from server ${number}`)).toBeVisible();
+        await expect(page.locator('main .loading')).toHaveCount(0);
+        await expect(page.getByRole('note')).toHaveText([`No data from server ${number}: it is not connected.`]);
         await expect(chart.locator('b')).toHaveText([1, 2, 3].map((server) => (server === number ? '–' : /\d/)));
     } finally {
         await order('start', { number });
