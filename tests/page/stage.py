@@ -53,7 +53,10 @@ class EnsembleWithPages(Ensemble):
 
     def _member(self, directory, number, port, common):
         self.admin_ports[number] = harness.free_port()
-        return super()._member(directory, number, port, {**common, **admin.admin_config(self.admin_ports[number])})
+        member = super()._member(directory, number, port, {**common, **admin.admin_config(self.admin_ports[number])})
+        member.add_environment(LD_PRELOAD=os.environ.get("ZABD_SLOW_DISK_SHIM", ""),
+                               ZABD_SYNC_DELAY_FILE=str(directory / "sync-delay"))
+        return member
 
 
 class Stage:
@@ -166,6 +169,12 @@ class Stage:
 
     def resume(self, order):
         self.ensemble.resume(order["number"])
+        return {}
+
+    def delay_fsyncs(self, order):
+        """Each fsync of the member `number` takes `ms` longer."""
+        assert "ZABD_SLOW_DISK_SHIM" in os.environ, "run this through ctest, which names the shim"
+        (self.ensemble[order["number"]].directory / "sync-delay").write_text(str(order["ms"]))
         return {}
 
     def start(self, order):

@@ -87,13 +87,6 @@ export const postSlowly = (path, body) => call('POST', address(path), body, unde
 export const getSlowly = (path, query) => call('GET', address(path, query), undefined, undefined, SLOW_TIMEOUT_MS);
 export const removeSlowly = (path, query) => call('DELETE', address(path, query), undefined, undefined, SLOW_TIMEOUT_MS);
 
-/// The Prometheus metrics that have no labels, by name.
-export async function getMetrics(signal) {
-    const { response, text } = await exchange('GET', address('/metrics'), undefined, signal);
-    if (!response.ok) parseResponse(response, text);
-    return Object.fromEntries([...text.matchAll(/^(\w+) (\S+)$/gm)].map(([, name, value]) => [name, Number(value)]));
-}
-
 /// Downloads lines of JSON as a file. If the last line, which marks the end, is missing, nothing is saved.
 export async function download(path, parameters, name) {
     const { lines, end } = await fetchLines(path, parameters);
@@ -125,12 +118,7 @@ export function saveFile(lines, end, name) {
     setTimeout(() => URL.revokeObjectURL(link.href), 60000);
 }
 
-async function call(...request) {
-    const { response, text } = await exchange(...request);
-    return parseResponse(response, text);
-}
-
-async function exchange(method, where, body, signal, timeout_ms = TIMEOUT_MS) {
+async function call(method, where, body, signal, timeout_ms = TIMEOUT_MS) {
     const options = { method, headers: headers(), credentials: 'omit', cache: 'no-store' };
     options.signal = signal
         ? AbortSignal.any([signal, AbortSignal.timeout(timeout_ms)])
@@ -143,9 +131,10 @@ async function exchange(method, where, body, signal, timeout_ms = TIMEOUT_MS) {
         options.headers['Content-Type'] = 'application/json';
         options.body = JSON.stringify(body);
     }
+    let response, text;
     try {
-        const response = await fetch(where, options);
-        return { response, text: await response.text() };
+        response = await fetch(where, options);
+        text = await response.text();
     } catch (error) {
         if (signal?.aborted) throw error;
         const late = error.name === 'TimeoutError';
@@ -155,6 +144,7 @@ async function exchange(method, where, body, signal, timeout_ms = TIMEOUT_MS) {
             late ? `no answer within ${timeout_ms / 1000} s` : 'the server cannot be reached',
         );
     }
+    return parseResponse(response, text);
 }
 
 /// Parses the response. Throws an ApiError with the server's message if it is an error.

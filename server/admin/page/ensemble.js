@@ -1,30 +1,27 @@
 // The view of the ensemble: role, lag and reachability of its servers, and the last elections.
 
-import { get, post } from './api.js';
+import { post } from './api.js';
 import { confirmAction, note } from './dialog.js';
 import { badge, empty, errorBox, flash, h, loading, panel } from './dom.js';
-import { ago, count, duration, latency, time, zxidParts } from './format.js';
-import * as live from './live.js';
+import { ago, count, duration, latency, micros, time, zxidParts } from './format.js';
 import { changeMembers } from './members.js';
-import { poll } from './poll.js';
 import { roleBadge } from './shell.js';
 import { Table } from './table.js';
 
-const REFRESH_MS = 1500;
-
 export function open(shell, route, who) {
+    const { refresh } = shell.health;
     const body = h('div.stack', loading('Loading the state of the ensemble'));
-    const trouble = h('div');
+    const trouble = h('div.polling-error');
     const state = h('span');
     const step = h(
         'button.danger-quiet',
-        { type: 'button', hidden: true, on: { click: () => stepDown().then((done) => done && reading.now()) } },
+        { type: 'button', hidden: true, on: { click: () => stepDown().then((done) => done && refresh()) } },
         'Step down',
     );
     let members = [];
     const change = h(
         'button',
-        { type: 'button', hidden: true, on: { click: () => changeMembers(members).then(() => reading.now()) } },
+        { type: 'button', hidden: true, on: { click: () => changeMembers(members).then(refresh) } },
         'Change members',
     );
     const servers = h('div.servers');
@@ -32,39 +29,28 @@ export function open(shell, route, who) {
     const quorum = h('div.quorum');
     const warnings = h('ul.warnings', { 'aria-label': 'Warnings' });
     let drawn = false;
-    const reading = poll(REFRESH_MS, async (signal) => {
-        try {
-            const ensemble = await get('/api/v1/ensemble', {}, signal);
-            trouble.replaceChildren();
-            shell.health.show(ensemble.health);
-            if (!drawn) {
-                const history = panel('Elections and role changes', null, elections.element);
-                body.replaceChildren(quorum, warnings, servers, history);
-            }
-            drawn = true;
-            step.hidden = !(who.can_write && ensemble.role === 'leader');
-            change.hidden = !(who.can_write && ensemble.reconfigurable);
-            members = ensemble.servers;
-            state.replaceChildren(ensemble.serving ? badge('serving', 'good') : badge('not serving', 'bad'));
-            drawQuorum(quorum, ensemble);
-            drawWarnings(warnings, ensemble.warnings);
-            drawServers(servers, ensemble);
-            elections.update(ensemble.elections);
-        } catch (error) {
-            if (!signal.aborted) trouble.replaceChildren(errorBox(error, () => reading.now()));
+    const close = shell.health.follow(({ ensemble, error }) => {
+        trouble.replaceChildren(error ? errorBox(error, refresh) : '');
+        if (!ensemble) return;
+        if (!drawn) {
+            const history = panel('Elections and role changes', null, elections.element);
+            body.replaceChildren(quorum, warnings, servers, history);
         }
+        drawn = true;
+        step.hidden = !(who.can_write && ensemble.role === 'leader');
+        change.hidden = !(who.can_write && ensemble.reconfigurable);
+        members = ensemble.servers;
+        state.replaceChildren(ensemble.serving ? badge('serving', 'good') : badge('not serving', 'bad'));
+        drawQuorum(quorum, ensemble);
+        drawWarnings(warnings, ensemble.warnings);
+        drawServers(servers, ensemble);
+        elections.update(ensemble.elections);
     });
-    const forget = live.on('role', () => reading.now());
     shell.setAddress('/api/v1/ensemble');
     shell.view.replaceChildren(
         h('div.page', h('div.page-head', h('h1', 'Ensemble'), state, h('span.grow'), change, step), trouble, body),
     );
-    return {
-        close() {
-            forget();
-            reading.stop();
-        },
-    };
+    return { close };
 }
 
 async function stepDown() {
@@ -119,11 +105,11 @@ function drawServers(element, ensemble) {
     const before = new Map([...element.children].map((card) => [card.dataset.id, card]));
     const cards = servers.map((server) => {
         const old = before.get(String(server.id));
-        const { checked_ms_ago: age, ...rest } = server;
-        const state = JSON.stringify(rest);
-        const card = old?.dataset.state === state ? old : drawServer(server);
+        const fresh = drawServer(server);
+        const state = fresh.textContent;
+        const card = old?.dataset.state === state ? old : fresh;
         card.dataset.state = state;
-        card.querySelector('.age').textContent = ageOf(server, age);
+        card.querySelector('.age').textContent = ageOf(server, server.checked_ms_ago);
         if (old && old.dataset.role !== card.dataset.role) flash(card);
         return card;
     });
@@ -152,6 +138,21 @@ export function lagOf({ role, lag_txns, lag_ms }) {
     if (role === 'leader') return 'leads';
     if (lag_txns === null) return '–';
     return lag_txns === 0 ? 'none' : `${count(lag_txns)} txns${lag_ms === null ? '' : `, ${duration(lag_ms)}`}`;
+}
+
+export const downSince = ({ down_since_ms: since }) => `since ${since === null ? 'an unknown time' : time(since)}`;
+
+export const unknown = () => h('span.quiet', 'unknown');
+
+export function fsyncOf({ vitals }) {
+    if (!vitals) return unknown();
+    return vitals.disk_slow ? badge(micros(vitals.fsync_us), 'warn') : micros(vitals.fsync_us);
+}
+
+/// ZooKeeper and earlier releases report only the average since their start, which hides an incident.
+export function latencyOf({ vitals, latency_avg_ms }) {
+    if (vitals) return latency(vitals.latency_us === null ? null : vitals.latency_us / 1000);
+    return latency_avg_ms === null ? unknown() : `${latency(latency_avg_ms)} since start`;
 }
 
 export const addressOf = ({ host, client_port }) => (client_port ? `${host}:${client_port}` : host);
@@ -183,6 +184,7 @@ function drawServer(server) {
         h('div.lag', { title: `Lag behind the leader: ${lag}` }, lagBar(server)),
         h(
             'dl.stat',
+            state === 'unreachable' && fact('down', downSince(server)),
             fact('lag', lag),
             fact(
                 'zxid',
@@ -190,7 +192,8 @@ function drawServer(server) {
             ),
             fact('clients', count(server.connections)),
             fact('queued', count(server.outstanding)),
-            fact('latency', latency(server.latency_avg_ms)),
+            fact('latency', latencyOf(server), 'Of recent requests'),
+            fact('fsync', fsyncOf(server), 'Of recent writes to the transaction log'),
             fact('ports', `${server.quorum_port ?? '–'} · ${server.election_port ?? '–'}`, 'quorum · election'),
             fact('version', server.version ?? '–'),
         ),

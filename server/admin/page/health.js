@@ -1,5 +1,7 @@
 // The status line above every view. It shows the ensemble's health as the UI's server sees it. If that server is
 // unreachable, it shows how stale the displayed data is.
+//
+// Only this line polls /api/v1/ensemble. Views get the answers through follow().
 
 import { get } from './api.js';
 import { h } from './dom.js';
@@ -12,45 +14,61 @@ const REFRESH_MS = 2000;
 export class HealthLine {
     #text = h('span');
     #time = h('span.quiet', { 'aria-live': 'off' });
+    #warnings = h('a', { href: '#/overview' });
     #retry = h('button.small', { type: 'button', on: { click: () => live.tryNow() } }, 'Retry now');
-    #health = null;
+    #last = {}; // {ensemble, error}
+    #followers = new Set();
     #reading = null;
 
     constructor() {
-        this.element = h('div.health', { role: 'status', hidden: true }, this.#text, this.#time, this.#retry);
+        this.element = h('div.health', { role: 'status', hidden: true }, this.#text, this.#time, this.#warnings, this.#retry);
         live.on('state', () => this.#draw());
-        live.on('role', () => this.#reading?.now());
+        live.on('role', () => this.refresh());
         setInterval(() => lost() && this.#draw(), 1000);
     }
 
     start() {
         this.stop();
         this.#reading = poll(REFRESH_MS, async (signal) => {
-            // If this fails, the event stream reports the lost connection.
-            const ensemble = await get('/api/v1/ensemble', {}, signal).catch(() => null);
-            if (ensemble) this.show(ensemble.health);
+            const news = await get('/api/v1/ensemble', {}, signal).then(
+                (ensemble) => ({ ensemble }),
+                (error) => ({ ...this.#last, error }),
+            );
+            if (signal.aborted) return;
+            this.#last = news;
+            this.#draw();
+            this.#followers.forEach((follower) => follower(news));
         });
     }
 
     stop() {
         this.#reading?.stop();
         this.#reading = null;
+        this.#last = {};
     }
 
-    /// `health` is that of an answer of /api/v1/ensemble.
-    show(health) {
-        this.#health = health;
-        this.#draw();
+    refresh = () => this.#reading?.now();
+
+    /// Calls `follower({ensemble, error})` now and after each request, until the returned function is called.
+    /// `ensemble` is the last answer, if there is one. `error` is set if the last request has failed.
+    follow(follower) {
+        this.#followers.add(follower);
+        follower(this.#last);
+        this.refresh();
+        return () => this.#followers.delete(follower);
     }
 
     #draw() {
         const gone = lost();
-        const { level, text, since_ms: since } = this.#health ?? {};
+        const { level, text, since_ms: since } = this.#last.ensemble?.health ?? {};
+        const warnings = gone ? 0 : (this.#last.ensemble?.warnings.length ?? 0);
         this.element.hidden = !gone && !text;
-        this.element.dataset.level = gone ? 'lost' : level;
+        this.element.dataset.level = gone ? 'lost' : level === 'ok' && warnings > 0 ? 'warning' : level;
         document.documentElement.classList.toggle('disconnected', gone);
         write(this.#text, gone ? `Connection lost: ${live.state.error}` : text);
         write(this.#time, gone ? `${age()} ${nextAttempt()}` : since ? `since ${shortTime(since)}` : '');
+        write(this.#warnings, warnings === 1 ? '1 warning' : `${warnings} warnings`);
+        this.#warnings.hidden = warnings === 0;
         this.#retry.hidden = !gone;
     }
 }

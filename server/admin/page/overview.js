@@ -1,14 +1,14 @@
-// The first view: health, warnings, members, load, memory, disk and contended locks. Each item links to its view.
+// The first view: health, warnings, members, load, backup and contended locks. Each item links to its view.
 //
-// Each part has its own request, so that a slow or failing one does not hide the others.
+// The ensemble, the load and the locks are requested at the same time, so a slow or failing request hides no other part.
 
-import { get, getMetrics } from './api.js';
+import { get } from './api.js';
 import { Chart } from './chart.js';
 import { LATENCY, OPERATIONS } from './charts.js';
 import { clientsOf, namedSession } from './clients.js';
 import { badge, breakable, errorBox, h, loading, meter, panel } from './dom.js';
-import { addressOf, lagOf, stateBadge, stateOf } from './ensemble.js';
-import { bytes, count } from './format.js';
+import { addressOf, downSince, fsyncOf, lagOf, latencyOf, stateBadge, stateOf, unknown } from './ensemble.js';
+import { ago, bytes, count, shortTime, time } from './format.js';
 import { lost } from './health.js';
 import * as live from './live.js';
 import { lockLink, readLocks, waitCycles } from './locks.js';
@@ -18,12 +18,12 @@ import { ALL } from './servers.js';
 import { Table } from './table.js';
 
 const REFRESH_MS = 2000;
-const COSTLY_REFRESH_MS = 10_000; // for the search for locks, and for all metrics
+const LOCKS_REFRESH_MS = 10_000; // the search is costly
 const LOAD_SECONDS = 300;
 const LOCKS_SHOWN = 5;
 const CYCLES_SHOWN = 3;
 const VERDICTS = { ok: 'Healthy', warning: 'Needs attention', critical: 'Unhealthy', unknown: 'Health unknown' };
-const UNKNOWN = { health: { level: 'unknown', text: 'this server does not answer' }, servers: [], warnings: [] };
+const UNKNOWN = { health: { level: 'unknown' }, servers: [], warnings: [] };
 const LOCK_KINDS = ['lock', 'read_write_lock', 'semaphore']; // in elections, barriers and queues, waiting is normal
 
 const link = (href, ...text) => h('a', { href }, ...text);
@@ -31,61 +31,73 @@ const serverName = ({ id }) => (id ? `server ${id}` : 'this server');
 
 export function open(shell) {
     const health = new HealthSummary();
-    const members = new Table(MEMBER_COLUMNS, { key: (server) => server.id, label: 'Members' });
-    const parts = {
-        members: polled(REFRESH_MS, async (signal) => {
-            const ensemble = await get('/api/v1/ensemble', {}, signal);
-            shell.health.show(ensemble.health);
-            health.show({ ensemble });
-            members.update(ensemble.servers);
-            return members.element;
+    const table = new Table(MEMBER_COLUMNS, { key: (server) => server.id, label: 'Members' });
+    const [members, data, load, locks] = Array.from({ length: 4 }, () => new Part());
+    const stops = [
+        shell.health.follow(({ ensemble, error }) => {
+            if (error) {
+                health.show({ ensemble: UNKNOWN });
+                members.fail(error, shell.health.refresh);
+                if (!ensemble) data.show(unknown());
+            } else if (ensemble) {
+                health.show({ ensemble: lost() ? UNKNOWN : ensemble });
+                table.update(ensemble.servers);
+                members.show(table.element);
+                data.show(dataView(ensemble.servers));
+            }
         }),
-        space: polled(COSTLY_REFRESH_MS, async (signal) => spaceView(await getMetrics(signal))),
-        load: polled(REFRESH_MS, loadReader()),
-        locks: polled(COSTLY_REFRESH_MS, async (signal) => {
+        load.poll(REFRESH_MS, loadReader()),
+        locks.poll(LOCKS_REFRESH_MS, async (signal) => {
             const answer = await readLocks(ALL, signal);
             health.show({ cycles: waitCycles(answer).slice(0, CYCLES_SHOWN) });
             return contentionView(answer);
         }),
-    };
-    const stopListening = live.on('state', () => lost() && health.show({ ensemble: UNKNOWN }));
+        live.on('state', () => lost() && health.show({ ensemble: UNKNOWN })),
+    ];
     shell.setAddress('/api/v1/ensemble');
     shell.view.replaceChildren(
         h(
             'div.page',
             health.element,
+            panel('Members', link('#/ensemble', 'Ensemble'), members.element),
             h(
                 'div.overview',
-                panel('Members', link('#/ensemble', 'Ensemble'), parts.members.element),
-                panel('Memory and disk of this server', link('#/settings', 'Storage'), parts.space.element),
-                panel('Load of the last minutes', link(`#/charts?seconds=${LOAD_SECONDS}`, 'All charts'), parts.load.element),
-                panel('Contended locks', link('#/locks', 'All locks'), parts.locks.element),
+                panel('Load of the last minutes', link(`#/charts?seconds=${LOAD_SECONDS}`, 'All charts'), load.element),
+                panel('Tree and backup', link('#/settings', 'Storage'), data.element),
+                panel('Contended locks', link('#/locks', 'All locks'), locks.element),
             ),
         ),
     );
-    return {
-        close() {
-            stopListening();
-            Object.values(parts).forEach((part) => part.stop());
-        },
-    };
+    return { close: () => stops.forEach((stop) => stop()) };
 }
 
-/// Shows the element that `read(signal)` returns. After a failure, the last one stays below the error.
-function polled(interval_ms, read) {
-    const trouble = h('div.trouble');
-    const body = h('div', loading());
-    const reading = poll(interval_ms, async (signal) => {
-        try {
-            showIfChanged(body, await read(signal));
-            trouble.replaceChildren();
-        } catch (error) {
-            if (signal.aborted) return;
-            body.querySelector('.loading')?.remove();
-            showIfChanged(trouble, errorBox(error, reading.now));
-        }
-    });
-    return { element: [trouble, body], stop: reading.stop };
+/// The body of a panel. After a failure, the last content stays below the error.
+class Part {
+    #trouble = h('div.trouble.polling-error');
+    #body = h('div', loading());
+    element = [this.#trouble, this.#body];
+
+    show(content) {
+        showIfChanged(this.#body, content);
+        this.#trouble.replaceChildren();
+    }
+
+    fail(error, retry) {
+        this.#body.querySelector('.loading')?.remove();
+        showIfChanged(this.#trouble, errorBox(error, retry));
+    }
+
+    /// Shows the elements that `read(signal)` returns, until the returned function is called.
+    poll(interval_ms, read) {
+        const reading = poll(interval_ms, async (signal) => {
+            try {
+                this.show(await read(signal));
+            } catch (error) {
+                if (!signal.aborted) this.fail(error, reading.now);
+            }
+        });
+        return reading.stop;
+    }
 }
 
 /// Keeps equal content in place, so that the focus and the user's text selection survive.
@@ -101,13 +113,18 @@ class HealthSummary {
     show(news) {
         const { ensemble, cycles } = Object.assign(this.#known, news);
         if (!ensemble) return;
-        const { health, servers } = ensemble;
-        const warnings = [...servers.map(memberWarning).filter(Boolean), ...ensemble.warnings];
+        const { health } = ensemble;
+        const warnings = [...memberWarnings(ensemble), ...ensemble.warnings];
         const level = health.level === 'ok' && warnings.length + cycles.length > 0 ? 'warning' : health.level;
         const summary = h(
             'div.summary',
             { data: { level } },
-            h('header', h('h1', VERDICTS[level]), link('#/ensemble', health.text)),
+            h(
+                'header',
+                h('h1', VERDICTS[level]),
+                health.text && link('#/ensemble', health.text),
+                health.since_ms && h('span', `since ${shortTime(health.since_ms)}`),
+            ),
             h('ul.warnings', { 'aria-label': 'Warnings' }, warnings.map((text) => h('li', link('#/ensemble', text)))),
             cycles.map((cycle) => cycle.cloneNode(true)),
         );
@@ -115,17 +132,21 @@ class HealthSummary {
     }
 }
 
-/// The cause and the remedy, as in the server's own warnings. Null if the member is well.
-function memberWarning(server) {
-    const name = serverName(server);
-    switch (stateOf(server)) {
-        case 'unreachable':
-            return `${name} does not answer at ${addressOf(server)}. Start it, or check its log and the network`;
-        case 'unknown':
-            return `${name}: ${server.problem}. Check that it runs, and write its client port into its server line`;
-        default:
-            return server.refusal && `${name} refuses writes: ${server.refusal}`;
+/// What the verdict does not say yet about members that are not well. Members with the same problem share a line.
+function memberWarnings({ health, servers }) {
+    const names = new Map(); // by problem
+    for (const server of servers) {
+        const problem = problemOf(server);
+        if (problem && !health.text.includes(problem)) names.set(problem, [...(names.get(problem) ?? []), serverName(server)]);
     }
+    return [...names].map(([problem, sharing]) => `${sharing.join(', ')}: ${problem}`);
+}
+
+/// With the remedy, as in the server's own warnings. Null if the member is well.
+function problemOf(server) {
+    if (server.reachable) return server.refusal;
+    if (stateOf(server) === 'unreachable') return `down ${downSince(server)}. Start it, or check its log and the network`;
+    return `not heard ${downSince(server)}; ${server.problem}. Check that it runs, and write its client port into its server line`;
 }
 
 const MEMBER_COLUMNS = [
@@ -139,26 +160,38 @@ const MEMBER_COLUMNS = [
     { title: 'Lag', right: true, cell: lagOf },
     { title: 'Clients', right: true, cell: (server) => count(server.connections) },
     { title: 'Queued', right: true, cell: (server) => count(server.outstanding) },
+    { title: 'Latency', right: true, cell: latencyOf },
+    { title: 'Fsync', right: true, cell: fsyncOf },
+    { title: 'Memory', right: true, cell: ({ vitals }) => usage('Memory', 'The process and its sockets', vitals?.memory) },
+    { title: 'Disk', right: true, cell: ({ vitals }) => usage('Disk', 'The fuller one of dataDir and dataLogDir', vitals?.disk) },
 ];
 
-function spaceView(metrics) {
-    const usage = (name, title, used, limit) => [
-        h('dt', { title }, name),
-        h('dd', meter(name, used, limit)),
-        h('dd.right', bytes(used), limit > 0 && h('span.quiet', ` of ${bytes(limit)}`)),
-    ];
-    const { zabd_disk_size_bytes: disk, zabd_disk_free_bytes: free } = metrics;
+function usage(name, title, space) {
+    if (!space) return unknown();
+    const { used_bytes: used, max_bytes: limit } = space;
+    return h('span.usage', { title }, h('span', bytes(used), h('span.quiet', ` of ${bytes(limit)}`)), meter(name, used, limit));
+}
+
+function dataView(servers) {
+    const tree = servers.find((server) => server.self)?.vitals?.tree;
     return h(
-        'dl.usage',
-        usage('Memory', 'The process and its sockets', metrics.zabd_memory_used_bytes, metrics.zabd_memory_max_bytes),
-        usage(
-            'Tree',
-            'Beyond this memory budget, writes that grow the tree are refused',
-            metrics.zabd_tree_memory_bytes,
-            metrics.zabd_tree_memory_max_bytes,
-        ),
-        usage('Disk', 'The disk of the transaction log', disk && disk - free, disk),
+        'dl.tree-and-backup',
+        h('dt', 'Tree memory'),
+        h('dd', usage('Tree', 'Beyond this memory budget, writes that grow the tree are refused', tree)),
+        h('dt', 'Last full backup'),
+        h('dd', lastBackup(servers)),
     );
+}
+
+function lastBackup(servers) {
+    const takenAt = (server) => server.vitals?.backup_at_ms ?? 0;
+    const last = servers.reduce((one, other) => (takenAt(other) > takenAt(one) ? other : one));
+    const at = takenAt(last);
+    const silent = servers.filter((server) => !server.vitals).map(serverName);
+    return [
+        at ? h('span', { title: time(at) }, ago(at), h('span.quiet', ` from ${serverName(last)}`)) : 'none recorded',
+        silent.length > 0 && h('p.hint', `unknown for ${silent.join(', ')}`),
+    ];
 }
 
 /// Returns a function that reads the new metrics, and returns the charts.
