@@ -1,7 +1,6 @@
 # A scrape configuration for zabd: the metrics provider's port, which this line in zoo.cfg opens on all addresses:
 #   metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider
-# The HTTP endpoint (admin.serverPort, 8080) has /metrics too. Remote scrapes of it need a token: set
-# zabd.admin.readerToken in zoo.cfg, and put the same token into the credentials_file below.
+# For the HTTP endpoint on port 8080 instead, see docs/monitoring.md#scrape-with-a-token.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

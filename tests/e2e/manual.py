@@ -8,7 +8,8 @@ from sources import ROOT
 
 
 def sections(page: str) -> dict[str, str]:
-    _, *parts = re.split(r"^#+ (.*)$", (ROOT / "docs" / page).read_text(), flags=re.MULTILINE)
+    """Comments in a sample of /metrics are no headings."""
+    _, *parts = re.split(r"^#+ (?!HELP |TYPE )(.*)$", (ROOT / "docs" / page).read_text(), flags=re.MULTILINE)
     return {page + "#" + re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-"): text
             for heading, text in zip(parts[::2], parts[1::2])}
 

@@ -1,7 +1,6 @@
 """/metrics: well-formed by a strict reading of the text format and by promtool, under ZooKeeper's names where it has
 them, and it moves with the work that is done."""
 
-import contextlib
 import json
 import math
 import os
@@ -11,15 +10,11 @@ import shutil
 import signal
 import subprocess
 import time
-import urllib.parse
-from collections.abc import Callable, Iterator
-from typing import Any
 
 import pytest
 
 import admin
 import harness
-import namespaces
 import timings
 import wire
 from ensemble import Ensemble
@@ -201,11 +196,6 @@ def test_the_busiest_paths(server):
 # --- what is made for ZooKeeper ---
 
 PROVIDER = "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider"
-# The alert rules of its monitoring guide, but for the one about Java's heap.
-ZOOKEEPERS_RULES = (
-    "znode_count > 1000000", "num_alive_connections > 50", "approximate_data_size /1024 /1024 > 1 * 1024",
-    "watch_count > 10000", "increase(election_time_count[5m]) > 0", "open_file_descriptor_count > 300",
-    "rate(fsynctime_sum[1m]) > 100", "rate(snapshottime_sum[5m]) > 100", "avg_latency > 100")
 
 
 def test_types_are_those_of_zookeepers_provider(server: admin.WithAdmin) -> None:
@@ -276,54 +266,6 @@ def test_zookeepers_counters_move_with_what_they_count(server: admin.WithAdmin) 
     assert rise("bytes_received_count") > 22 * 30
     assert rise("watch_bytes") > len("/watched")
     server.await_answer("/commands/monitor", lambda told: told["cnt_snapshottime"] > before["snapshottime_count"])
-
-
-@pytest.mark.full
-def test_prometheus_scrapes_the_provider_as_docs_offer(tmp_path: pathlib.Path) -> None:
-    """The file of docs/monitoring with other host names, against the provider's default address and port; with our
-    alert rules, and ZooKeeper's own."""
-    if not shutil.which("prometheus") or not namespaces.available():
-        pytest.skip("needs Debian's package prometheus, root and ip")
-    offered = (DOCS / "prometheus.yml").read_text()
-    hosts = re.findall(r"zk\d\.example\.org", offered)
-    assert len(hosts) == 3
-    for number, host in enumerate(hosts, 1):
-        offered = offered.replace(host, f"127.0.0.{number}")    # all of them one server, which listens everywhere
-    (tmp_path / "prometheus.yml").write_text(offered.replace("_interval: 15s", "_interval: 1s"))
-    shutil.copy(DOCS / "alerts.yml", tmp_path)
-    with namespaces.namespace(), harness.zabd(tmp_path / "zabd", config={"metricsProvider.className": PROVIDER}), \
-            prometheus(tmp_path) as ask:
-        def seen(expression: str) -> int:
-            return len(ask("query", query=expression)["result"])
-        eventually(lambda: seen("up == 1") == 3, lambda: ask("targets"))
-        for rule in ZOOKEEPERS_RULES:
-            eventually(lambda told=rule.split(" > ")[0]: seen(told) == 3, lambda: rule)
-        groups = ask("rules")["groups"]
-        assert groups and {one["health"] for group in groups for one in group["rules"]} <= {"ok", "unknown"}, groups
-
-
-@contextlib.contextmanager
-def prometheus(directory: pathlib.Path) -> Iterator[Callable[..., Any]]:
-    """On loopback, with the files in `directory`: a function of its API's calls that gives their data."""
-    port = harness.free_port()
-    with open(directory / "prometheus.log", "wb") as log:
-        process = subprocess.Popen(
-            ["prometheus", f"--config.file={directory}/prometheus.yml", f"--storage.tsdb.path={directory}/tsdb",
-             f"--web.listen-address={harness.HOST}:{port}"], stdout=log, stderr=log)
-
-    def ask(call: str, **parameters: str) -> Any:
-        answer = admin.http(port, "GET", f"/api/v1/{call}?{urllib.parse.urlencode(parameters)}", token=None)
-        assert answer.status == 200, answer
-        return answer.json()["data"]
-    try:
-        eventually(lambda: process.poll() is not None or harness.listens(process.pid, port),
-                   lambda: "it does not start")
-        assert process.poll() is None, (directory / "prometheus.log").read_text()
-        eventually(lambda: admin.http(port, "GET", "/-/ready", token=None).status == 200, lambda: "it is not ready")
-        yield ask
-    finally:
-        process.kill()
-        process.wait()
 
 
 def test_the_providers_port_serves_metrics_and_nothing_else(tmp_path):
