@@ -3,9 +3,9 @@
 //
 // All backups share one thread, which also sleeps for their rate limit.
 #include "base/text.hpp"
-#include "server/admin/api/last_backup.hpp"
 #include "server/admin/body.hpp"
 #include "server/admin/data_jobs.hpp"
+#include "server/admin/last_backup.hpp"
 #include "server/data/data_access.hpp"
 #include "storage/backup/file_stream.hpp"
 

@@ -1,7 +1,7 @@
 #include "server/admin/api/member_vitals.hpp"
 
-#include "server/admin/api/last_backup.hpp"
 #include "server/admin/ask.hpp"
+#include "server/admin/last_backup.hpp"
 #include "server/admin/metrics/sampler.hpp"
 #include "server/system/process.hpp"
 

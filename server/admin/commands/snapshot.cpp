@@ -3,9 +3,9 @@
 // Only operators, and not everybody with all permissions on the root as in ZooKeeper: in most trees that is everybody
 // (CVE-2025-58457).
 #include "base/text.hpp"
-#include "server/admin/api/last_backup.hpp"
 #include "server/admin/commands/commands.hpp"
 #include "server/admin/data_jobs.hpp"
+#include "server/admin/last_backup.hpp"
 #include "server/maintenance/snapshot_commands.hpp"
 #include "server/monitor/server_log.hpp"
 

@@ -1,4 +1,4 @@
-#include "server/admin/api/last_backup.hpp"
+#include "server/admin/last_backup.hpp"
 
 #include "server/monitor/server_log.hpp"
 #include "server/system/process.hpp"
