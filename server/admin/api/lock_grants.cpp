@@ -16,6 +16,7 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <expected>
 #include <functional>
 #include <optional>
 #include <utility>
@@ -117,21 +118,25 @@ private:
         std::vector paths{std::move(node)};
         if (claim_) paths.push_back(claim_->node());
         wait_.watch(paths, WaitsFor::kData);
-        const auto look = [&](server::QueryContext& context) {
-            for (const auto& path : paths)
-                if (const auto error = context.core().inspect().node(path, call_.caller.identities).error;
-                    error != wire::ErrorCode::kOk)
-                    return error;
-            return wire::ErrorCode::kOk;
+        const auto last_change = [&](server::QueryContext& context) -> std::expected<Zxid, wire::ErrorCode> {
+            Zxid last;
+            for (const auto& path : paths) {
+                const auto found = context.core().inspect().node(path, call_.caller.identities);
+                if (found.error != wire::ErrorCode::kOk) return std::unexpected(found.error);
+                last = std::max(last, found.node.stat.mzxid);
+            }
+            return last;
         };
-        for (;;) {
+        for (std::optional<Zxid> seen;;) {
             const auto outcome = co_await wait_.next(deadline);
             if (outcome == kInterrupted) recipes::fail(client::Errc::kClosed);
             limit_reached_ = outcome == kRefused;
             if (outcome != kLookAgain) co_return false;
-            const auto error = co_await ask(services_.queries, look);
-            if (error == wire::ErrorCode::kNoNode) co_return true;
-            if (error != wire::ErrorCode::kOk) throw RequestFailed{error_reply(error, path_)};
+            const auto change = co_await ask(services_.queries, last_change);
+            if (!change && change.error() != wire::ErrorCode::kNoNode)
+                throw RequestFailed{error_reply(change.error(), path_)};
+            if (!change || *change != seen.value_or(*change)) co_return true;
+            seen = *change;
         }
     }
 
