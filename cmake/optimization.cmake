@@ -4,8 +4,8 @@
 #   level   for                                             default                 quick
 #   HOT     the many small functions of each request        -O2, more inlining      the same
 #   none    the rest of a request's way, and recovery       -O2                     the same
-#   WARM    the C++ client, SASL, backups                   -O2                     -O1, no debug lines
-#   COLD    HTTP, configuration, recipes, zabctl            -O2                     -Og, no debug lines
+#   WARM    the C++ client, SASL, backups, HTTP's requests  -O2                     -O1, no debug lines
+#   COLD    other HTTP routes, zoo.cfg, recipes, zabctl     -O2                     -Og, no debug lines
 #
 # Cold code always has precompiled headers.
 

@@ -1,7 +1,9 @@
 zabd_folder(zabd_admin LEVEL COLD
     LINK zabd_server zabd_ops zabd_http zabd_contenders nlohmann_json::nlohmann_json prometheus-cpp::core re2::re2)
 # Called for each audited write, and for each node of an export.
-zabd_unit(zabd_admin hot audit/audit_log audit/audit_records json_text node_values)
+zabd_unit(zabd_admin hot audit/audit_log audit/audit_records json_text node_json node_values)
+# The way of a read or a write of one node.
+zabd_unit(zabd_admin requests LEVEL WARM access ask body dispatch preconditions read_gate reply router api/tree_reads)
 zabd_unit(zabd_admin api LEVEL COLD api/* locks/lock_claim caller_sessions client_info)
 
 # Embeds the OpenAPI description as a C++ string.

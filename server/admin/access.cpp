@@ -10,11 +10,8 @@
 #include <boost/asio/ip/address.hpp>
 #include <fmt/format.h>
 #include <openssl/crypto.h>
-#include <openssl/evp.h>
-#include <openssl/sha.h>
 
 #include <algorithm>
-#include <array>
 #include <bit>
 #include <utility>
 
@@ -32,23 +29,13 @@ std::optional<std::string> forwarded_address(std::string_view entry) {
     return mapped ? ip::make_address_v4(ip::v4_mapped, address.to_v6()).to_string() : address.to_string();
 }
 
-using Sha256 = std::array<unsigned char, SHA256_DIGEST_LENGTH>;
-
 constexpr std::chrono::milliseconds kFirstDelay{50};
 constexpr unsigned kDoublingsMax = 6;
 
-Sha256 sha256(std::string_view text) {
-    Sha256 hash{};
-    ::SHA256(reinterpret_cast<const unsigned char*>(text.data()), text.size(), hash.data());
-    return hash;
-}
-
-/// Takes the same time for all inputs. An empty `secret` is not configured and matches nothing.
+/// The time does not depend on where they differ. An empty `secret` is not configured and matches nothing.
 bool same_secret(std::string_view secret, std::string_view offered) {
-    const auto one = sha256(secret);
-    const auto other = sha256(offered);
-    const bool same = ::CRYPTO_memcmp(one.data(), other.data(), one.size()) == 0;
-    return same && !secret.empty();
+    const bool same_size = !secret.empty() && secret.size() == offered.size();
+    return ::CRYPTO_memcmp((same_size ? secret : offered).data(), offered.data(), offered.size()) == 0 && same_size;
 }
 
 /// Compares with all secrets, so that the time does not show which one matched.
@@ -199,7 +186,7 @@ std::optional<std::string> TrustedProxies::caller_address(std::string peer, std:
 void Access::update_config(const server::Config& config) {
     anonymous_role_ = anonymous_role_of(config);
     for (const auto& [role, credentials] : kGrantedRoles)
-        if (const auto& token = (config.admin.*credentials).token; !token.empty()) token_hashes_[role] = sha256(token);
+        (config_.*credentials).token = (config.admin.*credentials).token;
 }
 
 Access::Access(const server::Config& config)
@@ -313,9 +300,8 @@ std::optional<Caller> Access::authenticated(std::string_view authorization) cons
     const auto given = blank == authorization.npos ? std::string_view{} : trimmed(authorization.substr(blank));
     std::optional<AccessRole> granted;
     if (equal_but_for_case("bearer", scheme)) {
-        const auto offered = sha256(given);
-        for (const auto& [role, hash] : token_hashes_)
-            if (::CRYPTO_memcmp(hash.data(), offered.data(), hash.size()) == 0) granted = role;
+        for (const auto& [role, credentials] : kGrantedRoles)
+            if (same_secret((config_.*credentials).token, given)) granted = role;
         return granted ? std::optional(token_holder(*granted)) : std::nullopt;
     }
     const bool plain = scheme == "digest";  // ZooKeeper's form: user:password, not encoded

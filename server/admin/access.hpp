@@ -10,7 +10,7 @@
 //   Where no credentials are needed, three headers protect against blind writes: Origin, Sec-Fetch-Site, and
 //   X-Zabd-Request, which only same-origin scripts can set. A proxy may rewrite Host, so that the admin UI's Origin
 //   looks foreign. X-Zabd-Request then proves the origin, because no CORS preflight ever succeeds.
-// - Secrets are compared by their hashes in constant time, and always with all configured ones. Unknown user and wrong
+// - Secrets are compared in constant time, and always with all configured ones. Unknown user and wrong
 //   password give the same answer. After a failed login, further refusals to the same address are delayed; correct
 //   credentials are never delayed. Wrong passwords also count for a core::LoginLimit.
 #pragma once
@@ -22,7 +22,6 @@
 #include "server/config/config.hpp"
 #include "wire/acl.hpp"
 
-#include <array>
 #include <chrono>
 #include <cstddef>
 #include <map>
@@ -98,7 +97,6 @@ private:
     std::chrono::milliseconds delay_after_failure(const std::string& address, Instant now);
 
     server::AdminConfig config_;
-    std::map<AccessRole, std::array<unsigned char, 32>> token_hashes_;  // SHA-256
     Networks monitors_;
     TrustedProxies proxies_;
     std::string super_digest_;

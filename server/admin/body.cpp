@@ -80,6 +80,7 @@ SessionId session_parameter(std::string_view text) {
 }
 
 std::optional<std::string> Parameters::text(const std::string& name) {
+    if (!request_.query.contains(name)) return std::nullopt;
     read_.insert(name);
     if (request_.query.count(name) > 1) throw BadRequest{"the parameter " + name + " is repeated"};
     return request_.parameter(name);

@@ -135,6 +135,7 @@ asio::awaitable<http::Response> answer(const Router& router, Access& access, con
 }  // namespace
 
 void add_common_headers(http::Response& response) {
+    response.headers.reserve(response.headers.size() + std::size(kCommonHeaders));
     for (const auto& [name, value] : kCommonHeaders) {
         if (response.header(name).empty()) response.headers.emplace_back(name, value);
     }

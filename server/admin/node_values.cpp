@@ -14,8 +14,6 @@
 namespace zabd::admin {
 namespace {
 
-using nlohmann::json;
-
 constexpr std::array<std::pair<std::string_view, Format>, 5> kFormats{{{"auto", Format::kAuto},
                                                                        {"text", Format::kText},
                                                                        {"json", Format::kJson},
@@ -116,13 +114,6 @@ EncodedValue encode_value(std::string_view data, Format format, std::size_t byte
     return result;
 }
 
-json json_of(const EncodedValue& value) {
-    return {{"format", name_of(value.format)},
-            {"value", value.value},
-            {"size", value.size},
-            {"truncated", value.truncated}};
-}
-
 std::optional<std::string> bytes_of(std::string_view value, Format format) {
     switch (format) {
         case Format::kAuto: return std::nullopt;
@@ -137,13 +128,6 @@ std::optional<std::string> bytes_of(std::string_view value, Format format) {
 std::optional<std::int32_t> permissions_of(std::string_view perms) {
     const auto permissions = wire::parse_permissions(perms);
     return permissions && wire::permission_letters(*permissions).size() == perms.size() ? permissions : std::nullopt;
-}
-
-json json_of(const wire::AclList& acl) {
-    auto list = json::array();
-    for (const auto& [permissions, id] : acl)
-        list.push_back({{"scheme", id.scheme}, {"id", id.id}, {"perms", wire::permission_letters(permissions)}});
-    return list;
 }
 
 }  // namespace zabd::admin

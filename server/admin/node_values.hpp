@@ -3,8 +3,6 @@
 
 #include "wire/acl.hpp"
 
-#include <nlohmann/json_fwd.hpp>
-
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -32,13 +30,11 @@ struct EncodedValue {
 /// Converts at most `bytes_max` bytes; text is not cut inside a character. kAuto selects json for a JSON object or
 /// array; text for UTF-8 whose only control characters are tabs and line ends; otherwise hex.
 [[nodiscard]] EncodedValue encode_value(std::string_view data, Format format, std::size_t bytes_max);
-[[nodiscard]] nlohmann::json json_of(const EncodedValue& value);
 
 /// Converts a value back to bytes. nullopt: invalid hex, base64 (padding is required) or JSON, or kAuto.
 [[nodiscard]] std::optional<std::string> bytes_of(std::string_view value, Format format);
 
 /// nullopt: an unknown or repeated letter.
 [[nodiscard]] std::optional<std::int32_t> permissions_of(std::string_view perms);
-[[nodiscard]] nlohmann::json json_of(const wire::AclList& acl);
 
 }  // namespace zabd::admin

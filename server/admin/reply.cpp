@@ -52,10 +52,12 @@ Refusal refusal_of(wire::ErrorCode error) {
 
 }  // namespace
 
-http::Response json_reply(const json& body, unsigned status) {
+http::Response json_reply(const json& body, unsigned status) { return json_text_reply(json_text(body), status); }
+
+http::Response json_text_reply(std::string text, unsigned status) {
     http::Response response;
     response.status = status;
-    response.body = json_text(body);
+    response.body = std::move(text);
     response.body.push_back('\n');
     return response;
 }

@@ -16,6 +16,7 @@ namespace zabd::admin {
 
 /// Sends `body`. Invalid UTF-8 in its strings is replaced.
 [[nodiscard]] http::Response json_reply(const nlohmann::json& body, unsigned status = 200);
+[[nodiscard]] http::Response json_text_reply(std::string text, unsigned status = 200);
 /// {"error": {"code": "NoNode", "message": "..."}}
 [[nodiscard]] http::Response error_reply(unsigned status, std::string_view code, std::string_view message);
 /// The response to a request that the core or a server answered with an error: 404 NoNode; 403 NoAuth; 409 BadVersion,

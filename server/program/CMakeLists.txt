@@ -4,5 +4,5 @@ zabd_folder(zabd_program LEVEL COLD EXCEPT main.cpp LINK zabd_server zabd_admin 
 add_executable(zabd main.cpp)
 target_link_libraries(zabd PRIVATE zabd_program)
 zabd_use_headers(zabd zabd_cold)
-zabd_link_first(zabd core znode zab wire storage net server session base asio admin_hot backup client)
+zabd_link_first(zabd core znode zab wire storage net server session base asio admin_hot http admin_requests backup client)
 set_target_properties(zabd PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/zabd)      # scripts expect it there

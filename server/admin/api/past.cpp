@@ -10,6 +10,8 @@
 #include "server/admin/body.hpp"
 #include "server/admin/caller_sessions.hpp"
 #include "server/admin/data_jobs.hpp"
+#include "server/admin/json_text.hpp"
+#include "server/admin/node_json.hpp"
 #include "server/admin/node_values.hpp"
 #include "server/data/data_access.hpp"
 #include "storage/backup/catalog.hpp"
@@ -70,8 +72,8 @@ Result<ops::past::Past> read_past(Services& services, const ops::past::PastQuery
 
 json past_node_json(const ops::past::PastNode* node) {
     if (node == nullptr) return nullptr;
-    return {{"data", json_of(encode_value(node->data, Format::kAuto, kDifferenceBytesMax))},
-            {"acl", json_of(node->acl)},
+    return {{"data", parse_json(data_text(node->data, {Format::kAuto, kDifferenceBytesMax}))},
+            {"acl", parse_json(acl_text(node->acl))},
             {"ephemeral", node->stat.ephemeral_owner != 0}};
 }
 

@@ -10,8 +10,6 @@
 #include "server/admin/search_pattern.hpp"
 #include "znode/path.hpp"
 
-#include <nlohmann/json.hpp>
-
 #include <algorithm>
 #include <chrono>
 #include <compare>
@@ -26,7 +24,6 @@ namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
-using nlohmann::json;
 
 // --- sorted children -------------------------------------------------------------------------------------------------
 // A node's children, sorted and filtered: GET /api/v1/tree/PATH?order=...
@@ -113,15 +110,15 @@ public:
         return bytes;
     }
 
-    [[nodiscard]] json answer(std::size_t total) const {
-        auto items = json::array();
-        for (const auto& child : kept_) items.push_back(item_of(child));
+    [[nodiscard]] std::string answer(const core::NodeView& parent, DataShown data, std::size_t total) const {
+        ItemPage items;
+        for (const auto& child : kept_) items.add(child);
         std::string next;
         if (remaining_ > kept_.size()) {
             const auto last = key_of(kept_.back());
             next = std::to_string(last.sort_value) + "/" + std::string(last.name);
         }
-        return {{"total", total}, {"matching", matching_}, {"items", std::move(items)}, {"next", encode_cursor(next)}};
+        return items.as_children_of(parent, data, {.total = total, .matching = matching_, .cursor = next});
     }
 
 private:
@@ -169,8 +166,9 @@ std::optional<ChildOrder> child_order_of(Parameters& parameters) {
     return order;
 }
 
-/// Answers with `node`, to which it adds the member "children". Throws BadRequest for an invalid cursor.
-boost::asio::awaitable<http::Response> with_sorted_children(TreeReader reader, SortedPage page, json node,
+/// Throws BadRequest for an invalid cursor.
+boost::asio::awaitable<http::Response> with_sorted_children(TreeReader reader, SortedPage page,
+                                                            const core::NodeView& node, DataShown data,
                                                             http::Reservation& memory) {
     FirstChildren first(page);
     std::size_t total = 0;
@@ -184,8 +182,7 @@ boost::asio::awaitable<http::Response> with_sorted_children(TreeReader reader, S
         total = slice.total;
         cursor = std::move(slice.next);
     } while (!cursor.empty());
-    node["children"] = first.answer(total);
-    co_return json_reply(node);
+    co_return json_text_reply(first.answer(node, data, total));
 }
 
 // --- one node --------------------------------------------------------------------------------------------------------
@@ -218,18 +215,6 @@ NodeReadOptions parse_read_options(const Call& call) {
     return wanted;
 }
 
-json json_of_node(const core::NodeView& node, const NodeReadOptions& wanted) {
-    json object{{"path", node.path}, {"name", node.path == "/" ? "/" : znode::base_name(node.path)}};
-    put_kind(object, node);
-    object["stat"] = node.readable ? json_of(node.stat) : json(nullptr);
-    object["readable"] = node.readable;
-    object["data"] = nullptr;
-    if (node.readable && !node.data.null())
-        object["data"] = json_of(encode_value(node.data.view(), wanted.format, wanted.data_max));
-    object["acl"] = json_of(node.acl);
-    return object;
-}
-
 asio::awaitable<http::Response> show(TreeReader reader, NodeReadOptions wanted, http::Reservation& memory) {
     const auto read = [&] { return reader.node(wanted.path, wanted.data_max); };
     const auto cost = [&](const core::NodeAnswer& found) {
@@ -240,15 +225,15 @@ asio::awaitable<http::Response> show(TreeReader reader, NodeReadOptions wanted, 
     const auto& [error, node] = answer;
     memory.use(json_bytes(node, wanted.data_max));
     if (error != wire::ErrorCode::kOk && error != wire::ErrorCode::kNoAuth) co_return error_reply(error, wanted.path);
-    auto object = json_of_node(node, wanted);
+    const DataShown data{wanted.format, wanted.data_max};
     if (wanted.order && node.readable) {
         SortedPage page{.path = wanted.path, .order = *wanted.order, .limit = wanted.limit, .cursor = wanted.cursor};
-        auto sorted = with_sorted_children(reader, std::move(page), std::move(object), memory);
+        auto sorted = with_sorted_children(reader, std::move(page), node, data, memory);
         auto response = co_await std::move(sorted);
         if (response.status == 200) add_entity_tag_of_body(response, node.stat);
         co_return response;
     }
-    auto items = json::array();
+    ItemPage items;
     std::size_t total = 0;
     auto cursor = node.readable ? wanted.cursor : "";
     bool more = node.stat.num_children != 0 || !cursor.empty();
@@ -259,14 +244,13 @@ asio::awaitable<http::Response> show(TreeReader reader, NodeReadOptions wanted, 
         if (slice.error != wire::ErrorCode::kOk) co_return error_reply(slice.error, wanted.path);
         for (const auto& child : slice.nodes) {
             memory.use(kItemBytes + json_bytes(child));
-            items.push_back(item_of(child));
+            items.add(child);
         }
         total = slice.total;
         cursor = slice.next;
         more = !cursor.empty() && items.size() < wanted.limit;
     }
-    object["children"] = {{"total", total}, {"items", std::move(items)}, {"next", encode_cursor(cursor)}};
-    auto response = json_reply(object);
+    auto response = json_text_reply(items.as_children_of(node, data, {.total = total, .cursor = cursor}));
     if (node.readable) add_entity_tag_of_body(response, node.stat);
     co_return response;
 }
@@ -327,64 +311,10 @@ std::size_t json_bytes(const core::NodeView& node, std::size_t data_max) {
 
 std::string znode_path(const Call& call) { return call.rest.empty() ? "/" : call.rest; }
 
-json encode_cursor(const std::string& cursor) {
-    return cursor.empty() ? json(nullptr) : json(encode_value(cursor, Format::kHex, cursor.size()).value);
-}
-
 std::string decode_cursor(std::string_view shown) {
     auto cursor = bytes_of(shown, Format::kHex);
     if (!cursor) throw BadRequest{"invalid cursor: use the value of next from the previous page"};
     return std::move(*cursor);
-}
-
-std::string_view name_of(znode::Kind kind) {
-    switch (kind) {
-        case znode::Kind::kPersistent: break;
-        case znode::Kind::kEphemeral: return "ephemeral";
-        case znode::Kind::kContainer: return "container";
-        case znode::Kind::kTtl: return "ttl";
-    }
-    return "persistent";
-}
-
-json json_of(const wire::Stat& stat) {
-    return {{"czxid", hex(stat.czxid)},
-            {"mzxid", hex(stat.mzxid)},
-            {"pzxid", hex(stat.pzxid)},
-            {"ctime_ms", stat.ctime},
-            {"mtime_ms", stat.mtime},
-            {"version", stat.version},
-            {"cversion", stat.cversion},
-            {"aversion", stat.aversion},
-            {"ephemeral_owner", hex(static_cast<std::uint64_t>(stat.ephemeral_owner))},
-            {"data_length", stat.data_length},
-            {"num_children", stat.num_children}};
-}
-
-void put_kind(json& object, const core::NodeView& node) {
-    object["kind"] = nullptr;
-    object["ttl_ms"] = nullptr;
-    object["session"] = nullptr;
-    if (!node.readable) return;
-    object["kind"] = name_of(node.kind);
-    if (node.kind == znode::Kind::kTtl) object["ttl_ms"] = node.ttl_ms;
-    if (node.kind == znode::Kind::kEphemeral)
-        object["session"] = hex(static_cast<std::uint64_t>(node.stat.ephemeral_owner));
-}
-
-json item_of(const core::NodeView& node) {
-    json item{{"name", znode::base_name(node.path)}, {"path", node.path}, {"readable", node.readable}};
-    put_kind(item, node);
-    const auto put = [&](const char* name, std::int64_t value) {
-        item[name] = node.readable ? json(value) : json(nullptr);
-    };
-    put("num_children", node.stat.num_children);
-    put("data_length", node.stat.data_length);
-    put("version", node.stat.version);
-    put("ctime_ms", node.stat.ctime);
-    put("mtime_ms", node.stat.mtime);
-    item["czxid"] = node.readable ? json(hex(node.stat.czxid)) : json(nullptr);
-    return item;
 }
 
 void add_tree_routes(Router& router, Services& services) {

@@ -6,13 +6,11 @@
 #pragma once
 
 #include "core/inspect/inspect.hpp"
-#include "server/admin/node_values.hpp"
+#include "server/admin/node_json.hpp"
 #include "server/admin/router.hpp"
 #include "server/admin/services.hpp"
-#include "znode/owner.hpp"
 
 #include <boost/asio/awaitable.hpp>
-#include <nlohmann/json_fwd.hpp>
 
 #include <cstddef>
 #include <string>
@@ -44,7 +42,7 @@ private:
 };
 
 inline constexpr std::size_t kSliceBytes = 256 << 10;  // memory for a slice of typical nodes
-inline constexpr std::size_t kItemBytes = 1536;        // memory for a typical item_of() and its text
+inline constexpr std::size_t kItemBytes = 1536;        // memory for a typical item of a page
 
 /// Estimates the memory for the node's path, ACL and up to `data_max` bytes of data, as JSON and then as text.
 [[nodiscard]] std::size_t json_bytes(const core::NodeView& node, std::size_t data_max = 0);
@@ -66,18 +64,8 @@ std::invoke_result_t<Read> read_reserving(http::Reservation& memory, const Read&
 /// The node's path from the URL; "" and "/" are the root. The core checks whether it is valid.
 [[nodiscard]] std::string znode_path(const Call& call);
 
-/// Converts a walk's cursor to text that needs no escaping in a URL, and back. null and "" stand for the start and the
-/// end of a walk. Throws BadRequest for an invalid cursor.
-[[nodiscard]] nlohmann::json encode_cursor(const std::string& cursor);
+/// A walk's cursor from the `next` of an ItemPage; "" is the start. Throws BadRequest.
 [[nodiscard]] std::string decode_cursor(std::string_view shown);
-
-[[nodiscard]] std::string_view name_of(znode::Kind kind);
-[[nodiscard]] nlohmann::json json_of(const wire::Stat& stat);
-/// A node in a list of children or search results. If the node is not readable, only path and name are set.
-[[nodiscard]] nlohmann::json item_of(const core::NodeView& node);
-
-/// Sets "kind", "ttl_ms" and "session", to null if the node is not readable.
-void put_kind(nlohmann::json& object, const core::NodeView& node);
 
 // GET /api/v1/tree/PATH with the parameters search, size and recursive.
 [[nodiscard]] boost::asio::awaitable<http::Response> search_tree(TreeReader reader, Call call);   // tree_search.cpp

@@ -68,7 +68,7 @@ asio::awaitable<http::Response> search_tree(TreeReader reader, Call call) {
     co_await memory.reserve(kPageWorkBytes + wanted.limit * kItemBytes);
     const SearchPattern pattern(wanted.pattern, wanted.match);
     const auto deadline = Clock::now() + kSearchMax;
-    auto matches = json::array();
+    ItemPage matches;
     std::size_t scanned = 0;
     bool hidden = false;
     auto cursor = wanted.cursor;
@@ -86,7 +86,7 @@ asio::awaitable<http::Response> search_tree(TreeReader reader, Call call) {
         }
         for (const auto index : indexes) {
             memory.use(kItemBytes + json_bytes(slice.nodes[index]));
-            matches.push_back(item_of(slice.nodes[index]));
+            matches.add(slice.nodes[index]);
         }
         hidden |= !std::ranges::all_of(slice.nodes, &core::NodeView::readable);
         scanned += slice.nodes_read;
@@ -95,12 +95,7 @@ asio::awaitable<http::Response> search_tree(TreeReader reader, Call call) {
         const bool enough = matches.size() == wanted.limit || scanned >= kScannedMax || Clock::now() >= deadline;
         if (cursor.empty() || enough) break;
     }
-    json answer{{"below", wanted.below},
-                {"matches", std::move(matches)},
-                {"scanned", scanned},
-                {"next", encode_cursor(cursor)}};
-    put_hidden(answer, hidden);
-    co_return json_reply(answer);
+    co_return json_text_reply(matches.as_result_of({wanted.below, scanned, hidden, cursor}));
 }
 
 asio::awaitable<http::Response> size_of_tree(TreeReader reader, Call call) {

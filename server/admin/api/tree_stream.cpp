@@ -41,16 +41,8 @@ ExportOptions parse_export_options(const Call& call) {
 }
 
 void append_line(std::string& text, const core::NodeView& node, const ExportOptions& wanted) {
-    json line{{"path", node.path}};
-    put_kind(line, node);
-    line["stat"] = node.readable ? json_of(node.stat) : json(nullptr);
-    if (wanted.data) {
-        const bool none = !node.readable || node.data.null();
-        line["data"] = none ? json(nullptr) : json_of(encode_value(node.data.view(), wanted.format, wanted.data_max));
-    }
-    if (wanted.acl) line["acl"] = json_of(node.acl);
-    text += json_text(line);
-    text.push_back('\n');
+    const DataShown data{wanted.format, wanted.data_max};
+    text += export_line(node, wanted.data ? std::optional(data) : std::nullopt, wanted.acl);
 }
 
 /// The next slice is read after the client has received the last one, so a slow client costs the memory of one slice,

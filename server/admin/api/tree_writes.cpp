@@ -10,6 +10,7 @@
 #include "server/admin/body.hpp"
 #include "server/admin/caller_sessions.hpp"
 #include "server/admin/json_text.hpp"
+#include "server/admin/node_json.hpp"
 #include "server/admin/preconditions.hpp"
 #include "server/admin/read_gate.hpp"
 #include "server/admin/reply.hpp"
@@ -175,10 +176,7 @@ constexpr std::int64_t kVersionMax = std::numeric_limits<std::int32_t>::max();
 std::string valid_path_of(const Call& call) { return checked_path(znode_path(call)); }
 
 http::Response node_written_reply(const std::string& path, const wire::Stat& stat, unsigned status) {
-    json answer;
-    answer["path"] = path;
-    answer["stat"] = json_of(stat);
-    auto response = json_reply(answer, status);
+    auto response = json_text_reply(written_text(path, stat), status);
     add_entity_tag(response, stat);
     return response;
 }
@@ -211,7 +209,7 @@ asio::awaitable<http::Response> set(Services& services, Call call, WriteConditio
         co_await services.gate.confirm();
         const TreeReader reader(services.queries, call);
         const auto now = co_await reader.node(path);
-        if (now.node.readable && json_of(now.node.acl) != *value.acl)
+        if (now.node.readable && parse_json(acl_text(now.node.acl)) != *value.acl)
             throw BadRequest{"acl differs from the node's: leave it out, and set it with PUT /api/v1/acl"};
     }
     const auto writer = co_await services.sessions.named_or_shared(call);
@@ -416,7 +414,7 @@ asio::awaitable<http::Response> post_multi(Services& services, Call call) {
     for (std::size_t i = 0; i < asked.size(); ++i) {
         const auto& [op, path] = asked[i];
         json item{{"op", op}, {"path", op == "create" ? results.at(i).path : path}};
-        if (op == "set") item["stat"] = json_of(results.at(i).stat);
+        if (op == "set") item["stat"] = parse_json(stat_text(results.at(i).stat));
         items.push_back(std::move(item));
     }
     const json answer{{"results", std::move(items)}};
