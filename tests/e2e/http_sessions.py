@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import contextlib
+import http.client
 import json
+import resource
 import socket
 from collections.abc import Iterator
 from typing import Any
 
 import harness
-from admin import OPERATOR, Answer, WithAdmin
-from waiting import SECONDS
+from admin import OPERATOR, READER, Answer, WithAdmin
+from waiting import SECONDS, eventually
 
 GUID_BYTES = 40         # of "_c_<uuid>-"
 LONG_MS = 600_000       # a session that no test outlives
@@ -52,10 +54,10 @@ class Owner:
         return answer.json()
 
     @contextlib.contextmanager
-    def waiting(self, member: WithAdmin, path: str) -> Iterator[socket.socket]:
+    def waiting(self, member: WithAdmin, path: str, source: str = "") -> Iterator[socket.socket]:
         """A POST whose caller hangs up at the end of the block."""
         body = json.dumps({"wait_ms": LONG_MS})
-        with socket.create_connection((harness.HOST, member.admin_port), SECONDS) as connection:
+        with socket.create_connection((harness.HOST, member.admin_port), SECONDS, (source, 0)) as connection:
             connection.sendall(f"POST /api/v1/{path} HTTP/1.1\r\nHost: {harness.HOST}\r\nX-Zabd-Request: 1\r\n"
                                f"Authorization: Bearer {OPERATOR}\r\nX-Zabd-Session: {self.secret}\r\n"
                                f"Content-Type: application/json\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
@@ -63,6 +65,30 @@ class Owner:
 
 
 def answer_on(connection: socket.socket) -> Answer:
-    """Of Owner.waiting()."""
-    head, _, body = connection.makefile("rb").read().partition(b"\r\n\r\n")
-    return Answer(int(head.split()[1]), {}, body)
+    """The next response."""
+    response = http.client.HTTPResponse(connection)
+    response.begin()
+    return Answer(response.status, {name.lower(): value for name, value in response.getheaders()}, response.read())
+
+
+def getting(member: WithAdmin, path: str) -> socket.socket:
+    """A GET whose answer has not been read."""
+    connection = socket.create_connection((harness.HOST, member.admin_port), SECONDS)
+    connection.sendall(f"GET /api/v1/{path} HTTP/1.1\r\nHost: {harness.HOST}\r\n"
+                       f"Authorization: Bearer {READER}\r\n\r\n".encode())
+    return connection
+
+
+def waiting_count(member: WithAdmin) -> int:
+    return int(member.get("/commands/monitor")[1]["zabd_http_waiting_requests"])
+
+
+def await_waiting(member: WithAdmin, count: int) -> None:
+    eventually(lambda: waiting_count(member) == count, lambda: waiting_count(member))
+
+
+def allow_all_open_files() -> int:
+    """For this process. Returns how many these are."""
+    _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
+    return hard

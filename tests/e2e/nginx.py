@@ -24,11 +24,18 @@ def before(admin_port: int, directory: pathlib.Path) -> Iterator[int]:
         daemon off; master_process off; pid nginx.pid; error_log stderr; events {{}}
         http {{
             access_log off; {files}
+            upstream zabd {{ server {harness.HOST}:{admin_port}; keepalive 16; keepalive_requests 1000000; }}
             server {{
                 listen {harness.HOST}:{port};
                 location / {{ proxy_pass {endpoint}; }}
                 location /tools/zabd/ {{ proxy_pass {endpoint}/; }}
                 location /with-host/ {{ proxy_pass {endpoint}/; proxy_set_header Host $http_host; }}
+                location /kept/ {{
+                    proxy_pass http://zabd/;
+                    proxy_http_version 1.1;
+                    proxy_set_header Connection "";
+                    proxy_set_header Host localhost;
+                }}
                 location /forwarding/ {{
                     proxy_pass {endpoint}/;
                     proxy_set_header Host $host;

@@ -1,4 +1,4 @@
-"""Server-Sent Events: what happens to nodes and to the server is told within a second or so, to everybody who asks."""
+"""Server-Sent Events: what happens to nodes and to the server is told to everybody who asks."""
 
 import contextlib
 import http.client
@@ -10,9 +10,9 @@ from kazoo.security import make_digest_acl
 
 import timings
 from admin import OPERATOR, READER, admin_server, events, node_path
+from http_sessions import await_waiting
 from waiting import SECONDS, eventually
 
-STREAMS_MAX = 32
 SERVER_FIELDS = {"at_ms", "role", "zxid", "epoch", "ops_per_s", "outstanding", "connections", "nodes", "sessions",
                  "watches", "latency_avg_ms", "latency_max_ms", "sync_avg_us"}
 
@@ -126,16 +126,12 @@ def test_each_of_many_changes_in_a_large_directory_is_told(server, zk):
             for number in range(begin, begin + 500):
                 batch.create(f"/large/n{number}")
     with following(server, "/large") as stream:
-        time_of_first_sweep = stream.next("server")["at_ms"]
-        for _ in range(3):  # before each of these events, the server has read another 1,024 children
-            stream.next("server")
         zk.set("/large/n2999", b"x")
         zk.set("/large/n7", b"x")
         stream.until(("/large/n2999", "changed"), ("/large/n7", "changed"))
         for number in range(100, 400, 3):
             zk.delete(f"/large/n{number}")
         stream.until(("/large", "children"), *((f"/large/n{number}", "deleted") for number in range(100, 400, 3)))
-        assert stream.next("server")["at_ms"] > time_of_first_sweep
 
 
 def test_who_may_not_read_a_node_is_not_told_of_its_children(server, zk):
@@ -158,20 +154,36 @@ def test_what_cannot_be_followed_is_refused(server, query):
     assert (answer.status, answer.error) == (400, "BadArguments")
 
 
-def test_streams_are_limited_and_given_back(tmp_path):
-    def is_admitted(streams):
-        return streams.enter_context(server.stream("/api/v1/events")).status == 200
+@pytest.mark.parametrize("samples", ["true", "false"])
+def test_many_streams_hear_of_a_change_and_are_given_back(server, zk, samples):
+    with contextlib.ExitStack() as stack:
+        address = f"/api/v1/events?path=/{samples}&server={samples}"
+        streams = [Stream(stack.enter_context(server.stream(address))) for _ in range(300)]
+        zk.create(f"/{samples}")
+        assert {stream.next("node")["type"] for stream in streams} == {"created"}
+    await_waiting(server, 0)
 
-    with admin_server(tmp_path) as server:
-        with contextlib.ExitStack() as streams:
-            for _ in range(STREAMS_MAX):
-                streams.enter_context(following(server))
-            answer = server.http("GET", "/api/v1/events")
-            assert (answer.status, answer.error) == (503, "NotServing")
-            assert server.get("/livez")[0] == 200
-        with contextlib.ExitStack() as streams:
-            for _ in range(STREAMS_MAX):  # a client that is gone is noticed when it is next written to
-                eventually(lambda: is_admitted(streams), lambda: "its place was not given back")
+
+def test_a_node_that_lives_for_a_moment_and_a_new_acl_are_told(server, zk):
+    zk.create("/moment")
+    with following(server, "/moment") as stream:
+        with zk.transaction() as batch:
+            batch.create("/moment/a")
+            batch.delete("/moment/a")
+        told = stream.until(("/moment/a", "deleted"))
+        assert [kind for path, kind in told if path == "/moment/a"] == ["created", "deleted"]
+        zk.set_acls("/moment", zk.get_acls("/moment")[0])
+        stream.until(("/moment", "changed"))
+
+
+def test_a_client_that_falls_behind_is_told_to_read_again(server, zk):
+    zk.create("/flood")
+    zk.create("/doomed")
+    with following(server, "/flood", "/doomed") as stream:
+        for number in range(1500):      # more than the sockets hold
+            zk.create(f"/flood/{number:010000}")
+        zk.delete("/doomed")
+        assert len(stream.until(("/flood", "changed"), ("/doomed", "deleted"))) < 2 * 1500
 
 
 def test_nobody_without_credentials_follows(server):

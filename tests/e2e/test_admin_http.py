@@ -65,6 +65,7 @@ def raw(server, text, timeout=SECONDS):
     with socket.create_connection((harness.HOST, server.admin_port), timeout=timeout) as link:
         with contextlib.suppress(OSError):  # it may have answered, and closed, before it has all
             link.sendall(text)
+            link.shutdown(socket.SHUT_WR)
         answer = b""
         with contextlib.suppress(ConnectionResetError):
             while chunk := link.recv(65536):
@@ -282,9 +283,9 @@ def test_a_body_may_come_in_chunks(guarded):
     assert guarded.http("GET", "/api/v1/raw/imported/7").body == b"".join(value)
 
 
-def test_a_second_request_on_a_connection_has_no_answer(guarded):
+def test_a_second_request_on_a_connection_is_answered_too(guarded):
     one = b"GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n"
-    assert raw(guarded, one + one).count(b"HTTP/1.1 200") == 1
+    assert raw(guarded, one + one).count(b"HTTP/1.1 200") == 2
 
 
 @pytest.mark.timed
@@ -312,13 +313,32 @@ def test_who_does_not_finish_a_request_is_cut_off(guarded):
         assert silent.recv(1) == b""
 
 
-def test_more_connections_than_it_has_room_for(guarded):
-    with contextlib.ExitStack() as links:
-        for _ in range(256):
-            links.enter_context(socket.create_connection((harness.HOST, guarded.admin_port)))
-        assert guarded.http("GET", "/livez").status == 503
-        assert guarded.word("srvr")  # clients notice nothing
-    eventually(lambda: guarded.http("GET", "/livez").status == 200)
+def test_more_requests_than_it_has_room_for(tmp_path):
+    unfinished = (f"PUT /api/v1/raw/a HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {OPERATOR}\r\n"
+                  "X-Zabd-Request: 1\r\nContent-Length: 1\r\nExpect: 100-continue\r\n\r\n").encode()
+    server = admin_server(tmp_path)
+    server.use_limits("--nofile=256")
+    with server:
+        with contextlib.ExitStack() as links:
+            answer = b"HTTP/1.1 100"
+            while answer.startswith(b"HTTP/1.1 100"):
+                link = links.enter_context(socket.create_connection((harness.HOST, server.admin_port), SECONDS))
+                link.sendall(unfinished)
+                answer = link.recv(4096)
+            assert answer.startswith(b"HTTP/1.1 503")
+            assert server.word("srvr")  # clients notice nothing
+        eventually(lambda: server.http("GET", "/livez").status == 200)
+
+
+def test_browsers_may_keep_only_the_files_of_this_version(guarded):
+    start = guarded.http("GET", "/", token=None)
+    assert start.headers["cache-control"] == "no-store"
+    files = re.findall(r'"(ui/[^"]*)"', start.text)
+    assert {guarded.http("GET", f"/{file}", token=None).headers["cache-control"] for file in files} \
+        == {"max-age=31536000, immutable"}
+    for path, status in (("/ui/main.js", 200), ("/ui/0123456789abcdef/main.js", 404)):
+        answer = guarded.http("GET", path, token=None)
+        assert (answer.status, answer.headers["cache-control"]) == (status, "no-store")
 
 
 def test_head_and_headers(guarded):
@@ -329,7 +349,7 @@ def test_head_and_headers(guarded):
         assert headers["cache-control"] == "no-store"
         assert headers["x-content-type-options"] == "nosniff"
         assert "frame-ancestors 'none'" in headers["content-security-policy"]
-        assert headers["connection"] == "close"
+        assert "connection" not in headers
         assert "set-cookie" not in headers
 
 

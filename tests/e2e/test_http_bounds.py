@@ -2,18 +2,20 @@
 
 import contextlib
 import select
-import socket
 import subprocess
 
+import pytest
+
 import harness
-from admin import READER, WithAdmin, admin_config, admin_server
-from http_sessions import LONG_SESSIONS, Owner, answer_on, children, refusal
+import wire
+from admin import WithAdmin, admin_config, admin_server
+from http_sessions import LONG_SESSIONS, Owner, allow_all_open_files, answer_on, getting, refusal, waiting_count
 from secured import JAAS, digest_section, secure_settings, written
-from waiting import SECONDS, eventually
+from waiting import eventually
 
 
-def opening(server):
-    return refusal(server.http("POST", "/api/v1/sessions"))
+def opening(server, body=None):
+    return refusal(server.http("POST", "/api/v1/sessions", body=body))
 
 
 def test_an_address_has_as_many_sessions_as_it_may_have_connections(tmp_path):
@@ -30,29 +32,51 @@ def test_a_tenants_limit_of_ephemerals_holds_for_locks(tmp_path):
         assert refusal(Owner(server).ask(server, "POST", "locks/jobs/b")) == (503, "SystemError")
 
 
-def test_waiting_requests_leave_room_for_the_others(tmp_path):
-    def read():
-        connection = socket.create_connection((harness.HOST, server.admin_port), SECONDS)
-        connection.sendall(f"GET /api/v1/raw/flag?after=absent HTTP/1.1\r\nHost: {harness.HOST}\r\n"
-                           f"Authorization: Bearer {READER}\r\n\r\n".encode())
-        return connection
+@pytest.mark.parametrize("short_of", ["descriptors", "memory"])
+def test_waiting_requests_leave_room_for_the_others(tmp_path, short_of):
+    def until_refused(ask):
+        admitted, before = [], waiting_count(server)
+        while True:
+            connection = stack.enter_context(ask())
+            answered = select.poll()
+            answered.register(connection, select.POLLIN)
+            eventually(lambda: answered.poll(1) or waiting_count(server) > before + len(admitted))
+            if answered.poll(0):
+                assert refusal(answer_on(connection)) == (503, "TooManyWaiting")
+                return admitted
+            admitted.append(connection)
 
-    def all_but_one(connections):
-        [refused], _, _ = select.select(connections, [], [], SECONDS)
-        assert refusal(answer_on(refused)) == (503, "TooManyWaiting")
-        return [connection for connection in connections if connection is not refused]
-
-    server = admin_server(tmp_path, LONG_SESSIONS)
-    server.use_limits("--nofile=256")     # so the endpoint has 12 connections
+    allow_all_open_files()
+    memory = {"zabd.memoryMaxMiB": 64} if short_of == "memory" else {}
+    server = admin_server(tmp_path, {**LONG_SESSIONS, **memory}, maxClientCnxns=0)
+    if short_of == "descriptors":
+        server.use_limits("--nofile=256")     # so the endpoint has 12 connections of its own
     with server, contextlib.ExitStack() as stack:
         holder = Owner(server)
         holder.done(server, "POST", "locks/lock")
-        waiters = [Owner(server) for _ in range(6 + 1)]
-        all_but_one([stack.enter_context(waiter.waiting(server, "locks/lock")) for waiter in waiters])
-        assert len(children(server, "/lock")) == 1 + 6
-        reads = all_but_one([stack.enter_context(read()) for _ in range(3 + 1)])
+        reads = until_refused(lambda: getting(server, "raw/flag?after=absent&wait_ms=600000"))
+        assert 64 < len(reads) < 2048
+        if short_of == "descriptors":
+            assert refusal(server.http("GET", "/api/v1/events")) == (503, "NotServing")
+        locks = until_refused(lambda: Owner(server).waiting(server, "locks/lock"))
+        assert len(locks) >= 6
+        assert server.get("/api/v1/tree/lock")[1]["stat"]["num_children"] == 2 * (1 + len(locks))     # with twins
+        assert server.get("/readyz")[0] == 200
+        for _ in range(40):
+            stack.enter_context(wire.open_session(server))
         holder.done(server, "PUT", "raw/flag", b"up")
-        assert [answer_on(connection).body for connection in reads] == [b"up"] * 3
+        assert {answer_on(connection).body for connection in reads} == {b"up"}
+
+
+def test_sessions_are_limited_by_memory(tmp_path):
+    with admin_server(tmp_path, {**LONG_SESSIONS, "zabd.memoryMaxMiB": 128}, maxClientCnxns=0) as server:
+        first = Owner(server)
+        opened = 1
+        while (refused := opening(server, {"timeout_ms": first.timeout_ms})) == (201, None):
+            opened += 1
+        assert refused == (503, "TooManySessions") and 1000 < opened < 4096
+        first.done(server, "POST", "sessions/close")
+        assert opening(server) == (201, None)
 
 
 def test_where_clients_must_log_in_with_sasl(tmp_path):

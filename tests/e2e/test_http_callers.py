@@ -86,10 +86,13 @@ def test_writes_need_no_place_at_the_client_port(tmp_path):
             assert put(server, "/a", harness.HOST) == 201
 
 
-def test_idle_callers_make_way_for_others(server):
-    for number in range(1, 200):
-        assert put(server, f"/n{number}", f"127.0.1.{number}") == 201
-    server.await_answer("/api/v1/sessions", lambda sessions: sessions["total"] <= 160)
+def test_idle_callers_make_way_for_others(tmp_path):
+    server = admin_server(tmp_path)
+    server.use_limits("--nofile=256")
+    with server:
+        for number in range(1, 200):
+            assert put(server, f"/n{number}", f"127.0.1.{number}") == 201
+        server.await_answer("/api/v1/sessions", lambda sessions: sessions["total"] <= 100)
 
 
 def test_counts_of_clients_leave_out_probes(tmp_path):

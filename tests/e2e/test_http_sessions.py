@@ -18,7 +18,7 @@ import mixed
 import recipe_servers
 from admin import OPERATOR, READER
 from admin_ensemble import AdminEnsemble
-from http_sessions import LONG_SESSIONS, Owner, answer_on, children, is_open, refusal
+from http_sessions import LONG_SESSIONS, Owner, answer_on, await_waiting, children, is_open, refusal
 from test_recipes_interop import contender, curator  # noqa: F401 (fixtures)
 from waiting import SECONDS, eventually
 
@@ -219,9 +219,9 @@ def test_a_wait_that_is_given_up_removes_its_node(members, path):
     with waiter.waiting(two, f"locks{path}"):
         await_queue(two, path, 2)
     assert await_queue(two, path, 1) == held
+    await_waiting(two, 0)
     with waiter.waiting(two, f"locks{path}") as wait:
-        node = await_queue(two, path, 2)[1]
-        eventually(lambda: two.get(f"/api/v1/watches?by=path&below={node}")[1]["paths"])
+        await_waiting(two, 1)
         assert waiter.done(three, "DELETE", f"locks{path}")["released"]
         assert refusal(answer_on(wait)) == (409, "ContenderGone")
 
@@ -232,7 +232,7 @@ def test_a_request_that_was_repeated_elsewhere_leaves_the_node_to_the_new_one(me
     holder.done(one, "POST", f"locks{path}")
     with waiter.waiting(two, f"locks{path}") as old:
         node = await_queue(three, path, 2)[1]
-        eventually(lambda: two.get(f"/api/v1/watches?by=path&below={node}")[1]["paths"])
+        await_waiting(two, 1)
         with waiter.waiting(three, f"locks{path}") as new:
             await_claimed(three, node)
             old.shutdown(socket.SHUT_WR)
@@ -277,7 +277,7 @@ def test_a_twin_is_numbered_during_the_wait_once_a_twin_ahead_is(members, zk, pa
     first = zk.create(f"{path}/{guid}lock-", ephemeral=True, sequence=True, makepath=True)
     with Owner(one).waiting(one, f"locks{path}") as waiting:
         node = await_queue(one, path, 2)[1]
-        eventually(lambda: one.get(f"/api/v1/watches?by=path&below={node}")[1]["paths"])
+        await_waiting(one, 1)
         zk.create(f"{path}/twin{guid}__lock__0000000000", ephemeral=True)
         zk.set(first, b"wakes the next contender")
         eventually(lambda: any(name.endswith("__lock__0000000001") for name in zk.get_children(path)))

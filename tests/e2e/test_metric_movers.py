@@ -23,6 +23,7 @@ from bad_disks import BadDiskEnsemble
 from changing import ChangingEnsemble, as_observer
 from ensemble import WORDS
 from exposition import metrics
+from http_sessions import getting
 from mixed import ZABD, needs_java
 from secured import Certificates, context, secure_port, secure_session, secure_settings
 from sequence_counters import END, near_the_end
@@ -373,6 +374,14 @@ def test_the_archive_is_away(start, meter, tmp_path):
     eventually(lambda: not (server.data_dir / "zabd/log/0000000000000001.log").exists())
     (tmp_path / "away").rename(archive)
     meter.await_moved(server)
+
+
+@moves("zabd_http_connections zabd_http_waiting_requests")
+def test_a_long_poll_waits(meter, tmp_path):
+    with admin_server(tmp_path) as server:
+        meter.read(server)
+        with getting(server, "raw/flag?after=absent"):
+            meter.await_moved(server)
 
 
 @moves("zabd_server_log_lines_dropped")

@@ -23,10 +23,11 @@ def test_certificates_have_roles(certificates: Certificates, tmp_path: pathlib.P
     ann = certificates.authority.issue("ann")
     settings = {"ssl.quorum.keyStore.location": certificates.server.pem, "admin.forceHttps": "true",
                 "ssl.quorum.trustStore.location": certificates.authority.certificate, "admin.needClientAuth": "true",
-                "zabd.admin.operatorCertificate.1": "CN=ann"}
+                "zabd.admin.operatorCertificate.1": "CN=ann", "zabd.admin.applicationCertificate.1": "CN=job"}
     with admin_server(tmp_path, {**secure_settings(certificates), **settings}, tokens=False) as server:
         assert "x509:CN=ann" in curl(certificates, ann, server.admin_port, "/api/v1/whoami")
         assert "reader" in curl(certificates, certificates.app, server.admin_port, "/api/v1/whoami")
+        assert "application" in curl(certificates, certificates.authority.issue("job"), server.admin_port, "/api/v1/whoami")
         for own in (None, certificates.stranger):
             assert curl(certificates, own, server.admin_port, "/api/v1/whoami") == ""
         for own, status in ((certificates.app, 403), (ann, 202)):

@@ -183,6 +183,10 @@ class Stage:
         self.ensemble.await_all_in()
         return {"leader": self.ensemble.leader()}
 
+    def hot_restart(self, order):
+        self.ensemble[order["number"]].replace()
+        return {}
+
     def permit_changes(self, _):
         """Everybody may change the members. Tells their lines."""
         with self._connected() as client:

@@ -38,6 +38,7 @@ if(zabd_sanitizes_briefly)      # same_histories builds it, to compare its histo
 endif()
 
 zabd_sim_test(disk sim zabd_sim_tests [disk])
+zabd_sim_test(read-barriers sim zabd_sim_tests [barriers])
 if(ZABD_SANITIZE)       # same_histories runs the usual seeds
     zabd_sim_test(reconfig sim zabd-sim --reconfigure --seeds 20 --report)
     zabd_sim_test(crowded sim zabd-sim --crowded --seeds 6 --report)

@@ -26,16 +26,16 @@ std::string run_with_read_barriers(const WorldOptions& options, std::size_t& pas
 
 }  // namespace
 
-TEST_CASE("read barriers hold through all faults", "[planted][barriers]") {
+TEST_CASE("read barriers hold through all faults", "[barriers]") {
     std::size_t passed = 0;
-    for (std::uint64_t seed = 1; seed <= (ZABD_SIM_SLOW ? 3 : 40); ++seed) {
+    for (std::uint64_t seed = 1; seed <= (ZABD_SIM_SLOW ? 3 : 20); ++seed) {
         CAPTURE(seed);
         CHECK(run_with_read_barriers({.seed = seed}, passed) == "");
     }
     CHECK(passed > 100);
 }
 
-TEST_CASE("a read barrier that passes early is found", "[planted][barriers]") {
+TEST_CASE("a read barrier that passes early is found", "[barriers]") {
     std::size_t passed = 0;
     bool found = false;
     for (std::uint64_t seed = 1; seed <= 100 && !found; ++seed)

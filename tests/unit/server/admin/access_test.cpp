@@ -185,7 +185,7 @@ TEST_CASE("reading is closed by readers' credentials and by an address that othe
 
     Access access{config};
     const auto status = [&](const std::string& method, const std::string& authorization) {
-        std::map<std::string, std::string> headers{{"x-zabd-request", "1"}};
+        decltype(http::Request::headers) headers{{"x-zabd-request", "1"}};
         if (!authorization.empty()) headers["authorization"] = authorization;
         const auto needs = method == "GET" ? AccessRole::kReader : AccessRole::kOperator;
         const auto decision = access.caller_of(request(method, std::move(headers)), needs, kNow);

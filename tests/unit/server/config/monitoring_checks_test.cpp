@@ -321,6 +321,7 @@ TEST_CASE("every key with an effect has a setting", "[server][config]") {
                                              "quorumListenOnAllIPs",
                                              "standaloneEnabled",
                                              "zabd.admin.operatorTokenFile",
+                                             "zabd.admin.applicationTokenFile",
                                              "zabd.admin.readerTokenFile"};
     const auto config = parsed_keys("");
     for (const auto& key : config_keys().rows()) {
