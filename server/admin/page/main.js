@@ -7,6 +7,7 @@ import * as api from './api.js';
 import { errorBox, h, loading, rememberFocus } from './dom.js';
 import { useDraftsOf } from './drafts.js';
 import { nodeLink } from './format.js';
+import { whoami } from './head_start.js';
 import { keys, showHelp } from './keys.js';
 import * as live from './live.js';
 import { note } from './dialog.js';
@@ -75,17 +76,18 @@ function show() {
 async function begin() {
     document.body.replaceChildren(h('div.start', loading('Connecting to the server')));
     try {
-        who = await api.get('/api/v1/whoami');
+        who = await whoami();
     } catch (error) {
         if (error.status !== 401) document.body.replaceChildren(h('div.start', errorBox(error, begin)));
         return;
     }
+    if (who.role === 'application') return askForCredentials(new Error('this page needs the role reader or operator'));
     asking = false;
     useDraftsOf(who);
     shell.setWho(who);
     document.body.replaceChildren(shell.element);
+    shell.health.start(); // first, so that it gets a connection that is open already
     live.start();
-    shell.health.start();
     show();
 }
 

@@ -209,7 +209,7 @@ function loadReader() {
 }
 
 /// The locks with the most waiters.
-function contentionView({ locks, complete }) {
+function contentionView({ locks, complete, hidden_by_acls }) {
     const contended = locks
         .filter((lock) => LOCK_KINDS.includes(lock.kind) && lock.waiting_total > 0)
         .sort((a, b) => b.waiting_total - a.waiting_total);
@@ -218,7 +218,7 @@ function contentionView({ locks, complete }) {
         h('ul.plain.contended', contended.slice(0, LOCKS_SHOWN).map(contendedLock)),
         contended.length === 0 && h('p.quiet', complete ? 'No client waits for a lock.' : 'None found.'),
         contended.length > LOCKS_SHOWN && link('#/locks', `and ${count(contended.length - LOCKS_SHOWN)} more`),
-        !complete && h('p.hint', `Only the first ${count(locks.length)} locks were checked.`),
+        !complete && h('p.hint', hidden_by_acls ? 'ACLs hide some locks.' : `Only the first ${count(locks.length)} locks were checked.`),
     );
 }
 
