@@ -13,12 +13,15 @@ namespace asio = boost::asio;
 
 asio::awaitable<void> begin_on_core(server::Queries& queries, BeginQuery begin) {
     auto initiation = [&queries, &begin](auto handler) {
-        auto work = asio::make_work_guard(handler.get_executor());
-        Resume resume = [handler = std::move(handler), work = std::move(work)]() mutable {
+        const auto executor = handler.get_executor();
+        Resume resume = [handler = std::move(handler), work = asio::make_work_guard(executor)]() mutable {
             asio::post(std::move(handler));
         };
-        queries.ask([begin = std::move(begin), resume = std::move(resume)](server::QueryContext& context) mutable {
-            begin(context, std::move(resume));
+        // After the other sockets that are ready, so that the core thread is woken once for all their queries.
+        asio::post(executor, [&queries, &begin, resume = std::move(resume)]() mutable {
+            queries.ask([begin = std::move(begin), resume = std::move(resume)](server::QueryContext& context) mutable {
+                begin(context, std::move(resume));
+            });
         });
     };
     co_await asio::async_initiate<const asio::use_awaitable_t<>, void()>(std::move(initiation), asio::use_awaitable);

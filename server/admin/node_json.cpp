@@ -5,7 +5,7 @@
 #include "wire/acl_text.hpp"
 #include "znode/path.hpp"
 
-#include <fmt/format.h>
+#include <fmt/compile.h>
 
 #include <algorithm>
 #include <cstdint>
@@ -56,8 +56,9 @@ std::string data_or_null(const core::NodeView& node, DataShown shown) {
 
 std::string stat_text(const wire::Stat& stat) {
     return fmt::format(
-        R"({{"aversion":{},"ctime_ms":{},"cversion":{},"czxid":"{}","data_length":{},)"
-        R"("ephemeral_owner":"{}","mtime_ms":{},"mzxid":"{}","num_children":{},"pzxid":"{}","version":{}}})",
+        FMT_COMPILE(
+            R"({{"aversion":{},"ctime_ms":{},"cversion":{},"czxid":"{}","data_length":{},)"
+            R"("ephemeral_owner":"{}","mtime_ms":{},"mzxid":"{}","num_children":{},"pzxid":"{}","version":{}}})"),
         stat.aversion, stat.ctime, stat.cversion, hex(stat.czxid), stat.data_length,
         hex(SessionId{stat.ephemeral_owner}), stat.mtime, hex(stat.mzxid), stat.num_children, hex(stat.pzxid),
         stat.version);
@@ -66,8 +67,8 @@ std::string stat_text(const wire::Stat& stat) {
 std::string acl_text(const wire::AclList& acl) {
     std::string text = "[";
     for (const auto& [permissions, id] : acl)
-        text += fmt::format(R"({}{{"id":{},"perms":"{}","scheme":{}}})", text.size() > 1 ? "," : "", string_text(id.id),
-                            wire::permission_letters(permissions), string_text(id.scheme));
+        text += fmt::format(FMT_COMPILE(R"({}{{"id":{},"perms":"{}","scheme":{}}})"), text.size() > 1 ? "," : "",
+                            string_text(id.id), wire::permission_letters(permissions), string_text(id.scheme));
     text += ']';
     return text;
 }
@@ -75,12 +76,12 @@ std::string acl_text(const wire::AclList& acl) {
 std::string data_text(std::string_view data, DataShown shown) {
     auto encoded = encode_value(data, shown.format, shown.bytes_max);
     encoded.value = string_text(encoded.value);
-    return fmt::format(R"({{"format":"{}","size":{},"truncated":{},"value":{}}})", name_of(encoded.format),
+    return fmt::format(FMT_COMPILE(R"({{"format":"{}","size":{},"truncated":{},"value":{}}})"), name_of(encoded.format),
                        encoded.size, encoded.truncated, encoded.value);
 }
 
 std::string written_text(std::string_view path, const wire::Stat& stat) {
-    return fmt::format(R"({{"path":{},"stat":{}}})", string_text(path), stat_text(stat));
+    return fmt::format(FMT_COMPILE(R"({{"path":{},"stat":{}}})"), string_text(path), stat_text(stat));
 }
 
 std::string export_line(const core::NodeView& node, std::optional<DataShown> data, bool with_acl) {
@@ -88,7 +89,7 @@ std::string export_line(const core::NodeView& node, std::optional<DataShown> dat
     std::string line = "{";
     if (with_acl) line.append(R"("acl":)").append(acl_text(node.acl)).append(",");
     if (data) line.append(R"("data":)").append(data_or_null(node, *data)).append(",");
-    line += fmt::format(R"("kind":{},"path":{},"session":{},"stat":{},"ttl_ms":{}}})", texts.kind,
+    line += fmt::format(FMT_COMPILE(R"("kind":{},"path":{},"session":{},"stat":{},"ttl_ms":{}}})"), texts.kind,
                         string_text(node.path), texts.session, stat_or_null(node), texts.ttl_ms);
     line += '\n';
     return line;
@@ -100,8 +101,8 @@ void ItemPage::add(const core::NodeView& node) {
     const auto number = [&](std::int64_t value) { return node.readable ? std::to_string(value) : "null"; };
     if (size_++ != 0) items_ += ',';
     items_ +=
-        fmt::format(R"({{"ctime_ms":{},"czxid":{},"data_length":{},"kind":{},"mtime_ms":{},"name":{},)"
-                    R"("num_children":{},"path":{},"readable":{},"session":{},"ttl_ms":{},"version":{}}})",
+        fmt::format(FMT_COMPILE(R"({{"ctime_ms":{},"czxid":{},"data_length":{},"kind":{},"mtime_ms":{},"name":{},)"
+                                R"("num_children":{},"path":{},"readable":{},"session":{},"ttl_ms":{},"version":{}}})"),
                     number(stat.ctime), node.readable ? string_text(hex(stat.czxid)) : "null", number(stat.data_length),
                     texts.kind, number(stat.mtime), string_text(znode::base_name(node.path)), number(stat.num_children),
                     string_text(node.path), node.readable, texts.session, texts.ttl_ms, number(stat.version));
@@ -109,19 +110,19 @@ void ItemPage::add(const core::NodeView& node) {
 
 std::string ItemPage::as_children_of(const core::NodeView& node, DataShown data, const Children& children) const {
     const KindTexts texts(node);
-    const auto matching = children.matching ? fmt::format(R"("matching":{},)", *children.matching) : "";
-    return fmt::format(R"({{"acl":{},"children":{{"items":[{}],{}"next":{},"total":{}}},"data":{},"kind":{},)"
-                       R"("name":{},"path":{},"readable":{},"session":{},"stat":{},"ttl_ms":{}}})",
-                       acl_text(node.acl), items_, matching, cursor_text(children.cursor), children.total,
-                       data_or_null(node, data), texts.kind,
-                       string_text(node.path == "/" ? "/" : znode::base_name(node.path)), string_text(node.path),
-                       node.readable, texts.session, stat_or_null(node), texts.ttl_ms);
+    const auto matching = children.matching ? fmt::format(FMT_COMPILE(R"("matching":{},)"), *children.matching) : "";
+    return fmt::format(
+        FMT_COMPILE(R"({{"acl":{},"children":{{"items":[{}],{}"next":{},"total":{}}},"data":{},"kind":{},)"
+                    R"("name":{},"path":{},"readable":{},"session":{},"stat":{},"ttl_ms":{}}})"),
+        acl_text(node.acl), items_, matching, cursor_text(children.cursor), children.total, data_or_null(node, data),
+        texts.kind, string_text(node.path == "/" ? "/" : znode::base_name(node.path)), string_text(node.path),
+        node.readable, texts.session, stat_or_null(node), texts.ttl_ms);
 }
 
 std::string ItemPage::as_result_of(const Search& search) const {
-    return fmt::format(R"({{"below":{},{}"matches":[{}],"next":{},"scanned":{}}})", string_text(search.below),
-                       search.hidden_by_acls ? R"("hidden_by_acls":true,)" : "", items_, cursor_text(search.cursor),
-                       search.scanned);
+    return fmt::format(FMT_COMPILE(R"({{"below":{},{}"matches":[{}],"next":{},"scanned":{}}})"),
+                       string_text(search.below), search.hidden_by_acls ? R"("hidden_by_acls":true,)" : "", items_,
+                       cursor_text(search.cursor), search.scanned);
 }
 
 }  // namespace zabd::admin

@@ -23,6 +23,8 @@ constexpr std::string_view kHexDigits = "0123456789abcdef";
 
 template <class Predicate>
 bool all_characters(std::string_view text, Predicate predicate) {
+    const auto fits_as_ascii = [&](unsigned char byte) { return byte < 0x80 && predicate(byte); };
+    if (std::ranges::all_of(text, fits_as_ascii)) return true;
     while (!text.empty()) {
         const auto character = first_character(text);
         if (character.bytes == 0 || !predicate(character.code_point)) return false;

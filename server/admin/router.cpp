@@ -38,19 +38,22 @@ void Router::add(Route route) {
 Router::Found Router::find(std::string_view method, std::string_view path) const {
     const auto wanted = method == "HEAD" ? std::string_view{"GET"} : method;
     const auto own = exact_.find(path);
+    const auto& candidates = own == exact_.end() ? wildcards_ : own->second;
     Found found;
-    for (const auto index : own == exact_.end() ? wildcards_ : own->second) {
+    for (const auto index : candidates) {
         const auto& route = routes_[index];
-        const auto rest = match(route.pattern, path);
-        if (!rest) continue;
-        found.allowed.push_back(route.method);
-        if (route.method == "GET") found.allowed.emplace_back("HEAD");
-        if (route.method != wanted) continue;
-        if (found.route != nullptr && route.pattern.size() <= found.route->pattern.size()) continue;
+        const auto rest = route.method == wanted ? match(route.pattern, path) : std::nullopt;
+        if (!rest || (found.route != nullptr && route.pattern.size() <= found.route->pattern.size())) continue;
         found.route = &route;
         found.rest = *rest;
     }
-    if (found.route != nullptr) found.allowed.clear();
+    if (found.route != nullptr) return found;
+    for (const auto index : candidates) {
+        const auto& route = routes_[index];
+        if (!match(route.pattern, path)) continue;
+        found.allowed.push_back(route.method);
+        if (route.method == "GET") found.allowed.emplace_back("HEAD");
+    }
     std::ranges::sort(found.allowed);
     const auto [first, last] = std::ranges::unique(found.allowed);
     found.allowed.erase(first, last);
