@@ -2,10 +2,10 @@
 # What lock.sh, leader.sh and service.sh share: a session of zabd, with curl alone. docs/http.md explains the requests.
 #
 # ZABD_URLS    the members' HTTP endpoints, separated by blanks
-# ZABD_TOKEN   an operator's token
+# ZABD_TOKEN   the token of an application or an operator
 # ZABD_LINGER  seconds for which processes may outlive the command, such as those of a process substitution; default 10
 read -ra members <<< "${ZABD_URLS:-http://127.0.0.1:8080}"
-: "${ZABD_TOKEN:?must be the token of an operator}"
+: "${ZABD_TOKEN:?must be the token of an application or an operator}"
 member=0 secret='' attempts=20 granted=''
 # shellcheck source=examples/http/job.sh
 source "$(dirname "${BASH_SOURCE[0]}")/job.sh"
