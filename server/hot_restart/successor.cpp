@@ -99,11 +99,12 @@ SuccessorListener::SuccessorListener(boost::asio::io_context& io, const std::fil
         successor.note_takes_http();
         on_handover(std::move(successor));
     };
-    handovers_with_http_ =
-        LocalListener::open(io, kSocketWithHttp, data_dir, if_eligible(service_manager, with_http)).value_or(nullptr);
     if (auto opened =
             LocalListener::open(io, kSocket, data_dir, if_eligible(service_manager, std::move(on_handover)))) {
         handovers_ = std::move(*opened);
+        handovers_with_http_ =
+            LocalListener::open(io, kSocketWithHttp, data_dir, if_eligible(service_manager, with_http))
+                .value_or(nullptr);
     } else {
         log_warning("hot restart is unavailable: {}", opened.error().where);
     }

@@ -49,7 +49,7 @@ class Preloading:
 
     def read_log(self) -> None:
         """The new process then hangs before it asks for the clients."""
-        self.stall.at(f"connect zabd-{self.server.data_dir.stat().st_dev}")
+        self.stall.at(f"connect zabd-with-http-{self.server.data_dir.stat().st_dev}")
         self.server.await_in_log("preloaded zxid=")
         self.write()
 
