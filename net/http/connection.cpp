@@ -6,7 +6,9 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/system/system_error.hpp>
+#include <sys/socket.h>
 
+#include <array>
 #include <exception>
 #include <utility>
 
@@ -34,6 +36,11 @@ Response refusal_response(unsigned status, std::string_view why) {
     return response;
 }
 
+std::string too_many_connections() {
+    const auto refusal = refusal_response(503, "too many connections");
+    return response_head(refusal, {}) + refusal.body;
+}
+
 }  // namespace
 
 asio::awaitable<void> Request::read_body(std::size_t copies) {
@@ -53,6 +60,15 @@ Permit Shared::admit() {
     for (int tried = 0; !permit && !evictable.empty() && tried < kCandidatesMax; ++tried)
         permit = evictable.front()->evict();
     return permit;
+}
+
+void Shared::turn_away(Descriptor socket) const {
+    if (tls) return;
+    const auto refusal = too_many_connections();
+    ::send(socket.get(), refusal.data(), refusal.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+    ::shutdown(socket.get(), SHUT_WR);
+    std::array<char, 8192> request{};  // closing with unread input would reset the connection
+    ::recv(socket.get(), request.data(), request.size(), MSG_DONTWAIT);
 }
 
 Connection::Connection(asio::io_context& io, std::shared_ptr<Shared> shared, const net::Accepted& accepted,
@@ -133,10 +149,8 @@ Permit Connection::evict() {
         return nullptr;
     }
     // Clients expect that a used connection may be closed, and retry. A new one gets a reason.
-    if (!has_answered_ && phase_ != Phase::kLingering && (!shared_->tls || transport_.tls())) {
-        const auto refusal = refusal_response(503, "too many connections");
-        transport_.write_some(response_head(refusal, {}) + refusal.body);
-    }
+    if (!has_answered_ && phase_ != Phase::kLingering && (!shared_->tls || transport_.tls()))
+        transport_.write_some(too_many_connections());
     close();
     return std::move(permit_);
 }

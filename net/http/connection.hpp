@@ -31,6 +31,8 @@ struct Shared {
 
     /// A permit for a connection, if need be that of an evicted one.
     [[nodiscard]] Permit admit();
+    /// For a connection that cannot even be kept for its refusal: sends 503 if that needs no wait, and closes it.
+    void turn_away(Descriptor socket) const;
 };
 
 class Connection final : public Stream, public Exchange, public std::enable_shared_from_this<Connection> {

@@ -4,7 +4,6 @@
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
-#include <unistd.h>
 
 #include <exception>
 #include <utility>
@@ -53,10 +52,7 @@ struct Server::Impl {
             arrival = Connection::Arrival::kRefused;
             permit = shared->options.capacity->try_acquire(Capacity::Use::kBrief);
         }
-        if (!permit) {
-            ::close(accepted.descriptor);
-            return;
-        }
+        if (!permit) return shared->turn_away(Descriptor(accepted.descriptor));
         const auto connection = std::make_shared<Connection>(io, shared, accepted, std::move(permit), arrival);
         auto task = connection->run();
         auto done = [connection, shared = shared](const std::exception_ptr& exception) {
