@@ -17,7 +17,8 @@ try() {
     # The headers come from a pipe, because every user of this machine can read a command line.
     answer=$(curl --silent --path-as-is --max-time "$1" --request "$2" --data-raw "${4:-}" --write-out '%{http_code}' \
         --header @<(printf '%s\n' "Authorization: Bearer $ZABD_TOKEN" "X-Zabd-Session: $secret" \
-            'X-Zabd-Request: 1' 'Content-Type: application/json') "${members[member]}/api/v1/$3") || answer=000
+            'X-Zabd-Request: 1' 'Content-Type: application/json') "${members[member]%/}/api/v1/$3") ||
+        answer="no member answers (curl's exit code $?)000"
     status=${answer: -3} answer=${answer%???}
     member_served
 }
@@ -79,6 +80,7 @@ close_session() {
 # Fails if the session or the granted node is gone.
 renew() {
     try 2 POST sessions/renew && lease_lasts || return 0
+    [[ $status != 40[13] ]] || echo "${0##*/}: cannot renew the session: $answer" >&2
     [[ $status == 200 ]] || return 1
     note_renewal
     [[ ! $job ]] || notify_watchdog

@@ -188,6 +188,8 @@ Failure refusal_of(const HttpEndpoint& endpoint, unsigned status, const std::str
     const auto reason = body.contains(message) && body[message].is_string() ? body[message].get<std::string>()
                                                                             : fmt::format("status {}", status);
     if (status != 401 && status != 403) return http_failure(status == 400 ? kUsage : kFailed, endpoint, reason);
+    if (const Json::json_pointer code("/error/code"); body.contains(code) && body[code] == "NoAuth")
+        return http_failure(kNotAllowed, endpoint, reason + "; no token overrides an ACL");
     const auto* advice = std::getenv(kTokenVariable) ? "needs another token: check" : "needs a token: set";
     return http_failure(kNotAllowed, endpoint,
                         fmt::format("{} the environment variable {} ({})", advice, kTokenVariable, reason));

@@ -186,7 +186,7 @@ std::optional<std::string> TrustedProxies::caller_address(std::string peer, std:
 void Access::update_config(const server::Config& config) {
     anonymous_role_ = anonymous_role_of(config);
     for (const auto& [role, credentials] : kGrantedRoles)
-        (config_.*credentials).token = (config.admin.*credentials).token;
+        (config_.*credentials).tokens = (config.admin.*credentials).tokens;
 }
 
 Access::Access(const server::Config& config)
@@ -301,7 +301,8 @@ std::optional<Caller> Access::authenticated(std::string_view authorization) cons
     std::optional<AccessRole> granted;
     if (equal_but_for_case("bearer", scheme)) {
         for (const auto& [role, credentials] : kGrantedRoles)
-            if (same_secret((config_.*credentials).token, given)) granted = role;
+            for (const auto& token : (config_.*credentials).tokens)
+                if (same_secret(token, given)) granted = role;
         return granted ? std::optional(token_holder(*granted)) : std::nullopt;
     }
     const bool plain = scheme == "digest";  // ZooKeeper's form: user:password, not encoded

@@ -104,7 +104,9 @@ asio::awaitable<http::Response> answer(const Router& router, Access& access, con
     auto found = router.find(request.method, request.path);
     request.body_bytes_max = std::max(http::kPlainBodyBytesMax, found.route ? found.route->file_bytes_max : 0);
     if (request.body_bytes > request.body_bytes_max)
-        co_return error_reply(413, "Refused", "the body of the request is too large");
+        co_return error_reply(
+            413, "Refused",
+            "the body of the request is too large: the limit is " + std::to_string(request.body_bytes_max) + " bytes");
     const bool probe = found.route != nullptr && found.route->is_probe;
     const bool is_public = found.route != nullptr && found.route->needs.least == AccessRole::kNobody;
     if (auto refused = access.check_site(request, is_public); refused && !probe) co_return std::move(refused->response);

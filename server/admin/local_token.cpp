@@ -59,7 +59,7 @@ server::Config with_local_token(server::Config config) {
         config.admin.local_token = false;
         return config;
     }
-    config.admin.operators.token = std::move(*token);
+    config.admin.operators.tokens[0] = std::move(*token);
     for (auto& setting : config.settings) {
         if (setting.key == "zabd.admin.operatorToken") setting = {setting.key, "***", file.string()};
     }

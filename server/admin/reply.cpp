@@ -34,7 +34,8 @@ Refusal refusal_of(wire::ErrorCode error) {
             return {409, "EphemeralOnLocalSession", "ephemeral nodes need localSessionsUpgradingEnabled=true here"};
         case kQuotaExceeded: return {409, "QuotaExceeded", "this would exceed a quota"};
         case kBadArguments: return {400, "BadArguments", "invalid path or argument"};
-        case kInvalidAcl: return {400, "InvalidACL", "the ACL is invalid"};
+        case kInvalidAcl:
+            return {400, "InvalidACL", "the ACL is invalid. The scheme auth needs a password or a certificate"};
         case kMarshallingError: return {400, "Marshalling", "the request is too large or malformed"};
         case kUnimplemented:
             return {400, "Unimplemented",

@@ -1,6 +1,5 @@
 #include "server/admin/token_files.hpp"
 
-#include "server/config/key_values.hpp"
 #include "server/monitor/server_log.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -26,7 +25,7 @@ TokenFiles::TokenFiles(boost::asio::io_context& io, server::AdminConfig& config,
 void TokenFiles::start() {
     if (files_.empty()) return;
     reader_.post([this, files = files_]() mutable {
-        for (auto& file : files) file.token = server::read_token_file(file.path);
+        for (auto& file : files) file.tokens = server::read_token_file(file.path);
         boost::asio::post(io_, [this, files = std::move(files)] {
             use(files);
             if (!files_.empty()) timer_.start(std::chrono::seconds(2), [this] { start(); });
@@ -41,12 +40,12 @@ void TokenFiles::stop() {
 
 void TokenFiles::use(const std::vector<File>& files) {
     std::vector<std::string> problems;
-    for (const auto& [role, path, token] : files) {
-        if (!token) problems.push_back(token.error().where);
-        if (!token || *token == (config_.*role).token) continue;
-        auto before = std::exchange((config_.*role).token, *token);
+    for (const auto& [role, path, tokens] : files) {
+        if (!tokens) problems.push_back(tokens.error().where);
+        if (!tokens || *tokens == (config_.*role).tokens) continue;
+        auto before = std::exchange((config_.*role).tokens, *tokens);
         if (const auto conflict = config_.token_conflict(); !conflict.empty()) {
-            (config_.*role).token = std::move(before);
+            (config_.*role).tokens = std::move(before);
             problems.push_back(path.string() + ": " + conflict);
             continue;
         }
@@ -55,7 +54,8 @@ void TokenFiles::use(const std::vector<File>& files) {
     }
     for (const auto& problem : problems)
         if (std::ranges::count(problems_, problem) == 0)
-            server::log_warning("admin: the old token stays valid: {}", problem);
+            server::log_warning("admin: the old token stays valid: {}. Correct the file, or the next start fails",
+                                problem);
     problems_ = std::move(problems);
 }
 

@@ -6,6 +6,7 @@
 #include "base/system/worker.hpp"
 #include "net/timer.hpp"
 #include "server/config/config.hpp"
+#include "server/config/key_values.hpp"
 
 #include <functional>
 #include <string>
@@ -25,7 +26,7 @@ private:
     struct File {
         server::RoleCredentials server::AdminConfig::* role;
         std::filesystem::path path;
-        Result<std::string> token{};
+        Result<server::Tokens> tokens{};
     };
     void use(const std::vector<File>& files);
 

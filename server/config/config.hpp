@@ -17,6 +17,7 @@
 #include "storage/checkpoint/writer.hpp"
 #include "storage/log/log.hpp"
 
+#include <array>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -34,12 +35,16 @@ using std::chrono::milliseconds;
 /// The admin endpoint over HTTP. Without credentials it allows no writes, and beyond loopback only health checks.
 /// What grants one role at the HTTP endpoint.
 struct RoleCredentials {
-    std::string token{};                      // secret: never printed; empty: none
+    std::array<std::string, 2> tokens{};      // secret: never printed; empty: none. The second is for a rotation
     std::filesystem::path token_file{};       // if the token is from a file
     std::vector<std::string> users{};         // "user:base64(SHA-1(user:password))"; secret
     std::vector<std::string> certificates{};  // subjects
 
-    [[nodiscard]] bool has_secrets() const { return !token.empty() || !users.empty(); }
+    [[nodiscard]] bool has_secrets() const { return !tokens[0].empty() || !users.empty(); }
+    /// Not for authentication: its time depends on the secret.
+    [[nodiscard]] bool has_token(std::string_view token) const {
+        return !token.empty() && (token == tokens[0] || token == tokens[1]);
+    }
 };
 
 struct AdminConfig {

@@ -249,12 +249,18 @@ bool readable_by_others(const std::filesystem::path& file) {
            std::filesystem::perms::none;
 }
 
-/// Reads the token from the file's only line. Messages never contain it.
-KeyOutcome set_token_file(std::string& token, std::string_view value) {
+/// Messages never contain a token.
+KeyOutcome set_token_file(Tokens& tokens, std::string_view value) {
     const std::filesystem::path file{value};
     const auto text = read_text(file);
     if (!text) return error(text.error().where);
-    auto outcome = set_token(token, trimmed(*text, " \t\r\n"));
+    constexpr std::string_view kBlanks = " \t\r\n";
+    const auto lines = trimmed(*text, kBlanks);
+    const auto first = lines.substr(0, lines.find('\n'));
+    const auto second = trimmed(lines.substr(first.size()), kBlanks);
+    if (second.contains('\n')) return error("has more than two tokens");
+    auto outcome = set_token(tokens[0], trimmed(first, kBlanks));
+    if (outcome.kind == KeyOutcome::Kind::kAccepted && !second.empty()) outcome = set_token(tokens[1], second);
     if (outcome.kind == KeyOutcome::Kind::kAccepted && readable_by_others(file)) {
         return warning("can be read by other users. Restrict it with chmod 600");
     }
@@ -296,18 +302,19 @@ KeyValue as_token(std::string& field) {
     return KeyValue{[&field](KeyInput input) { return set_token(field, input.value); }, as_text(field).show}.secret();
 }
 
-KeyValue as_token_file(std::string& token, std::filesystem::path& file) {
-    return {[&token, &file](KeyInput input) {
+KeyValue as_token_file(Tokens& tokens, std::filesystem::path& file) {
+    return {[&tokens, &file](KeyInput input) {
         file = input.value;
-        return set_token_file(token, input.value);
+        return set_token_file(tokens, input.value);
     }};
 }
 
-Result<std::string> read_token_file(const std::filesystem::path& file) {
-    std::string token;
-    const auto outcome = set_token_file(token, file.string());
-    if (token.empty()) return failure(ErrorKind::kBadConfig, file.string() + " " + outcome.text);
-    return token;
+Result<Tokens> read_token_file(const std::filesystem::path& file) {
+    Tokens tokens;
+    const auto outcome = set_token_file(tokens, file.string());
+    if (outcome.kind == KeyOutcome::Kind::kError)
+        return failure(ErrorKind::kBadConfig, file.string() + " " + outcome.text);
+    return tokens;
 }
 
 }  // namespace zabd::server

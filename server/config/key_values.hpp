@@ -10,6 +10,7 @@
 #include "base/result.hpp"
 #include "base/text.hpp"
 
+#include <array>
 #include <chrono>
 #include <cstdint>
 #include <filesystem>
@@ -169,9 +170,10 @@ struct Flag {
 [[nodiscard]] KeyValue as_digests(std::vector<std::string>& field);
 /// A bearer token for HTTP. Secret.
 [[nodiscard]] KeyValue as_token(std::string& field);
-/// The name of a file with such a token.
-[[nodiscard]] KeyValue as_token_file(std::string& token, std::filesystem::path& file);
+using Tokens = std::array<std::string, 2>;
+/// The name of a file with one such token, or with two on separate lines.
+[[nodiscard]] KeyValue as_token_file(Tokens& tokens, std::filesystem::path& file);
 /// Reads such a file again.
-[[nodiscard]] Result<std::string> read_token_file(const std::filesystem::path& file);
+[[nodiscard]] Result<Tokens> read_token_file(const std::filesystem::path& file);
 
 }  // namespace zabd::server

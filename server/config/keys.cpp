@@ -313,7 +313,7 @@ void add_ensemble_keys(KeyTable& keys, ConfigDraft& draft) {
         "how long a member without a leader [keeps its clients connected](configuration.md#hold-time-without-a-leader)",
         {.derived = true, .default_text = "half the session timeout"});
     keys.add("zabd.linearizableReads", as_bool(core.linearizable_reads),
-             "a quorum confirms every read, as after `sync`");
+             "a quorum confirms every read, as after `sync`, except in read-only mode");
     keys.add("zabd.keeperFeatureFlags", as_bool(core.keeper_flags),
              "tell ClickHouse that it may use [Keeper's operations](compatibility.md#clickhouse)");
     keys.add("zabd.log.retainMiB", as_number(config.log.retain_bytes, {.unit = "MiB"}),
@@ -352,11 +352,11 @@ void add_admin_keys(KeyTable& keys, ConfigDraft& draft) {
              "speak only [HTTPS](security.md#https)", {.restricts = true, .derived = true});
     keys.add("admin.idleTimeout", as_millis(admin.idle_timeout, {.min = kIntMin, .raised_to = 0, .property = true}),
              "ms after which a connection without a request is closed; 0: never");
-    keys.add("zabd.admin.operatorToken", as_token(admin.operators.token),
+    keys.add("zabd.admin.operatorToken", as_token(admin.operators.tokens[0]),
              "each role's token, 16 to 512 characters. Once readers have credentials, reading needs them");
-    keys.add("zabd.admin.readerToken", as_token(admin.readers.token), kAsAbove);
-    keys.add("zabd.admin.applicationToken", as_token(admin.applications.token), kAsAbove);
-    const auto token_file = [](RoleCredentials& role) { return as_token_file(role.token, role.token_file); };
+    keys.add("zabd.admin.readerToken", as_token(admin.readers.tokens[0]), kAsAbove);
+    keys.add("zabd.admin.applicationToken", as_token(admin.applications.tokens[0]), kAsAbove);
+    const auto token_file = [](RoleCredentials& role) { return as_token_file(role.tokens, role.token_file); };
     keys.add("zabd.admin.operatorTokenFile", token_file(admin.operators),
              "files with these tokens. A change needs no restart");
     keys.add("zabd.admin.readerTokenFile", token_file(admin.readers), kAsAbove);

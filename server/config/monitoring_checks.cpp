@@ -74,10 +74,13 @@ std::string AdminConfig::token_conflict() const {
             "tokens",
             higher, lower);
     };
-    if (!readers.token.empty() && readers.token == operators.token) return conflict("operator", "reader");
-    if (applications.token.empty()) return {};
-    if (applications.token == operators.token) return conflict("operator", "application");
-    return applications.token == readers.token ? conflict("application", "reader") : "";
+    for (const auto& token : readers.tokens)
+        if (operators.has_token(token)) return conflict("operator", "reader");
+    for (const auto& token : applications.tokens) {
+        if (operators.has_token(token)) return conflict("operator", "application");
+        if (readers.has_token(token)) return conflict("application", "reader");
+    }
+    return {};
 }
 
 Result<void> complete_admin(const std::string& name, ConfigDraft& draft) {

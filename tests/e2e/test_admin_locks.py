@@ -53,9 +53,9 @@ def base(connect):
     return path
 
 
-def locks_below(server, path):
+def locks_below(server, path, complete=True):
     status, body = server.get(f"{API}?below={urllib.parse.quote(path)}")
-    assert status == 200 and body["complete"] is True
+    assert status == 200 and body["complete"] is complete
     return body["locks"]
 
 
@@ -215,7 +215,7 @@ def test_what_the_caller_may_not_read_is_not_shown(server, connect, base):
     client.create(f"{base}/hidden/_c_{uuid.uuid4()}-lock-", b"x", ephemeral=True, sequence=True)
     client.create(f"{base}/shown")
     client.create(f"{base}/shown/_c_{uuid.uuid4()}-lock-", b"secret", acl=only_ben, ephemeral=True, sequence=True)
-    locks = locks_below(server, base)
+    locks = locks_below(server, base, complete=False)
     assert [lock["path"] for lock in locks] == [f"{base}/shown"]
     assert [entry["data"] for entry in locks[0]["holders"]] == [None]
 

@@ -91,6 +91,8 @@ def test_an_answer_says_that_acls_have_shortened_it(server):
                      "watches?below=/{}/app/job", "audit?path=/{}/app/job"):
             answer = server.http("GET", "/api/v1/" + path.format(name), token=READER)
             assert (answer.status, "hidden_by_acls" in answer.lines()[-1]) == (200, name == "shut"), path
+        with server.stream(f"/api/v1/events?path=/{name}/app", token=READER) as stream:
+            assert ("X-Zabd-Hidden-By-Acls" in stream.headers) == (name == "shut")
     said = subprocess.run([os.environ["ZABCTL_BINARY"], "--server", server.address, "locks", "/shut"], text=True,
                           env={**os.environ, "ZABD_TOKEN": OPERATOR}, capture_output=True, timeout=SECONDS)
     assert (said.returncode, said.stdout) == (0, "no visible locks\n") and "ACLs hide" in said.stderr
@@ -107,11 +109,18 @@ def test_a_changed_token_file_counts_also_on_an_open_connection(tmp_path):
     file.write_text(APPLICATION)
     with admin_server(tmp_path / "server", {"zabd.admin.applicationTokenFile": file}) as server:
         connection = http.client.HTTPConnection(server.host, server.admin_port, timeout=SECONDS)
-        for unfit, warning in (("short", "is not a token"), (OPERATOR, "are equal")):
+        for unfit, warning in (("short", "is not a token"), (f"{new}\n{OPERATOR}", "are equal"),
+                               (3 * f"{new}\n", "more than two")):
             file.write_text(unfit)
             server.await_in_log(f"the old token stays valid: .*{warning}")
             assert status_with(APPLICATION) == 200
-        file.write_text(new + "\r\n")
+        file.write_text(f"{APPLICATION}\r\n{new}\r\n")
         eventually(lambda: status_with(new) == 200)
-        assert status_with(APPLICATION) == 401
+        assert (status_with(APPLICATION), status_with("")) == (200, 401)
+        with server.stream("/api/v1/events?path=/", token=APPLICATION) as stream:
+            file.write_text(new)
+            eventually(lambda: status_with(APPLICATION) == 401)
+            Owner(server).done(server, "POST", "tree/later")
+            assert b"/later" not in stream.read()
+        assert (status_with(new), status_with("")) == (200, 401)
         assert new not in server.log_text()

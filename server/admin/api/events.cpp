@@ -72,6 +72,10 @@ std::string_view event_name(core::NodeEvent::Type type) {
     return type == kCreated ? "created" : type == kDeleted ? "deleted" : type == kChildren ? "children" : "changed";
 }
 
+bool is_valid_token(const server::AdminConfig& admin, std::string_view token) {
+    return admin.operators.has_token(token) || admin.readers.has_token(token) || admin.applications.has_token(token);
+}
+
 /// The state of one event stream. Whatever it reports wakes its request.
 class EventStream {
 public:
@@ -88,6 +92,9 @@ public:
                                                                    [this](const auto& events) { queue(events); });
         }
         memory_->keep(own_bytes_);
+        const std::string_view authorization = call.request.header("authorization");
+        const auto token = authorization.substr(authorization.find_last_of(" \t") + 1);
+        if (is_valid_token(services.config.admin, token)) token_ = token;
     }
     EventStream(const EventStream&) = delete;
     EventStream& operator=(const EventStream&) = delete;
@@ -114,11 +121,14 @@ public:
             memory_->reset(own_bytes_ + queued_bytes_);
             if (exchange_.must_answer() || (!sample_entry_ && exchange_.hung_up())) co_return;
             co_await exchange_.wait_until(written + kSilenceMax);
+            if (!token_.empty() && !is_valid_token(services_.config.admin, token_)) co_return;
             spacing.expires_at(written + kEventSpacing);
             if (Clock::now() < spacing.expiry()) co_await spacing.async_wait(kAsValue);
             co_await collect();
         }
     }
+
+    [[nodiscard]] bool hidden_by_acls() const { return hidden_by_acls_; }
 
 private:
     void add(std::string_view event, const json& data) {
@@ -195,6 +205,7 @@ private:
             return errors;
         };
         const auto errors = co_await ask(services_.queries, query);
+        hidden_by_acls_ = std::ranges::count(errors, wire::ErrorCode::kNoAuth) != 0;
         auto next = errors.begin();
         for (auto& [path, node] : nodes_) {
             const auto error = *next++;
@@ -223,6 +234,8 @@ private:
     std::shared_ptr<http::Reservation> memory_;
     std::size_t own_bytes_ = 0;
     std::vector<wire::Id> identities_;
+    std::string token_;  // the caller's, if any: the stream ends when it is revoked
+    bool hidden_by_acls_ = false;
     std::map<std::string, Node> nodes_;
     std::vector<std::shared_ptr<const NodeEvents>> queued_;
     std::size_t queued_bytes_ = 0;
@@ -259,6 +272,7 @@ asio::awaitable<http::Response> get_events(Services& services, Call call) {
     co_await stream->collect();
     http::Response response;
     response.content_type = "text/event-stream";
+    if (stream->hidden_by_acls()) response.headers.emplace_back("X-Zabd-Hidden-By-Acls", "true");
     response.stream = [permit, stream](http::Stream& out) { return stream->run(out); };
     co_return response;
 }

@@ -134,7 +134,9 @@ private:
             if (outcome != kLookAgain) co_return false;
             const auto change = co_await ask(services_.queries, last_change);
             if (!change && change.error() != wire::ErrorCode::kNoNode)
-                throw RequestFailed{error_reply(change.error(), path_)};
+                throw RequestFailed{error_reply(403, "NoAuth",
+                                                paths.front() + ": the caller may not read this contender. Release the "
+                                                                "lock, or the session stays in the queue")};
             if (!change || *change != seen.value_or(*change)) co_return true;
             seen = *change;
         }

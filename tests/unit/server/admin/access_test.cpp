@@ -23,8 +23,8 @@ server::Config open_config() { return {}; }
 
 server::Config guarded_config() {
     server::Config config;
-    config.admin.operators.token = kOperatorToken;
-    config.admin.readers.token = kReaderToken;
+    config.admin.operators.tokens[0] = kOperatorToken;
+    config.admin.readers.tokens[0] = kReaderToken;
     config.admin.operators.users = {kAnn};
     config.admin.readers.users = {kBen};
     config.core.authentication.super_digest = kSuper;
@@ -175,9 +175,9 @@ TEST_CASE("reading is closed by readers' credentials and by an address that othe
     const bool readers = (given & 3u) != 0;
     server::Config config;
     config.admin.address = address;
-    if ((given & 1u) != 0) config.admin.readers.token = kReaderToken;
+    if ((given & 1u) != 0) config.admin.readers.tokens[0] = kReaderToken;
     if ((given & 2u) != 0) config.admin.readers.users = {kBen};
-    if ((given & 4u) != 0) config.admin.operators.token = kOperatorToken;
+    if ((given & 4u) != 0) config.admin.operators.tokens[0] = kOperatorToken;
     if ((given & 8u) != 0) config.admin.operators.users = {kAnn};
     if ((given & 16u) != 0) config.core.authentication.super_digest = kSuper;
     CAPTURE(address, given);

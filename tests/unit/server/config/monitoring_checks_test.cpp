@@ -84,9 +84,9 @@ TEST_CASE("keys for seeing into a server", "[server][config]") {
         {"admin.serverAddress = [::1]", [](auto& got) { return got.admin.address == "::1"; }},
         {"admin.commandURL=/zk/commands", [](auto& got) { return got.admin.command_url == "/zk/commands"; }},
         {std::string("zabd.admin.operatorToken=") + kToken,
-         [](auto& got) { return got.admin.operators.token == kToken && got.admin.has_credentials(); }},
+         [](auto& got) { return got.admin.operators.tokens[0] == kToken && got.admin.has_credentials(); }},
         {std::string("zabd.admin.readerToken=") + kToken,
-         [](auto& got) { return got.admin.readers.token == kToken && got.admin.has_credentials(); }},
+         [](auto& got) { return got.admin.readers.tokens[0] == kToken && got.admin.has_credentials(); }},
         {"admin.idleTimeout=-1", [](auto& got) { return got.admin.idle_timeout.count() == 0; }},
         {"zabd.admin.operators=" + users,
          [](auto& got) { return got.admin.operators.users == Strings{"ann:" + kHash, "bob:" + kHash}; }},
@@ -222,7 +222,7 @@ TEST_CASE("a token can have a file of its own", "[server][config]") {
     const TokenFile file{std::string(kToken) + "\n"};
     const auto line = "zabd.admin.operatorTokenFile=" + file.path().string();
     const auto config = parsed_keys(line);
-    CHECK(config.admin.operators.token == kToken);
+    CHECK(config.admin.operators.tokens[0] == kToken);
     CHECK(config.warnings.empty());
     CHECK(setting(config, "zabd.admin.operatorToken").value == "***");
     CHECK(setting(config, "zabd.admin.operatorToken").source == "zoo.cfg:3");
