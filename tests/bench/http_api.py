@@ -59,10 +59,12 @@ class Contestant(abc.ABC):
 
     def text_of(self, request: Request) -> str:
         fields = {"Host": harness.HOST, "Content-Length": len(request[2]), **self.headers}
-        return "\r\n".join([f"{request[0]} {request[1]} HTTP/1.1", *(f"{k}: {v}" for k, v in fields.items()), "", request[2]])
+        return "\r\n".join([f"{request[0]} {request[1]} HTTP/1.1", *(f"{k}: {v}" for k, v in fields.items()),
+                            "", request[2]])
 
     def cpu_seconds(self) -> float:
-        return sum(int(task.read_text().split()[0]) for task in pathlib.Path(f"/proc/{self.pid}").glob("task/*/schedstat")) / 1e9
+        return sum(int(task.read_text().split()[0])
+                   for task in pathlib.Path(f"/proc/{self.pid}").glob("task/*/schedstat")) / 1e9
 
     def resident_kib(self) -> float:
         return int(pathlib.Path(f"/proc/{self.pid}/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE") / 1024
@@ -122,7 +124,7 @@ def watchers(server: Contestant, count: int) -> Iterator[list[socket.socket]]:
             links.append(ends.enter_context(socket.create_connection((harness.HOST, server.port))))
             with contextlib.suppress(ConnectionError):
                 links[-1].sendall(request)
-        time.sleep(count / 2000 + random.uniform(0.1, 0.2))     # until they wait, and at any phase of a server that polls
+        time.sleep(count / 2000 + random.uniform(0.1, 0.2))     # until they wait; at any phase of a polling server
         yield links
 
 
@@ -165,8 +167,9 @@ def report_crowd(server: Zabd, count: int) -> None:
         delays = wake(server, links)
         reader.kill()
         reader.join()
-    print(f"zabd with {count:,} watchers: {each_kib:.0f} KiB each, and {idle_percent:.1f}% of a processor while they wait. "
-          f"{len(delays):,} are served within {max(delays):.0f} ms; the longest read meanwhile takes {longest_ms.value:.1f} ms.\n")
+    print(f"zabd with {count:,} watchers: {each_kib:.0f} KiB each, and {idle_percent:.1f}% of a processor "
+          f"while they wait. {len(delays):,} are served within {max(delays):.0f} ms; "
+          f"the longest read meanwhile takes {longest_ms.value:.1f} ms.\n")
 
 
 def measure(server: Contestant, seconds: int, with_crowd: bool) -> Iterator[tuple[str, float]]:
@@ -195,7 +198,8 @@ def main() -> None:
         directory = pathlib.Path(ends.enter_context(tempfile.TemporaryDirectory(dir="/var/tmp")))
         zabd = Zabd(ends, directory / "zabd", arguments.zabd or harness.zabd_binary())
         servers = {"zabd": zabd, "etcd": Etcd(ends, directory / "etcd"),
-                   "zabd 0.5.0": Zabd(ends, directory / "earlier", arguments.earlier or releases.program_of("0.5.0", "--optimized"))}
+                   "zabd 0.5.0": Zabd(ends, directory / "earlier",
+                                      arguments.earlier or releases.program_of("0.5.0", "--optimized"))}
         for server in servers.values():
             server.ask(server.write)
         report_crowd(zabd, arguments.watchers)

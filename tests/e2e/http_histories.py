@@ -41,7 +41,8 @@ class HttpClient(Client):
 
     def _send(self, call: Call) -> Any:
         def ask(method: str, path: str, headers: dict[str, str] | None = None, body: bytes | None = None) -> Any:
-            return self._rng.choice(self._members).http(method, f"/api/v1/{path}", headers, body, timeout=PATIENCE_SECONDS)
+            return self._rng.choice(self._members).http(method, f"/api/v1/{path}", headers, body,
+                                                        timeout=PATIENCE_SECONDS)
 
         if call.op == "read":
             return ask("GET", f"raw{call.key}{self._query}", self._headers)

@@ -24,7 +24,8 @@ def server(tmp_path_factory):
 def ask(server):
     """{} in the path is a node of this test, which exists."""
     def request(method, path, body=None, match=None, none_match=None):
-        return server.http(method, "/api/v1/" + path.format(name), {"If-Match": match, "If-None-Match": none_match}, body)
+        return server.http(method, "/api/v1/" + path.format(name),
+                           {"If-Match": match, "If-None-Match": none_match}, body)
 
     name = f"n{next(numbers)}"
     assert request("PUT", "raw/{}", b"0").status == 201

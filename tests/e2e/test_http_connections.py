@@ -83,7 +83,8 @@ def test_a_client_with_tls_is_told_to_connect_again(tmp_path, certificates):
 def test_a_program_keeps_its_connection(server, tmp_path, program):
     url, said = f"http://{server.host}:{server.admin_port}{CREATE}", tmp_path / "said"
     command = ["curl", "--silent", "--noproxy", "*", "--data", SEQUENTIAL, f"{url}[1-10000000]-",
-               "--write-out", "%{stderr}%{http_code} %{num_connects}\n", *(f"-H{name}: {HEADERS[name]}" for name in HEADERS)]
+               "--write-out", "%{stderr}%{http_code} %{num_connects}\n",
+               *(f"-H{name}: {HEADERS[name]}" for name in HEADERS)]
     if program == "go":
         command = [tmp_path / "client", url, OPERATOR]
         harness.run("go", "build", "-o", command[0], pathlib.Path(__file__).with_name("clients") / "keep_alive.go",
@@ -100,7 +101,8 @@ def test_a_program_keeps_its_connection(server, tmp_path, program):
 @pytest.mark.full
 def test_nginx_keeps_its_connection(server, tmp_path):
     def callers():
-        lines = subprocess.check_output(["ss", "-Htn", "state", "established", f"sport = {server.admin_port}"], text=True)
+        lines = subprocess.check_output(["ss", "-Htn", "state", "established", f"sport = {server.admin_port}"],
+                                        text=True)
         return [line.split()[3] for line in lines.splitlines()]
 
     class BelowPrefix(http.client.HTTPConnection):
@@ -119,7 +121,8 @@ def test_nginx_keeps_its_connection(server, tmp_path):
 def test_a_hot_restart_answers_those_who_wait(server):
     holder, waiter = Owner(server), Owner(server)
     holder.done(server, "POST", "locks/lock")
-    with getting(server, "raw/flag?after=absent&wait_ms=600000") as poll, waiter.waiting(server, "locks/lock") as wait, \
+    with getting(server, "raw/flag?after=absent&wait_ms=600000") as poll, \
+            waiter.waiting(server, "locks/lock") as wait, \
             server.stream("/api/v1/events?server=false") as stream:
         await_waiting(server, 3)
         queue = children(server, "/lock")
@@ -180,5 +183,6 @@ def test_the_idle_timeout_is_that_of_zookeepers_key(tmp_path):
 def test_a_client_that_sends_far_too_much_reads_why(server, chunked):
     pieces = 200 * [bytes(1 << 20)]
     with contextlib.closing(http.client.HTTPConnection(server.host, server.admin_port, SECONDS)) as connection:
-        connection.request("PUT", "/api/v1/raw/a", pieces, HEADERS if chunked else {**HEADERS, "Content-Length": 200 << 20})
+        connection.request("PUT", "/api/v1/raw/a", pieces,
+                           HEADERS if chunked else {**HEADERS, "Content-Length": 200 << 20})
         assert connection.getresponse().status == 413

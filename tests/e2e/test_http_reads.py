@@ -14,7 +14,8 @@ from mixed import needs_java
 from split import SplitEnsemble
 from waiting import eventually
 
-STATE = ("raw/a?", "tree/a?", "tree?recursive=true&", "tree?search=a&", "tree?size=true&", "locks?", "sessions?", "limits?")
+STATE = ("raw/a?", "tree/a?", "tree?recursive=true&", "tree?search=a&", "tree?size=true&",
+         "locks?", "sessions?", "limits?")
 UNAVAILABLE = (503, "NotServing")
 
 

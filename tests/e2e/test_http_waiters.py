@@ -64,5 +64,6 @@ def test_a_long_poll_ends_when_its_caller_hangs_up_or_may_no_longer_read(server)
         with getting(server, f"tree/a?after={mark}&wait_ms=600000"):
             await_waiting(server, 2)
         await_waiting(server, 1)
-        server.http("PUT", "/api/v1/acl/a", body={"acl": [{"scheme": "ip", "id": "10.0.0.1", "perms": "r"}], "version": -1})
+        server.http("PUT", "/api/v1/acl/a",
+                    body={"acl": [{"scheme": "ip", "id": "10.0.0.1", "perms": "r"}], "version": -1})
         assert refusal(answer_on(poll)) == (403, "NoAuth")

@@ -27,7 +27,8 @@ def test_certificates_have_roles(certificates: Certificates, tmp_path: pathlib.P
     with admin_server(tmp_path, {**secure_settings(certificates), **settings}, tokens=False) as server:
         assert "x509:CN=ann" in curl(certificates, ann, server.admin_port, "/api/v1/whoami")
         assert "reader" in curl(certificates, certificates.app, server.admin_port, "/api/v1/whoami")
-        assert "application" in curl(certificates, certificates.authority.issue("job"), server.admin_port, "/api/v1/whoami")
+        assert "application" in curl(certificates, certificates.authority.issue("job"), server.admin_port,
+                                     "/api/v1/whoami")
         for own in (None, certificates.stranger):
             assert curl(certificates, own, server.admin_port, "/api/v1/whoami") == ""
         for own, status in ((certificates.app, 403), (ann, 202)):

@@ -12,7 +12,7 @@ async function responsesOf(page) {
 
 test('a second visit fetches no script or style', async ({ at, page }) => {
     await at('');
-    await page.goto('about:blank');
+    await page.goto(new URL('/livez', page.url()).href);
     await at('');
     const files = await page.evaluate(() =>
         performance.getEntriesByType('resource').filter(({ name }) => /\.(js|css)$/.test(name)).map((one) => one.transferSize),
