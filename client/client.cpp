@@ -12,6 +12,7 @@
 #include <boost/asio/system_executor.hpp>
 #include <boost/asio/this_coro.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -70,7 +71,7 @@ Handle::Handle(Weak engine) : engine_(std::move(engine)) {}
 
 RequestMaker Handle::maker() const {
     const auto engine = engine_.lock();
-    return RequestMaker(engine ? engine->chroot() : std::string());
+    return engine ? RequestMaker(engine->chroot(), engine->default_acl()) : RequestMaker("");
 }
 
 template <class Signature>
@@ -131,7 +132,16 @@ asio::awaitable<Twins> Handle::create_twins(const std::string& path, const std::
 }
 
 asio::awaitable<void> Handle::ensure_path(std::string path, const CreateOptions& options) const {
-    return make_path(alive(), std::move(path), options.mode, options.acl ? *options.acl : open_acl());
+    const auto engine = alive();
+    const auto* acl = options.acl ? options.acl : engine->default_acl().get();
+    return make_path(engine, std::move(path), options.mode, acl ? *acl : open_acl(),
+                     acl ? PathEnd::kNode : PathEnd::kParent);
+}
+
+asio::awaitable<void> Handle::ensure_parent(std::string_view path, const CreateOptions& options) const {
+    const auto engine = alive();
+    const auto parent = path.substr(0, std::max<std::size_t>(path.rfind('/'), 1));
+    return make_path(engine, std::string(parent), options.mode, engine->acl_of(options), PathEnd::kParent);
 }
 
 asio::awaitable<Watch> Handle::watch(std::string path, bool recursive, std::size_t capacity) const {
@@ -186,6 +196,13 @@ Handle::executor_type Handle::get_executor() const {
 }
 void Handle::drop_connection() const {
     if (const auto engine = engine_.lock()) engine->drop_connection();
+}
+void Handle::report(const Failure& failure) const {
+    if (const auto engine = engine_.lock()) engine->report(failure);
+}
+std::shared_ptr<void> Handle::keeper_of(const std::string& path,
+                                        const std::function<std::shared_ptr<void>()>& make) const {
+    return alive()->keepers().find_or_make(path, make);
 }
 void Handle::add_grants(int count) const {
     if (const auto engine = engine_.lock()) engine->grants() += count;

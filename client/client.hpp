@@ -63,6 +63,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <exception>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -165,8 +166,13 @@ public:
     boost::asio::awaitable<Twins> create_twins(const std::string& path, const std::string& twin_name,
                                                std::string data = {}, const CreateOptions& options = {},
                                                std::optional<CreateMode> twin_mode = {}) const;
-    /// Creates the node and its missing ancestors without data, with the ACL and the mode of `options`: kPersistent or
-    /// kContainer. The nodes of the chroot are always persistent. Existing nodes stay as they are.
+    /// Creates the missing ancestors of a node that is to get the ACL of `options`. They have no data, and the mode of
+    /// `options`: kPersistent or kContainer. The nodes of the chroot are always persistent. They get that ACL, unless
+    /// it would shut this client out or open a protected subtree. Then they inherit the protection of their parent.
+    [[nodiscard]] boost::asio::awaitable<void> ensure_parent(std::string_view path,
+                                                             const CreateOptions& options = {}) const;
+    /// The same, and creates the node too. If there is an ACL or a default one, the node gets it in any case. Existing
+    /// nodes stay as they are.
     boost::asio::awaitable<void> ensure_path(std::string path, const CreateOptions& options = {}) const;
 
     /// Replaces the data. The result is the new Stat. Errors: kNoNode, kBadVersion.
@@ -354,7 +360,15 @@ public:
     /// Closes the connection as if the network had failed; the client then reconnects. For tests, and to move the
     /// client to another server.
     void drop_connection() const;
-    /// For the recipes, which count here the locks, leases and leaderships that this client holds.
+
+    // --- for the recipes ---
+
+    /// Passes it to Options::on_background_error.
+    void report(const Failure& failure) const;
+    /// The object that keeps this client's node at `path`. If none lives, `make` makes it.
+    [[nodiscard]] std::shared_ptr<void> keeper_of(const std::string& path,
+                                                  const std::function<std::shared_ptr<void>()>& make) const;
+    /// Counts the locks, leases and leaderships that this client holds.
     void add_grants(int count) const;
     [[nodiscard]] bool holds_grants() const;
 

@@ -95,6 +95,8 @@ public:
                                                              std::move(work), *value_));
         }
     }
+    /// For code that runs on the thread.
+    [[nodiscard]] T& value() const { return *value_; }
     [[nodiscard]] const std::shared_ptr<ClientThread>& thread() const { return thread_; }
 
 private:

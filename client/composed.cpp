@@ -2,6 +2,7 @@
 
 #include "client/as_value.hpp"
 #include "client/engine.hpp"
+#include "client/parent_acl.hpp"
 #include "client/random_id.hpp"
 #include "client/request_description.hpp"
 #include "client/typed_call.hpp"
@@ -61,7 +62,7 @@ public:
                     ProtectedName form)
         : engine_(std::move(engine)),
           guid_(new_guid(form)),
-          acl_(options.acl ? *options.acl : open_acl()),
+          acl_(engine_->acl_of(options)),
           options_(options),
           description_{.op = wire::OpCode::kCreate, .path = engine_->chroot() + path} {
         const auto slash = path.rfind('/') + 1;
@@ -170,6 +171,7 @@ private:
         for (;;) {
             auto [error, found] = co_await self.find(Millis(0));
             if (!error) error = co_await self.remove(found);
+            if (error == Errc::kNoAuth) self.engine_->report(failure_at("remove " + self.path_, error));
             if (!is_retryable(error) || self.engine_->protocol().terminated()) co_return;
             pause.expires_after(kOrphanRetryPause);
             co_await pause.async_wait(kAsValue);
@@ -197,6 +199,55 @@ asio::awaitable<Created> node_of(asio::awaitable<Twins> creation) {
     co_return std::move(created.node);
 }
 
+/// Creates the nodes of a path, one at a time. Its paths include the chroot.
+class PathMaker {
+public:
+    PathMaker(std::shared_ptr<Engine> engine, CreateMode mode, AclList acl)
+        : engine_(std::move(engine)), mode_(mode), acl_(std::move(acl)) {}
+
+    [[nodiscard]] asio::awaitable<error_code> create_node(std::string path) const {
+        return create(std::move(path), acl_);
+    }
+
+    [[nodiscard]] asio::awaitable<error_code> create_parent(std::string path) const {
+        auto read = maker_.get_acl(path.substr(0, std::max<std::size_t>(path.rfind('/'), 1)), {});
+        read.after_sync = true;
+        const auto [unread, above] = co_await send_request<NodeAcl>(engine_, std::move(read));
+        if (unread && unread != Errc::kNoAuth) co_return unread;
+        const auto inherited = unread ? creator_acl() : inherited_acl(above.acl);
+        if (acl_ != inherited && (!is_open(acl_) || is_open(inherited))) {
+            const auto error = co_await try_with_child(path);
+            if (!error) co_return co_await create_node(path);
+            if (error != Errc::kNoAuth) co_return error;
+        }
+        const auto error = co_await create(path, inherited);
+        if (error != Errc::kInvalidAcl) co_return error;
+        co_return co_await create(path, without_creator(inherited));
+    }
+
+private:
+    [[nodiscard]] asio::awaitable<error_code> create(std::string path, AclList acl) const {
+        const CreateOptions options{.mode = path.size() > engine_->chroot().size() ? mode_ : CreateMode::kPersistent,
+                                    .acl = &acl};
+        const auto [error, created] = co_await send_request<Created>(engine_, maker_.create(path, {}, options));
+        co_return error;
+    }
+
+    /// Only the server knows whether an ACL matches this client. So this is a dry run: its last operation must fail.
+    [[nodiscard]] asio::awaitable<error_code> try_with_child(std::string path) const {
+        const auto child = path + "/_";
+        Multi trial;
+        trial.create(path, {}, {.acl = &acl_}).create(child).check(child, 1);
+        const auto [error, results] = co_await send_request<std::vector<MultiResult>>(engine_, maker_.multi(trial, {}));
+        co_return error == Errc::kBadVersion ? error_code() : error;
+    }
+
+    std::shared_ptr<Engine> engine_;
+    RequestMaker maker_{""};
+    CreateMode mode_;
+    AclList acl_;
+};
+
 }  // namespace
 
 // These two are not coroutines, because the ACL that the options point to must be read during the call.
@@ -213,23 +264,23 @@ asio::awaitable<Twins> protected_twins(std::shared_ptr<Engine> engine, const std
     return ProtectedCreate::run(std::move(create), std::move(data));
 }
 
-asio::awaitable<void> make_path(std::shared_ptr<Engine> engine, std::string path, CreateMode mode, AclList acl) {
+asio::awaitable<void> make_path(std::shared_ptr<Engine> engine, std::string path, CreateMode mode, AclList acl,
+                                PathEnd last) {
     const RequestMaker below_chroot(engine->chroot());
     const auto [unknown, stat] = co_await send_request<std::optional<Stat>>(engine, below_chroot.exists(path, {}));
     const RequestDescription asked{.op = wire::OpCode::kCreate, .path = engine->chroot() + path};
-    if (unknown) fail(*engine, asked, unknown);
+    if (unknown && unknown != Errc::kNoAuth) fail(*engine, asked, unknown);
     if (mode != CreateMode::kPersistent && mode != CreateMode::kContainer) fail(*engine, asked, Errc::kBadArguments);
     if (stat) co_return;
     // Go up to the first ancestor that exists (the chroot's own nodes included), then down again. So the client sends
     // no request for higher nodes, which it may have no permission for.
     const auto full_path = engine->chroot() + (path == "/" ? "" : path);
-    const RequestMaker from_root("");
+    const PathMaker maker(engine, mode, std::move(acl));
     auto end = full_path.size();
     for (;;) {
-        const CreateOptions options{.mode = end > engine->chroot().size() ? mode : CreateMode::kPersistent,
-                                    .acl = &acl};
-        const auto [error, created] =
-            co_await send_request<Created>(engine, from_root.create(full_path.substr(0, end), {}, options));
+        const bool is_node = last == PathEnd::kNode && end == full_path.size();
+        auto creation = is_node ? maker.create_node(full_path) : maker.create_parent(full_path.substr(0, end));
+        const auto error = co_await std::move(creation);
         if (error == Errc::kConnectionLoss) continue;  // created or not: the next attempt shows it
         const auto above = full_path.rfind('/', end - 1);
         if (error == Errc::kNoNode && above != 0) {

@@ -19,8 +19,12 @@ boost::asio::awaitable<Twins> protected_twins(std::shared_ptr<Engine> engine, co
                                               const std::string& twin_name, std::string data,
                                               const CreateOptions& options, CreateMode twin_mode);
 
-/// Client::ensure_path().
-boost::asio::awaitable<void> make_path(std::shared_ptr<Engine> engine, std::string path, CreateMode mode, AclList acl);
+/// Whether the last node of a path gets the given ACL, or is a parent like those above it.
+enum class PathEnd : std::uint8_t { kNode, kParent };
+
+/// Client::ensure_path() and ensure_parent().
+boost::asio::awaitable<void> make_path(std::shared_ptr<Engine> engine, std::string path, CreateMode mode, AclList acl,
+                                       PathEnd last = PathEnd::kNode);
 
 /// Resets the sequence counter of a node.
 /// Replaces a node without children by a persistent one with its data and ACL, in one transaction. Does nothing if

@@ -32,6 +32,8 @@ public:
     void established(State state, SessionId session, Millis timeout);
     /// Call it before the calls of that connection are completed, because their errors quote the cause.
     void lost(const std::string& why);
+    /// The server refuses the client, which has `seen` a later zxid. Later failures do not replace this cause.
+    void behind(const Host& host, Zxid zxid, Zxid seen);
     /// Call it whenever a connection ends.
     void disconnected() { server_.set({}); }
     /// Call it after lost(), once the number of retried requests is known.
@@ -54,6 +56,7 @@ private:
     const HostRotation& rotation_;
     Published<std::string> server_;
     Published<std::string> error_;
+    bool behind_ = false;
     Count connections_, refused_, lost_;
 };
 

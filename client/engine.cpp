@@ -1,5 +1,6 @@
 #include "client/engine.hpp"
 
+#include "base/text.hpp"
 #include "base/time.hpp"
 #include "client/as_value.hpp"
 #include "client/completion.hpp"
@@ -15,6 +16,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdio>
 #include <optional>
 #include <random>
 #include <utility>
@@ -51,6 +53,7 @@ std::optional<std::string> find_config_error(std::string_view connection_string,
 Engine::Engine(Executor executor, std::string_view connection_string, const Options& options)
     : executor_(asio::make_strand(executor)),
       options_(options),
+      default_acl_(options.default_acl.empty() ? nullptr : std::make_shared<AclList>(options.default_acl)),
       servers_(connection_string),
       target_(ConnectionString::parse(connection_string).value_or(ConnectionString())),
       protocol_(options, target_.chroot),
@@ -219,6 +222,18 @@ Session Engine::resumable_session() {
     return session;
 }
 
+void Engine::report(const Failure& failure) const {
+    asio::post(executor_, [self = shared_from_this(), failure] {
+        const auto& options = self->options_;
+        try {
+            if (options.on_background_error) return options.on_background_error(failure);
+            std::fprintf(stderr, "zabd: %s\n", printable(failure.what()).c_str());
+        } catch (...) {
+            report_callback_error(options.on_callback_error, "Options::on_background_error");
+        }
+    });
+}
+
 void Engine::drop_waiting() {
     if (ended_) return;
     const auto waiters = waiters_.take_calls();
@@ -251,12 +266,31 @@ asio::awaitable<void> Engine::keep_connected() {
         after_input();
         // A server that accepts the connection but does not reply is as useless as one that does not accept it.
         co_await dialer_.pause(timeout);
+        const bool refused = !dialer_.up() && !established_ && !protocol_.terminated();
+        if (refused && protocol_.last_zxid() != Zxid() && !options_.open_socket && refusals_.add(text_of(host), now()))
+            asio::co_spawn(
+                executor_, [self = shared_from_this(), host] { return self->explain_refusal(host); }, asio::detached);
         if (dialer_.up() && !protocol_.established()) lose_connection("no reply to the connect request");
         while (dialer_.up()) co_await dialer_.pause(kProbePauseMax);
+        if (established_) refusals_.clear();
     }
     // Calls may still wait for events of a Watch. drop_waiting() releases them when this coroutine is destroyed.
     while (protocol_.state() != State::kClosed) co_await dialer_.pause(kProbePauseMax);
     ended_ = true;
+}
+
+/// Starting afresh does no harm if the server merely lags: the new session comes after all that its ensemble has committed.
+asio::awaitable<void> Engine::explain_refusal(Host host) {
+    const auto seen = protocol_.last_zxid();
+    auto question = send_four_letter_word(host, "srvr", options_.connect_timeout, options_.tls);
+    const auto answer = co_await std::move(question);
+    const auto zxid = zxid_if_behind(answer.text, seen);
+    if (!zxid || protocol_.established() || protocol_.terminated() || protocol_.last_zxid() != seen) co_return;
+    report_.behind(host, *zxid, seen);
+    if (!options_.accept_older_state || now() < protocol_.session_deadline()) co_return;
+    disconnect();
+    protocol_.start_afresh();
+    after_input();
 }
 
 void Engine::lose_connection(const std::string& why) {

@@ -22,7 +22,9 @@
 #include "client/members_watch.hpp"
 #include "client/process.hpp"
 #include "client/protocol.hpp"
+#include "client/refusals.hpp"
 #include "client/waiters.hpp"
+#include "client/weak_registry.hpp"
 
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -81,6 +83,14 @@ public:
     [[nodiscard]] Millis limit_of(Millis asked) const { return asked > Millis(0) ? asked : options_.operation_timeout; }
     [[nodiscard]] Counters counters() const;
     [[nodiscard]] std::atomic<int>& grants() { return grants_; }
+    [[nodiscard]] WeakRegistry& keepers() { return keepers_; }
+    /// Null if the options have none.
+    [[nodiscard]] const std::shared_ptr<const AclList>& default_acl() const { return default_acl_; }
+    [[nodiscard]] const AclList& acl_of(const CreateOptions& options) const {
+        return options.acl ? *options.acl : default_acl_ ? *default_acl_ : open_acl();
+    }
+    /// See Handle::report().
+    void report(const Failure& failure) const;
     /// Why the client cannot be used any more; no error if it can.
     [[nodiscard]] std::error_code end_reason() const;
     /// Whether this process was forked after the client had begun to connect, and is no daemon that continues it.
@@ -96,6 +106,7 @@ private:
 
     boost::asio::awaitable<void> keep_connected();
     boost::asio::awaitable<void> look_for_quorum();
+    boost::asio::awaitable<void> explain_refusal(Host host);
     void follow_members();
     void move_when_answered();
 
@@ -122,12 +133,14 @@ private:
     ProcessOwner owner_;
     Executor executor_;
     Options options_;
+    std::shared_ptr<const AclList> default_acl_;
     std::string servers_;
     std::error_code config_error_;  // set if the connection string is invalid
     ConnectionString target_;       // without hosts if the connection string is invalid
     Protocol protocol_;
     HostRotation rotation_;
     ConnectionReport report_;
+    Refusals refusals_;
     Dialer dialer_;
     std::shared_ptr<MembersWatch> members_watch_;  // with Options::follow_members only
     Move move_ = Move::kNone;
@@ -139,6 +152,7 @@ private:
     Instant timer_at_ = Instant::max();
     std::atomic<SessionId> resumable_ = SessionId::kNone;
     std::atomic<int> grants_ = 0;
+    WeakRegistry keepers_;
     bool established_ = false;  // the server has replied to the connect request, and this has been logged
     bool ended_ = false;        // keep_connected() has ended normally, after the client was closed
     bool write_waits_ = false;  // until the socket is writable again

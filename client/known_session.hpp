@@ -3,8 +3,8 @@
 // Effects   none.
 // Threads   get() and last_zxid() are thread-safe.
 //
-// - The last zxid only grows, and outlives the session. So the client never accepts a server that is behind what it has
-//   seen.
+// - The last zxid only grows, and outlives the session. So the client accepts no server that is behind what it has
+//   seen, until forget_zxid().
 // - A session that a read-only server has made is known to no other server, so it is not resumed.
 #pragma once
 
@@ -30,6 +30,7 @@ public:
     /// A server has granted a session. `state` is the client's state before this reply.
     void granted(const wire::ConnectReply& reply, State state);
     void expired() { session_.set({}); }
+    void forget_zxid() { last_zxid_ = Zxid(); }
     void saw(Zxid zxid) { last_zxid_ = std::max(last_zxid_.load(), zxid); }
 
     [[nodiscard]] Session get() const { return session_.get(); }

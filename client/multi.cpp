@@ -11,7 +11,7 @@ Multi& Multi::create(std::string_view path, std::string_view data, const CreateO
     operations_.push_back({.op = create_op(options.mode, options.ttl),
                            .path = std::string(path),
                            .data = std::string(data),
-                           .acl = options.acl ? *options.acl : open_acl(),
+                           .acl = options.acl ? std::optional(*options.acl) : std::nullopt,
                            .mode = options.mode,
                            .ttl_ms = options.ttl.count(),
                            .null_data = options.null_data});

@@ -45,7 +45,7 @@ private:
         wire::OpCode op{};
         std::string path;
         std::string data;
-        AclList acl;
+        std::optional<AclList> acl;  // nullopt: the client's default
         CreateMode mode{};
         std::int64_t ttl_ms = 0;
         std::int32_t version = kAnyVersion;

@@ -1,6 +1,7 @@
 // The settings of a client. They are fixed at construction.
 #pragma once
 
+#include "client/error.hpp"
 #include "client/types.hpp"
 
 #include <cstddef>
@@ -65,6 +66,14 @@ struct Options {
     /// If set, it makes each connection, in place of TCP and TLS. It returns a connected stream socket, which the
     /// client then owns, or -1 with errno set. It must neither block nor fork.
     std::function<int()> open_socket{};
+    /// Of new nodes for which a call or a recipe names none. Empty: open_acl().
+    AclList default_acl{};
+    /// Servers that have lost their data refuse a client that has seen a later zxid. If this is set, the client gives up
+    /// its session once that has timed out, and starts a new one there. Values and fencing tokens may then go back.
+    bool accept_older_state = false;
+    /// Gets what has failed in the background while no call waited for it: a node of a recipe that cannot be created
+    /// again, or deleted. It runs on the client's executor. If empty, the error is logged to standard error.
+    std::function<void(const Failure&)> on_background_error{};
 };
 
 }  // namespace zabd::client

@@ -229,6 +229,13 @@ void Protocol::handle_expired_session() {
     if (!options_.renew_session) fail_all(Errc::kSessionExpired);
 }
 
+void Protocol::start_afresh() {
+    ZABD_ASSERT(phase_ == Phase::kDown);
+    session_.forget_zxid();
+    replay_ = {};
+    handle_expired_session();
+}
+
 void Protocol::receive(std::string_view bytes, Instant now) {
     heartbeat_.received(now);
     bytes_received_.add(bytes.size());

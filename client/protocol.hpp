@@ -73,6 +73,8 @@ public:
     /// There must be no connection yet, or disconnected() must have ended it.
     void connected(Instant now, Login login = {});
     void disconnected(Instant now);
+    /// Gives up the session as if it had expired, and all knowledge of zxids. There must be no connection.
+    void start_afresh();
     void receive(std::string_view bytes, Instant now);
     [[nodiscard]] std::string_view to_send() const;
     void sent(std::size_t bytes, Instant now);

@@ -98,10 +98,10 @@ Request RequestMaker::create(std::string_view path, std::string_view data, const
     if (request.op == OpCode::kError) request.error = Errc::kBadArguments;
     wire::Encoder out(request.frame);
     wire::encode(out, wire::RequestHeader{0, request.op});
-    encode_create(
-        out, request.op,
-        {request.path, null_if_empty(data, options.null_data), options.acl ? *options.acl : open_acl(), options.mode},
-        options.ttl.count());
+    encode_create(out, request.op,
+                  {request.path, null_if_empty(data, options.null_data), options.acl ? *options.acl : default_acl(),
+                   options.mode},
+                  options.ttl.count());
     return request;
 }
 
@@ -153,7 +153,8 @@ Request RequestMaker::multi(const Multi& multi, const CallOptions& options) cons
             case OpCode::kCheck: wire::encode(out, wire::VersionedRequest{path, operation.version}); break;
             default:
                 encode_create(out, operation.op,
-                              {path, null_if_empty(operation.data, operation.null_data), operation.acl, operation.mode},
+                              {path, null_if_empty(operation.data, operation.null_data),
+                               operation.acl ? *operation.acl : default_acl(), operation.mode},
                               operation.ttl_ms);
         }
         request.operations.emplace_back(operation.op, std::move(path));

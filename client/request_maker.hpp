@@ -52,7 +52,9 @@ wire::OpCode create_op(CreateMode mode, Millis ttl);
 
 class RequestMaker {
 public:
-    explicit RequestMaker(std::string chroot) : chroot_(std::move(chroot)) {}
+    /// `default_acl`: null means open_acl().
+    explicit RequestMaker(std::string chroot, std::shared_ptr<const AclList> default_acl = nullptr)
+        : chroot_(std::move(chroot)), default_acl_(std::move(default_acl)) {}
 
     [[nodiscard]] Request create(std::string_view path, std::string_view data, const CreateOptions& options) const;
     [[nodiscard]] Request set(std::string_view path, std::string_view data, const VersionOptions& options) const;
@@ -81,8 +83,10 @@ private:
     [[nodiscard]] Request read(wire::OpCode op, std::string_view path, const ReadOptions& options,
                                WatchKind kind) const;
     [[nodiscard]] Request path_request(wire::OpCode op, std::string_view path, const CallOptions& options) const;
+    [[nodiscard]] const AclList& default_acl() const { return default_acl_ ? *default_acl_ : open_acl(); }
 
     std::string chroot_;
+    std::shared_ptr<const AclList> default_acl_;
 };
 
 }  // namespace zabd::client

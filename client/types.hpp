@@ -32,7 +32,7 @@ class Watch;
 
 inline constexpr std::int32_t kAnyVersion = -1;
 
-/// Everybody may do everything. This is the default for new nodes.
+/// Everybody may do everything.
 const AclList& open_acl();
 /// The creator (any of its identities from add_auth) may do everything, others nothing.
 const AclList& creator_acl();
@@ -56,7 +56,7 @@ struct ReadOptions {
 struct CreateOptions {
     CreateMode mode = CreateMode::kPersistent;
     Millis ttl{0};                 // for kPersistentTtl and kPersistentSequentialTtl only: 1 to 2^40-1 ms
-    const AclList* acl = nullptr;  // nullptr: open_acl()
+    const AclList* acl = nullptr;  // nullptr: Options::default_acl
     Millis timeout{0};
     bool null_data = false;  // if the data are empty, the node gets Java's null instead
 };

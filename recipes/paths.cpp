@@ -18,7 +18,7 @@ client::CreateOptions with_acl(const client::AclList& acl, client::CreateMode mo
 
 boost::asio::awaitable<void> ensure_parent(const client::Handle& client, std::string_view path,
                                            const client::AclList& acl) {
-    return client.ensure_path(std::string(parent_of(path)), with_acl(acl));
+    return client.ensure_parent(path, with_acl(acl));
 }
 
 }  // namespace zabd::recipes

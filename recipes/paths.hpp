@@ -14,7 +14,7 @@ namespace zabd::recipes {
 [[nodiscard]] std::string child_of(std::string_view path, std::string_view name);
 /// The parent's path; "/" for the root itself.
 [[nodiscard]] std::string_view parent_of(std::string_view path);
-/// The options for a node of a recipe. They point to `acl`. An empty ACL opens the node to everybody.
+/// The options for a node of a recipe. They point to `acl`. An empty ACL means the client's default.
 [[nodiscard]] client::CreateOptions with_acl(const client::AclList& acl,
                                              client::CreateMode mode = client::CreateMode::kPersistent);
 /// Creates the missing ancestors of `path`, including those of the chroot.

@@ -31,7 +31,8 @@ ROUTES = {
     "operator": r".*",
 }
 CALLERS = [("nobody", {"token": None}), ("monitor", {"token": None, "source": MONITOR}), ("reader", {"token": READER}),
-           ("application", {"token": APPLICATION}), ("application", {"headers": basic("ann", "secret")}), ("operator", {})]
+           ("application", {"token": APPLICATION}), ("application", {"headers": basic("ann", "secret")}),
+           ("operator", {})]
 
 
 @pytest.fixture(scope="module")
@@ -63,14 +64,16 @@ def test_the_description_marks_the_routes_of_applications(server):
 
 
 def test_an_application_cannot_change_the_limits_through_the_tree(server):
-    assert refusal(server.http("PUT", "/api/v1/raw/zookeeper/zabd_limits", body=b"", token=APPLICATION)) == (403, "NoAuth")
+    assert refusal(server.http("PUT", "/api/v1/raw/zookeeper/zabd_limits",
+                               body=b"", token=APPLICATION)) == (403, "NoAuth")
 
 
 @pytest.mark.parametrize("kind", ["locks", "elections"])
 def test_an_acl_protects_a_lock(server, kind):
     ann, ben = (Owner(server, headers=basic(name, "secret")) for name in ("ann", "ben"))
     lock = f"{kind}/{kind}/job"
-    for unfit in ([], [{**OWN[0], "perms": "cdr"}], [{"scheme": "digest", "id": digest("ben", "secret"), "perms": "cdrwa"}]):
+    for unfit in ([], [{**OWN[0], "perms": "cdr"}],
+                  [{"scheme": "digest", "id": digest("ben", "secret"), "perms": "cdrwa"}]):
         assert refusal(ann.ask(server, "POST", lock, {"acl": unfit})) == (400, "BadArguments")
     assert children(server, f"/{kind}") == []
     grant = ann.done(server, "POST", lock, {"acl": OWN})
@@ -80,6 +83,18 @@ def test_an_acl_protects_a_lock(server, kind):
     assert refusal(ben.ask(server, "POST", lock)) == (403, "NoAuth")
     assert refusal(ben.ask(server, "DELETE", f"tree{grant['node']}?version=-1")) == (403, "NoAuth")
     assert ann.done(server, "DELETE", lock)["released"]
+
+
+def test_parents_below_a_protected_node_are_protected(server):
+    ann = Owner(server, headers=basic("ann", "secret"))
+    ann.done(server, "POST", "tree/anns/given/node?parents=true", {"acl": OWN})
+    ann.done(server, "POST", "tree/anns/tree/node?parents=true")
+    ann.done(server, "PUT", "raw/anns/raw/node?parents=true")
+    ann.done(server, "POST", "locks/anns/locks/job")
+    zabctl = [os.environ["ZABCTL_BINARY"], "--server", server.address, "--auth", "digest:ann:secret"]
+    subprocess.run([*zabctl, "create", "-p", "/anns/zabctl/node", "x"], check=True, timeout=SECONDS)
+    for parent in ("", "/given", "/tree", "/raw", "/locks", "/locks/job", "/zabctl"):
+        assert refusal(server.http("PUT", f"/api/v1/raw/anns{parent}/other", body=b"")) == (403, "NoAuth"), parent
 
 
 def test_an_answer_says_that_acls_have_shortened_it(server):

@@ -16,7 +16,8 @@ class Create : public Command {
 
     void declare(CLI::App& app) override {
         operation_.declare(app);
-        app.add_flag("-p,--parents", parents_, "Also create missing parent nodes");
+        app.add_flag("-p,--parents", parents_,
+                     "Also create missing parent nodes, protected like the node or else like their own parent");
     }
 
     asio::awaitable<void> run(Context& context) override {
@@ -29,7 +30,7 @@ class Create : public Command {
         auto* client = co_await context.client();
         const auto& path = operation_.path;
         const auto parent = path.substr(0, path.rfind('/'));
-        if (parents_ && !parent.empty()) co_await at(parent, client->ensure_path(parent));
+        if (parents_ && !parent.empty()) co_await at(parent, client->ensure_parent(path, {.acl = options.acl}));
         const auto [error, created] = co_await client->create(path, data, options, client::kAsValue);
         if (error) throw operation_.explain(error);
         if (context.output.zkcli()) co_return context.output.message(operation_.result_text(created.path));

@@ -49,7 +49,9 @@ http::Response queue_failure_reply(const boost::system::system_error& failure, s
 
 /// The ACL goes on the contender and on missing parents. One that shuts the caller out would leave a node in the queue.
 wire::AclList lock_acl(Body& body, const Caller& caller) {
-    auto acl = body.acl("acl").value_or(client::open_acl());
+    const auto given = body.acl("acl");
+    if (!given) return {};
+    const auto& acl = *given;
     for (const auto needed : {wire::kCreate, wire::kDelete, wire::kRead, wire::kAdmin}) {
         const auto grants_creator = [&](const wire::Acl& entry) {
             return entry.id.scheme == "auth" && (entry.permissions & needed) != 0;

@@ -2,6 +2,7 @@
 #include "client/as_value.hpp"
 #include "client/client.hpp"
 #include "client/types.hpp"
+#include "recipes/attempts.hpp"
 #include "server/admin/api/long_polls.hpp"
 #include "server/admin/api/tree_reads.hpp"
 #include "server/admin/api/tree_transfers.hpp"
@@ -99,11 +100,6 @@ NewNode NewNode::read(Body& body, std::string path, const http::Request& request
 
 client::CreateOptions NewNode::options() const { return {.mode = mode, .ttl = ttl, .acl = acl ? &*acl : nullptr}; }
 
-/// The mode of missing ancestors, if the parameter parents is set.
-std::optional<client::CreateMode> parents_mode(Parameters& parameters) {
-    return parameters.flag("parents") ? std::optional(client::CreateMode::kPersistent) : std::nullopt;
-}
-
 /// Reads the JSON member `version`, which is required unless a header has a condition.
 std::int32_t expected_version(Body& body, const WriteCondition& condition = {}) {
     const auto version = body.number("version", client::kAnyVersion, INT32_MAX);
@@ -135,36 +131,13 @@ NewValue NewValue::read(Body& body, const WriteCondition& condition) {
 
 // --- missing parents -------------------------------------------------------------------------------------------------
 
-/// Works upwards and stops at the first existing ancestor, because the caller may lack permission above it.
-boost::asio::awaitable<boost::system::error_code> create_ancestors(client::Handle client, std::string path,
-                                                                   client::CreateMode mode) {
-    const client::CreateOptions options{.mode = mode};
-    const auto last = path.rfind('/');
-    bool descending = false;
-    for (auto end = last; end != 0;) {
-        const auto ancestor = path.substr(0, end);
-        const auto [error, created] = co_await client.create(ancestor, "", options, client::kAsValue);
-        if (error == client::Errc::kNoNode && !descending) {
-            end = path.rfind('/', end - 1);
-            continue;
-        }
-        if (error && error != client::Errc::kNodeExists) co_return error;
-        if (end == last) break;
-        descending = true;
-        end = path.find('/', end + 1);
-    }
-    co_return boost::system::error_code();
-}
-
-/// `parents`: the mode of missing ancestors; nullopt: none are created. They get no data and the open ACL, and stay if
-/// the node's own creation fails. `data` and what `options` point to must outlive the coroutine.
+/// Created parents stay if the node's own creation fails. `data` and what `options` point to must outlive the coroutine.
 boost::asio::awaitable<std::tuple<boost::system::error_code, client::Created>> create_with_parents(
-    client::Handle client, std::string path, std::string_view data, client::CreateOptions options,
-    std::optional<client::CreateMode> parents) {
+    client::Handle client, std::string path, std::string_view data, client::CreateOptions options, bool parents) {
     auto result = co_await client.create(path, data, options, client::kAsValue);
     auto& error = std::get<0>(result);
     if (error != client::Errc::kNoNode || !parents) co_return result;
-    error = co_await create_ancestors(client, path, *parents);
+    error = co_await recipes::outcome_of(client.ensure_parent(path, {.acl = options.acl}));
     if (error) co_return result;
     co_return co_await client.create(path, data, options, client::kAsValue);
 }
@@ -184,7 +157,7 @@ http::Response node_written_reply(const std::string& path, const wire::Stat& sta
 asio::awaitable<http::Response> create(Services& services, Call call, WriteCondition condition) {
     if (condition.present) throw BadRequest{"POST creates a node, so its only condition is If-None-Match: *"};
     Parameters parameters(call.request);
-    const auto parents = parents_mode(parameters);
+    const auto parents = parameters.flag("parents");
     parameters.finish();
     auto body = Body::or_empty(call.request.body);
     const auto node = NewNode::read(body, znode_path(call), call.request);
@@ -279,7 +252,7 @@ struct RawWrite {
     std::string path;
     std::string_view data;
     std::optional<client::VersionOptions> expected{};  // if it is given, the node must exist
-    std::optional<client::CreateMode> parents{};
+    bool parents = false;
     bool ephemeral = false;
 };
 
@@ -290,7 +263,7 @@ RawWrite raw_write_of(const Call& call, const WriteCondition& condition) {
     const auto czxid = parameters.zxid("czxid");
     if (version || czxid)
         write.expected = {.version = static_cast<std::int32_t>(version.value_or(client::kAnyVersion)), .czxid = czxid};
-    write.parents = parents_mode(parameters);
+    write.parents = parameters.flag("parents");
     write.ephemeral = parameters.flag("ephemeral");
     parameters.finish();
     if (write.expected && (write.parents || write.ephemeral))

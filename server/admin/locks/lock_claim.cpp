@@ -4,6 +4,7 @@
 #include "client/random_id.hpp"
 #include "client/types.hpp"
 #include "recipes/contenders.hpp"
+#include "recipes/paths.hpp"
 #include "znode/path.hpp"
 
 #include <fmt/format.h>
@@ -69,9 +70,9 @@ asio::awaitable<std::string> create_contender(client::Handle owner, std::string 
     const auto contender = name("", recipes::base_name(recipes::Flavor::kCurator, purpose));
     client::Multi creation;
     creation.create(contender, options.identifier,
-                    {.mode = client::CreateMode::kEphemeralSequential, .acl = &options.acl});
+                    recipes::with_acl(options.acl, client::CreateMode::kEphemeralSequential));
     creation.create(name(client::kTwinPrefix, recipes::new_twin_name(purpose)), options.identifier,
-                    {.mode = client::CreateMode::kEphemeral, .acl = &options.acl});
+                    recipes::with_acl(options.acl, client::CreateMode::kEphemeral));
     auto [error, results] = co_await owner.multi(creation, kAsValue);
     if (!error) co_return std::move(results.at(0).path);
     if (error != client::Errc::kConnectionLoss) recipes::fail(error);
