@@ -11,17 +11,16 @@
 //           shows that it is missing. There is no polling.
 // Errors    If a reply is lost, the client reads the node to find out what happened. After retryable errors it
 //           retries, with exponential backoff. Any other error (kNoAuth, kNodeExists, ...) stops it, and established()
-//           and set_data() throw that error.
+//           and set_data() throw that error. If no call waits, it goes to Options::on_background_error.
 // Use       It works in the background on the client's executor. If it outlives the client, it stops with kClosed.
-//           close() deletes the node and waits until it is gone. The destructor sends the same request without waiting;
-//           if that request is lost with the connection, the node stays until the session ends. Unless present(), it
-//           first finds out in the background whether this session owns the node.
+//           close() deletes the node and waits until it is gone. The destructor does the same without waiting.
 //
 // If another session owns the node at `path`, this object assumes that it is left over from its own former session and
 // would vanish with it. So it replaces the node in one transaction; with Leftover::kWait it waits for the node's end
 // instead. It also waits if a successor has taken the path while this object's session was expired.
-// Two living objects must not use the same path: the one whose node is replaced while its session lives stops
+// Objects of two clients must not use the same path: the one whose node is replaced while its session lives stops
 // with kNodeExists. So does an object that finds a node which is not ephemeral.
+// Objects of one client share the node. It has the data that were given last, and stays until all of them are closed.
 #pragma once
 
 #include "client/client.hpp"
@@ -50,17 +49,23 @@ public:
     /// Whether the node exists, as far as this client knows. False while the connection is down.
     [[nodiscard]] bool present() const;
     /// Changes the node's data, and waits until they are written. A node that is created again gets these data too.
+    /// If the server refuses them, the former data stay.
     boost::asio::awaitable<void> set_data(std::string data);
+    /// From now on, also restores the data when somebody else overwrites them.
+    void guard_data();
     /// Deletes the node, and returns when it is gone. Cancelling ends only the wait. A second call has no effect.
+    /// Throws kNoAuth if an ACL forbids the deletion.
     boost::asio::awaitable<void> close();
 
     [[nodiscard]] const std::string& path() const;
+    /// The data that this object wants.
+    [[nodiscard]] std::string data() const;
     /// The error that has stopped it; no error while it works.
     [[nodiscard]] boost::system::error_code failure() const;
 
 private:
-    class Keeper;
-    std::shared_ptr<Keeper> keeper_;
+    struct Share;
+    std::unique_ptr<Share> share_;
 };
 
 }  // namespace zabd::recipes

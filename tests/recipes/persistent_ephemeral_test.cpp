@@ -222,4 +222,42 @@ TEST_CASE("a node that is not ephemeral is left alone", "[persistent_ephemeral]"
     });
 }
 
+TEST_CASE("objects of one client share their node, which has the latest data", "[persistent_ephemeral]") {
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto client = co_await site.connect();
+        PersistentEphemeral older(client, kKeptPath, "older");
+        co_await older.established();
+        const auto before = co_await client.get(kKeptPath);
+        PersistentEphemeral newer(client, kKeptPath, "newer");
+        co_await newer.established();
+        co_await expect(own_data(client), "newer");
+        co_await newer.close();
+        const auto after = co_await client.get(kKeptPath);
+        CHECK(after.data == "older");
+        CHECK(after.stat.czxid == before.stat.czxid);
+        older = PersistentEphemeral(client, kKeptPath, "read-only", Leftover::kReplace, client::read_acl());
+        co_await older.established();
+        co_await expect(failure_of(older.set_data("refused")), Errc::kNoAuth);
+        co_await site.expire(client);
+        co_await until_own(client, "read-only");
+    });
+}
+
+TEST_CASE("overwritten data are restored only if they are guarded", "[persistent_ephemeral]") {
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto client = co_await site.connect();
+        PersistentEphemeral node(client, kKeptPath, "wanted");
+        co_await node.established();
+        co_await client.set(kKeptPath, "other");
+        co_await until_idle(client);
+        co_await expect(own_data(client), "other");
+        node.guard_data();
+        co_await until_own(client, "wanted");
+        co_await client.set(kKeptPath, "again");
+        co_await until_own(client, "wanted");
+    });
+}
+
 }  // namespace zabd::recipes::tests
