@@ -65,6 +65,16 @@ asio::awaitable<void> retry_in_session(std::string path, std::function<asio::awa
     });
 }
 
+void run_reported(const client::Handle& client, const asio::any_io_executor& executor, asio::awaitable<void> work) {
+    asio::co_spawn(executor, std::move(work), [client](const std::exception_ptr& thrown) {
+        try {
+            if (thrown) std::rethrow_exception(thrown);
+        } catch (const boost::system::system_error& failure) {
+            client.report({failure.code(), failure.what()});
+        }
+    });
+}
+
 asio::awaitable<void> run_shielded(const asio::any_io_executor& executor, asio::awaitable<void> work) {
     auto shielded = std::make_shared<ShieldedWork>(asio::steady_timer(executor, asio::steady_timer::time_point::max()));
     asio::co_spawn(executor, std::move(work), [shielded](const std::exception_ptr& failure) {

@@ -23,6 +23,10 @@ boost::asio::awaitable<void> retry(std::function<boost::asio::awaitable<boost::s
 boost::asio::awaitable<void> retry_in_session(
     std::string path, std::function<boost::asio::awaitable<boost::system::error_code>()> attempt);
 
+/// Starts `work` in the background. Its failure goes to Options::on_background_error.
+void run_reported(const client::Handle& client, const boost::asio::any_io_executor& executor,
+                  boost::asio::awaitable<void> work);
+
 /// Starts `work` in the background at once. The result waits for its end; cancelling ends that wait, not the work.
 /// An exception of the work is rethrown by that wait.
 boost::asio::awaitable<void> run_shielded(const boost::asio::any_io_executor& executor,

@@ -52,6 +52,10 @@ bool BlockingGrant::revocation_requested() const {
                          [this] { return grant_.run([](Grant& grant) { return grant.revocation_requested(); }); });
 }
 
+void BlockingGrant::set_identifier(std::string identifier) {
+    grant_.run([&](Grant& grant) { return grant.set_identifier(std::move(identifier)); });
+}
+
 void BlockingGrant::release() {
     grant_.run([](Grant& grant) { return grant.release(); });
 }

@@ -40,6 +40,7 @@ public:
     /// Waits until the state differs from `seen`, for `limit` at most, and returns the state.
     GrantState changed(GrantState seen, client::Millis limit) const;
     [[nodiscard]] bool revocation_requested() const;
+    void set_identifier(std::string identifier);
     /// Releases the grant, and returns when its node is deleted.
     void release();
     /// False: the node is not deleted after `limit`. The client keeps retrying in the background.

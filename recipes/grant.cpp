@@ -1,7 +1,9 @@
 #include "recipes/grant.hpp"
 
 #include "client/process.hpp"
+#include "recipes/attempts.hpp"
 #include "recipes/grant_monitor.hpp"
+#include "recipes/lock_queue.hpp"
 #include "recipes/waiting.hpp"
 
 #include <utility>
@@ -64,6 +66,15 @@ const std::string& Grant::path() const {
 GrantState Grant::state() const { return monitor_ ? monitor_->state() : GrantState::kLost; }
 
 asio::awaitable<GrantState> Grant::changed(GrantState seen) const { return state_after(monitor_, seen); }
+
+asio::awaitable<void> Grant::set_identifier(std::string identifier) {
+    const auto monitor = monitor_;
+    if (state() == GrantState::kLost) fail(LockErrc::kFenced, path());
+    auto& node = monitor->node();
+    const auto error = co_await outcome_of(node.set_data(std::move(identifier)));
+    if (error == client::Errc::kNoNode) fail(LockErrc::kFenced, node.path());
+    throw_if(error, node.path());
+}
 
 bool Grant::revocation_requested() const { return monitor_ && monitor_->revocation_requested(); }
 

@@ -77,6 +77,10 @@ public:
     [[nodiscard]] boost::asio::awaitable<GrantState> changed(GrantState seen) const;
     [[nodiscard]] GrantWatch watch() const { return GrantWatch(monitor_); }
 
+    /// Changes what others see of the holder (LockOptions::identifier), such as a leader's address. The grant and its
+    /// token stay. Throws kFenced if the grant is lost.
+    boost::asio::awaitable<void> set_identifier(std::string identifier);
+
     [[nodiscard]] bool revocation_requested() const;
     /// Waits until another client asks for the release of this grant (request_revocation()). False: the grant was lost
     /// before that.

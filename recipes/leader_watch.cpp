@@ -1,5 +1,6 @@
 #include "recipes/leader_watch.hpp"
 
+#include "recipes/grant.hpp"
 #include "recipes/lock_algorithm.hpp"
 #include "recipes/paths.hpp"
 #include "recipes/recheck.hpp"
@@ -15,8 +16,12 @@ asio::awaitable<std::optional<Leader>> LeaderWatch::next() {
         boost::system::error_code error;
         try {
             auto leader = co_await read(watch);
-            const auto token = leader ? leader->token : Zxid{};
-            if (std::exchange(last_token_, token) != token) co_return leader;
+            const auto now = leader.value_or(Leader());
+            if (!last_ || last_->token != now.token ||
+                (last_->identifier != now.identifier && now.identifier != kRevocation)) {
+                last_ = now;
+                co_return leader;
+            }
             co_await wait_for_recheck(client_, watch);
             continue;
         } catch (const boost::system::system_error& failure) {

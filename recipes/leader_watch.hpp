@@ -6,8 +6,9 @@
 //     }
 //
 // Format    Any queue of contenders (contenders.hpp). `path` need not exist, and nothing is written.
-// Rules     The first next() returns the current leader, and each further call waits for another one. It may skip
-//           leaders in between, but never misses the last. A leader that has died counts until its session expires.
+// Rules     The first next() returns the current leader, and each further call waits for another one, or for a new
+//           identifier. It may skip states in between, but never misses the last. A leader that has died counts until
+//           its session expires.
 // Errors    As for config_watch.hpp.
 // Use       It may outlive the client; next() then fails with kClosed. Only one next() at a time.
 #pragma once
@@ -39,7 +40,7 @@ private:
 
     client::Handle client_;
     std::string path_;
-    std::optional<Zxid> last_token_;  // of the last result; 0: there was no leader
+    std::optional<Leader> last_;  // the last result; its token is 0 if there was no leader
 };
 
 }  // namespace zabd::recipes

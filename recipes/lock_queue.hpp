@@ -54,7 +54,7 @@ struct LockOptions {
     /// host's name.
     std::string identifier{};
     Flavor flavor = Flavor::kBoth;
-    client::AclList acl{};  // of the nodes that it creates; empty: open to everybody
+    client::AclList acl{};  // of the nodes that it creates; empty: the client's default
     /// Creates missing ancestors of the path as containers, which the server deletes when they have no children, even
     /// if they hold data. Has no effect with Flavor::kKazoo, whose path stays.
     bool container_parents = false;

@@ -5,9 +5,6 @@
 #include "recipes/lock_algorithm.hpp"
 #include "recipes/waiting.hpp"
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
-
 #include <utility>
 #include <vector>
 
@@ -75,9 +72,21 @@ asio::awaitable<void> OwnNode::replace_twin(std::string twin, std::string data, 
     former_twin_.clear();
 }
 
+asio::awaitable<void> OwnNode::set_data(std::string data) {
+    if (!client_) fail(client::Errc::kNoNode, path());
+    const auto client = *client_;
+    client::Multi both;
+    both.set(path(), data);
+    if (!twin_.empty()) both.set(twin_, data);
+    for (;;) {
+        const auto [error, results] = co_await client.multi(both, as_value);
+        if (error != client::Errc::kConnectionLoss) co_return throw_if(error, path());
+    }
+}
+
 // co_spawn() throws only when memory is exhausted, and then the process may end.
 void OwnNode::discard(client::Watch watch) noexcept {  // NOLINT(bugprone-exception-escape)
-    if (client_) asio::co_spawn(executor_, removal(std::move(watch)), asio::detached);
+    if (const auto client = client_) run_reported(*client, executor_, removal(std::move(watch)));
 }
 
 asio::awaitable<void> OwnNode::remove(client::Watch watch) {

@@ -38,6 +38,8 @@ public:
     /// Replaces the twin in one transaction with the node `twin`, or with none if that is empty. If another client has
     /// deleted the former twin, the new one is not created.
     boost::asio::awaitable<void> replace_twin(std::string twin, std::string data, client::AclList acl);
+    /// Writes the node and its twin in one transaction. Retries after a connection loss.
+    boost::asio::awaitable<void> set_data(std::string data);
 
     /// Deletes the node in the background. A second call has no effect. `watch` is closed after the deletion, which
     /// triggers its one-shot watches of these nodes and so saves the requests to remove them.

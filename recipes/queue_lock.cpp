@@ -5,9 +5,7 @@
 #include "recipes/paths.hpp"
 #include "recipes/waiting.hpp"
 
-#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/deferred.hpp>
-#include <boost/asio/detached.hpp>
 
 #include <utility>
 
@@ -48,7 +46,7 @@ asio::awaitable<std::optional<QueueLock>> QueueLock::acquire(client::Handle clie
 }
 
 QueueLock::QueueLock(const client::Handle& client, std::string lock, std::string mark)
-    : executor_(client.get_executor()), lock_(std::move(lock)), mark_(std::move(mark)) {
+    : client_(client), executor_(client.get_executor()), lock_(std::move(lock)), mark_(std::move(mark)) {
     client::Multi multi;
     add_removal(multi);
     // A deferred operation is a value. It can be started several times, even after the Client is destroyed.
@@ -59,12 +57,14 @@ QueueLock::QueueLock(const client::Handle& client, std::string lock, std::string
 }
 
 QueueLock::QueueLock(QueueLock&& other) noexcept
-    : executor_(std::move(other.executor_)),
+    : client_(std::move(other.client_)),
+      executor_(std::move(other.executor_)),
       lock_(std::move(other.lock_)),
       mark_(std::move(other.mark_)),
       removal_(std::exchange(other.removal_, nullptr)) {}
 
 QueueLock& QueueLock::operator=(QueueLock&& other) noexcept {
+    std::swap(client_, other.client_);
     std::swap(executor_, other.executor_);
     std::swap(lock_, other.lock_);
     std::swap(mark_, other.mark_);
@@ -73,7 +73,7 @@ QueueLock& QueueLock::operator=(QueueLock&& other) noexcept {
 }
 
 QueueLock::~QueueLock() {  // NOLINT(bugprone-exception-escape): throws only when memory is exhausted
-    if (removal_) asio::co_spawn(executor_, retry_in_session(lock_, std::move(removal_)), asio::detached);
+    if (removal_) run_reported(client_, executor_, retry_in_session(lock_, std::move(removal_)));
 }
 
 void QueueLock::add_removal(client::Multi& multi) const { multi.remove(mark_).remove(lock_); }

@@ -43,6 +43,7 @@ private:
 
     using Removal = std::function<boost::asio::awaitable<boost::system::error_code>()>;
 
+    client::Handle client_;
     boost::asio::any_io_executor executor_;
     std::string lock_;
     std::string mark_;
