@@ -13,7 +13,7 @@ asio::awaitable<std::optional<NodeData>> ConfigWatch::next() {
         if (!armed_) {
             auto node = co_await read();
             armed_ = true;
-            const auto identity = node ? Identity(node->stat.czxid, node->stat.mzxid) : Identity();
+            const auto identity = node ? Identity(node->stat.mzxid, node->stat.mtime) : Identity();
             if (last_returned_ != identity) {
                 last_returned_ = identity;
                 co_return node;

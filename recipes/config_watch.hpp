@@ -36,7 +36,8 @@ public:
     boost::asio::awaitable<std::optional<client::NodeData>> next();
 
 private:
-    using Identity = std::pair<Zxid, Zxid>;  // czxid and mzxid, which identify a state of the node; 0 without a node
+    /// mzxid and mtime; 0 without a node. Servers that have lost their data use a zxid again.
+    using Identity = std::pair<Zxid, std::int64_t>;
 
     boost::asio::awaitable<std::optional<client::NodeData>> read();
 

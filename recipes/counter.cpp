@@ -66,10 +66,15 @@ std::optional<std::int64_t> decode_number(NumberForm form, std::string_view data
 
 Counter::Counter(const client::Handle& client, std::string path, const CounterOptions& options)
     : form_(options.form),
+      seeded_(options.initial != 0),
       value_(client, std::move(path),
              {.seed = encode(options.form, options.initial), .traced = options.traced, .acl = options.acl}) {}
 
 asio::awaitable<std::int64_t> Counter::get() {
+    if (!seeded_) {
+        const auto found = co_await value_.find();
+        co_return found ? decode(form_, found->data) : 0;
+    }
     const auto value = co_await value_.get();
     co_return decode(form_, value.data);
 }

@@ -44,7 +44,7 @@ struct CounterOptions {
     NumberForm form = NumberForm::kLong;
     std::int64_t initial = 0;  // the value of a node that has to be created
     bool traced = false;       // see SharedValueOptions
-    client::AclList acl{};     // of the nodes that it creates; empty: open to everybody
+    client::AclList acl{};     // of the nodes that it creates; empty: the client's default
 };
 
 class Counter {
@@ -57,6 +57,7 @@ public:
         std::int64_t after = 0;
     };
 
+    /// Writes nothing, except that it stores an initial number other than 0 if it may.
     boost::asio::awaitable<std::int64_t> get();
     boost::asio::awaitable<Change> add(std::int64_t amount);
     boost::asio::awaitable<Change> set(std::int64_t number);
@@ -68,6 +69,7 @@ private:
     boost::asio::awaitable<Change> update(Next next);
 
     NumberForm form_;
+    bool seeded_;
     SharedValue value_;
 };
 

@@ -2,6 +2,7 @@
 
 #include "recipes/paths.hpp"
 #include "recipes/recheck.hpp"
+#include "recipes/within.hpp"
 
 #include <algorithm>
 #include <span>
@@ -15,13 +16,8 @@ using client::Errc;
 namespace {
 
 constexpr std::size_t kMembersPerRead = 64;  // nodes
-
-template <class Nodes, class Value>
-auto map_values(const Nodes& nodes, Value value) {
-    std::map<std::string, decltype(value(nodes.begin()->second))> values;
-    for (const auto& [id, node] : nodes) values.emplace(id, value(node));
-    return values;
-}
+constexpr TreeCacheOptions kCacheOfMembers{
+    .nodes_max = SIZE_MAX, .bytes_max = SIZE_MAX, .events_max = 1, .children_only = true, .strict = true};
 
 }  // namespace
 
@@ -30,72 +26,67 @@ PersistentEphemeral join_group(const client::Handle& client, std::string_view gr
     return {client, child_of(group, id), std::move(data), Leftover::kReplace, std::move(acl)};
 }
 
-asio::awaitable<Group::Members> Group::members() {
-    const auto nodes = co_await read_members(nullptr);
-    co_return map_values(nodes, [](const client::NodeData& node) { return node.data; });
-}
+asio::awaitable<Group::Members> Group::members() { return across_sessions(&Group::read_members); }
 
-asio::awaitable<Group::Members> Group::next() {
+asio::awaitable<Group::Members> Group::next() { return across_sessions(&Group::await_change); }
+
+asio::awaitable<Group::Members> Group::across_sessions(asio::awaitable<Members> (Group::*attempt)()) {
     for (;;) {
-        if (!armed_) {
-            const auto nodes = co_await read_and_watch_members();
-            armed_ = true;
-            auto present = map_values(nodes, [this](const client::NodeData& node) {
-                return follow_ == Follow::kData ? node.stat.mzxid : node.stat.czxid;
-            });
-            if (last_returned_ != present) {
-                last_returned_ = std::move(present);
-                co_return map_values(nodes, [](const client::NodeData& node) { return node.data; });
-            }
+        try {
+            co_return co_await (this->*attempt)();
+        } catch (const boost::system::system_error& failure) {
+            if (failure.code() != Errc::kSessionExpired && failure.code() != Errc::kNotSent) throw;
         }
-        co_await wait_for_recheck(client_, watch_);
-        armed_ = false;
+        co_await client_.connected();
     }
 }
 
-asio::awaitable<Group::Nodes> Group::read_and_watch_members() {
-    if (follow_ == Follow::kMembers) co_return co_await read_members(&watch_);
-    if (!following_data_) co_await client_.arm(watch_, path_, true);
-    following_data_ = true;
-    while (watch_.poll()) {
-    }  // the read below includes the changes of these events
-    co_return co_await read_members(nullptr);
-}
-
-asio::awaitable<Group::Nodes> Group::read_members(client::Watch* watch) {
+asio::awaitable<Group::Members> Group::await_change() {
+    co_await client_.sync(path_);
     for (;;) {
-        auto nodes = co_await try_read_members(watch);
-        if (nodes) co_return *std::move(nodes);
+        if (!cache_ || cache_->failure() || has_passed(recheck_at_)) {
+            cache_.emplace(client_, path_, kCacheOfMembers);
+            recheck_at_ = next_recheck(client_);
+        }
+        co_await cache_->settled();
+        cache_->clear_events();
+        if (auto members = members_if_changed(*cache_)) co_return *std::move(members);
+        co_await within(time_left(recheck_at_), cache_->next());
     }
 }
 
-/// nullopt: the caller must try again.
-asio::awaitable<std::optional<Group::Nodes>> Group::try_read_members(client::Watch* watch) {
-    const client::ReadOptions options{.watch = watch, .linearizable = true};
-    const auto [error, children] = co_await client_.children(path_, options, as_value);
-    if (co_await retry_in_new_session(client_, error)) co_return std::nullopt;
-    if (error == Errc::kNoNode) {
-        co_await client_.ensure_path(path_, with_acl(acl_));
-        co_return std::nullopt;
+std::optional<Group::Members> Group::members_if_changed(const TreeCache& cache) {
+    Members members;
+    Versions versions;
+    for (const auto& id : cache.children(path_)) {
+        const auto& [data, stat] = *cache.find(child_of(path_, id));
+        members[id] = data;
+        versions[id] = follow_ == Follow::kData ? std::pair(stat.mzxid, stat.mtime) : std::pair(stat.czxid, stat.ctime);
     }
-    throw_if(error, path_);
-    Nodes nodes;
+    if (last_returned_ == versions) return std::nullopt;
+    last_returned_ = std::move(versions);
+    return members;
+}
+
+asio::awaitable<Group::Members> Group::read_members() {
+    const auto [error, children] = co_await client_.children(path_, {.linearizable = true}, as_value);
+    if (error != Errc::kNoNode) throw_if(error, path_);
+    Members members;
     for (std::span<const std::string> rest = children.names; !rest.empty();) {
         const auto batch = rest.first(std::min(rest.size(), kMembersPerRead));
         rest = rest.subspan(batch.size());
         client::MultiRead reads;
         for (const auto& id : batch) reads.get(child_of(path_, id));
         auto [failed, results] = co_await client_.multi_read(reads, {}, as_value);
-        if (co_await retry_in_new_session(client_, failed)) co_return std::nullopt;
         throw_if(failed, path_);
         for (std::size_t i = 0; i < batch.size(); ++i) {
             auto& node = results[i];
-            if (node.error == Errc::kNoNode) continue;  // deleted since it was listed; the watch reports that
+            if (node.error == Errc::kNoNode) continue;  // deleted since it was listed
             throw_if(node.error, child_of(path_, batch[i]));
-            nodes[batch[i]] = {.data = std::move(node.data), .stat = node.stat};
+            members[batch[i]] = std::move(node.data);
         }
     }
-    co_return nodes;
+    co_return members;
 }
 
 }  // namespace zabd::recipes

@@ -8,8 +8,9 @@
 //     }
 //
 // Format    An ephemeral node below `path` for each member. Its name is the member's id, its data are the member's (for
-//           example an address). As for Curator's GroupMember.
-// Bounds    Members are read in batches of 64, so one list may mix data of different moments.
+//           example an address). As for Curator's GroupMember. A Group writes nothing, and `path` need not exist.
+// Bounds    next() reads only the members that have changed (tree_cache.hpp). It reads all after a reconnect, and every
+//           three session timeouts, because an ACL may have hidden an event. One list may mix data of different moments.
 // Errors    Functions continue after a lost connection or an expired session.
 // Use       Both objects may outlive the client; their functions then fail with kClosed. Only one call of a Group at a
 //           time.
@@ -23,9 +24,11 @@
 
 #include "client/client.hpp"
 #include "recipes/persistent_ephemeral.hpp"
+#include "recipes/tree_cache.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -43,15 +46,16 @@ namespace zabd::recipes {
 /// The changes for which Group::next() returns.
 enum class Follow : std::uint8_t {
     kMembers,  // members join or leave
-    kData,     // members join, leave, or change their data; needs ZooKeeper 3.6 or later
+    kData,     // members join, leave, or change their data
 };
 
 class Group {
 public:
     using Members = std::map<std::string, std::string>;  // id to data
 
-    Group(const client::Handle& client, std::string path, Follow follow = Follow::kMembers, client::AclList acl = {})
-        : client_(client), path_(std::move(path)), follow_(follow), acl_(std::move(acl)), watch_(client.make_watch()) {}
+    /// The ACL is ignored, because nothing is created.
+    Group(const client::Handle& client, std::string path, Follow follow = Follow::kMembers, const client::AclList& = {})
+        : client_(client), path_(std::move(path)), follow_(follow) {}
 
     /// The current members.
     boost::asio::awaitable<Members> members();
@@ -59,21 +63,20 @@ public:
     boost::asio::awaitable<Members> next();
 
 private:
-    using Nodes = std::map<std::string, client::NodeData>;
+    /// For each member, the zxid and the time at which it was created or changed.
+    using Versions = std::map<std::string, std::pair<Zxid, std::int64_t>>;
 
-    boost::asio::awaitable<Nodes> read_and_watch_members();
-    boost::asio::awaitable<Nodes> read_members(client::Watch* watch);
-    boost::asio::awaitable<std::optional<Nodes>> try_read_members(client::Watch* watch);
+    boost::asio::awaitable<Members> across_sessions(boost::asio::awaitable<Members> (Group::*attempt)());
+    boost::asio::awaitable<Members> read_members();
+    boost::asio::awaitable<Members> await_change();
+    [[nodiscard]] std::optional<Members> members_if_changed(const TreeCache& cache);
 
     client::Handle client_;
     std::string path_;
     Follow follow_;
-    client::AclList acl_;
-    client::Watch watch_;
-    bool following_data_ = false;  // the watch is persistent, and covers all nodes below the path
-    bool armed_ = false;           // the watch is set and has not fired since
-    /// The last result of next(): each member's id, and the zxid at which it was created or changed.
-    std::optional<std::map<std::string, Zxid>> last_returned_{};
+    std::optional<TreeCache> cache_;  // from the first next() on
+    std::chrono::steady_clock::time_point recheck_at_;
+    std::optional<Versions> last_returned_;
 };
 
 }  // namespace zabd::recipes

@@ -1,5 +1,6 @@
 #include "recipes/queue.hpp"
 
+#include "recipes/attempts.hpp"
 #include "recipes/paths.hpp"
 #include "recipes/sequence_reset.hpp"
 #include "recipes/waiting.hpp"
@@ -130,7 +131,11 @@ asio::awaitable<std::vector<std::string>> QueueConsumer::list_below(const std::s
         auto [error, children] = co_await client_.children(path, watched, as_value);
         if (!error) co_return std::move(children.names);
         if (error == Errc::kNoNode) {
-            co_await client_.ensure_path(path, with_acl(options_.acl));
+            const auto refusal = co_await outcome_of(client_.ensure_path(path, with_acl(options_.acl)));
+            if (!refusal) continue;
+            if (refusal != Errc::kNoAuth) fail(refusal, path);
+            const auto appeared = co_await client_.exists(path, watched);  // a producer will create it
+            if (!appeared) co_return std::vector<std::string>();
         } else if (!co_await retry_in_new_session(client_, error, deadline)) {
             throw_if(error, path);
         }

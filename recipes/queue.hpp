@@ -79,7 +79,7 @@ private:
 struct QueueOptions {
     QueueForm form = QueueForm::kPlain;
     std::string lock_path{};  // where claims have their nodes; empty: the queue's path with "-locks" appended
-    client::AclList acl{};    // of the nodes that it creates; empty: open to everybody
+    client::AclList acl{};    // of the nodes that it creates; empty: the client's default
 };
 
 /// A claimed entry of a queue. No other consumer gets it until the claim is given back or its session expires. The

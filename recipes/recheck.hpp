@@ -5,10 +5,13 @@
 
 namespace zabd::recipes {
 
-/// As wait_until_stale(), but for three session timeouts at most. A server drops an event, and with it a one-shot
-/// watch, if the node's ACL forbids reading at that moment.
+/// How long they trust a silent watch. A server drops an event, and with it a one-shot watch, if the node's ACL forbids
+/// reading at that moment.
+inline Deadline next_recheck(const client::Handle& client) { return deadline_in(3 * client.session_timeout()); }
+
+/// As wait_until_stale(), until next_recheck().
 inline boost::asio::awaitable<bool> wait_for_recheck(const client::Handle& client, client::Watch& watch) {
-    return wait_until_stale(watch, deadline_in(3 * client.session_timeout()));
+    return wait_until_stale(watch, next_recheck(client));
 }
 
 }  // namespace zabd::recipes

@@ -11,25 +11,21 @@ namespace zabd::recipes {
 
 namespace asio = boost::asio;
 
-namespace {
-
-ServiceInstances parse_instances(const Group::Members& members) {
-    ServiceInstances instances;
-    for (const auto& [id, data] : members) {
-        if (auto instance = parse_service_instance(data)) instances.push_back(*std::move(instance));
-    }
-    return instances;
-}
-
-}  // namespace
-
 ServiceWatch::ServiceWatch(const client::Handle& client, std::string_view base, std::string_view service, Follow follow,
-                           client::AclList acl)
-    : group_(client, child_of(base, service), follow, std::move(acl)) {}
+                           const client::AclList& /*ignored*/)
+    : group_(client, child_of(base, service), follow) {}
 
 asio::awaitable<ServiceInstances> ServiceWatch::next() {
     const auto members = co_await group_.next();
-    co_return parse_instances(members);
+    auto known = std::exchange(parsed_, {});
+    ServiceInstances instances;
+    for (const auto& [id, data] : members) {
+        auto entry = known.extract(data);
+        const auto parsed = entry ? parsed_.insert(std::move(entry)).position
+                                  : parsed_.emplace(data, parse_service_instance(data)).first;
+        if (const auto& instance = parsed->second) instances.push_back(*instance);
+    }
+    co_return instances;
 }
 
 PersistentEphemeral ServiceRegistry::announce(ServiceInstance instance) {
@@ -41,6 +37,17 @@ PersistentEphemeral ServiceRegistry::announce(ServiceInstance instance) {
     return join_group(client_, child_of(base_, instance.name), instance.id, to_json(instance), acl_);
 }
 
+asio::awaitable<void> ServiceRegistry::update(PersistentEphemeral& announced, ServiceInstance instance) {
+    const auto former = parse_service_instance(announced.data()).value_or(ServiceInstance());
+    if (instance.name.empty()) instance.name = former.name;
+    if (instance.id.empty()) instance.id = former.id;
+    if (instance.registered_ms == 0) instance.registered_ms = former.registered_ms;
+    if (child_of(child_of(base_, instance.name), instance.id) != announced.path())
+        throw client::Failure(make_error_code(client::Errc::kBadArguments),
+                              "update " + announced.path() + ": the name and the id cannot change");
+    co_await announced.set_data(to_json(instance));
+}
+
 asio::awaitable<std::vector<std::string>> ServiceRegistry::services() {
     auto [error, children] = co_await client_.children(base_, {.linearizable = true}, as_value);
     if (error != client::Errc::kNoNode) throw_if(error, base_);
@@ -49,9 +56,12 @@ asio::awaitable<std::vector<std::string>> ServiceRegistry::services() {
 }
 
 asio::awaitable<ServiceInstances> ServiceRegistry::instances(std::string service) {
-    Group group(client_, child_of(base_, service), Follow::kMembers, acl_);
+    Group group(client_, child_of(base_, service));
     const auto members = co_await group.members();
-    co_return parse_instances(members);
+    ServiceInstances instances;
+    for (const auto& [id, data] : members)
+        if (auto instance = parse_service_instance(data)) instances.push_back(*std::move(instance));
+    co_return instances;
 }
 
 }  // namespace zabd::recipes

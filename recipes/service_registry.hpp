@@ -20,6 +20,8 @@
 
 #include <boost/asio/awaitable.hpp>
 
+#include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -33,7 +35,7 @@ using ServiceInstances = std::vector<ServiceInstance>;  // ordered by id
 class ServiceWatch {
 public:
     ServiceWatch(const client::Handle& client, std::string_view base, std::string_view service,
-                 Follow follow = Follow::kMembers, client::AclList acl = {});
+                 Follow follow = Follow::kMembers, const client::AclList& ignored = {});
 
     /// The first call returns the instances at once. Later calls wait until instances have joined or left, or with
     /// Follow::kData have changed their data.
@@ -41,6 +43,7 @@ public:
 
 private:
     Group group_;
+    std::map<std::string, std::optional<ServiceInstance>> parsed_;  // by the data of the last list
 };
 
 class ServiceRegistry {
@@ -50,14 +53,16 @@ public:
 
     /// Announces the instance until the returned object is closed or destroyed; its established() waits until the
     /// instance is present. An empty id is replaced by a random one, and a missing registration time by the current
-    /// time. To change the instance's data, call set_data(to_json(instance)) with the same id.
+    /// time. Announcing an id again changes its node in place.
     [[nodiscard]] PersistentEphemeral announce(ServiceInstance instance);
+    /// Changes an announced instance in place. Its name and id cannot change, and may be left empty.
+    boost::asio::awaitable<void> update(PersistentEphemeral& announced, ServiceInstance instance);
 
     /// The names of all services, including those without instances.
     boost::asio::awaitable<std::vector<std::string>> services();
     boost::asio::awaitable<ServiceInstances> instances(std::string service);
     [[nodiscard]] ServiceWatch watch(std::string_view service, Follow follow = Follow::kMembers) {
-        return {client_, base_, service, follow, acl_};
+        return {client_, base_, service, follow};
     }
 
 private:

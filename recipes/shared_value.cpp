@@ -28,12 +28,30 @@ struct SharedValue::Attempt {
     SessionId session{};   // the session that would own the marker
 };
 
-asio::awaitable<VersionedValue> SharedValue::get() {
+asio::awaitable<std::optional<VersionedValue>> SharedValue::find() {
     for (;;) {
         auto [missing, node] = co_await client_.get(path_, {.linearizable = true}, as_value);
         if (!missing) co_return VersionedValue{.data = std::move(node.data), .version = node.stat.version};
         if (co_await retry_in_new_session(client_, missing)) continue;
         if (missing != Errc::kNoNode) throw_if(missing, path_);
+        co_return std::nullopt;
+    }
+}
+
+asio::awaitable<VersionedValue> SharedValue::get() {
+    auto found = co_await find();
+    try {
+        if (!found && !options_.seed.empty()) found = co_await find_or_create();
+    } catch (const boost::system::system_error& failure) {
+        if (failure.code() != Errc::kNoAuth) throw;
+    }
+    co_return std::move(found).value_or(VersionedValue{.data = options_.seed});
+}
+
+asio::awaitable<VersionedValue> SharedValue::find_or_create() {
+    for (;;) {
+        auto found = co_await find();
+        if (found) co_return *std::move(found);
         // All clients use the same seed, so it does not matter which one creates the node, or whether the reply is
         // lost.
         const auto [error, created] = co_await client_.create(path_, options_.seed, with_acl(options_.acl), as_value);
@@ -46,6 +64,14 @@ asio::awaitable<VersionedValue> SharedValue::get() {
 }
 
 asio::awaitable<std::optional<VersionedValue>> SharedValue::try_set(const VersionedValue& before, std::string data) {
+    if (before.version == 0 && before.data == options_.seed) {  // there may be no node, or one with another seed
+        const auto stored = co_await find_or_create();
+        if (stored.data != before.data) co_return std::nullopt;
+    }
+    co_return co_await replace(before, std::move(data));
+}
+
+asio::awaitable<std::optional<VersionedValue>> SharedValue::replace(const VersionedValue& before, std::string data) {
     Attempt attempt{.version = before.version, .data = data};
     OwnNode marker;  // deletes the marker on every way out of this function
     if (options_.traced) {
@@ -105,10 +131,10 @@ asio::awaitable<VersionedValue> SharedValue::set(std::string data) {
 
 asio::awaitable<SharedValue::Change> SharedValue::update(Next next) {
     for (;;) {
-        auto before = co_await get();
+        auto before = co_await find_or_create();
         auto data = next(before.data);
         if (!data) co_return Change{.before = before, .after = before};
-        auto after = co_await try_set(before, *std::move(data));
+        auto after = co_await replace(before, *std::move(data));
         if (after) co_return Change{.before = std::move(before), .after = *std::move(after)};
     }
 }

@@ -39,7 +39,7 @@ struct VersionedValue {
 struct SharedValueOptions {
     std::string seed{};     // the value of a node that has to be created
     bool traced = false;    // see the opening comment; each change then costs two more writes
-    client::AclList acl{};  // of the nodes that it creates; empty: open to everybody
+    client::AclList acl{};  // of the nodes that it creates; empty: the client's default
 };
 
 class SharedValue {
@@ -47,7 +47,10 @@ public:
     SharedValue(const client::Handle& client, std::string path, SharedValueOptions options = {})
         : client_(client), path_(std::move(path)), options_(std::move(options)) {}
 
-    /// Reads the value. If there is no node, creates it and its missing parents.
+    /// Reads the value, and never writes. nullopt: there is no node.
+    boost::asio::awaitable<std::optional<VersionedValue>> find();
+    /// The same, but without a node the result is the seed at version 0. A seed that is not empty is then stored, so
+    /// that other clients see it too, unless an ACL forbids that.
     boost::asio::awaitable<VersionedValue> get();
     /// Sets the value only if it is still `before`. nullopt: it is not.
     boost::asio::awaitable<std::optional<VersionedValue>> try_set(const VersionedValue& before, std::string data);
@@ -68,6 +71,8 @@ private:
     enum class Outcome : std::uint8_t { kApplied, kNotApplied, kConflict, kUnknown };
     struct Attempt;
 
+    boost::asio::awaitable<VersionedValue> find_or_create();
+    boost::asio::awaitable<std::optional<VersionedValue>> replace(const VersionedValue& before, std::string data);
     boost::asio::awaitable<client::Client::error_code> write(Attempt& attempt);
     boost::asio::awaitable<Outcome> find_outcome(const Attempt& attempt);
 

@@ -7,11 +7,13 @@
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 
 #include <algorithm>
 #include <deque>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -27,6 +29,7 @@ using client::State;
 namespace {
 
 constexpr std::size_t kNodesPerRead = 32;  // nodes; a node has at most 1 MB, so the reply stays below reply_bytes_max
+constexpr std::uint64_t kRoundsToSettle = 4;  // two cover all earlier events; the others wait for a quiet moment
 
 TreeEvent event_of(TreeChange change) {
     switch (change.type) {
@@ -36,9 +39,6 @@ TreeEvent event_of(TreeChange change) {
     }
     return {TreeEvent::Type::kRemoved, std::move(change.path)};
 }
-
-/// Whether only this node cannot be read. It is then treated as missing.
-bool hides_node(const std::error_code& error) { return error == Errc::kNoNode || error == Errc::kNoAuth; }
 
 }  // namespace
 
@@ -62,10 +62,12 @@ public:
 
     asio::awaitable<void> ready();
     asio::awaitable<TreeEvent> next();
+    asio::awaitable<void> settled();
+    void clear_events() { events_.clear(); }
 
     [[nodiscard]] bool fresh() const { return fresh_; }
     [[nodiscard]] const TreeMirror& mirror() const { return mirror_; }
-    [[nodiscard]] error_code failure() const { return failure_; }
+    [[nodiscard]] error_code failure() const { return failure_ ? failure_->code() : error_code(); }
 
 private:
     enum class Depth : std::uint8_t { kNode, kAllBelow };
@@ -85,7 +87,12 @@ private:
     /// Called after each co_await with its error. Throws kClosed after stop(), or the error if there is one.
     void check(const error_code& error = {}) const {
         if (stopping_) fail(Errc::kClosed, path_);
+        if (failure_) throw client::Failure(*failure_);
         throw_if(error, path_);
+    }
+    /// Whether only this node cannot be read. It is then treated as missing.
+    [[nodiscard]] bool hides_node(const std::error_code& error) const {
+        return error == Errc::kNoNode || (error == Errc::kNoAuth && !options_.strict);
     }
 
     client::Handle client_;
@@ -95,13 +102,16 @@ private:
     Signal changed_;            // notified when one of the members below changes
     asio::steady_timer pause_;  // between attempts
     TreeMirror mirror_;
-    Paths to_read_;
+    Paths to_read_;              // in this round
+    Paths changed_since_;        // for the next round, so that busy nodes do not starve the others
+    std::uint64_t rounds_ = 0;   // finished so far
+    bool idle_ = false;          // nothing is left to read
     std::uint64_t reloads_ = 0;  // number of reloads so far; replies to requests from before a reload are ignored
     std::deque<TreeEvent> events_;
     bool connected_ = false;
     bool fresh_ = false;
     bool stopping_ = false;
-    error_code failure_;
+    std::optional<client::Failure> failure_;
 };
 
 // --- called by TreeCache ---
@@ -118,7 +128,7 @@ void TreeCache::Loader::stop() {
 asio::awaitable<void> TreeCache::Loader::ready() {
     const auto self = shared_from_this();
     while (!fresh_) {
-        check(failure_);
+        check();
         co_await changed_.wait();
     }
 }
@@ -126,7 +136,7 @@ asio::awaitable<void> TreeCache::Loader::ready() {
 asio::awaitable<TreeEvent> TreeCache::Loader::next() {
     const auto self = shared_from_this();
     while (events_.empty()) {
-        check(failure_);
+        check();
         co_await changed_.wait();
     }
     auto event = std::move(events_.front());
@@ -134,19 +144,28 @@ asio::awaitable<TreeEvent> TreeCache::Loader::next() {
     co_return event;
 }
 
+asio::awaitable<void> TreeCache::Loader::settled() {
+    const auto self = shared_from_this();
+    co_await asio::post(pause_.get_executor(), asio::use_awaitable);  // an event may be on its way to follow()
+    for (const auto enough = rounds_ + kRoundsToSettle; !fresh_ || (!idle_ && rounds_ < enough);) {
+        check();
+        co_await changed_.wait();
+    }
+}
+
 // --- in the background ---
 
 asio::awaitable<void> TreeCache::Loader::load() {
     Backoff backoff;
     while (!stopping_) {
-        const auto error = co_await outcome_of(follow());
-        if (stopping_) co_return;
-        set_fresh(false);
-        if (!is_retryable(error)) {
-            failure_ = error;
-            changed_.notify();
-            co_return;
+        try {
+            co_await follow();
+        } catch (const boost::system::system_error& failure) {
+            if (stopping_) co_return;
+            if (options_.strict || !is_retryable(failure.code())) failure_.emplace(failure.code(), failure.what());
         }
+        set_fresh(false);
+        if (failure_) co_return changed_.notify();
         pause_.expires_after(backoff.next());
         co_await pause_.async_wait(as_value);
     }
@@ -160,8 +179,14 @@ asio::awaitable<void> TreeCache::Loader::follow() {
     read_all_again();
     for (;;) {
         handle_events();
+        idle_ = false;
+        to_read_.merge(std::exchange(changed_since_, {}));
         while (!to_read_.empty()) co_await read_some();
+        ++rounds_;
+        idle_ = changed_since_.empty();
         set_fresh(connected_);
+        changed_.notify();
+        if (!idle_) continue;
         const auto [closed, event] = co_await watch_.next(as_value);
         check(closed);
         handle_event(event);
@@ -188,14 +213,10 @@ void TreeCache::Loader::handle_replies(const Paths& asked, std::vector<client::M
     for (const auto& [path, depth] : asked) {
         auto& node = *answer++;
         const auto* children = depth == Depth::kAllBelow ? &*answer++ : nullptr;
-        // An event of the node arrived after the request: the reply may be older than that change, so read again.
-        if (const auto newer = to_read_.find(path); newer != to_read_.end()) {
-            newer->second = std::max(newer->second, depth);
-            continue;
-        }
         const auto error = node.error || !children ? node.error : children->error;
         if (hides_node(error)) {
-            add_events(mirror_.remove_node(path));
+            // If it was deleted during this round, its replacement may be known only to the next one.
+            if (!changed_since_.contains(path)) add_events(mirror_.remove_node(path));
             continue;
         }
         throw_if(error, path);
@@ -203,10 +224,12 @@ void TreeCache::Loader::handle_replies(const Paths& asked, std::vector<client::M
         if (!children) continue;
         const std::set<std::string> names(children->names.begin(), children->names.end());
         add_events(mirror_.update_children(path, names));
-        for (const auto& name : names) to_read_.insert_or_assign(child_of(path, name), Depth::kAllBelow);
+        const auto below = options_.children_only ? Depth::kNode : Depth::kAllBelow;
+        for (const auto& name : names) to_read_.insert_or_assign(child_of(path, name), below);
     }
     if (mirror_.size() > options_.nodes_max || mirror_.bytes() > options_.bytes_max) {
-        fail(std::make_error_code(std::errc::no_buffer_space), path_);
+        throw client::Failure(std::make_error_code(std::errc::no_buffer_space),
+                              path_ + ": the tree exceeds the cache's nodes_max or bytes_max");
     }
 }
 
@@ -214,6 +237,7 @@ void TreeCache::Loader::read_all_again() {
     set_fresh(false);
     ++reloads_;
     to_read_.clear();
+    changed_since_.clear();
     to_read_.emplace(path_, Depth::kAllBelow);
 }
 
@@ -225,7 +249,8 @@ void TreeCache::Loader::handle_event(const Event& event) {
     if (event.type == EventType::kLagged) {
         read_all_again();
     } else if (event.type != EventType::kState) {
-        to_read_.try_emplace(event.path, Depth::kNode);  // the nodes below it have their own events
+        if (options_.children_only && event.path != path_ && parent_of(event.path) != path_) return;
+        changed_since_.try_emplace(event.path, Depth::kNode);  // the nodes below it have their own events
     } else if (event.state == State::kConnected || event.state == State::kConnectedReadOnly) {
         connected_ = true;
         read_all_again();
@@ -272,6 +297,8 @@ TreeCache::~TreeCache() {
 
 asio::awaitable<void> TreeCache::ready() { return loader_->ready(); }
 asio::awaitable<TreeEvent> TreeCache::next() { return loader_->next(); }
+void TreeCache::clear_events() { loader_->clear_events(); }
+asio::awaitable<void> TreeCache::settled() { return loader_->settled(); }
 bool TreeCache::fresh() const { return loader_->fresh(); }
 const client::NodeData* TreeCache::find(std::string_view path) const { return loader_->mirror().find(path); }
 std::vector<std::string> TreeCache::children(std::string_view path) const { return loader_->mirror().children(path); }

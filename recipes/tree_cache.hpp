@@ -9,8 +9,8 @@
 // Format    Any tree below `path`, which need not exist. Like Curator's CuratorCache it uses one persistent recursive
 //           watch, so it needs ZooKeeper 3.6 or later.
 // Rules     The copy lags behind the server by a moment, and always catches up. An event of the watch only tells which
-//           node to read again, and a reply is used only if no event of its node arrived after the request. A node that
-//           was deleted and created again is recognised by its czxid. States in between may be skipped.
+//           node to read again. A node that was deleted and created again is recognised by its czxid. States in between
+//           may be skipped.
 // Bounds    A tree above nodes_max or bytes_max stops the cache with std::errc::no_buffer_space. If the program does
 //           not take events, events_max of them are kept. After that all are dropped, and one kLagged event takes their
 //           place: look at the copy again.
@@ -43,6 +43,8 @@ struct TreeCacheOptions {
     std::size_t nodes_max = 1'000'000;
     std::size_t bytes_max = 256u << 20;  // total size of paths and data
     std::size_t events_max = 16'384;
+    bool children_only = false;  // leaves out the nodes below the children
+    bool strict = false;         // every error stops the cache, also a timeout or a node that it may not read
 };
 
 struct TreeEvent {
@@ -64,6 +66,11 @@ public:
     boost::asio::awaitable<void> ready();
     /// Waits for the next event. Only one call at a time. Throws kClosed after close().
     boost::asio::awaitable<TreeEvent> next();
+    /// Drops the events that next() has not returned yet.
+    void clear_events();
+    /// Waits until the copy has every change that the client has heard of: after the client's sync(), every earlier
+    /// write. Unless changes keep coming, the copy then is one state of the tree.
+    boost::asio::awaitable<void> settled();
 
     /// Whether the copy is up to date: the whole tree was read on the current connection, and that connection is up.
     [[nodiscard]] bool fresh() const;

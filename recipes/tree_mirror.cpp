@@ -36,7 +36,7 @@ TreeChanges TreeMirror::update_node(std::string_view path, NodeData node) {
         known = nodes_.emplace(path, NodeData()).first;
         bytes_ += path.size();
         changes.push_back({TreeChange::Type::kAdded, std::string(path)});
-    } else if (known->second.stat.mzxid != node.stat.mzxid) {
+    } else if (known->second.stat.mzxid != node.stat.mzxid || known->second.stat.mtime != node.stat.mtime) {
         changes.push_back({TreeChange::Type::kChanged, std::string(path)});
     }
     bytes_ += node.data.size() - known->second.data.size();

@@ -121,7 +121,7 @@ TEST_CASE("every node that a recipe creates has its ACL", "[acl]") {
                 CHECK(found.acl == acl);
             }
         }
-        CHECK(paths.size() == 27);
+        CHECK(paths.size() == 26);  // without the absent service
     });
 }
 

@@ -101,4 +101,37 @@ TEST_CASE("a large group is read whole", "[group_membership]") {
     });
 }
 
+TEST_CASE("a change makes a group read only that member", "[group_membership]") {
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto client = co_await site.connect();
+        const std::string large(10'000, 'x');
+        co_await client.ensure_path(kGroup);
+        for (int i = 0; i < 50; ++i) co_await client.create(fmt::format("{}/{}", kGroup, i), large);
+        Group group(client, kGroup, Follow::kData);
+        co_await group.next();
+        const auto before = client.counters().bytes_received;
+        for (int i = 0; i < 20; ++i) {
+            co_await client.set(fmt::format("{}/{}", kGroup, i), "small");
+            const auto members = co_await group.next();
+            CHECK(members.at(std::to_string(i)) == "small");
+        }
+        CHECK(client.counters().bytes_received - before < 100 * large.size());  // allows for one recheck
+    });
+}
+
+TEST_CASE("a group that may not be read is an error, not an empty list", "[group_membership]") {
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto client = co_await site.connect();
+        const client::AclList unreadable{{wire::kAdmin, {"world", "anyone"}}};
+        co_await client.ensure_path("/group/alice", {.acl = &unreadable});
+        Group group(client, "/group");
+        co_await expect(failure_of(group.next()), client::Errc::kNoAuth);
+        co_await client.set_acl("/group/alice", client::open_acl());
+        const Group::Members present{{"alice", ""}};
+        co_await expect(group.next(), present);
+    });
+}
+
 }  // namespace zabd::recipes::tests

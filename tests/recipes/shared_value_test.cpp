@@ -69,4 +69,20 @@ TEST_CASE("an update that finds nothing to do changes nothing", "[shared_value]"
     });
 }
 
+TEST_CASE("a missing value is read without the right to create it", "[shared_value]") {
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto client = co_await site.connect();
+        SharedValue value(client, "/value");
+        const auto missing = co_await value.get();
+        co_await expect(client.exists("/value"), std::nullopt);
+        co_await client.create("/value", "somebody's");
+        co_await expect(value.try_set(missing, "late"), std::nullopt);
+        co_await client.set_acl("/", client::read_acl());
+        SharedValue seeded(client, "/seeded", {.seed = "seed"});
+        const auto seed = co_await seeded.get();
+        CHECK(seed.data == "seed");
+    });
+}
+
 }  // namespace zabd::recipes::tests
