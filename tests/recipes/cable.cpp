@@ -27,6 +27,15 @@ struct Cable::State {
     wire::OpCode refused_op{};
     wire::ErrorCode refusal{};
     int refusals_left = 0;
+    int until_strike = 0;
+    Fault fault{};
+
+    std::optional<Fault> fault_of(const wire::RequestHeader& header) {
+        using enum wire::OpCode;
+        const std::set without_acl{kSync, kAddWatch, kRemoveWatches, kCloseSession};
+        if (header.xid <= 0 || (fault == Fault::kRefuseByAcl && without_acl.contains(header.op))) return std::nullopt;
+        return until_strike > 0 && --until_strike == 0 ? std::optional(fault) : std::nullopt;
+    }
 };
 
 namespace {
@@ -40,18 +49,23 @@ void shut(tcp::socket& socket) {
 
 constexpr std::size_t kFrameBytesMax = 64 << 20;
 
-/// What becomes of a frame on its way.
+/// What becomes of a frame on its way. Empty: the connection ends before it.
 using Change = std::function<std::string(std::string_view frame)>;
 
 asio::awaitable<void> carry(Socket from, Socket to, Change change) {
     wire::FrameSplitter splitter(kFrameBytesMax);
     std::array<char, 4096> bytes;
-    for (;;) {
+    for (bool lost = false; !lost;) {
         const auto [unread, size] = co_await from->async_read_some(asio::buffer(bytes), as_value);
         if (unread) break;
         splitter.feed({bytes.data(), size});
         std::string changed;
-        while (const auto frame = splitter.next()) wire::Encoder(changed).put_counted(change(*frame));
+        while (const auto frame = splitter.next()) {
+            const auto passed = change(*frame);
+            lost = passed.empty();
+            if (lost) break;
+            wire::Encoder(changed).put_counted(passed);
+        }
         const auto [unsent, sent] = co_await asio::async_write(*to, asio::buffer(changed), as_value);
         if (unsent) break;
     }
@@ -64,20 +78,27 @@ asio::awaitable<void> carry(Socket from, Socket to, Change change) {
 template <class State>
 std::pair<Change, Change> refusing(std::shared_ptr<State> state) {
     const auto refused = std::make_shared<std::set<Xid>>();
-    const Change of_request = [state, refused](std::string_view frame) {
+    const auto unanswered = std::make_shared<std::set<Xid>>();
+    const Change of_request = [=](std::string_view frame) {
         wire::Decoder in(frame);
         wire::RequestHeader header;
         wire::decode(in, header);
         const bool greeting = header.xid == 0;
-        if (greeting || state->refusals_left == 0 || header.op != state->refused_op) return std::string(frame);
-        --state->refusals_left;
+        const auto fault = state->fault_of(header);
+        if (fault == Cable::Fault::kLoseRequest) return std::string();
+        if (fault == Cable::Fault::kLoseReply) unanswered->insert(header.xid);
+        if (fault != Cable::Fault::kRefuseByAcl) {
+            if (greeting || state->refusals_left == 0 || header.op != state->refused_op) return std::string(frame);
+            --state->refusals_left;
+        }
         refused->insert(header.xid);
         return client::frame_of(header.xid, wire::OpCode::kSync, wire::PathRequest{"/"});
     };
-    const Change of_answer = [state, refused](std::string_view frame) {
+    const Change of_answer = [=](std::string_view frame) {
         wire::Decoder in(frame);
         wire::ReplyHeader header;
         wire::decode(in, header);
+        if (unanswered->contains(header.xid)) return std::string();
         if (refused->erase(header.xid) == 0) return std::string(frame);
         header.error = state->refusal;
         std::string changed;
@@ -108,6 +129,9 @@ asio::awaitable<void> serve(std::shared_ptr<State> state) {
         const auto near = std::make_shared<tcp::socket>(std::move(accepted));
         if (state->is_cut) continue;
         const auto far = co_await dial_server();
+        boost::system::error_code ignored;
+        near->set_option(tcp::no_delay(true), ignored);
+        far->set_option(tcp::no_delay(true), ignored);
         state->ends.push_back(near);
         state->ends.push_back(far);
         const auto [of_request, of_answer] = refusing(state);
@@ -144,6 +168,14 @@ void Cable::refuse(wire::OpCode op, wire::ErrorCode error, int times) {
     state_->refusal = error;
     state_->refusals_left = times;
 }
+
+void Cable::strike(int request, Fault fault) {
+    state_->until_strike = request;
+    state_->fault = fault;
+    state_->refusal = wire::ErrorCode::kNoAuth;
+}
+
+bool Cable::has_struck() const { return state_->until_strike == 0; }
 
 int Cable::refusals_left() const { return state_->refusals_left; }
 

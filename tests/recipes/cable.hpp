@@ -36,6 +36,11 @@ public:
     /// How many of these are still to come.
     [[nodiscard]] int refusals_left() const;
 
+    enum class Fault : std::uint8_t { kLoseRequest, kLoseReply, kRefuseByAcl };
+    /// Strikes one request, counted from 1 among the next ones that the fault applies to. A loss ends the connection.
+    void strike(int request, Fault fault);
+    [[nodiscard]] bool has_struck() const;
+
 private:
     struct State;
     std::shared_ptr<State> state_;

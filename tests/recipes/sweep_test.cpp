@@ -2,6 +2,7 @@
 //
 // The recipe's client runs one handler at a time. A point is a request that it has made, or a wait in which nothing
 // happens; the seed adds a few handlers to that. There the client stands still, and a second one disturbs it.
+// Another sweep strikes each request on its way: it is lost, its reply is lost, or it is refused as by an ACL.
 // tests/e2e/test_recipe_sweeps.py runs this, on a server that nothing else disturbs.
 #include "client/blocking.hpp"
 #include "recipes/barrier.hpp"
@@ -12,10 +13,12 @@
 #include "recipes/fence.hpp"
 #include "recipes/group_membership.hpp"
 #include "recipes/leader_selector.hpp"
+#include "recipes/leader_watch.hpp"
 #include "recipes/multi_lock.hpp"
 #include "recipes/reentrant_lock.hpp"
 #include "recipes/semaphore.hpp"
 #include "recipes/service_registry.hpp"
+#include "tests/recipes/cable.hpp"
 #include "tests/recipes/support.hpp"
 
 #include <boost/asio/bind_cancellation_slot.hpp>
@@ -155,11 +158,67 @@ Work use_tree_cache(Handle client) {
     while (cache.find("/sweep/group/rival") == nullptr) co_await cache.next();
 }
 
+Work use_dropped_grant(Handle client) {
+    Lock lock(client, kPath);
+    auto grant = co_await lock.acquire();
+    co_await grant.set_identifier("moved");
+}
+
+Work use_dropped_claim(Handle client) {
+    QueueConsumer consumer(client, "/sweep/queue");
+    co_await consumer.claim();
+}
+
+Work use_leader_watch(Handle client) {
+    LeaderWatch watch(client, kPath);
+    for (std::optional leader = Leader(); leader;) leader = co_await watch.next();
+}
+
+Work use_barrier_setting(Handle client) {
+    Barrier barrier(client, "/sweep/own/barrier");
+    co_await barrier.set();
+    co_await barrier.remove();
+}
+
+Work use_shared_value(Handle client) {
+    SharedValue value(client, "/sweep/own/value");
+    const auto before = co_await value.get();
+    co_await value.try_set(before, "x");
+}
+
+Work use_registry_updates(Handle client) {
+    ServiceRegistry registry(client, "/sweep/services");
+    ServiceInstance instance{.name = "thumbnails", .id = "one", .port = 1};
+    auto announced = registry.announce(instance);
+    co_await announced.established();
+    instance.port = 2;
+    announced = registry.announce(instance);
+    co_await announced.established();
+    instance.port = 3;
+    co_await registry.update(announced, instance);
+    auto watch = registry.watch("thumbnails", Follow::kData);
+    ServiceInstances found;
+    while (found.empty()) found = co_await watch.next();
+    CHECK(found.front().port == 3);
+}
+
 struct Use {
     const char* name;
     Work (*work)(Handle);
-    bool outlasts;  // deletions and an expired session do not make it fail
+    bool outlasts;                                  // deletions and an expired session do not make it fail
+    bool (*has_effect)(BlockingClient&) = nullptr;  // what it leaves if it succeeds
 };
+
+bool counted_once(BlockingClient& tree) {
+    return decode_number(NumberForm::kLong, tree.get("/sweep/counter").data) == 1;
+}
+bool put_once(BlockingClient& tree) { return tree.children("/sweep/other-queue").names.size() == 1; }
+bool has_value(BlockingClient& tree) { return tree.get("/sweep/own/value").data == "x"; }
+bool has_no_barrier(BlockingClient& tree) { return tree.children("/sweep/own").names.empty(); }
+template <std::size_t kCount>
+bool has_entries(BlockingClient& tree) {
+    return tree.children("/sweep/queue").names.size() == kCount;
+}
 
 const std::vector<Use> kUses{
     {"lock", use_lock<Flavor::kBoth, Purpose::kLock>, false},
@@ -173,15 +232,21 @@ const std::vector<Use> kUses{
     {"selector", use_selector, true},
     {"barrier", use_barrier, true},
     {"double barrier", use_double_barrier, false},
-    {"queue: take", use_queue_take, false},
-    {"queue: claim", use_queue_claim, false},
-    {"queue: put", use_queue_put, false},
-    {"counter", use_counter<false>, false},
-    {"traced counter", use_counter<true>, false},
+    {"queue: take", use_queue_take, false, has_entries<0>},
+    {"queue: claim", use_queue_claim, false, has_entries<0>},
+    {"queue: put", use_queue_put, false, put_once},
+    {"counter", use_counter<false>, false, counted_once},
+    {"traced counter", use_counter<true>, false, counted_once},
     {"configuration", use_config_watch, true},
     {"group", use_group, true},
     {"registry", use_registry, true},
     {"tree cache", use_tree_cache, true},
+    {"dropped grant", use_dropped_grant, false},
+    {"dropped claim", use_dropped_claim, false, has_entries<1>},
+    {"leader watch", use_leader_watch, true},
+    {"setting a barrier", use_barrier_setting, false, has_no_barrier},
+    {"shared value", use_shared_value, false, has_value},
+    {"registry with updates", use_registry_updates, true},
 };
 
 // --- the second client -----------------------------------------------------------------------------------------------
@@ -227,6 +292,7 @@ public:
             client_.run(failure_of(client_.async().multi(removal)));  // a request in flight may have changed the tree
         }
     }
+    [[nodiscard]] bool sees_effect_of(const Use& use) { return !use.has_effect || use.has_effect(client_); }
     void expire(const client::Session& session) { BlockingClient(servers_, {.session = session}).close(); }
 
 private:
@@ -259,21 +325,24 @@ bool is_expected(const boost::system::error_code& error, const Use& use, Disturb
 
 class Trial {
 public:
-    Trial(const Site& site, Rival& rival) : rival_(rival), client_(context_, site.connection_string()) {
+    Trial(const Site& site, Rival& rival, bool with_cable = false)
+        : rival_(rival),
+          cable_(with_cable ? std::make_unique<Cable>(context_.get_executor()) : nullptr),
+          client_(context_, cable_ ? site.connection_string_at(cable_->address()) : site.connection_string(),
+                  {.on_background_error = [this](const auto& failure) { reported_ = failure.code(); }}) {
         run_until([&] { return client_.state() == client::State::kConnected; });
         rival_.block();
     }
     Trial(const Trial&) = delete;
     Trial& operator=(const Trial&) = delete;
     ~Trial() {
-        client_.close([](boost::system::error_code) {});
+        client_.close([this](boost::system::error_code) { cable_.reset(); });
         CHECK(run_out(context_, kTimeMax));
     }
 
     /// False: the work has ended before that point.
     bool start_and_run_to(const Use& use, std::uint64_t point, unsigned handlers_more) {
-        const auto ended = [this](const std::exception_ptr& failure) { outcome_ = failure; };
-        asio::co_spawn(client_.get_executor(), use.work(client_), asio::bind_cancellation_slot(signal_.slot(), ended));
+        start(use);
         for (std::uint64_t waits = 0; !outcome_ && client_.counters().requests + waits < point;) {
             if (context_.run_one_for(kIdle) != 0) continue;
             if (client_.counters().answers < client_.counters().requests) continue;  // the server is slow
@@ -297,6 +366,39 @@ public:
     /// A cancelled recipe, and one whose client is closed, must end without the rival's help.
     boost::system::error_code finish(Disturbance disturbance) {
         if (disturbance != Disturbance::kCancel && disturbance != Disturbance::kClose) rival_.give_way();
+        return await_outcome();
+    }
+
+    /// Returns the error that the work has thrown, once the work in the background has ended too.
+    boost::system::error_code run_through(const Use& use, int request, Cable::Fault fault) {
+        cable_->strike(request, fault);
+        start(use);
+        run_while_busy();
+        rival_.give_way();
+        const auto error = await_outcome();
+        run_while_busy();
+        return error;
+    }
+    [[nodiscard]] bool was_struck() const { return cable_->has_struck(); }
+    [[nodiscard]] boost::system::error_code reported() const { return reported_; }
+
+    /// Unless the program is told why one stays.
+    void await_no_nodes_left() {
+        run_until([&] {
+            context_.run_for(1ms);
+            return reported_ || rival_.nodes_of(client_.session_id()).empty();
+        });
+    }
+
+private:
+    static constexpr Millis kIdle{10};
+
+    void start(const Use& use) {
+        const auto ended = [this](const std::exception_ptr& failure) { outcome_ = failure; };
+        asio::co_spawn(client_.get_executor(), use.work(client_), asio::bind_cancellation_slot(signal_.slot(), ended));
+    }
+
+    boost::system::error_code await_outcome() {
         run_until([&] { return outcome_.has_value(); });
         try {
             if (*outcome_) std::rethrow_exception(*outcome_);
@@ -306,15 +408,13 @@ public:
         return {};
     }
 
-    void await_no_nodes_left() {
-        run_until([&] {
-            context_.run_for(1ms);
-            return rival_.nodes_of(client_.session_id()).empty();
-        });
+    void run_while_busy() {
+        const auto awaits_server = [this] {
+            return !was_struck() && client_.counters().answers < client_.counters().requests;
+        };
+        while (context_.run_one_for(kIdle) != 0 || awaits_server()) {
+        }
     }
-
-private:
-    static constexpr Millis kIdle{10};
 
     void run_until(const std::function<bool()>& holds) { REQUIRE(waiting::run_until(context_, holds)); }
 
@@ -322,6 +422,8 @@ private:
     std::optional<std::exception_ptr> outcome_;
     asio::io_context context_{1};
     asio::cancellation_signal signal_;  // its handler keeps the client's strand, which must go before the context
+    boost::system::error_code reported_;
+    std::unique_ptr<Cable> cable_;
     Client client_;
 };
 
@@ -343,7 +445,30 @@ TEST_CASE("a recipe that is disturbed where it waits ends as promised and leaves
         CAPTURE(error.message());
         CHECK((waits ? is_expected(error, use, disturbance) : !error));
         trial.await_no_nodes_left();
+        CHECK(!trial.reported());
         if (!waits) break;
+    }
+}
+
+TEST_CASE("if a request fails, the tree ends up as the program wanted, or the program is told", "[.][sweep]") {
+    using enum Cable::Fault;
+    const auto use = GENERATE(from_range(kUses));
+    const auto fault = GENERATE(kLoseRequest, kLoseReply, kRefuseByAcl);
+    const Site site;
+    Rival rival(site);
+    for (int request = 1;; ++request) {
+        CAPTURE(use.name, static_cast<int>(fault), request);
+        Trial trial(site, rival, true);
+        const auto error = trial.run_through(use, request, fault);
+        CAPTURE(error.message());
+        const bool refused = fault == kRefuseByAcl && trial.was_struck();
+        if (!error) CHECK(rival.sees_effect_of(use));
+        if (error)
+            CHECK((refused ? error == Errc::kNoAuth
+                           : trial.was_struck() && !use.outlasts && error == Errc::kConnectionLoss));
+        if (error != Errc::kNoAuth) trial.await_no_nodes_left();
+        if (trial.reported()) CHECK((fault == kRefuseByAcl && trial.reported() == Errc::kNoAuth));
+        if (!trial.was_struck()) break;
     }
 }
 
