@@ -29,12 +29,18 @@ inline client::AclList inner_acl(const std::vector<Acl>& acl) {
     return list;
 }
 
+[[nodiscard]] Node outer_node(client::NodeData node);
+
+class CallbackPool;
+class Subscription;
+
 /// What objects keep of their client. It does not keep the session alive.
 struct Origin {
     std::shared_ptr<client::ClientThread> thread;
     client::Handle handle;
     Millis operation_timeout;
     client::CallbackErrorHandler on_callback_error;
+    std::shared_ptr<CallbackPool> callbacks;
 };
 
 struct Client::Impl : client::BlockingClient {
@@ -52,8 +58,7 @@ struct Access {
     static client::Multi inner(const Transaction& transaction);
     static std::stop_token inner(const Cancellation& cancellation) { return cancellation.impl_->get_token(); }
     static Grant grant(const Origin& origin, recipes::Grant grant);
-    /// Runs `deliver` on the watch's thread. It must return once it is cancelled.
-    static Watch watch(const Origin& origin, std::function<void(const Cancellation&)> deliver);
+    static Watch watch(std::shared_ptr<Subscription> subscription);
     static Lock lock(const Client& client, std::string path, const LockOptions& options, recipes::Purpose purpose);
 };
 

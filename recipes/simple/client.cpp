@@ -20,9 +20,19 @@ client::Options inner_options(const Options& outer) {
     client::Options options{.session_timeout = std::min(outer.session_timeout, Millis(INT32_MAX)),
                             .operation_timeout = clamped(outer.operation_timeout),
                             .connect_timeout = clamped(outer.connect_timeout),
+                            .request_bytes_max = outer.request_bytes_max,
+                            .reply_bytes_max = outer.reply_bytes_max,
+                            .requests_max = outer.requests_max,
+                            .queued_bytes_max = outer.queued_bytes_max,
                             .log = outer.log,
                             .follow_members = outer.follow_members,
-                            .on_callback_error = outer.on_callback_error};
+                            .on_callback_error = outer.on_callback_error,
+                            .default_acl = inner_acl(outer.default_acl),
+                            .accept_older_state = outer.accept_older_state};
+    if (outer.on_background_error)
+        options.on_background_error = [handler = outer.on_background_error](const client::Failure& failure) {
+            handler(outer_error(failure.code(), failure.what()));
+        };
     if (const auto& tls = outer.tls)
         options.tls = {tls->ca,          tls->certificate,      tls->key, tls->password, tls->ca_password,
                        tls->server_name, tls->check_server_name};
@@ -35,10 +45,6 @@ client::Options inner_options(const Options& outer) {
 client::CreateMode inner_mode(Mode mode) {
     static_assert(std::to_underlying(Mode::kContainer) == std::to_underlying(client::CreateMode::kContainer));
     return static_cast<client::CreateMode>(mode);
-}
-
-client::AclList acl_of_new_node(const std::vector<Acl>& acl) {
-    return acl.empty() ? client::open_acl() : inner_acl(acl);
 }
 
 // --- values on their way out -----------------------------------------------------------------------------------------
@@ -79,7 +85,33 @@ std::vector<std::string> created_paths(std::vector<client::MultiResult> results)
     return paths;
 }
 
+/// The connection's states, up to but without kClosed.
+class StateChanges {
+public:
+    explicit StateChanges(const client::Handle& client) : client_(client), watch_(client.make_watch()) {}
+
+    boost::asio::awaitable<State> next() {
+        auto state = last_.value_or(outer_state(client_.state()));
+        while (!last_ && watch_.poll()) {
+        }  // these are older than the first state
+        while (state == last_) {
+            const auto event = co_await watch_.next();
+            if (event.type == client::EventType::kState) state = outer_state(event.state);
+        }
+        if (state == State::kClosed) throw client::failure_at("watch_state", client::Errc::kClosed);
+        last_ = state;
+        co_return state;
+    }
+
+private:
+    client::Handle client_;
+    client::Watch watch_;
+    std::optional<State> last_;
+};
+
 }  // namespace
+
+Node outer_node(client::NodeData node) { return {std::move(node.data), outer_stat(node.stat)}; }
 
 // --- Transaction -----------------------------------------------------------------------------------------------------
 
@@ -112,8 +144,8 @@ client::Multi Access::inner(const Transaction& transaction) {
             case Kind::kRemove: multi.remove(path, version); break;
             case Kind::kCheck: multi.check(path, version); break;
             case Kind::kCreate:
-                const auto list = acl_of_new_node(acl);
-                multi.create(path, data, {.mode = inner_mode(mode), .acl = &list});
+                const auto list = inner_acl(acl);
+                multi.create(path, data, recipes::with_acl(list, inner_mode(mode)));
         }
     }
     return multi;
@@ -123,7 +155,8 @@ client::Multi Access::inner(const Transaction& transaction) {
 
 Client::Impl::Impl(std::string_view servers, const client::Options& options)
     : BlockingClient(servers, options),
-      origin{thread(), async(), options.operation_timeout, options.on_callback_error},
+      origin{thread(), async(), options.operation_timeout, options.on_callback_error,
+             std::make_shared<CallbackPool>(thread())},
       chroot_bytes(client::ConnectionString::parse(servers)->chroot.size()) {}
 
 Client::Client(std::string_view servers, const Options& options)
@@ -146,13 +179,25 @@ std::int64_t Client::session_id() const {
     return impl_->thread()->inherited() ? 0 : std::to_underlying(impl_->async().session_id());
 }
 
+Watch Client::watch_state(std::function<void(State)> callback) const {
+    const std::string subject = "the connection";
+    require_callback(callback, subject);
+    const auto& origin = Access::origin(*this);
+    const auto shared = std::make_shared<decltype(callback)>(std::move(callback));
+    auto delivery = delivery_of(origin, translated([&] { return StateChanges(origin.handle); }),
+                                [shared](State state) { (*shared)(state); });
+    delivery.callbacks.ended = [shared] { (*shared)(State::kClosed); };
+    delivery.priority = CallbackPool::Priority::kUrgent;
+    return start_with_current(origin, subject, std::move(delivery));
+}
+
 void Client::add_auth(std::string_view scheme, std::string_view auth) {
     translated([&] { impl_->add_auth(scheme, auth); });
 }
 
 std::string Client::create(std::string_view path, std::string_view data, Mode mode, const std::vector<Acl>& acl) {
-    const auto list = acl_of_new_node(acl);
-    return translated([&] { return impl_->create(path, data, {.mode = inner_mode(mode), .acl = &list}).path; });
+    const auto list = inner_acl(acl);
+    return translated([&] { return impl_->create(path, data, recipes::with_acl(list, inner_mode(mode))).path; });
 }
 
 std::string Client::create_with_parents(std::string_view path, std::string_view data, Mode mode,
@@ -219,8 +264,7 @@ std::vector<std::string> Client::commit(const Grant& grant, const Transaction& t
 }
 
 Node Client::get(std::string_view path) {
-    auto node = translated([&] { return impl_->get(path); });
-    return {std::move(node.data), outer_stat(node.stat)};
+    return outer_node(translated([&] { return impl_->get(path); }));
 }
 
 std::optional<Stat> Client::exists(std::string_view path) {
@@ -257,7 +301,7 @@ Watch Client::watch_value(std::string_view path, std::function<void(const std::o
     const auto& origin = Access::origin(*this);
     auto values = translated([&] { return recipes::ConfigWatch(origin.handle, node); });
     auto call = [callback = std::move(callback)](const std::optional<client::NodeData>& value) {
-        callback(value ? std::optional(Node{value->data, outer_stat(value->stat)}) : std::nullopt);
+        callback(value ? std::optional(outer_node(*value)) : std::nullopt);
     };
     return start_with_current(origin, node, delivery_of(origin, std::move(values), std::move(call)));
 }

@@ -1,8 +1,6 @@
 // The self-renewing ephemeral node, and the service registry on top of it.
-#include "recipes/attempts.hpp"
 #include "recipes/service_registry.hpp"
 #include "recipes/simple/watch.hpp"
-#include "recipes/within.hpp"
 
 namespace zabd::simple {
 namespace {
@@ -17,14 +15,14 @@ std::string node_name(const std::string& name) {
 }
 
 recipes::ServiceInstance inner_instance(const ServiceInstance& outer) {
-    recipes::ServiceInstance instance{node_name(outer.name), outer.id.empty() ? outer.id : node_name(outer.id),
-                                      outer.address,         outer.port,
-                                      outer.ssl_port,        outer.payload};
+    recipes::ServiceInstance instance{outer.name,     outer.id.empty() ? outer.id : node_name(outer.id),
+                                      outer.address,  outer.port,
+                                      outer.ssl_port, outer.payload};
     try {
         static_cast<void>(recipes::to_json(instance));
     } catch (const std::exception& error) {
         throw Error(Errc::kBadArguments,
-                    "announce " + outer.name + ": the payload must be JSON, and all text UTF-8: " + error.what());
+                    "instance of " + outer.name + ": the payload must be JSON, and all text UTF-8: " + error.what());
     }
     return instance;
 }
@@ -41,33 +39,27 @@ std::vector<ServiceInstance> outer_instances(const recipes::ServiceInstances& in
 
 // --- EphemeralNode ---------------------------------------------------------------------------------------------------
 
-struct EphemeralNode::Impl : Owned<PersistentEphemeral> {
-    using Owned::Owned;
-
-    /// The recipe retries without end. So this limits the wait, and lets the work go on.
-    void complete(const std::string& operation,
-                  const std::function<boost::asio::awaitable<void>(PersistentEphemeral&)>& work) const {
-        const auto in_time = [&](PersistentEphemeral& node) -> boost::asio::awaitable<bool> {
-            const auto executor = co_await boost::asio::this_coro::executor;
-            co_return co_await recipes::within(origin().operation_timeout, recipes::run_shielded(executor, work(node)));
-        };
-        if (!call(std::ref(in_time)))
-            throw Error(Errc::kOperationTimeout, operation + " " + path + ": no server has confirmed it in time");
+struct EphemeralNode::Impl : Owned<std::unique_ptr<PersistentEphemeral>> {
+    /// Waits from the moment at which the recipe is made, so that a refusal is only thrown, and not reported too.
+    Impl(const Origin& origin, const std::string& name, const std::function<PersistentEphemeral()>& make)
+        : Owned(origin, nullptr) {
+        complete("create " + name, [&](std::unique_ptr<PersistentEphemeral>& node) -> boost::asio::awaitable<void> {
+            node = std::make_unique<PersistentEphemeral>(make());
+            path = node->path();
+            co_await node->established();
+        });
     }
 
-    std::string path = call([](const PersistentEphemeral& node) { return node.path(); });
+    std::string path;
 };
 
 EphemeralNode::EphemeralNode(const Client& client, std::string path, std::string data, const std::vector<Acl>& acl)
-    : EphemeralNode(translated([&] {
-          return std::make_unique<Impl>(client, std::move(path), std::move(data), recipes::Leftover::kReplace,
-                                        inner_acl(acl));
+    : impl_(std::make_unique<Impl>(Access::origin(client), path, [&] {
+          return PersistentEphemeral(Access::origin(client).handle, std::move(path), std::move(data),
+                                     recipes::Leftover::kReplace, inner_acl(acl));
       })) {}
 
-EphemeralNode::EphemeralNode(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {
-    impl_->complete("create", &PersistentEphemeral::established);
-}
-
+EphemeralNode::EphemeralNode(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 EphemeralNode::EphemeralNode(EphemeralNode&&) noexcept = default;
 EphemeralNode& EphemeralNode::operator=(EphemeralNode&&) noexcept = default;
 EphemeralNode::~EphemeralNode() = default;
@@ -79,12 +71,14 @@ bool EphemeralNode::present() const {
 }
 
 void EphemeralNode::set(std::string data) {
-    impl_->complete("set", [&](PersistentEphemeral& node) { return node.set_data(std::move(data)); });
+    impl_->complete("set " + path(), [&](const auto& node) { return node->set_data(std::move(data)); });
 }
+
+void EphemeralNode::guard_data() { impl_->call(&PersistentEphemeral::guard_data); }
 
 void EphemeralNode::remove() {
     unless_closed(true, [this] {
-        impl_->complete("remove", &PersistentEphemeral::close);
+        impl_->complete("remove " + path(), &PersistentEphemeral::close);
         return true;
     });
 }
@@ -99,8 +93,14 @@ ServiceRegistry::ServiceRegistry(const Client& client, std::string base, const s
     : impl_(std::make_shared<Impl>(client, std::move(base), inner_acl(acl))) {}
 
 EphemeralNode ServiceRegistry::announce(const ServiceInstance& instance) {
-    auto node = impl_->call(&recipes::ServiceRegistry::announce, inner_instance(instance));
-    return EphemeralNode(std::make_unique<EphemeralNode::Impl>(impl_->origin(), std::move(node)));
+    const auto make = [this, inner = inner_instance(instance)] { return impl_->recipe().announce(inner); };
+    return EphemeralNode(std::make_unique<EphemeralNode::Impl>(impl_->origin(), node_name(instance.name), make));
+}
+
+void ServiceRegistry::update(EphemeralNode& announced, const ServiceInstance& instance) {
+    announced.impl_->complete("update " + announced.path(), [&](const auto& node) {
+        return impl_->recipe().update(*node, inner_instance(instance));
+    });
 }
 
 std::vector<std::string> ServiceRegistry::services() { return impl_->call(&recipes::ServiceRegistry::services); }

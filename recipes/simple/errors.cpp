@@ -30,6 +30,8 @@ bool Error::is_retryable() const noexcept { return client::is_retryable(inner_co
 bool Error::may_have_been_applied() const noexcept { return client::may_have_been_applied(inner_code(code_)); }
 
 Error outer_error(const std::error_code& error, const std::string& text) {
+    if (error == std::errc::result_out_of_range || error == std::errc::no_buffer_space)
+        return {Errc::kOutOfRange, text};
     const bool ours = error.category() == client::category() || error.category() == recipes::lock_category();
     return {ours ? static_cast<Errc>(error.value()) : Errc::kSystemError, text};
 }

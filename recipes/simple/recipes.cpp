@@ -75,8 +75,13 @@ Watch Grant::watch(std::function<void(GrantState)> callback) const {
     auto delivery = delivery_of(impl_->origin, impl_->states, [shared](recipes::GrantState state) {
         if (state != recipes::GrantState::kLost) (*shared)(outer_grant_state(state));
     });
-    delivery.ended = [shared] { (*shared)(GrantState::kLost); };  // also if the client is gone
+    delivery.priority = CallbackPool::Priority::kUrgent;
+    delivery.callbacks.ended = [shared] { (*shared)(GrantState::kLost); };  // also if the client is gone
     return start_watch(impl_->origin, path(), std::move(delivery));
+}
+
+void Grant::set_identifier(std::string identifier) {
+    translated([&] { impl_->set_identifier(std::move(identifier)); });
 }
 
 void Grant::release() {

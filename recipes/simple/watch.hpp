@@ -1,15 +1,21 @@
 // Turns a source, which is any recipe with a next(), into a Watch with a callback.
 #pragma once
 
+#include "recipes/simple/callback_pool.hpp"
 #include "recipes/simple/owned.hpp"
 
 namespace zabd::simple {
 
-/// The calls of a watch's thread. They share state, which lives as long as that thread.
 struct Delivery {
-    std::function<void(const Cancellation&)> fetch;  // waits for the next value; throws Error
-    std::function<void()> call;                      // passes it to the callback
-    std::function<void()> ended;                     // optional; no value can come any more
+    using Fetch = std::function<boost::asio::awaitable<void>()>;
+    struct Callbacks {
+        std::function<void()> call;     // passes the fetched value on
+        std::function<void()> ended{};  // optional; no value can come any more
+    };
+
+    client::OnClientThread<Fetch> fetch;  // waits for the next value
+    Callbacks callbacks;
+    CallbackPool::Priority priority = CallbackPool::Priority::kNormal;
 };
 
 /// `path` is for messages.
@@ -22,12 +28,12 @@ void require_callback(const auto& callback, const std::string& path) {
 template <class Source>
 [[nodiscard]] Delivery delivery_of(const Origin& origin, Source source, auto callback) {
     using Value = std::optional<typename decltype(source.next())::value_type>;
-    const auto owned = std::make_shared<Owned<Source>>(origin, std::move(source));
     const auto value = std::make_shared<Value>();
-    const auto fetch = [owned, value](const Cancellation& cancellation) {
-        *value = owned->template wait<Value>(cancellation, [](Source& own) { return own.next(); });
+    auto fetch = [own = std::make_shared<Source>(std::move(source)), value]() -> boost::asio::awaitable<void> {
+        *value = co_await own->next();
     };
-    return {fetch, [value, callback = std::move(callback)] { callback(std::move(**value)); }, {}};
+    return {{origin.thread, std::move(fetch)},
+            {[value, callback = std::move(callback)] { callback(std::move(**value)); }}};
 }
 
 /// Delivers the first value on the caller's thread.

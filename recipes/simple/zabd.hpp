@@ -30,6 +30,9 @@
 #include <string_view>
 #include <vector>
 
+/// The library's release, for `#if ZABD_VERSION_NUMBER >= 600`: major * 10000 + minor * 100 + patch. Before 0.6.0 it is not defined.
+#define ZABD_VERSION_NUMBER 600
+
 #pragma GCC visibility push(default)
 
 namespace zabd::simple {
@@ -44,6 +47,7 @@ inline constexpr std::int32_t kAnyVersion = -1;
 enum class Errc {
     kSystemError = -1,       // refused, as on a full disk or at a limit of the server
     kConnectionLoss = -4,    // sent, but the connection broke before the reply
+    kMarshallingError = -5,  // also a counter whose node holds no number
     kOperationTimeout = -7,  // sent, but no reply in time; or no session in time
     kBadArguments = -8,      // an invalid path or setting, or a file that cannot be used
     kNoNode = -101,
@@ -57,12 +61,14 @@ enum class Errc {
     kAuthFailed = -115,
     kClosed = -116,
     kQuotaExceeded = -125,
-    kNotSent = -1001,  // the request was never sent, so it had no effect
-    kRequestTooLarge = -1002,
-    kMixedContenders = 1,  // clients of both Curator and kazoo use the lock, and ignore each other
-    kContenderGone = 2,    // the session expired during the wait for a grant, or its node was deleted: see Lock
-    kLimitDiffers = 4,     // other clients give the semaphore another number of leases; seen with Flavor::kKazoo only
-    kFenced = 5,           // the write was refused, because its grant was lost
+    kNotSent = -1001,          // the request was never sent, so it had no effect
+    kRequestTooLarge = -1002,  // above Options::request_bytes_max
+    kTooManyRequests = -1003,  // above Options::requests_max or queued_bytes_max
+    kMixedContenders = 1,      // clients of both Curator and kazoo use the lock, and ignore each other
+    kContenderGone = 2,        // the session expired during the wait for a grant, or its node was deleted: see Lock
+    kLimitDiffers = 4,  // other clients give the semaphore another number of leases; seen with Flavor::kKazoo only
+    kFenced = 5,        // the write was refused, because its grant was lost
+    kOutOfRange = 100,  // a counter would overflow, or a tree exceeds the limits of its cache
 };
 
 /// what() names operation, path and cause.
@@ -125,6 +131,12 @@ struct Sasl {
     std::string server_principal = "zookeeper/_HOST";  // _HOST: the host in the connection string
 };
 
+struct Acl {
+    std::int32_t permissions = 0;  // the sum of read 1, write 2, create 4, delete 8, admin 16
+    std::string scheme{};
+    std::string id{};
+};
+
 struct Options {
     Millis session_timeout{10'000};    // the server limits it to its own minimum and maximum
     Millis operation_timeout{30'000};  // of each request, and of the wait for the first session
@@ -137,17 +149,22 @@ struct Options {
     /// Gets an exception that escapes from `log` or the callback of a watch, on that callback's thread.
     /// If empty, the exception is logged to standard error.
     std::function<void(std::exception_ptr)> on_callback_error{};
+    /// Gets what has failed while no call waited for it: a node or a registration that cannot be created again, or a node
+    /// that a destructor cannot delete. It must not block or use the client. If empty, the error goes to standard error.
+    std::function<void(const Error&)> on_background_error{};
+    std::vector<Acl> default_acl{};  // of new nodes for which a call names none; empty: open to everybody
+    /// Servers that have lost their data refuse a client that has seen a later zxid. If this is set, the client gives up
+    /// its session once that has timed out, and starts a new one there. Values and fencing tokens may then go back.
+    bool accept_older_state = false;
+    std::size_t request_bytes_max = 1'048'575;  // the server's jute.maxbuffer
+    std::size_t reply_bytes_max = 64u << 20;    // the client closes the connection on a larger reply
+    std::size_t requests_max = 1u << 20;        // unanswered requests
+    std::size_t queued_bytes_max = 256u << 20;  // bytes of unanswered requests
 };
 
 // --- nodes -----------------------------------------------------------------------------------------------------------
 
 enum class Mode : std::uint8_t { kPersistent, kEphemeral, kPersistentSequential, kEphemeralSequential, kContainer };
-
-struct Acl {
-    std::int32_t permissions = 0;  // the sum of read 1, write 2, create 4, delete 8, admin 16
-    std::string scheme{};
-    std::string id{};
-};
 
 struct Stat {
     std::uint64_t czxid = 0, mzxid = 0, pzxid = 0;
@@ -165,7 +182,7 @@ struct Node {
 /// Writes that Client::commit() applies all or not at all.
 class Transaction {
 public:
-    /// An empty `acl` opens the node to everybody.
+    /// An empty `acl` means Options::default_acl.
     Transaction& create(std::string path, std::string data = {}, Mode mode = Mode::kPersistent,
                         std::vector<Acl> acl = {});
     Transaction& set(std::string path, std::string data, std::int32_t version = kAnyVersion);
@@ -208,11 +225,13 @@ struct Event {
     std::string path{};  // empty for kState and kLagged
 };
 
-/// Calls its callback until it is destroyed, also in later sessions of the client. Each watch has a thread of its own,
-/// so a callback may take long and use the client. If it throws, the watch stays active, and any exception other than
+/// Calls its callback until it is destroyed, also in later sessions of the client. The calls of one watch come in
+/// order, one at a time. Watches share a few threads, and more are started while callbacks block. So a callback may
+/// take long and use the client.
+/// If it throws, the watch stays active, and any exception other than
 /// kClosed goes to Options::on_callback_error.
 ///
-/// A watch of a value, a leader or a service begins with the current state. That first call runs on the caller's
+/// A watch of the connection, a value, a leader or a service begins with the current state. That first call runs on the caller's
 /// thread, before the function that creates the watch returns, and its exceptions go to the caller. Later calls may
 /// skip states, but never miss the last one. If a later read is refused, as by an ACL, on_callback_error gets the Error
 /// once, and the watch keeps trying. A change that an ACL has hidden is noticed within three session timeouts.
@@ -241,13 +260,16 @@ public:
     void close();
     [[nodiscard]] State state() const;
     [[nodiscard]] std::int64_t session_id() const;
+    /// Reports the connection's current state, and then each change. kClosed is the last call.
+    [[nodiscard]] Watch watch_state(std::function<void(State)> callback) const;
     /// Adds an identity for this and all later connections: ("digest", "user:password").
     void add_auth(std::string_view scheme, std::string_view auth);
 
-    /// Returns the path, with the number of a sequential node. An empty `acl` opens the node to everybody.
+    /// Returns the path, with the number of a sequential node. An empty `acl` means Options::default_acl.
     std::string create(std::string_view path, std::string_view data = {}, Mode mode = Mode::kPersistent,
                        const std::vector<Acl>& acl = {});
-    /// The same, but first creates missing ancestors: persistent, without data, and with `acl`.
+    /// The same, but first creates missing ancestors: persistent and without data. They get the node's ACL, unless it
+    /// would shut this client out or open a protected subtree. Then they inherit the protection of their parent.
     std::string create_with_parents(std::string_view path, std::string_view data = {}, Mode mode = Mode::kPersistent,
                                     const std::vector<Acl>& acl = {});
     /// Creates the node and its ancestors, as far as they are missing.
@@ -303,7 +325,7 @@ public:
     ~Grant();
 
     /// The fencing token, which is higher for each later grant of the same path. A process may be paused until its
-    /// grant is lost, so let a resource refuse lower tokens than it has seen.
+    /// grant is lost, so let the resource of an exclusive lock refuse lower tokens than it has seen.
     [[nodiscard]] std::uint64_t token() const;
     /// The path of the grant's node.
     [[nodiscard]] const std::string& path() const;
@@ -314,6 +336,8 @@ public:
     /// Reports when the grant becomes uncertain, held again, or lost; at once if it is not held now. kLost is the last
     /// call. It also comes if you release the grant while the watch exists.
     [[nodiscard]] Watch watch(std::function<void(GrantState)> callback) const;
+    /// Changes what others see of the holder, such as a leader's address. The token stays. kFenced: the grant is lost.
+    void set_identifier(std::string identifier);
     /// Returns when the node is gone. Has no effect on a grant that is lost. After kOperationTimeout, for example if no
     /// server is reachable, the client keeps retrying in the background.
     void release();
@@ -331,7 +355,7 @@ enum class Flavor : std::uint8_t { kCurator, kKazoo, kBoth };
 struct LockOptions {
     std::string identifier{};  // what others see of this contender; empty: the host's name
     Flavor flavor = Flavor::kBoth;
-    std::vector<Acl> acl{};  // of the nodes that it creates; empty: open to everybody
+    std::vector<Acl> acl{};  // of the nodes that it creates; empty: Options::default_acl
     /// Creates missing ancestors of the path as containers, which the server deletes when they have no children, even
     /// if they hold data. Has no effect with Flavor::kKazoo, whose path stays.
     bool container_parents = false;
@@ -397,7 +421,7 @@ public:
     }
     /// The candidates' identifiers, the leader's first.
     std::vector<std::string> candidates() { return queue_.contenders(); }
-    /// Reports the current leader, and then each new one, without taking part. nullopt: there is no candidate.
+    /// Reports the current leader, and then each new one or new identifier, without taking part. nullopt: no candidate.
     [[nodiscard]] Watch watch(std::function<void(const std::optional<Leader>&)> callback) const;
 
 private:
@@ -465,7 +489,8 @@ private:
 /// An ephemeral node that is created again after an expired session, or when somebody deletes it. The destructor
 /// deletes it in the background. It replaces an ephemeral node of another session, such as that of its crashed
 /// predecessor. An object whose node is replaced like that gives up: present() stays false, and set() fails with
-/// kNodeExists. It also gives up if an ACL or a quota refuses the new node. set() then throws that error.
+/// kNodeExists. It also gives up if an ACL or a quota refuses the new node. Options::on_background_error is told,
+/// and set() then throws that error. Objects of one client with the same path share the node: the latest data count.
 ///
 /// After kOperationTimeout from set() or remove(), the client keeps retrying in the background.
 class EphemeralNode {
@@ -481,6 +506,8 @@ public:
     [[nodiscard]] bool present() const;
     /// A node that is created again gets these data too.
     void set(std::string data);
+    /// From now on, also restores the data when somebody else overwrites them.
+    void guard_data();
     /// Deletes the node for good, and returns when it is gone.
     void remove();
 
@@ -507,12 +534,111 @@ public:
 
     /// Registers the instance for as long as the result lives, also in later sessions.
     [[nodiscard]] EphemeralNode announce(const ServiceInstance& instance);
+    /// Changes an announced instance in place, so it stays in all lists. Name and id cannot change, and may be empty.
+    void update(EphemeralNode& announced, const ServiceInstance& instance);
     /// The names of all services, including those without instances.
     std::vector<std::string> services();
     std::vector<ServiceInstance> instances(const std::string& service);
     /// Reports the current instances, and then the new list after each change. Needs zabd, or ZooKeeper 3.6 or later.
     [[nodiscard]] Watch watch(const std::string& service,
                               std::function<void(const std::vector<ServiceInstance>&)> callback);
+
+private:
+    struct Impl;
+    std::shared_ptr<Impl> impl_;
+};
+
+// --- shared data -----------------------------------------------------------------------------------------------------
+
+struct TreeCacheOptions {
+    std::size_t nodes_max = 1'000'000;
+    std::size_t bytes_max = 256u << 20;  // total size of paths and data
+};
+
+struct TreeEvent {
+    enum class Type : std::uint8_t {
+        kAdded,
+        kChanged,
+        kRemoved,
+        kFresh,   // the copy is up to date
+        kStale,   // the connection is down; kFresh follows the changes that were missed
+        kLagged,  // the callback was 16384 events behind, and these were dropped: look at the copy again
+    };
+    Type type = Type::kFresh;
+    std::string path{};  // only for the first three
+};
+
+/// A local copy of a node, which need not exist, and of all below it. It follows the server, and lookups need no request.
+/// Nodes that the client may not read are missing. If the tree outgrows the limits, lookups fail with kOutOfRange.
+class TreeCache {
+public:
+    /// Waits until the tree is loaded.
+    TreeCache(const Client& client, const std::string& path, const TreeCacheOptions& options = {});
+
+    [[nodiscard]] std::optional<Node> find(std::string_view path) const;
+    /// The children's names, sorted.
+    [[nodiscard]] std::vector<std::string> children(std::string_view path) const;
+    /// False while the connection is down. Lookups then use the old copy.
+    [[nodiscard]] bool fresh() const;
+    /// Later lookups see every write that any client had a reply to before this call.
+    void sync();
+    /// Reports the copy's changes since its construction, beginning with kAdded for each node. Only once per cache.
+    [[nodiscard]] Watch watch(std::function<void(const TreeEvent&)> callback);
+
+private:
+    struct Impl;
+    std::shared_ptr<Impl> impl_;
+};
+
+/// A 64-bit counter, with the node of Curator's DistributedAtomicLong. A change that returns was applied exactly once,
+/// even if its reply was lost. If it throws, see Error::may_have_been_applied().
+class Counter {
+public:
+    Counter(const Client& client, std::string path, const std::vector<Acl>& acl = {});
+
+    /// 0 if there is no node.
+    std::int64_t get();
+    /// Returns the new number.
+    std::int64_t add(std::int64_t amount);
+    void set(std::int64_t number);
+    /// False: the number was not `expected`.
+    bool compare_and_set(std::int64_t expected, std::int64_t number);
+
+private:
+    struct Impl;
+    std::shared_ptr<Impl> impl_;
+};
+
+/// An entry of a queue, which no other consumer gets meanwhile. Without done(), the destructor gives it back.
+class QueueClaim {
+public:
+    QueueClaim(QueueClaim&&) noexcept;
+    QueueClaim& operator=(QueueClaim&&) noexcept;
+    ~QueueClaim();
+
+    /// One, unless another library has put several into the entry.
+    [[nodiscard]] const std::vector<std::string>& messages() const;
+    /// Deletes the entry. False: the claim has ended, as with its session, and another consumer may get the entry.
+    bool done();
+
+private:
+    friend class Queue;
+    struct Impl;
+    explicit QueueClaim(std::unique_ptr<Impl> impl);
+    std::unique_ptr<Impl> impl_;
+};
+
+/// A first-in, first-out queue that delivers each entry at least once. Its nodes are those of Curator's DistributedQueue
+/// with the lockPath `path` + "-locks".
+class Queue {
+public:
+    Queue(const Client& client, const std::string& path, const std::vector<Acl>& acl = {});
+
+    /// If the reply is lost, it throws, and the entry may be there.
+    void put(const std::string& message);
+    /// nullopt if there was no entry within `limit`.
+    [[nodiscard]] std::optional<QueueClaim> claim(Millis limit);
+    [[nodiscard]] std::optional<QueueClaim> claim(Cancellation& cancellation, std::optional<Millis> limit = {});
 
 private:
     struct Impl;

@@ -2,6 +2,7 @@
 
 import contextlib
 import re
+import shutil
 import signal
 import subprocess
 
@@ -50,6 +51,25 @@ int main(int, char** argv) {
     }
     std::cin.get();
     std::cout << zabd::simple::Lock(client, "/lock").acquire(std::chrono::minutes(1)).has_value() << std::endl;
+}
+"""
+
+REGISTERED = """
+#include <zabd/zabd.hpp>
+#include <iostream>
+static_assert(ZABD_VERSION_NUMBER >= 600);
+int main(int argc, char** argv) {
+    using namespace zabd::simple;
+    const auto say = [](const std::string& line) { std::cout << line + '\\n' << std::flush; };
+    Options options{std::chrono::seconds(4)};
+    options.accept_older_state = argc > 2;
+    options.log = say;
+    Client client(argv[1], options);
+    const auto states = client.watch_state([&](State state) { say("state " + std::to_string(int(state))); });
+    ServiceRegistry registry(client, "/services");
+    const auto announced = registry.announce({"web", "one"});
+    const auto watch = registry.watch("web", [&](const auto& all) { say(all.empty() ? "none" : "listed"); });
+    std::cin.get();
 }
 """
 
@@ -183,6 +203,24 @@ def test_exceptions_of_callbacks_are_logged_unless_a_handler_takes_them(guest):
     logged = "zabd: exception in the watch of /guest: "
     assert guest("throws_in_watch") == ("", logged + known + logged + unknown)
     assert guest("handles_exceptions") == ("no log\n" + known, logged + unknown)
+
+
+@pytest.mark.parametrize("arguments", [[], ["afresh"]])
+def test_a_server_that_comes_back_empty(prefix, server, tmp_path, arguments):
+    (tmp_path / "program.cpp").write_text(REGISTERED)
+    build_program(tmp_path / "program.cpp", tmp_path / "program", prefix)
+    said = tmp_path / "said"
+    with said.open("w") as output, subprocess.Popen([tmp_path / "program", server.address, *arguments],
+                                                    stdin=subprocess.PIPE, stdout=output):
+        eventually(lambda: "listed" in said.read_text())
+        server.kill()
+        shutil.rmtree(server.data_dir)
+        server.start()
+        eventually(lambda: re.search("at zxid 0x0, and refuses this client, which has seen 0x", said.read_text()))
+        states = ["0", "1", "2", "0"] if arguments else ["0", "1"]
+        eventually(lambda: re.findall(r"state (\d)", said.read_text()) == states)
+        eventually(lambda: said.read_text().count("listed") == 1 + len(arguments))
+        assert ("set accept_older_state" in said.read_text()) != bool(arguments)
 
 
 def test_a_release_without_a_server_ends_in_time_and_goes_on(prefix, server, tmp_path):

@@ -1,52 +1,11 @@
 // <zabd/zabd.hpp>. tests/e2e/test_simple_library.py has what needs the shared library.
-#include "recipes/simple/zabd.hpp"
-#include "tests/recipes/support.hpp"
+#include "tests/recipes/simple_support.hpp"
 
 #include <array>
-#include <condition_variable>
 #include <future>
-#include <mutex>
 
 namespace zabd::simple::tests {
 namespace {
-
-using namespace std::chrono_literals;
-using recipes::tests::Site;
-using waiting::kTimeMax;
-
-template <class Work>
-std::optional<Errc> refusal_of(Work work) {
-    try {
-        (void)work();
-    } catch (const Error& error) {
-        return error.code();
-    }
-    return std::nullopt;
-}
-
-bool comes_true(const std::function<bool()>& holds) {
-    boost::asio::io_context idle;
-    return waiting::run_until(idle, holds);
-}
-
-class Heard {
-public:
-    void add(const std::string& text) {
-        const std::scoped_lock lock(mutex_);
-        texts_.push_back(text);
-        changed_.notify_all();
-    }
-    std::vector<std::string> await(std::size_t count) {
-        std::unique_lock lock(mutex_);
-        changed_.wait_for(lock, kTimeMax, [&] { return texts_.size() >= count; });
-        return texts_;
-    }
-
-private:
-    std::mutex mutex_;
-    std::condition_variable changed_;
-    std::vector<std::string> texts_;
-};
 
 TEST_CASE("simple: nodes are written and read, and a refusal has its code and names the path", "[simple]") {
     const Site site;
