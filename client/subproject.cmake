@@ -4,7 +4,7 @@
 # With set(zabd_SECURITY ON) the client has TLS and SASL, and needs OpenSSL, Cyrus SASL and MIT Kerberos.
 #
 # Targets, functions and the cache are shared with the other project, so each name of ours begins with zabd. Only what that
-# project links is built, and nothing is installed.
+# project links is built, and nothing is installed but the shared library of zabd::simple.
 
 find_package(Threads REQUIRED)
 find_package(Boost 1.81 REQUIRED)
@@ -36,7 +36,8 @@ target_compile_definitions(zabd_client PUBLIC BOOST_ASIO_SEPARATE_COMPILATION)
 if(zabd_SECURITY)
     find_package(OpenSSL 3 REQUIRED)
     zabd_library(security net/tls/*.cpp net/sasl/*.cpp)
-    target_link_libraries(zabd_security PRIVATE zabd_client OpenSSL::SSL sasl2 gssapi_krb5)
+    set(zabd_security_libraries OpenSSL::SSL sasl2 gssapi_krb5)
+    target_link_libraries(zabd_security PRIVATE zabd_client ${zabd_security_libraries})
     target_link_libraries(zabd_client PRIVATE zabd_security)
 else()
     set_source_files_properties(client/security.cpp PROPERTIES COMPILE_DEFINITIONS ZABD_WITHOUT_SECURITY)
@@ -48,15 +49,7 @@ target_link_libraries(zabd_testing PUBLIC zabd_client)
 if(nlohmann_json_FOUND)
     zabd_library(recipes recipes/*.cpp recipes/subtree/*.cpp)
     target_link_libraries(zabd_recipes PUBLIC zabd_client PRIVATE nlohmann_json::nlohmann_json)
-
-    file(GLOB sources CONFIGURE_DEPENDS recipes/simple/*.cpp)
-    add_library(zabd_simple SHARED EXCLUDE_FROM_ALL ${sources})
-    add_library(zabd::simple ALIAS zabd_simple)
-    zabd_simple_library(zabd_simple)
-    set_target_properties(zabd_simple PROPERTIES UNITY_BUILD ON)
-    target_compile_options(zabd_simple PRIVATE -w)
-    target_include_directories(zabd_simple BEFORE PRIVATE ${PROJECT_SOURCE_DIR})
-    target_include_directories(zabd_simple SYSTEM INTERFACE ${PROJECT_BINARY_DIR}/include)
+    include(recipes/simple/subproject.cmake)
 else()
     message(STATUS "zabd: no targets zabd::recipes and zabd::simple, because nlohmann_json was not found")
 endif()

@@ -11,6 +11,15 @@ else()
     find_package(zabd REQUIRED COMPONENTS simple)
 endif()
 
-add_executable(beside_asio beside_asio.cpp)
-target_include_directories(beside_asio SYSTEM PRIVATE ${OWN_BOOST})
+add_library(objects OBJECT beside_asio.cpp)
+target_include_directories(objects SYSTEM PRIVATE ${OWN_BOOST})
+target_link_libraries(objects PRIVATE zabd::simple)
+
+add_executable(beside_asio $<TARGET_OBJECTS:objects>)
 target_link_libraries(beside_asio PRIVATE zabd::simple)
+
+if(ZABD_SOURCES)
+    add_executable(beside_asio_static $<TARGET_OBJECTS:objects>)
+    target_link_libraries(beside_asio_static PRIVATE zabd::simple_static)
+    install(TARGETS beside_asio beside_asio_static)
+endif()
