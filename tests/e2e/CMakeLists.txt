@@ -57,7 +57,7 @@ zabd_label(e2e
     ensemble ensemble_sessions ensemble_nemesis silent_failures hot_restart
     releases released_headers released_input released_output released_programs
     hazards manual reference runner)
-zabd_label(library examples programs simple_library source_archive subproject)
+zabd_label(library examples programs service_churn simple_library source_archive subproject)
 zabd_label(manual documentation)
 zabd_label(previous-release upgrade)
 zabd_label(browser page)
@@ -114,6 +114,7 @@ zabd_e2e_test(differential-long test_differential.py e2e-long 7200 --operations 
 zabd_e2e_test(interruption-long test_interruption.py e2e-long 7200 --stride 1)
 zabd_e2e_test(kill9-long test_kill9.py e2e-long 7200 --rounds 500)
 zabd_e2e_test(ensemble_rollover-long test_ensemble_rollover.py e2e-long 7200 --rounds 300)
+zabd_e2e_test(service_churn-long test_service_churn.py e2e-long 7200 --rounds 250)     # 100 expiries of 3 s each
 foreach(part RANGE 1 5)     # as a whole, each would take too long for one part of a stage
     zabd_e2e_test(corruption-long-${part} test_corruption.py e2e-long 7200 --stride 1 --part ${part}/5)
     zabd_e2e_test(procedures-long-${part} test_procedures.py e2e-long 7200 --stride 1 --part ${part}/5)
