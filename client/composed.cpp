@@ -215,9 +215,11 @@ public:
         const auto [unread, above] = co_await send_request<NodeAcl>(engine_, std::move(read));
         if (unread && unread != Errc::kNoAuth) co_return unread;
         const auto inherited = unread ? creator_acl() : inherited_acl(above.acl);
-        if (acl_ != inherited && (!is_open(acl_) || is_open(inherited))) {
-            const auto error = co_await try_with_child(path);
-            if (!error) co_return co_await create_node(path);
+        const std::array candidates{&acl_, &engine_->acl_of({})};
+        for (const auto* acl : candidates) {
+            if (*acl == open_acl() || (is_open(*acl) && !is_open(inherited))) continue;
+            const auto error = co_await try_with_child(path, *acl);
+            if (!error) co_return co_await create(path, *acl);
             if (error != Errc::kNoAuth) co_return error;
         }
         const auto error = co_await create(path, inherited);
@@ -234,10 +236,10 @@ private:
     }
 
     /// Only the server knows whether an ACL matches this client. So this is a dry run: its last operation must fail.
-    [[nodiscard]] asio::awaitable<error_code> try_with_child(std::string path) const {
+    [[nodiscard]] asio::awaitable<error_code> try_with_child(std::string path, const AclList& acl) const {
         const auto child = path + "/_";
         Multi trial;
-        trial.create(path, {}, {.acl = &acl_}).create(child).check(child, 1);
+        trial.create(path, {}, {.acl = &acl}).create(child).check(child, 1);
         const auto [error, results] = co_await send_request<std::vector<MultiResult>>(engine_, maker_.multi(trial, {}));
         co_return error == Errc::kBadVersion ? error_code() : error;
     }

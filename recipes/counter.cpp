@@ -15,17 +15,21 @@ namespace asio = boost::asio;
 
 namespace {
 
-[[noreturn]] void fail_out_of_range() { fail(std::make_error_code(std::errc::result_out_of_range)); }
+[[noreturn]] void fail_out_of_range(const std::string& path) {
+    fail(std::make_error_code(std::errc::result_out_of_range), path);
+}
 
-std::string encode(NumberForm form, std::int64_t number) {
+std::string encode(NumberForm form, std::int64_t number, const std::string& path) {
     auto data = encode_number(form, number);
-    if (!data) fail_out_of_range();
+    if (!data) fail_out_of_range(path);
     return *std::move(data);
 }
 
-std::int64_t decode(NumberForm form, const std::string& data) {
+std::int64_t decode(NumberForm form, const std::string& data, const std::string& path) {
     const auto number = decode_number(form, data);
-    if (!number) fail(client::Errc::kMarshallingError);
+    if (!number)
+        throw client::Failure(make_error_code(client::Errc::kMarshallingError),
+                              path + ": its data are not a number in the counter's form");
     return *number;
 }
 
@@ -67,22 +71,23 @@ std::optional<std::int64_t> decode_number(NumberForm form, std::string_view data
 Counter::Counter(const client::Handle& client, std::string path, const CounterOptions& options)
     : form_(options.form),
       seeded_(options.initial != 0),
-      value_(client, std::move(path),
-             {.seed = encode(options.form, options.initial), .traced = options.traced, .acl = options.acl}) {}
+      path_(std::move(path)),
+      value_(client, path_,
+             {.seed = encode(options.form, options.initial, path_), .traced = options.traced, .acl = options.acl}) {}
 
 asio::awaitable<std::int64_t> Counter::get() {
     if (!seeded_) {
         const auto found = co_await value_.find();
-        co_return found ? decode(form_, found->data) : 0;
+        co_return found ? decode(form_, found->data, path_) : 0;
     }
     const auto value = co_await value_.get();
-    co_return decode(form_, value.data);
+    co_return decode(form_, value.data, path_);
 }
 
 asio::awaitable<Counter::Change> Counter::add(std::int64_t amount) {
-    const Next next = [amount](std::int64_t number) {
+    const Next next = [this, amount](std::int64_t number) {
         std::int64_t sum = 0;
-        if (__builtin_add_overflow(number, amount, &sum)) fail_out_of_range();
+        if (__builtin_add_overflow(number, amount, &sum)) fail_out_of_range(path_);
         return sum;
     };
     co_return co_await update(next);
@@ -95,17 +100,18 @@ asio::awaitable<Counter::Change> Counter::set(std::int64_t number) {
 
 asio::awaitable<Counter::Change> Counter::update(Next next) {
     const SharedValue::Next next_data = [&](const std::string& data) {
-        return encode(form_, next(decode(form_, data)));
+        return encode(form_, next(decode(form_, data, path_)), path_);
     };
     const auto change = co_await value_.update(next_data);
-    co_return Change{.before = decode(form_, change.before.data), .after = decode(form_, change.after.data)};
+    co_return Change{.before = decode(form_, change.before.data, path_),
+                     .after = decode(form_, change.after.data, path_)};
 }
 
 asio::awaitable<bool> Counter::compare_and_set(std::int64_t expected, std::int64_t number) {
     bool equal = false;
     const SharedValue::Next next = [&](const std::string& data) -> std::optional<std::string> {
-        equal = decode(form_, data) == expected;
-        return equal ? std::optional(encode(form_, number)) : std::nullopt;
+        equal = decode(form_, data, path_) == expected;
+        return equal ? std::optional(encode(form_, number, path_)) : std::nullopt;
     };
     co_await value_.update(next);
     co_return equal;

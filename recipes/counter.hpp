@@ -70,6 +70,7 @@ private:
 
     NumberForm form_;
     bool seeded_;
+    std::string path_;
     SharedValue value_;
 };
 

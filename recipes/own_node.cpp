@@ -26,6 +26,10 @@ asio::awaitable<error_code> try_remove(client::Handle client, const std::vector<
     }
     for (const auto& path : paths) {
         const auto [error] = co_await client.remove(path, as_value);
+        if (error == client::Errc::kNoAuth) {  // the server checks the parent's ACL first
+            const auto [unknown, stat] = co_await client.exists(path, as_value);
+            if (!unknown && !stat) continue;
+        }
         if (error && error != client::Errc::kNoNode) co_return error;
     }
     co_return error_code();

@@ -36,7 +36,10 @@ asio::awaitable<std::optional<QueueLock>> QueueLock::acquire(client::Handle clie
             continue;
         }
         if (co_await retry_in_new_session(client, error)) continue;
-        if (!client::may_have_been_applied(error)) throw_if(error, lock);
+        if (!client::may_have_been_applied(error)) {
+            own.forget();
+            fail(error, lock);
+        }
         const auto [unknown, marked] = co_await client.exists(mark, {.linearizable = true}, as_value);
         if (!unknown && marked) break;
         if (co_await retry_in_new_session(client, unknown)) continue;

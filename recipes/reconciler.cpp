@@ -70,7 +70,7 @@ asio::awaitable<void> Reconciler::established(std::shared_ptr<Owner> owner) {
     const auto waiting = waiting_;
     const auto value = owner->value;
     for (;;) {
-        if (owner->left) fail(Errc::kClosed, path_);
+        if (owner->left) throw client::Failure(make_error_code(Errc::kClosed), path_ + ": the program has removed it");
         throw_if(value->refusal, path_);
         throw_if(owner->failure, path_);
         if (present(*owner) && (settled_ || owner->accepted == value)) co_return;
@@ -264,7 +264,7 @@ void Reconciler::give_up(const error_code& error) {
 
 void Reconciler::report(const error_code& error) {
     if (waiting_.use_count() == 1)
-        client_.report(client::failure_at((owners_.empty() ? "remove " : "keep ") + path_, error));
+        client_.report(client::failure_at((owners_.empty() ? "remove " : "cannot keep ") + path_, error));
 }
 
 void Reconciler::report_delay(const error_code& error) {

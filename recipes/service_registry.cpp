@@ -44,7 +44,7 @@ asio::awaitable<void> ServiceRegistry::update(PersistentEphemeral& announced, Se
     if (instance.registered_ms == 0) instance.registered_ms = former.registered_ms;
     if (child_of(child_of(base_, instance.name), instance.id) != announced.path())
         throw client::Failure(make_error_code(client::Errc::kBadArguments),
-                              "update " + announced.path() + ": the name and the id cannot change");
+                              "update " + announced.path() + ": it was not announced here with this name and id");
     co_await announced.set_data(to_json(instance));
 }
 

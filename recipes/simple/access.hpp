@@ -63,6 +63,8 @@ struct Access {
 };
 
 [[nodiscard]] Error outer_error(const std::error_code& error, const std::string& text);
+/// kOperationTimeout, with the reason if there is no connection.
+[[nodiscard]] Error unconfirmed(const Origin& origin, const std::string& what);
 
 /// Every call into the library goes through this, because a program cannot catch the types of our Boost.
 template <class Work>

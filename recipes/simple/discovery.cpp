@@ -21,8 +21,8 @@ recipes::ServiceInstance inner_instance(const ServiceInstance& outer) {
     try {
         static_cast<void>(recipes::to_json(instance));
     } catch (const std::exception& error) {
-        throw Error(Errc::kBadArguments,
-                    "instance of " + outer.name + ": the payload must be JSON, and all text UTF-8: " + error.what());
+        throw Error(Errc::kBadArguments, "the instance '" + outer.name + "/" + outer.id +
+                                             "': the payload must be JSON, and all text UTF-8: " + error.what());
     }
     return instance;
 }
@@ -94,7 +94,8 @@ ServiceRegistry::ServiceRegistry(const Client& client, std::string base, const s
 
 EphemeralNode ServiceRegistry::announce(const ServiceInstance& instance) {
     const auto make = [this, inner = inner_instance(instance)] { return impl_->recipe().announce(inner); };
-    return EphemeralNode(std::make_unique<EphemeralNode::Impl>(impl_->origin(), node_name(instance.name), make));
+    return EphemeralNode(
+        std::make_unique<EphemeralNode::Impl>(impl_->origin(), "an instance of " + node_name(instance.name), make));
 }
 
 void ServiceRegistry::update(EphemeralNode& announced, const ServiceInstance& instance) {

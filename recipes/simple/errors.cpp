@@ -36,6 +36,16 @@ Error outer_error(const std::error_code& error, const std::string& text) {
     return {ours ? static_cast<Errc>(error.value()) : Errc::kSystemError, text};
 }
 
+Error unconfirmed(const Origin& origin, const std::string& what) {
+    auto text = what + ": no server has confirmed it in time";
+    try {
+        origin.thread->run(origin.handle.connected(Millis(1)));
+    } catch (const boost::system::system_error& failure) {
+        text.append("; still ").append(failure.what());
+    }
+    return {Errc::kOperationTimeout, text};
+}
+
 bool unless_closed(bool otherwise, const std::function<bool()>& work) {
     try {
         return work();

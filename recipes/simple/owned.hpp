@@ -43,7 +43,7 @@ public:
     /// For a recipe that retries without end: limits the wait, and lets the recipe go on. `what` is for the message.
     void complete(const std::string& what, const std::function<boost::asio::awaitable<void>(Recipe&)>& work) const {
         if (!call([&](Recipe& recipe) { return recipes::within(origin_.operation_timeout, work(recipe)); }))
-            throw Error(Errc::kOperationTimeout, what + ": no server has confirmed it in time");
+            throw unconfirmed(origin_, what);
     }
     /// For code that runs on the client's thread.
     [[nodiscard]] Recipe& recipe() const { return recipe_.value(); }

@@ -141,7 +141,9 @@ struct Queue::Impl {
 };
 
 Queue::Queue(const Client& client, const std::string& path, const std::vector<Acl>& acl)
-    : impl_(std::make_shared<Impl>(Owned<QueueEnds>(client, path, inner_acl(acl)))) {}
+    : impl_(std::make_shared<Impl>(Owned<QueueEnds>(client, path, inner_acl(acl)))) {
+    if (path.ends_with('/')) throw Error(Errc::kBadArguments, path + ": the path of a queue cannot end with a slash");
+}
 
 void Queue::put(const std::string& message) { impl_->ends.call(&QueueEnds::put, message); }
 

@@ -226,10 +226,9 @@ struct Event {
 };
 
 /// Calls its callback until it is destroyed, also in later sessions of the client. The calls of one watch come in
-/// order, one at a time. Watches share a few threads, and more are started while callbacks block. So a callback may
-/// take long and use the client.
-/// If it throws, the watch stays active, and any exception other than
-/// kClosed goes to Options::on_callback_error.
+/// order, one at a time. A callback may take long and use the client: watches share a few threads, and each callback
+/// that blocks costs one more, and delays the others by 2 ms. News of grants and of the connection goes first.
+/// If a callback throws, its watch stays active, and any exception but kClosed goes to Options::on_callback_error.
 ///
 /// A watch of the connection, a value, a leader or a service begins with the current state. That first call runs on the caller's
 /// thread, before the function that creates the watch returns, and its exceptions go to the caller. Later calls may
@@ -239,7 +238,8 @@ class Watch {
 public:
     Watch(Watch&&) noexcept;
     Watch& operator=(Watch&&) noexcept;
-    /// Waits for a callback that is running, unless it is called from there.
+    /// Waits for a callback that is running, unless it is called from there. So two callbacks must not destroy each
+    /// other's Watch.
     ~Watch();
 
 private:
@@ -508,7 +508,7 @@ public:
     void set(std::string data);
     /// From now on, also restores the data when somebody else overwrites them.
     void guard_data();
-    /// Deletes the node for good, and returns when it is gone.
+    /// Deletes the node for good, unless another object shares it, and returns when it is gone.
     void remove();
 
 private:
@@ -538,6 +538,7 @@ public:
     void update(EphemeralNode& announced, const ServiceInstance& instance);
     /// The names of all services, including those without instances.
     std::vector<std::string> services();
+    /// Fails with kNoAuth, and gives no shorter list, if the client may not read one of them.
     std::vector<ServiceInstance> instances(const std::string& service);
     /// Reports the current instances, and then the new list after each change. Needs zabd, or ZooKeeper 3.6 or later.
     [[nodiscard]] Watch watch(const std::string& service,
@@ -568,8 +569,9 @@ struct TreeEvent {
     std::string path{};  // only for the first three
 };
 
-/// A local copy of a node, which need not exist, and of all below it. It follows the server, and lookups need no request.
-/// Nodes that the client may not read are missing. If the tree outgrows the limits, lookups fail with kOutOfRange.
+/// A local copy of a node, which need not exist, and of all below it. It follows the server, and lookups need no
+/// request. Nodes that the client may not read are missing. A new ACL causes no event, so it counts from the node's
+/// next change. If the tree outgrows the limits, the cache stops for good, and lookups fail with kOutOfRange.
 class TreeCache {
 public:
     /// Waits until the tree is loaded.

@@ -70,6 +70,8 @@ TEST_CASE("simple: all that a client creates gets its default ACL", "[simple]") 
         CAPTURE(path);
         CHECK(acl_at(client, path) == "ann:31");
     }
+    client.create_with_parents("/h/read-only", "", Mode::kPersistent, {kReaders});
+    CHECK(acl_at(client, "/h") == "ann:31");
     CHECK(acl_at(client, "/given") == "anyone:1");
 }
 
@@ -102,13 +104,14 @@ TEST_CASE("simple: what an ACL refuses in the background reaches the program", "
     SECTION("the removal") {
         client.set_acl("/a", {kReaders});
         CHECK(refusal_of([&] { return EphemeralNode(client, "/a/only-thrown"); }) == Errc::kNoAuth);
+        CHECK(refusal_of([&] { Counter(client, "/a").add(1); }) == Errc::kNoAuth);
         node.reset();
         CHECK(heard.await(1) == std::vector<std::string>{"remove /a/node: no permission"});
     }
     SECTION("the new node") {
         client.set_acl("/a", {{1 | 8, "world", "anyone"}});
         client.remove("/a/node");
-        CHECK(heard.await(1) == std::vector<std::string>{"keep /a/node: no permission"});
+        CHECK(heard.await(1) == std::vector<std::string>{"cannot keep /a/node: no permission"});
         CHECK(refusal_of([&] { node->set("x"); }) == Errc::kNoAuth);
     }
 }

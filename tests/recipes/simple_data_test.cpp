@@ -40,12 +40,14 @@ TEST_CASE("simple: a counter counts within its range", "[simple]") {
     CHECK(refusal_of([&] { counter.add(1); }) == Errc::kOutOfRange);
     client.set("/a/counter", "text");
     CHECK(refusal_of([&] { counter.get(); }) == Errc::kMarshallingError);
+    CHECK_THROWS_WITH(counter.get(), "/a/counter: its data are not a number in the counter's form");
 }
 
 TEST_CASE("simple: threads share a queue, and an entry stays until it is done", "[simple]") {
     const Site site;
     Client client(site.connection_string());
     Queue queue(client, "/jobs");
+    CHECK(refusal_of([&] { return Queue(client, "/jobs/"); }) == Errc::kBadArguments);
     queue.put("one");
     CHECK(queue.claim(kTimeMax));
     Cancellation stop;
