@@ -87,9 +87,9 @@ def refused(answer, status, code):
     return answer.json()["error"]["message"]
 
 
-def export(tree, path, query=DEEP):
+def export(tree, path, query=DEEP, **remarks):
     answer = tree.ask("GET", path, query)
     assert (answer.status, answer.headers["content-type"]) == (200, "application/x-ndjson"), answer
     *lines, end = answer.lines()
-    assert end == {"end": True, "nodes": len(lines)}
+    assert end == {"end": True, "nodes": len(lines), **remarks}
     return lines

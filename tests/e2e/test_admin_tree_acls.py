@@ -43,7 +43,7 @@ def test_reads_obey_acls(server, tree, guarded):
         parent = guarded.rsplit("/", 1)[0]
         [item] = other.get(parent)["children"]["items"]
         assert (item["name"], item["readable"], item["num_children"]) == ("private", False, None)
-        lines = export(other, parent, DEEP + "&data=true&acl=true")
+        lines = export(other, parent, DEEP + "&data=true&acl=true", hidden_by_acls=True)
         assert [line["path"] for line in lines] == [parent, guarded]
         assert (lines[1]["data"], lines[1]["stat"], lines[1]["acl"]) == (None, None, [])
         assert "secret" not in json.dumps(lines)
