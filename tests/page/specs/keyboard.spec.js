@@ -58,6 +58,11 @@ test('a key acts on what the key before it has opened, also in a busy browser', 
 test('g and a letter go to each view, and ? lists the keys', async ({ at }) => {
     const page = await at('tree/app/flags');
     await expect(data(page)).toContainText('rollout');
+    await page.keyboard.press('?');
+    await expect(page.getByRole('dialog', { name: 'Keyboard' })).toBeVisible();
+    await keep(page, 'keyboard');
+    await page.keyboard.press('Escape');
+    await expect(page.getByRole('dialog')).toHaveCount(0);
     await page.clock.setFixedTime(Date.now()); // so that the letter is never too late
     const views = {
         v: 'overview',
@@ -77,11 +82,6 @@ test('g and a letter go to each view, and ? lists the keys', async ({ at }) => {
         await expect(page).toHaveURL(new RegExp(`#/${view}$`));
         await expect(page.locator(`nav a[data-view=${view}]`)).toHaveAttribute('aria-current', 'page');
     }
-    await page.keyboard.press('?');
-    await expect(page.getByRole('dialog', { name: 'Keyboard' })).toBeVisible();
-    await keep(page, 'keyboard');
-    await page.keyboard.press('Escape');
-    await expect(page.getByRole('dialog')).toHaveCount(0);
 });
 
 test('a node is edited and left without a mouse', async ({ at }) => {
