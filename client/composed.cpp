@@ -215,7 +215,8 @@ public:
         const auto [unread, above] = co_await send_request<NodeAcl>(engine_, std::move(read));
         if (unread && unread != Errc::kNoAuth) co_return unread;
         const auto inherited = unread ? creator_acl() : inherited_acl(above.acl);
-        const std::array candidates{&acl_, &engine_->acl_of({})};
+        std::vector candidates{&acl_};
+        if (const auto& by_default = engine_->acl_of({}); by_default != acl_) candidates.push_back(&by_default);
         for (const auto* acl : candidates) {
             if (*acl == open_acl() || (is_open(*acl) && !is_open(inherited))) continue;
             const auto error = co_await try_with_child(path, *acl);

@@ -91,8 +91,9 @@ void Reconciler::step() {
     changed_.notify();
     for (settled_ = false; !busy_ && arriving_ == 0;) {
         if (owners_.empty()) {
-            if (may_own_) present_&& seen_ ? erase(seen_->czxid) : read();
-            return;
+            if (!may_own_) return;
+            if (present_ && seen_) return erase(seen_->czxid);
+            return read();
         }
         if (stale_) return read();
         const auto owner = owners_.back();
