@@ -2,7 +2,6 @@
 
 #include "base/assert.hpp"
 #include "base/time.hpp"
-#include "wire/ensemble_key.hpp"
 #include "zab/consistency_check.hpp"
 #include "zab/election/voter.hpp"
 #include "zab/failure_detector.hpp"
@@ -177,11 +176,7 @@ void QuorumPeer::Impl::on(const Start&, Outputs& out) {
     if (!standalone) return voter.start(now);
     leader.emplace(replica, true, now);
     leader->begin(now, out);
-    if (replica.hard_state().has_history) return;
-    auto state = replica.hard_state();
-    state.has_history = true;
-    wire::mark_as_new(state.secret);
-    replica.save(state, out);
+    replica.begin_standalone(out);
 }
 
 // --- the disk --------------------------------------------------------------------------------------------------------

@@ -2,6 +2,7 @@
 
 #include "base/assert.hpp"
 #include "base/text.hpp"
+#include "wire/ensemble_key.hpp"
 #include "zab/branches.hpp"
 
 #include <algorithm>
@@ -121,6 +122,71 @@ void Replica::save(const HardState& state, Outputs& out) {
     history_id_checked_ = false;
     disk_.begin_save(uptime_);
     out.emplace_back(SaveHardState{state});
+}
+
+void Replica::accept_epoch(Epoch epoch, const Acceptance& acceptance, Outputs& out) {
+    ZABD_ASSERT(epoch >= history_.last().epoch());
+    ZABD_ASSERT(epoch < kEpochMax);
+    auto state = hard_state_;
+    state.accepted_epoch = epoch;
+    if (acceptance.history) {
+        ZABD_ASSERT(state.lineage.unused(history_.last()));
+        state.lineage.id = *acceptance.history;
+    }
+    if (acceptance.founding_key) {
+        state.secret = *acceptance.founding_key;
+        wire::mark_as_new(state.secret);
+    }
+    save(state, out);
+}
+
+void Replica::enter_epoch(Epoch epoch, const InitialHistory& initial, Outputs& out) {
+    ZABD_ASSERT(epoch == hard_state_.accepted_epoch);
+    ZABD_ASSERT(epoch >= history_.last().epoch());
+    ZABD_ASSERT(!disk_.rewriting());
+    ZABD_ASSERT(durable_ >= initial.last);
+    auto state = hard_state_;
+    state.current_epoch = epoch;
+    state.members = members_.stored();
+    state.has_history = true;
+    state.timelines = leaders_timelines_;
+    if (initial.key) adopt_identity(state, *initial.key, initial.lineage);
+    if (initial.from_exact_snapshot) {
+        state.fuzzy_until = Zxid{};
+        state.provisional = false;
+    }
+    save(state, out);
+    set_recorded(initial.recorded);
+}
+
+void Replica::begin_standalone(Outputs& out) {
+    ZABD_ASSERT(members_.joint().voters().size() == 1);
+    if (hard_state_.has_history) return;
+    auto state = hard_state_;
+    state.has_history = true;
+    wire::mark_as_new(state.secret);
+    save(state, out);
+}
+
+void Replica::rotate_key(const ClusterSecret& key, Outputs& out) {
+    ZABD_ASSERT(hard_state_.has_history);
+    auto state = hard_state_;
+    state.secret = key;
+    save(state, out);
+}
+
+void Replica::expect_fuzzy_snapshot(Outputs& out) {
+    auto state = hard_state_;
+    state.fuzzy_until = kZxidUnknown;
+    state.provisional = true;
+    save(state, out);
+}
+
+void Replica::complete_fuzzy_snapshot(Outputs& out) {
+    ZABD_ASSERT(snapshot_incomplete());
+    auto state = hard_state_;
+    state.fuzzy_until = history_.last();
+    save(state, out);
 }
 
 void Replica::save_members(Outputs& out) {

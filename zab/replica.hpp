@@ -37,6 +37,23 @@ using Outputs = std::vector<Output>;
 /// "12 s", for messages.
 [[nodiscard]] inline std::string seconds_text(Millis time) { return std::to_string(time.count() / 1000) + " s"; }
 
+/// What is saved together with a promise.
+struct Acceptance {
+    /// The ensemble is new, and has this key. From now on our empty log counts as a history, even if the leader fails.
+    std::optional<ClusterSecret> founding_key{};
+    /// We have logged nothing since a restore, and take the leader's id.
+    std::optional<HistoryId> history{};
+};
+
+/// The history with which an epoch begins.
+struct InitialHistory {
+    Zxid last{};
+    wire::RecordedEpochs recorded{};
+    std::optional<ClusterSecret> key{};  // of our leader. nullopt: key and lineage stay ours
+    Lineage lineage{};
+    bool from_exact_snapshot = false;  // which has replaced any fuzzy one
+};
+
 class Replica {
 public:
     Replica(const Options& options, const Recovered& recovered);
@@ -100,7 +117,21 @@ public:
     void truncate(Zxid up_to, Outputs& out);
     /// Replaces the whole history by the snapshot that was received.
     void install(Zxid zxid, Outputs& out);
-    void save(const HardState& state, Outputs& out);
+
+    // The transitions of the hard state. Each saves it once at most.
+
+    /// Discovery: we refuse all lower epochs from now on. Requires that we know of no higher one.
+    [[gnu::cold]] void accept_epoch(Epoch epoch, const Acceptance& acceptance, Outputs& out);
+    /// Synchronisation: the accepted epoch becomes the current one, with the leader's members and timelines. Requires
+    /// that its initial history is durable, because our votes now claim to have it (hazard Z-01).
+    [[gnu::cold]] void enter_epoch(Epoch epoch, const InitialHistory& initial, Outputs& out);
+    /// A standalone server has no epoch to enter, so its history counts from its first start.
+    [[gnu::cold]] void begin_standalone(Outputs& out);
+    [[gnu::cold]] void rotate_key(const ClusterSecret& key, Outputs& out);
+    /// A fuzzy snapshot is about to be installed. Our history is incomplete until complete_fuzzy_snapshot().
+    [[gnu::cold]] void expect_fuzzy_snapshot(Outputs& out);
+    /// The records up to the end of our history make that snapshot consistent.
+    [[gnu::cold]] void complete_fuzzy_snapshot(Outputs& out);
     /// Saves and reports the members, if they have changed.
     void save_members(Outputs& out);
     /// Records whether a ZooKeeper server is a member, for the transactions from here on.
@@ -110,6 +141,7 @@ public:
     bool assign_history_id(Outputs& out);
     /// We serve, so a leader has confirmed our history: it is not provisional any more.
     void confirm_history(Outputs& out);
+
     /// Everything up to here is committed. Never goes back.
     void commit(Zxid up_to, Outputs& out);
     /// Some member has accepted this epoch: when we lead the next time, ours must be higher.
@@ -140,6 +172,7 @@ private:
     void begin_log_work() {
         if (!log_busy()) disk_.note_log_progress(uptime_);
     }
+    void save(const HardState& state, Outputs& out);
     /// Saves the leader's timelines if the hard state lacks the one of this zxid.
     void save_timelines_for(Zxid zxid, Outputs& out);
     void deliver_up_to(Zxid bound, Outputs& out);

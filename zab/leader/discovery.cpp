@@ -2,7 +2,6 @@
 
 #include "base/assert.hpp"
 #include "base/text.hpp"
-#include "wire/ensemble_key.hpp"
 #include "wire/jute.hpp"
 #include "zab/ensemble_id.hpp"
 #include "zab/membership.hpp"
@@ -131,10 +130,9 @@ std::optional<Rejection> Discovery::choose_epoch(Outputs& out) {
     if (!replica_.disk().log_space_low()) recorded = {first_recorded_epoch(chosen), chosen};
     epoch_.choose(chosen, recorded);
     replica_.begin_timeline(Zxid::of(chosen, 1));
-    auto state = replica_.hard_state();
-    state.accepted_epoch = chosen;
-    if (epoch_.history_initial() == Zxid{}) wire::mark_as_new(state.secret);
-    replica_.save(state, out);
+    Acceptance acceptance;
+    if (epoch_.history_initial() == Zxid{}) acceptance.founding_key = replica_.hard_state().secret;
+    replica_.accept_epoch(chosen, acceptance, out);
     return std::nullopt;
 }
 
@@ -207,13 +205,7 @@ void Discovery::begin_sync(Instant now, Outputs& out) {
     const bool continues = initial != Zxid{} && !replica_.hard_state().lineage.unused(initial);
     if (continues && !replica_.members().joint().has_quorum(promises_.with_history))
         out.emplace_back(Alarm{loss_note(promises_.all, promises_.with_history, initial)});
-    auto state = replica_.hard_state();
-    state.current_epoch = epoch_.number();
-    state.members = replica_.members().stored();
-    state.has_history = true;
-    state.timelines = replica_.leaders_timelines();
-    replica_.save(state, out);
-    replica_.set_recorded(epoch_.recorded());
+    replica_.enter_epoch(epoch_.number(), {.last = initial, .recorded = epoch_.recorded()}, out);
     for (auto& [link, learner] : learners_)
         if (learner.phase() == LearnerHandler::Phase::kWaiting) learners_.begin_sync(now, learner, out);
 }

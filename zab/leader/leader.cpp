@@ -247,9 +247,7 @@ void Leader::commit(Instant now, Outputs& out) {
 
 void Leader::on(const RotateKey& rotate, Outputs& out) {
     if (!learners_.why_cannot_rotate_key().empty()) return;
-    auto state = replica_.hard_state();
-    state.secret = wire::renewed(state.secret, rotate.random);
-    replica_.save(state, out);
+    replica_.rotate_key(wire::renewed(replica_.hard_state().secret, rotate.random), out);
     for (const auto& [link, learner] : learners_)
         if (learner.up_to_date()) learner.send_key(out);
 }

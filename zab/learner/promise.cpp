@@ -2,7 +2,6 @@
 
 #include "base/assert.hpp"
 #include "base/bytes.hpp"
-#include "wire/ensemble_key.hpp"
 #include "wire/jute.hpp"
 #include "zab/branches.hpp"
 #include "zab/ensemble_id.hpp"
@@ -47,9 +46,8 @@ void Promise::handle_leader_info(const wire::QuorumPacket& packet, bool up_to_da
     ZABD_ASSERT(!up_to_date || phase_ == Phase::kGiven);
     const auto info = wire::decode_leader_info(packet.data.view());
     if (up_to_date && secret_ && info && info->secret && info->secret != secret_) {  // a rotated key
-        auto state = replica_.hard_state();
-        secret_ = state.secret = *info->secret;
-        return replica_.save(state, out);
+        secret_ = info->secret;
+        return replica_.rotate_key(*secret_, out);
     }
     if (phase_ != Phase::kInfoSent || !info || packet.zxid.counter() != 0) return link_.reject("LEADERINFO");
     epoch_ = packet.zxid.epoch();
@@ -69,20 +67,17 @@ void Promise::handle_leader_info(const wire::QuorumPacket& packet, bool up_to_da
     lineage_ = info->lineage;
     recorded_ = info->recorded;
     replica_.set_mixed(!zabd_ || info->mixed, out);
-    auto state = replica_.hard_state();
+    const auto& state = replica_.hard_state();
+    Acceptance acceptance;
     // Adopt the id before the first record. If we crashed with a sibling's records under our own id, we could never
     // rejoin it.
-    if (secret_ && state.lineage.unused(replica_.history().last())) state.lineage.id = lineage_.id;
+    if (secret_ && state.lineage.unused(replica_.history().last()) && state.lineage.id != lineage_.id)
+        acceptance.history = lineage_.id;
     counts_ = epoch_ > state.accepted_epoch;
-    if (!counts_ && state == replica_.hard_state()) return send_ack_epoch(out);
+    if (!counts_ && !acceptance.history) return send_ack_epoch(out);
     phase_ = Phase::kSaving;
-    state.accepted_epoch = epoch_;
-    // From here on our empty log counts as a valid history, even if this leader fails.
-    if (forms_new_ && (info->forms_new || !zabd_)) {
-        state.secret = secret_.value_or(state.secret);
-        wire::mark_as_new(state.secret);
-    }
-    replica_.save(state, out);
+    if (forms_new_ && (info->forms_new || !zabd_)) acceptance.founding_key = secret_.value_or(state.secret);
+    replica_.accept_epoch(epoch_, acceptance, out);
 }
 
 void Promise::send_ack_epoch(Outputs& out) {
@@ -111,18 +106,9 @@ Zxid Promise::zxid_to_report() const {
     return newer_leader_ ? Zxid{} : last;
 }
 
-void Promise::adopt_epoch(HardState state, Outputs& out) {
+void Promise::enter_epoch(Zxid last, bool from_exact_snapshot, Outputs& out) {
     ZABD_ASSERT(phase_ == Phase::kGiven);
-    ZABD_ASSERT(state.accepted_epoch == epoch_);
-    ZABD_ASSERT(replica_.history().last().epoch() <= epoch_);
-    ZABD_ASSERT(!replica_.disk().rewriting());
-    state.current_epoch = epoch_;
-    state.members = replica_.members().stored();
-    state.has_history = true;
-    state.timelines = replica_.leaders_timelines();
-    if (secret_) adopt_identity(state, *secret_, lineage_);
-    replica_.save(state, out);
-    replica_.set_recorded(recorded_);
+    replica_.enter_epoch(epoch_, {last, recorded_, secret_, lineage_, from_exact_snapshot}, out);
 }
 
 }  // namespace zabd::zab

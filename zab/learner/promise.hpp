@@ -55,9 +55,8 @@ public:
     [[gnu::cold]] void handle_leader_info(const wire::QuorumPacket& packet, bool up_to_date, Outputs& out);
     /// The accepted epoch is on disk.
     void send_ack_epoch(Outputs& out);
-    /// The leader's history is durable here. Saves `state`, with the leader's epoch as the current one and its
-    /// identity.
-    void adopt_epoch(HardState state, Outputs& out);
+    /// The leader's history is durable here. See InitialHistory.
+    void enter_epoch(Zxid last, bool from_exact_snapshot, Outputs& out);
 
     [[nodiscard]] Phase phase() const { return phase_; }
     /// The leader's epoch, from LEADERINFO on.

@@ -55,7 +55,7 @@ void ReplicationReceiver::truncate(Zxid up_to, Outputs& out) {
     replica_.truncate(up_to, out);
     // Our checkpoint may be a fuzzy snapshot. The truncated records were not committed, so it does not contain them,
     // and is consistent without them.
-    if (up_to < replica_.hard_state().fuzzy_until) save_fuzzy_until(up_to, out);
+    if (replica_.snapshot_incomplete()) replica_.complete_fuzzy_snapshot(out);
 }
 
 void ReplicationReceiver::receive_snapshot(const wire::QuorumPacket& packet, Outputs& out) {
@@ -86,15 +86,8 @@ void ReplicationReceiver::on(const SnapshotProgress& progress, Outputs& out) {
     phase_ = Phase::kSyncing;
     // This must be on disk before the snapshot replaces our history: a ZooKeeper leader's snapshot contains its tail,
     // committed or not, and is consistent only with the records that follow up to NEWLEADER.
-    if (snapshot_->fuzzy) save_fuzzy_until(kZxidUnknown, out);
+    if (snapshot_->fuzzy) replica_.expect_fuzzy_snapshot(out);
     replica_.install(snapshot_->zxid, out);
-}
-
-void ReplicationReceiver::save_fuzzy_until(Zxid until, Outputs& out) {
-    auto state = replica_.hard_state();
-    state.fuzzy_until = until;
-    if (until == kZxidUnknown) state.provisional = true;
-    replica_.save(state, out);
 }
 
 // --- records ---------------------------------------------------------------------------------------------------------
@@ -196,7 +189,7 @@ void ReplicationReceiver::handle_newleader(const wire::QuorumPacket& packet, Out
     flush_up_to_ = replica_.history().last();
     ZABD_ASSERT(commit_seen_ <= flush_up_to_);
     // We now have everything that a fuzzy snapshot needs, also if the leader fails now.
-    if (snapshot_ && snapshot_->fuzzy) save_fuzzy_until(flush_up_to_, out);
+    if (snapshot_ && snapshot_->fuzzy) replica_.complete_fuzzy_snapshot(out);
     acked_ = std::max(acked_, commit_seen_);
     save_epoch_when_durable(out);
 }
@@ -236,12 +229,7 @@ void ReplicationReceiver::save_epoch_when_durable(Outputs& out) {
     ZABD_ASSERT(phase_ == Phase::kFlushing);
     if (replica_.disk().rewriting() || replica_.durable() < flush_up_to_) return;
     phase_ = Phase::kSavingEpoch;
-    auto state = replica_.hard_state();
-    if (snapshot_ && !snapshot_->fuzzy) {
-        state.fuzzy_until = Zxid{};
-        state.provisional = false;
-    }
-    promise_.adopt_epoch(std::move(state), out);
+    promise_.enter_epoch(flush_up_to_, snapshot_ && !snapshot_->fuzzy, out);
 }
 
 /// A ZooKeeper leader needs an ACK for each record. For a zabd leader, one ACK covers all records before it.

@@ -84,7 +84,6 @@ private:
     [[gnu::cold]] void receive_snapshot(const wire::QuorumPacket& packet, Outputs& out);
     void handle_repeated_zxid(const wire::QuorumPacket& packet, Outputs& out);
     void commit(Outputs& out);
-    void save_fuzzy_until(Zxid until, Outputs& out);
     void save_epoch_when_durable(Outputs& out);
     void send_acks(Outputs& out);
     [[nodiscard]] bool is_observer() const;

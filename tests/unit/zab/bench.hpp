@@ -24,6 +24,11 @@ using Types = std::vector<wire::PacketType>;
 /// Server 1 of three voters. Its history ends at 1:5, and all of it is in the checkpoint.
 struct Bench {
     static constexpr Zxid kHistoryEnd = Zxid::of(1, 5);
+    static HardState usual_state() { return {.accepted_epoch = 1, .current_epoch = 1, .has_history = true}; }
+
+    explicit Bench(HardState found = usual_state())
+        : replica({.membership = Membership({ServerId{1}, ServerId{2}, ServerId{3}})},
+                  {.applied = kHistoryEnd, .log_begin = kHistoryEnd, .hard_state = std::move(found)}) {}
 
     /// The types of the packets that were sent since the last call.
     Types sent() {
@@ -48,10 +53,7 @@ struct Bench {
 
     Instant now{};
     Outputs out;
-    Replica replica{{.membership = Membership({ServerId{1}, ServerId{2}, ServerId{3}})},
-                    {.applied = kHistoryEnd,
-                     .log_begin = kHistoryEnd,
-                     .hard_state = {.accepted_epoch = 1, .current_epoch = 1, .has_history = true}}};
+    Replica replica;
 };
 
 /// That server as a leader. The link of a learner has the learner's number.
@@ -108,7 +110,7 @@ struct LeaderBench : Bench {
 
 /// That server as a follower of server 2, which is zabd. It has sent FOLLOWERINFO.
 struct LearnerBench : Bench {
-    LearnerBench() {
+    explicit LearnerBench(HardState found = usual_state()) : Bench(std::move(found)) {
         link.open(now, LinkId{7});
         promise.send_info(false, out);
         out.clear();

@@ -112,11 +112,9 @@ TEST_CASE("a record waits for its timeline, and for no other", "[zab][branches]"
 }
 
 TEST_CASE("a learner promises nothing to the leader of another branch", "[zab][branches]") {
-    LearnerBench bench;
-    auto state = bench.replica.hard_state();
+    auto state = Bench::usual_state();
     state.timelines = {kFirstEpoch, {TimelineId{9}, Zxid::of(1, 3), Zxid::of(1, 4), true}};
-    bench.replica.save(state, bench.out);
-    bench.finish_saves();
+    LearnerBench bench(state);
     const wire::LeaderInfo info{.secret = ClusterSecret{42}, .timelines = {kFirstEpoch, kSecondEpoch}};
     bench.promise.handle_leader_info({wire::PacketType::kLeaderInfo, start_of(2), encoded_info(info)}, false,
                                      bench.out);
@@ -128,10 +126,9 @@ TEST_CASE("Z-15: a member that starts with less than it had is an old copy", "[z
     using Ids = wire::MemberReport::Ids;
     const auto distrusts = [](const wire::HistoryPosition& remembered,
                               std::optional<Ids> ids = Ids{ServerId{2}, ServerId{1}}) {
-        Bench bench;
-        auto state = bench.replica.hard_state();
+        auto state = Bench::usual_state();
         wire::mark_as_new(state.secret, 7);
-        bench.replica.save(state, bench.out);
+        Bench bench(state);
         ConsistencyCheck check(bench.replica);
         check.start();
         check.on(ReportReceived{ServerId{2}, {.receiver = remembered, .ids = ids}}, bench.out);

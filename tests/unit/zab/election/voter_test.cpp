@@ -11,7 +11,7 @@ namespace {
 TEST_CASE("a server votes only when its disk has finished, and abstains if that takes long", "[zab][election]") {
     Bench bench;
     Voter voter(bench.replica);
-    bench.replica.save(bench.replica.hard_state(), bench.out);
+    bench.replica.accept_epoch(1, {}, bench.out);
     voter.start(bench.now);
     CHECK_FALSE(voter.elect(bench.now, bench.out));
     CHECK_FALSE(voter.abstain_if_late(bench.now, bench.out));

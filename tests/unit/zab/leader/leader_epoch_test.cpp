@@ -10,14 +10,14 @@ TEST_CASE("an epoch is established by a quorum in which the leader's own disk co
     Bench bench;
     LeaderEpoch epoch(bench.replica, false, bench.now);
     epoch.choose(2, {});
-    bench.replica.save({.accepted_epoch = 2, .current_epoch = 1}, bench.out);
+    bench.replica.accept_epoch(2, {}, bench.out);
     bench.finish_saves();
     epoch.promise_saved(bench.now);
     CHECK(epoch.proposed() == Bench::kHistoryEnd);
     epoch.begin_sync(bench.now);
     CHECK(epoch.proposed() == start_of(2));
 
-    bench.replica.save({.accepted_epoch = 2, .current_epoch = 2}, bench.out);
+    bench.replica.enter_epoch(2, {.last = Bench::kHistoryEnd}, bench.out);
     epoch.count_newleader_ack(ServerId{2});
     CHECK_FALSE(epoch.establish());
     bench.finish_saves();

@@ -17,7 +17,7 @@ TEST_CASE("a new epoch is saved before it is promised, and the leader's key only
     CHECK(std::get<SendPacket>(bench.out.at(0)).packet.data.view() == wire::encoded(std::int32_t{1}));
     CHECK(bench.replica.hard_state().secret == ClusterSecret{});
 
-    bench.promise.adopt_epoch(bench.replica.hard_state(), bench.out);
+    bench.promise.enter_epoch(Bench::kHistoryEnd, false, bench.out);
     CHECK(bench.replica.hard_state().current_epoch == 2);
     CHECK(bench.replica.hard_state().secret == ClusterSecret{42});
 }
@@ -41,10 +41,9 @@ TEST_CASE("migrated data count for a ZooKeeper leader, and get no TRUNC", "[zab]
         {3, true, Zxid{}},
         {1, false, kZxidUnknown},  // this promise does not count anyway
     }));
-    LearnerBench bench;
-    auto state = bench.replica.hard_state();
+    auto state = Bench::usual_state();
     state.provisional = true;
-    bench.replica.save(state, bench.out);
+    LearnerBench bench(state);
     Promise promise(bench.replica, bench.link, {.newer_leader = newer_leader});
     promise.send_info(false, bench.out);
     promise.handle_leader_info({wire::PacketType::kLeaderInfo, start_of(epoch), encoded_info(wire::LeaderInfo{})},
