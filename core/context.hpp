@@ -19,16 +19,18 @@
 
 namespace zabd::core {
 
-struct CoreContext {
+template <class PipelineAccess>
+struct Context {
     const Options& options;
     const Now& now;  // as the last TimeIs said
-    Pipeline& pipeline;
+    PipelineAccess& pipeline;
+    session::Tracker& sessions;
+    QueueMeter& meter;
     Status& status;  // parts update its counters, and Inspector::status() fills in the rest
     Work& work;
 
     [[nodiscard]] Zxid zxid_applied() const { return pipeline.zxid_applied(); }
     [[nodiscard]] const zab::QuorumPeer& zab() const { return pipeline.zab(); }
-    [[nodiscard]] session::Tracker& sessions() const { return pipeline.sessions(); }
     /// These two are the options of their names, or less if memory is short.
     [[nodiscard]] std::uint64_t event_bytes_max() const {
         return std::min<std::uint64_t>(options.event_bytes_max, pipeline.memory().queue_bytes);
@@ -43,6 +45,23 @@ struct CoreContext {
     [[nodiscard]] std::uint64_t ms_since(Instant then) const {
         return static_cast<std::uint64_t>((now.monotonic - then).count());
     }
+};
+
+/// For the parts that serve clients and queries. They can neither propose nor step zab.
+using CoreContext = Context<const Pipeline>;
+/// For core/ensemble, which does both.
+using EnsembleContext = Context<Pipeline>;
+
+/// The two ways in which clients act on the Pipeline.
+class PipelineThrottle {
+public:
+    explicit PipelineThrottle(Pipeline& pipeline) : pipeline_(pipeline) {}
+
+    void set_pace(Pace pace) { pipeline_.set_pace(pace); }
+    [[nodiscard]] bool ask_for_log_space(std::uint64_t bytes) const { return pipeline_.ask_for_log_space(bytes); }
+
+private:
+    Pipeline& pipeline_;
 };
 
 /// The only calls from core/ensemble up to core/clients. All other calls go the other way.

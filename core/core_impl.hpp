@@ -100,16 +100,17 @@ struct CoreImpl {
     Status status_;  // its counters
     Work work_;
     Pipeline pipeline_;
-    CoreContext context_{options_, now_, pipeline_, status_, work_};
+    CoreContext context_{options_, now_, pipeline_, pipeline_.sessions(), pipeline_.meter(), status_, work_};
+    EnsembleContext ensemble_{options_, now_, pipeline_, pipeline_.sessions(), pipeline_.meter(), status_, work_};
     ClientCallbacks callbacks_;
-    MemberRole role_{context_};
-    ElectionMessages election_{context_};
+    MemberRole role_{ensemble_};
+    ElectionMessages election_{ensemble_};
     Peers peers_;
-    RequestRouter router_{context_, callbacks_, role_, peers_};
-    SessionUpkeep upkeep_{context_, callbacks_, role_, router_};
-    ZabOutputs zab_outputs_{context_, election_, peers_, router_};
-    Clients clients_{context_, role_, router_};
-    ReadBarriers read_barriers_{context_, role_, router_};
+    RequestRouter router_{ensemble_, callbacks_, role_, peers_};
+    SessionUpkeep upkeep_{ensemble_, callbacks_, role_, router_};
+    ZabOutputs zab_outputs_{ensemble_, election_, peers_, router_};
+    Clients clients_{context_, PipelineThrottle(pipeline_), role_, router_};
+    ReadBarriers read_barriers_{ensemble_, role_, router_};
     SharedWatches shared_watches_{context_};
     znode::FirstInLine first_in_line_{pipeline_.zxid_applied()};
     znode::Reaper reaper_;

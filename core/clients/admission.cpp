@@ -29,7 +29,7 @@ void Admission::hold(Client& client, std::string_view frame) {
     held.queue_.push_back({core_.now.monotonic, std::string(frame)});
     set_held_bytes(held, held.bytes_ + frame.size());
     ++frames_held_;
-    core_.pipeline.meter().held(frames_held_);
+    core_.meter.held(frames_held_);
     if (held.size() == 1) scheduler_.wake(client);
 }
 
@@ -99,7 +99,7 @@ bool Admission::may_write(Client& client, wire::OpCode op, std::size_t bytes) {
     const bool priority = WriteWindow::has_priority(op);
     const auto cost = priority ? 0 : WriteWindow::cost_of(bytes);
     const bool is_next = priority || credit_queue_.empty() || (grant_ && grant_->spent <= grant_->quantum);
-    const bool has_space = priority || !role_.leads() || core_.pipeline.ask_for_log_space(bytes);
+    const bool has_space = priority || !role_.leads() || throttle_.ask_for_log_space(bytes);
     if (!is_next || !has_space || !router_.window().admits(op)) {
         await_credit(client, cost);
         return false;

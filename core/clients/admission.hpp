@@ -34,9 +34,11 @@ namespace zabd::core {
 class Admission {
 public:
     /// The references outlive this.
-    Admission(const CoreContext& core, const MemberRole& role, const RequestRouter& router, Availability& availability,
-              Tenants& tenants, const RequestOrder& order, Replies& replies, Scheduler& scheduler)
+    Admission(const CoreContext& core, PipelineThrottle throttle, const MemberRole& role, const RequestRouter& router,
+              Availability& availability, Tenants& tenants, const RequestOrder& order, Replies& replies,
+              Scheduler& scheduler)
         : core_(core),
+          throttle_(throttle),
           role_(role),
           router_(router),
           availability_(availability),
@@ -87,6 +89,7 @@ private:
     void set_held_bytes(HeldFrames& held, std::size_t bytes);
 
     CoreContext core_;
+    PipelineThrottle throttle_;
     const MemberRole& role_;
     const RequestRouter& router_;
     Availability& availability_;

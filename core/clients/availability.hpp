@@ -41,8 +41,8 @@ public:
             read_only_.keep_reader(client.session, core_.now.monotonic + client.timeout);
             return true;
         }
-        if (!core_.sessions().accepts(client.session)) return false;
-        core_.sessions().touch(client.session, client.timeout);
+        if (!core_.sessions.accepts(client.session)) return false;
+        core_.sessions.touch(client.session, client.timeout);
         return true;
     }
 

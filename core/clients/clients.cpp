@@ -10,8 +10,9 @@
 
 namespace zabd::core {
 
-Clients::Clients(const CoreContext& core, const MemberRole& role, RequestRouter& router)
+Clients::Clients(const CoreContext& core, PipelineThrottle throttle, const MemberRole& role, RequestRouter& router)
     : core_(core),
+      throttle_(throttle),
       role_(role),
       router_(router),
       scheduler_(core, connections_),
@@ -28,7 +29,7 @@ Clients::Clients(const CoreContext& core, const MemberRole& role, RequestRouter&
       order_(core, role, router, connections_, availability_, tenants_, reader_, replies_, scheduler_),
       handshakes_(core, role, router, connections_, availability_, tenants_, order_, replies_),
       dispatcher_(core, role, availability_, authentication_, handshakes_, tenants_, loads_, order_, replies_),
-      admission_(core, role, router, availability_, tenants_, order_, replies_, scheduler_),
+      admission_(core, throttle, role, router, availability_, tenants_, order_, replies_, scheduler_),
       sharing_(core, connections_, scheduler_, admission_) {}
 
 // --- the path of a frame ---------------------------------------------------------------------------------------------
@@ -85,7 +86,7 @@ void Clients::serve_clients(Outputs& out) {
     if (!sharing_.run_turns(serve)) return;
     const bool late = std::exchange(events_late_, false);
     turns_left_over_ = sharing_.has_turns();
-    core_.pipeline.set_pace(!late || !turns_left_over_ ? Pace::kFull : crowded ? Pace::kNone : Pace::kOnePerStep);
+    throttle_.set_pace(!late || !turns_left_over_ ? Pace::kFull : crowded ? Pace::kNone : Pace::kOnePerStep);
 }
 
 bool Clients::serve_woken_clients(Outputs& out) {

@@ -47,7 +47,7 @@ namespace zabd::core {
 class Clients {
 public:
     /// The references outlive this.
-    Clients(const CoreContext& core, const MemberRole& role, RequestRouter& router);
+    Clients(const CoreContext& core, PipelineThrottle throttle, const MemberRole& role, RequestRouter& router);
     /// The parts refer to each other.
     Clients(const Clients&) = delete;
 
@@ -120,6 +120,7 @@ private:
     void keep_paused_alive(Outputs& out);
 
     CoreContext core_;
+    PipelineThrottle throttle_;
     const MemberRole& role_;
     const RequestRouter& router_;
     std::string narrowed_;  // the last frame of a client with WideXids

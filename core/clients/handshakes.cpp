@@ -38,11 +38,11 @@ Handshakes::Handshakes(const CoreContext& core, const MemberRole& role, RequestR
       order_(order),
       replies_(replies),
       session_ids_(core.options.zab.self, core.pipeline.standalone() ? core.options.start : WallTime{}),
-      passwords_(core.options.sessions, core.now, core.zab().hard_state(), core.sessions().table()) {}
+      passwords_(core.options.sessions, core.now, core.zab().hard_state(), core.sessions.table()) {}
 
 void Handshakes::begin_session_ids() {
     if (core_.pipeline.standalone()) {
-        session_ids_.skip(core_.sessions().table().highest_of(core_.options.zab.self));
+        session_ids_.skip(core_.sessions.table().highest_of(core_.options.zab.self));
     } else {
         session_ids_.follow(core_.zab().zxid_proposed());
     }
@@ -50,7 +50,7 @@ void Handshakes::begin_session_ids() {
 
 SessionId Handshakes::new_session() {
     for (;;)
-        if (const auto session = session_ids_.next(); !core_.sessions().knows(session)) return session;
+        if (const auto session = session_ids_.next(); !core_.sessions.knows(session)) return session;
 }
 
 // --- the connect request ---------------------------------------------------------------------------------------------
@@ -136,7 +136,7 @@ void Handshakes::reattach(Client& client, const wire::ConnectRequest& request, O
     replies_.disconnect(request.session, out);
     client.session = request.session;
     client.phase = Client::Phase::kValidating;
-    client.timeout = timeout_to_keep(client, core_.sessions().table());
+    client.timeout = timeout_to_keep(client, core_.sessions.table());
     revalidate(client, out);
 }
 
@@ -148,7 +148,7 @@ void Handshakes::open_read_only(Client& client, const wire::ConnectRequest& requ
     } else {
         // Nobody can say now whether the session is open: one that is not known here may be known elsewhere.
         const bool known =
-            core_.sessions().table().is_open(request.session) || availability_.read_only().is_reader(request.session);
+            core_.sessions.table().is_open(request.session) || availability_.read_only().is_reader(request.session);
         if (!known || !passwords_.matches(request.session, request.password.value_or("")))
             return replies_.close(client, out);
         replies_.disconnect(request.session, out);
@@ -164,7 +164,7 @@ void Handshakes::open_read_only(Client& client, const wire::ConnectRequest& requ
 /// A revalidation would renew a session that misses heartbeats, so it waits until the client is heard again.
 void Handshakes::resume(Client& client, Outputs& out) {
     const bool idle = client.phase == Client::Phase::kResuming && client.queued() == 0 && !client.dropped;
-    const bool silent = core_.sessions().own().misses_heartbeats(client.session, core_.sessions().clock());
+    const bool silent = core_.sessions.own().misses_heartbeats(client.session, core_.sessions.clock());
     if (!idle || !needs_confirmation(client) || !silent) return revalidate(client, out);
     client.phase = Client::Phase::kOpen;
 }
@@ -176,9 +176,9 @@ void Handshakes::revalidate(Client& client, Outputs& out) {
     if (client.phase == kOpen) client.phase = kResuming;
     const bool resumes = client.phase != kValidating;
     const bool needs_no_record =
-        core_.pipeline.standalone() && !core_.sessions().would_raise(client.session, client.timeout);
+        core_.pipeline.standalone() && !core_.sessions.would_raise(client.session, client.timeout);
     if (role_.leads() && (resumes || needs_no_record))
-        return validated(client, core_.sessions().accepts(client.session), out);
+        return validated(client, core_.sessions.accepts(client.session), out);
     const wire::SessionTouch touch{client.session, static_cast<std::int32_t>(client.timeout.count())};
     router_.revalidate({touch, wire::Revalidation::Claim{resumes, client.attached_at}}, client.id, out);
 }
@@ -191,13 +191,13 @@ void Handshakes::handle_revalidations(Outputs& out) {
 void Handshakes::validated(Client& client, bool valid, Outputs& out) {
     using enum Client::Phase;
     order_.drop_suspect(out);
-    const bool open = valid && core_.sessions().table().is_open(client.session);
+    const bool open = valid && core_.sessions.table().is_open(client.session);
     switch (client.phase) {
         case kOpening: return order_.resume(client, out);
         case kValidating: return attach(client, open, out);
         case kResuming:
             // Before a hot restart, an earlier release may have granted more than the session has.
-            if (!open || client.dropped || core_.sessions().would_raise(client.session, client.timeout))
+            if (!open || client.dropped || core_.sessions.would_raise(client.session, client.timeout))
                 return replies_.close(client, out);
             client.phase = kOpen;
             return order_.resume(client, out);
@@ -211,13 +211,13 @@ void Handshakes::attach(Client& client, bool valid, Outputs& out) {
     if (valid && !has_moved(session, client)) {
         replies_.disconnect(session, out);
         client.attached_at = role_.leads() ? core_.zab().zxid_proposed() : core_.zab().zxid_committed();
-        const auto replicated = core_.sessions().table().all().at(session);
-        client.timeout = std::min(timeout_to_keep(client, core_.sessions().table()), replicated);
+        const auto replicated = core_.sessions.table().all().at(session);
+        client.timeout = std::min(timeout_to_keep(client, core_.sessions.table()), replicated);
         send_connect_reply(client, out);
         if (client.timeout < replicated) {  // the client has asked for less, so its deadline moves forward
             const wire::SessionTouch left{session, static_cast<std::int32_t>(client.timeout.count())};
             if (role_.leads()) {
-                core_.sessions().resume(session, client.timeout, LinkId::kNone);
+                core_.sessions.resume(session, client.timeout, LinkId::kNone);
             } else if (core_.zab().reports_touches()) {
                 router_.revalidate({left, wire::Revalidation::Claim{.resumes = true}}, ConnectionId::kNone, out);
             }
@@ -225,7 +225,7 @@ void Handshakes::attach(Client& client, bool valid, Outputs& out) {
         return order_.resume(client, out);
     }
     // A client hears that its session has ended only when the end, ephemerals and all, can be seen here (hazard Z-65).
-    if (core_.sessions().knows(session)) return replies_.close(client, out);
+    if (core_.sessions.knows(session)) return replies_.close(client, out);
     if (availability_.read_only().is_reader(session)) return promote_reader(client, out);
     out.items.emplace_back(Event{Event::Kind::kSessionRefused, session, core_.zxid_applied(), client.status.address});
     refuse(client, out);
@@ -254,7 +254,7 @@ void Handshakes::send_connect_reply(Client& client, Outputs& out) {
     client.status.timeout = client.timeout;
     client.status.last_op = wire::OpCode::kCreateSession;
     connections_.make_owner(client);
-    if (!availability_.read_only().active()) core_.sessions().touch(client.session, client.timeout);
+    if (!availability_.read_only().active()) core_.sessions.touch(client.session, client.timeout);
 
     wire::ConnectReply reply;
     reply.timeout_ms = static_cast<std::int32_t>(client.timeout.count());

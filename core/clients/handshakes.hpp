@@ -102,7 +102,7 @@ private:
     }
     /// The session was attached at another member after this client had connected here.
     [[nodiscard]] bool has_moved(SessionId session, const Client& client) const {
-        return core_.sessions().attachments().elsewhere(session, core_.options.zab.self, client.attached_at);
+        return core_.sessions.attachments().elsewhere(session, core_.options.zab.self, client.attached_at);
     }
     /// Asks the leader, which may be this server, about the client's session. Its frames wait for the answer.
     void revalidate(Client& client, Outputs& out);

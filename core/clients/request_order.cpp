@@ -46,14 +46,14 @@ bool changes_state(const PendingRequest& waiting) {
 void RequestOrder::push(Client& client, PendingRequest&& waiting) {
     ++pending_;
     pending_bytes_ += waiting.frame.size();
-    core_.pipeline.meter().joined(changes_state(waiting), client.pending.size() + 1);
+    core_.meter.joined(changes_state(waiting), client.pending.size() + 1);
     client.pending.push(std::move(waiting));
 }
 
 PendingRequest RequestOrder::pop(Client& client) {
     --pending_;
     pending_bytes_ -= client.pending.front().frame.size();
-    core_.pipeline.meter().left(changes_state(client.pending.front()), client.pending.size() - 1);
+    core_.meter.left(changes_state(client.pending.front()), client.pending.size() - 1);
     return client.pending.pop();
 }
 
@@ -119,7 +119,7 @@ void RequestOrder::add_write(Client& client, const Request& request, Outputs& ou
     const auto op = request.header.op;
     PendingRequest waiting{
         .what = PendingRequest::For::kWrite, .xid = request.header.xid, .op = op, .since = request.since};
-    core_.pipeline.meter().write_admitted(request.since);
+    core_.meter.write_admitted(request.since);
     waiting.bytes = static_cast<std::uint32_t>(request.frame.size());
     if (!core_.pipeline.standalone() || core_.options.audit || needs_frame(op)) waiting.frame = request.frame;
     waiting.group = ++writes_sent_;
@@ -170,7 +170,7 @@ void RequestOrder::submit_create_session(const Client& client, Outputs& out) {
 Client* RequestOrder::answer_write(const wire::TxnHeader& header, Outputs& out) {
     ZABD_ASSERT(header.zxid == core_.zxid_applied());
     auto* client = owner_of(header.session);
-    auto& meter = core_.pipeline.meter();
+    auto& meter = core_.meter;
     if (!client || client->pending.empty()) {
         meter.applied(false);
         return nullptr;
@@ -274,7 +274,7 @@ void RequestOrder::answer_front(Client& client, Outputs& out) {
     }
     const auto request = parse_request(front.frame, front.since);
     ZABD_ASSERT(request);
-    core_.pipeline.meter().read_released(front.since);
+    core_.meter.read_released(front.since);
     reader_.answer(client, *request, out);
 }
 

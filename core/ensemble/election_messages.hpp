@@ -21,7 +21,7 @@ namespace zabd::core {
 
 class ElectionMessages {
 public:
-    explicit ElectionMessages(const CoreContext& core) : core_(core) {}
+    explicit ElectionMessages(const EnsembleContext& core) : core_(core) {}
 
     void on(const ElectionFrame& frame, Outputs& out);
     void on(const FilesChecked& checked) { corrupt_ = checked.corrupt; }
@@ -34,7 +34,7 @@ private:
     static void send_data_notice(const ElectionFrame& asking, Outputs& out);
     void send_frame(ServerId to, std::string_view notification, Outputs& out) const;
 
-    CoreContext core_;
+    EnsembleContext core_;
     Instant report_at_;
     bool corrupt_ = false;  // this server's files
 };

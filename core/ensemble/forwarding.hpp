@@ -32,7 +32,7 @@ namespace zabd::core {
 class Forwarding {
 public:
     /// All arguments outlive this.
-    Forwarding(const CoreContext& core, const ClientCallbacks& clients, const MemberRole& role, Peers& peers,
+    Forwarding(const EnsembleContext& core, const ClientCallbacks& clients, const MemberRole& role, Peers& peers,
                Revalidations& revalidations, Syncs& syncs)
         : core_(core),
           clients_(clients),
@@ -66,7 +66,7 @@ private:
     void handle_refusal(std::string_view txn, Outputs& out);
     void pop_forwarded();
 
-    CoreContext core_;
+    EnsembleContext core_;
     const ClientCallbacks& clients_;
     const MemberRole& role_;
     Peers& peers_;

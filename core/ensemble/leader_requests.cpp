@@ -18,7 +18,7 @@ using wire::PacketType;
 
 }  // namespace
 
-LeaderRequests::LeaderRequests(const CoreContext& core, const ClientCallbacks& clients, const MemberRole& role,
+LeaderRequests::LeaderRequests(const EnsembleContext& core, const ClientCallbacks& clients, const MemberRole& role,
                                Peers& peers, Revalidations& revalidations, Syncs& syncs)
     : core_(core),
       clients_(clients),
@@ -85,7 +85,7 @@ void LeaderRequests::on(const zab::LearnerChanged& changed) {
         return learners_.add(changed.link, changed.committed_known, changed.zabd);
     }
     learners_.remove(changed.link);
-    core_.sessions().learner_lost(changed.link);
+    core_.sessions.learner_lost(changed.link);
     queues_.remove(changed.link);
     reconfigs_.forget(changed.link);
 }
@@ -112,7 +112,7 @@ void LeaderRequests::forget_learners() {
 void LeaderRequests::on(zab::PacketForCore&& from, Outputs& out) {
     ZABD_ASSERT(from.link != LinkId::kNone);
     if (from.packet.type == PacketType::kPing)
-        return core_.sessions().note_report(from.link, wire::decode_touches(from.packet.data.view()));
+        return core_.sessions.note_report(from.link, wire::decode_touches(from.packet.data.view()));
     if (from.packet.type == PacketType::kLineChecked)
         return on(LineChecked{from.link, from.packet.zxid.value, from.packet.data.view()});
     if (!learners_.contains(from.link)) return;
@@ -123,7 +123,7 @@ void LeaderRequests::on(zab::PacketForCore&& from, Outputs& out) {
     if (from.packet.type == PacketType::kRevalidate) {  // its client is alive, however long the revalidation waits
         const auto revalidation = wire::decode_revalidation(from.packet.data.view());
         if (revalidation && revalidation->touch.timeout_ms > 0)
-            core_.sessions().extend(revalidation->touch.session, Millis(revalidation->touch.timeout_ms));
+            core_.sessions.extend(revalidation->touch.session, Millis(revalidation->touch.timeout_ms));
     }
     queues_.push(std::move(from));
 }
@@ -144,14 +144,14 @@ void LeaderRequests::handle_revalidation(const zab::PacketForCore& from, Outputs
     if (!revalidation || revalidation->touch.session == SessionId::kNone)
         return peers_.fail(from.link, "malformed REVALIDATE", out);
     const auto [session, timeout_ms] = revalidation->touch;
-    const bool open = core_.sessions().accepts(session);
+    const bool open = core_.sessions.accepts(session);
     const bool granted = open && grant(*revalidation, from.from, out);
     if (granted && timeout_ms > 0) {
         // A member that sends claims knows the timeout of a reconnect only after our answer. ZooKeeper's is final.
         if (!revalidation->claim || revalidation->claim->resumes) {
-            core_.sessions().resume(session, Millis(timeout_ms), from.link);
+            core_.sessions.resume(session, Millis(timeout_ms), from.link);
         } else {
-            core_.sessions().renew(session, Millis(timeout_ms), from.link);
+            core_.sessions.renew(session, Millis(timeout_ms), from.link);
         }
     }
     if (from.link == LinkId::kNone) return revalidations_.answered(session, granted, core_.zab().zxid_proposed());
@@ -166,19 +166,19 @@ void LeaderRequests::handle_revalidation(const zab::PacketForCore& from, Outputs
 bool LeaderRequests::grant(const wire::Revalidation& revalidation, ServerId member, Outputs& out) {
     const auto session = revalidation.touch.session;
     const auto& claim = revalidation.claim;
-    if (claim && claim->resumes) return !core_.sessions().attachments().elsewhere(session, member);
-    if (claim && core_.sessions().attachments().elsewhere(session, member, claim->since)) return false;
+    if (claim && claim->resumes) return !core_.sessions.attachments().elsewhere(session, member);
+    if (claim && core_.sessions.attachments().elsewhere(session, member, claim->since)) return false;
     const Requester requester{.session = session, .xid = wire::attachment_xid(member), .time = core_.now.wall};
     const Millis timeout(revalidation.touch.timeout_ms);
-    if (core_.sessions().would_raise(session, timeout) && may_raise_timeouts()) {
+    if (core_.sessions.would_raise(session, timeout) && may_raise_timeouts()) {
         core_.pipeline.submit(requester, Proposer::CreateSession{timeout}, out);
         if (!role_.accepts_writes()) return false;  // that has used up the epoch
     }
     if (role_.records_attachments() && !core_.pipeline.proposer().has_log_space(LogUse::kSession)) return false;
     if (member != core_.options.zab.self) clients_.session_moved(session, out);
     const bool recorded = role_.records_attachments();
-    core_.sessions().propose_attach(session, {member, recorded ? core_.zab().next_zxid() : core_.zxid_applied()},
-                                    recorded);
+    core_.sessions.propose_attach(session, {member, recorded ? core_.zab().next_zxid() : core_.zxid_applied()},
+                                  recorded);
     if (!recorded) return true;
     core_.pipeline.submit(requester, Proposer::Refusal{wire::kAttachmentError}, out);
     return true;
@@ -214,7 +214,7 @@ void LeaderRequests::handle_forwarded(const zab::PacketForCore& from, Outputs& o
     if (error == ErrorCode::kOk) {
         if (request->op == OpCode::kCreateSession) {
             const Millis timeout(wire::decoded<std::int32_t>(request->body).value());
-            core_.sessions().expect_reports(request->session, timeout, from.link);
+            core_.sessions.expect_reports(request->session, timeout, from.link);
         }
         return submit(from.link, requester, request->op, request->body, out);
     }
@@ -239,7 +239,7 @@ ErrorCode LeaderRequests::refusal_of(const wire::ForwardedRequest& request, cons
     }
     if (!pipeline.sessions().accepts(request.session) && !is_local_write(request, from))
         return ErrorCode::kSessionExpired;
-    if (core_.sessions().attachments().elsewhere(request.session, from.from)) return ErrorCode::kSessionMoved;
+    if (core_.sessions.attachments().elsewhere(request.session, from.from)) return ErrorCode::kSessionMoved;
     if (!is_write(request.op)) return ErrorCode::kUnimplemented;
     if (request.op == OpCode::kCloseSession) return ErrorCode::kOk;
     if (request.op == OpCode::kMulti && !could_answer_multi(request.body, from)) return ErrorCode::kMarshallingError;
@@ -256,7 +256,7 @@ bool LeaderRequests::could_answer_multi(std::string_view body, const zab::Packet
 /// ZooKeeper makes a local session global before its first ephemeral, and closes it without the leader.
 bool LeaderRequests::is_local_write(const wire::ForwardedRequest& request, const zab::PacketForCore& from) const {
     const auto& zab = core_.zab();
-    return learners_.is_zookeeper(from.link) && zab.hard_state().mixed() && !core_.sessions().knows(request.session) &&
+    return learners_.is_zookeeper(from.link) && zab.hard_state().mixed() && !core_.sessions.knows(request.session) &&
            local_sessions_.may_be_local(request.session, from.from, zab.members().joint().observers()) &&
            request.op != OpCode::kCloseSession && znode::requested_ephemerals(request.op, request.body).empty();
 }
@@ -279,7 +279,7 @@ void LeaderRequests::answer_learners(Outputs& out) {
             continue;
         }
         const auto data = wire::encoded(
-            wire::SessionValidity{answer.session, answer.granted && core_.sessions().accepts(answer.session)});
+            wire::SessionValidity{answer.session, answer.granted && core_.sessions.accepts(answer.session)});
         peers_.send(link, {PacketType::kRevalidate, kZxidUnknown, Bytes::copy_of(std::string_view(data))}, out);
     }
 }

@@ -34,7 +34,7 @@ namespace zabd::core {
 class LeaderRequests {
 public:
     /// All arguments outlive this.
-    LeaderRequests(const CoreContext& core, const ClientCallbacks& clients, const MemberRole& role, Peers& peers,
+    LeaderRequests(const EnsembleContext& core, const ClientCallbacks& clients, const MemberRole& role, Peers& peers,
                    Revalidations& revalidations, Syncs& syncs);
 
     // --- for our own clients; they require that this server leads ---
@@ -87,7 +87,7 @@ private:
     [[nodiscard]] bool could_answer_multi(std::string_view body, const zab::PacketForCore& from) const;
     [[nodiscard]] bool is_local_write(const wire::ForwardedRequest& request, const zab::PacketForCore& from) const;
 
-    CoreContext core_;
+    EnsembleContext core_;
     const ClientCallbacks& clients_;
     const MemberRole& role_;
     Peers& peers_;

@@ -20,7 +20,7 @@ struct ReconfigRefusal {
 };
 
 /// The learners, and this leader as if it were one.
-std::vector<zab::LearnerStatus> connected_servers(const CoreContext& core) {
+std::vector<zab::LearnerStatus> connected_servers(const EnsembleContext& core) {
     auto servers = core.zab().learners();
     const auto& own = core.options;
     servers.push_back({.server = own.zab.self,
@@ -32,7 +32,7 @@ std::vector<zab::LearnerStatus> connected_servers(const CoreContext& core) {
 }
 
 /// Why a member might not read `next`; empty: all can.
-std::string why_unreadable(const CoreContext& core, const wire::EnsembleLines& next) {
+std::string why_unreadable(const EnsembleContext& core, const wire::EnsembleLines& next) {
     const auto& members = core.zab().members().committed().lines;
     const bool first_addresses = next.has_further_addresses() && !members.has_further_addresses();
     const bool first_secure_port = next.has_secure_ports() && !members.has_secure_ports();
@@ -56,7 +56,7 @@ std::string why_unreadable(const CoreContext& core, const wire::EnsembleLines& n
 }
 
 /// As far as the lines show it, which is all that is known of a server that cannot be asked. Empty: none do.
-std::string why_ports_collide(const CoreContext& core, const wire::EnsembleLines& next) {
+std::string why_ports_collide(const EnsembleContext& core, const wire::EnsembleLines& next) {
     const auto& members = core.zab().members().committed().lines.servers;
     for (const auto& [server, line] : next.servers) {
         Listeners listeners;
@@ -76,7 +76,7 @@ std::string objection_text(std::string_view received) {
 }
 
 /// The servers that join or get other addresses, and can be asked.
-std::map<LinkId, ServerId> servers_to_check(const CoreContext& core, const wire::EnsembleLines& next) {
+std::map<LinkId, ServerId> servers_to_check(const EnsembleContext& core, const wire::EnsembleLines& next) {
     const auto& members = core.zab().members().committed().lines.servers;
     const auto stays = [](wire::EnsembleServer before, const wire::EnsembleServer& after) {
         before.observer = after.observer;
@@ -91,7 +91,7 @@ std::map<LinkId, ServerId> servers_to_check(const CoreContext& core, const wire:
     return servers;
 }
 
-std::expected<zab::Configuration, ReconfigRefusal> next_members(const CoreContext& core, std::string_view body,
+std::expected<zab::Configuration, ReconfigRefusal> next_members(const EnsembleContext& core, std::string_view body,
                                                                 bool in_progress) {
     using enum wire::ErrorCode;
     const auto refuse = [](wire::ErrorCode error, std::string why = {}) {

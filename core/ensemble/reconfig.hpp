@@ -27,7 +27,7 @@ public:
     static constexpr Millis kCheckTimeout{3000};
 
     /// `peers` outlives this.
-    Reconfigs(const CoreContext& core, Peers& peers) : core_(core), peers_(peers) {}
+    Reconfigs(const EnsembleContext& core, Peers& peers) : core_(core), peers_(peers) {}
 
     /// Requires that this server leads and may propose. `origin`: the learner that has forwarded the request, if any.
     /// False: the request waits for checks.
@@ -63,7 +63,7 @@ private:
     void decide(const Requester& requester, std::string_view body, const std::string& objection, Outputs& out);
     std::optional<Waiting> end_waiting();
 
-    CoreContext core_;
+    EnsembleContext core_;
     Peers& peers_;
     std::optional<Waiting> waiting_;
     std::uint64_t check_number_ = 0;

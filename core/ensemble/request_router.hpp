@@ -21,7 +21,7 @@ namespace zabd::core {
 class RequestRouter {
 public:
     /// The references outlive this.
-    RequestRouter(const CoreContext& core, const ClientCallbacks& clients, const MemberRole& role, Peers& peers)
+    RequestRouter(const EnsembleContext& core, const ClientCallbacks& clients, const MemberRole& role, Peers& peers)
         : core_(core),
           role_(role),
           forwarding_(core, clients, role, peers, revalidations_, syncs_),
@@ -56,7 +56,7 @@ public:
     [[nodiscard]] const LeaderRequests& leader() const { return leader_requests_; }
 
 private:
-    CoreContext core_;
+    EnsembleContext core_;
     const MemberRole& role_;
     Revalidations revalidations_;
     Syncs syncs_;

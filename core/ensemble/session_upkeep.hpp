@@ -14,7 +14,7 @@ namespace zabd::core {
 class SessionUpkeep {
 public:
     /// The references outlive this.
-    SessionUpkeep(const CoreContext& core, const ClientCallbacks& clients, const MemberRole& role,
+    SessionUpkeep(const EnsembleContext& core, const ClientCallbacks& clients, const MemberRole& role,
                   RequestRouter& router)
         : core_(core), clients_(clients), role_(role), router_(router) {}
 
@@ -28,7 +28,7 @@ public:
     void check_deadlines(Outputs& out);
     /// Proposes the end of expired sessions, while the work budget lasts.
     void expire(Outputs& out);
-    [[nodiscard]] bool has_work() const { return core_.sessions().has_expired() && may_expire(); }
+    [[nodiscard]] bool has_work() const { return core_.sessions.has_expired() && may_expire(); }
 
 private:
     [[nodiscard]] bool clients_can_be_heard() const;
@@ -36,7 +36,7 @@ private:
         return role_.accepts_writes() && role_.leads() && core_.zab().hears_quorum();
     }
 
-    CoreContext core_;
+    EnsembleContext core_;
     const ClientCallbacks& clients_;
     const MemberRole& role_;
     RequestRouter& router_;

@@ -15,7 +15,7 @@ void ZabOutputs::execute(zab::SendPacket& send, Outputs& out) {
 
 void ZabOutputs::execute(zab::AnswerPing& ping, Outputs& out) {
     // A learner that sends its touches unasked (zab::ReportTouches) answers with an empty list.
-    auto touches = core_.zab().reports_touches() ? Bytes::copy_of("") : core_.sessions().take_report();
+    auto touches = core_.zab().reports_touches() ? Bytes::copy_of("") : core_.sessions.take_report();
     peers_.send(ping.link, {wire::PacketType::kPing, ping.zxid, std::move(touches)}, out);
 }
 
@@ -35,7 +35,7 @@ void ZabOutputs::execute(zab::LearnerChanged& changed, Outputs& out) {
 
 void ZabOutputs::execute(zab::ReceiveSnapshot& receive, Outputs&) {
     peers_.receive_snapshot(receive, [this](SessionId session) {
-        return core_.zab().hard_state().mixed() || core_.sessions().table().has_zookeeper_password(session);
+        return core_.zab().hard_state().mixed() || core_.sessions.table().has_zookeeper_password(session);
     });
 }
 

@@ -15,7 +15,7 @@ namespace zabd::core {
 class ZabOutputs {
 public:
     /// The references outlive this.
-    ZabOutputs(const CoreContext& core, const ElectionMessages& election, Peers& peers, RequestRouter& router)
+    ZabOutputs(const EnsembleContext& core, const ElectionMessages& election, Peers& peers, RequestRouter& router)
         : core_(core), election_(election), peers_(peers), router_(router) {}
 
     using ForShells = TypeGroup<DialLeader, OpenSnapshot, StreamSnapshot, MembersChanged, DistrustData>;
@@ -44,7 +44,7 @@ public:
     }
 
 private:
-    CoreContext core_;
+    EnsembleContext core_;
     const ElectionMessages& election_;
     Peers& peers_;
     RequestRouter& router_;

@@ -47,7 +47,7 @@ struct MemberParts {
     Work work;
     Outputs out;
     Pipeline pipeline{options, work, {}, [](const Applied&, Outputs&) {}, [](zab::Output&&, Outputs&) {}};
-    CoreContext core{options, now, pipeline, status, work};
+    EnsembleContext core{options, now, pipeline, pipeline.sessions(), pipeline.meter(), status, work};
     std::vector<SessionId> moved;
     std::vector<Xid> refused;
     ClientCallbacks clients{

@@ -12,7 +12,7 @@ struct LeaderWithLearners : MemberParts {
 
     LeaderWithLearners() {
         serve_as(zab::Role::kLeading);
-        core.sessions().begin_serving({.leads = true});
+        core.sessions.begin_serving({.leads = true});
         for (const auto link : {kLink, kOtherLink})
             requests.on(zab::LearnerChanged{.link = link, .up_to_date = true, .zabd = true});
     }
