@@ -3,12 +3,12 @@ zabd_folder(zabd_server LINK zabd_core zabd_storage zabd_backup zabd_net spdlog:
 zabd_unit(zabd_server cold LEVEL COLD config/* convert/* maintenance/* data/data_access data/restore
     system/* ensemble/dynamic_config_writer ensemble/reconfig_shell
     hot_restart/inherited_port hot_restart/pre* hot_restart/processes hot_restart/successor
-    monitor/four_letter_words monitor/metric* monitor/refused_clients monitor/server_log monitor/word_handler)
+    monitor/four_letter_words monitor/metric* monitor/refused_clients monitor/word_handler)
 
-if(NOT ZABD_SANITIZE)       # see memory/allocator.hpp
+if(NOT ZABD_SANITIZE)       # see system/allocator.hpp
     zabd_import_library(jemalloc::jemalloc jemalloc jemalloc/jemalloc.h)
     target_link_libraries(zabd_server PUBLIC jemalloc::jemalloc)
-    set_source_files_properties(memory/allocator.cpp PROPERTIES COMPILE_DEFINITIONS ZABD_JEMALLOC)
+    set_source_files_properties(system/allocator.cpp PROPERTIES COMPILE_DEFINITIONS ZABD_JEMALLOC)
 endif()
 
 # What `zabd --version` prints. The commit is empty in a source archive, also one inside another repository.
@@ -21,5 +21,5 @@ if(NOT zabd_built_on_${commit})     # once for each commit: a new time would rel
     string(TIMESTAMP now "%Y-%m-%d %H:%M UTC" UTC)
     set(zabd_built_on_${commit} ${now} CACHE INTERNAL "")
 endif()
-set_source_files_properties(version.cpp PROPERTIES COMPILE_DEFINITIONS
+set_source_files_properties(system/version.cpp PROPERTIES COMPILE_DEFINITIONS
     "ZABD_VERSION=\"${PROJECT_VERSION}\";ZABD_COMMIT=\"${commit}\";ZABD_BUILT_ON=\"${zabd_built_on_${commit}}\"")

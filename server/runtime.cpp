@@ -4,11 +4,11 @@
 #include "server/hot_restart/receiver.hpp"
 #include "server/hot_restart/shell.hpp"
 #include "server/monitor/formatting.hpp"
-#include "server/monitor/server_log.hpp"
 #include "server/shells.hpp"
 #include "server/shutdown.hpp"
 #include "server/system/reload_signals.hpp"
 #include "server/system/role_query.hpp"
+#include "server/system/server_log.hpp"
 #include "storage/data_dir.hpp"
 
 #include <boost/asio/io_context.hpp>

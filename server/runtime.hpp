@@ -16,10 +16,10 @@
 #include "base/result.hpp"
 #include "server/config/config.hpp"
 #include "server/data/state_loader.hpp"
+#include "server/feed/queries.hpp"
+#include "server/feed/runtime_observer.hpp"
 #include "server/hot_restart/predecessor.hpp"
 #include "server/hot_restart/sender.hpp"
-#include "server/queries.hpp"
-#include "server/runtime_observer.hpp"
 #include "server/system/service_manager.hpp"
 
 #include <cstdint>

@@ -6,8 +6,8 @@
 #include "server/config/listeners.hpp"
 #include "server/config/stored_members.hpp"
 #include "server/maintenance/rollback_check.hpp"
-#include "server/monitor/server_log.hpp"
 #include "server/system/process.hpp"
+#include "server/system/server_log.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>

@@ -11,12 +11,14 @@
 #include "server/clients/client_ports.hpp"
 #include "server/clients/client_shell.hpp"
 #include "server/clients/security_shell.hpp"
-#include "server/core_driver.hpp"
-#include "server/core_feed.hpp"
 #include "server/data/data_access.hpp"
 #include "server/data/storage_shell.hpp"
 #include "server/ensemble/peer_shell.hpp"
 #include "server/ensemble/reconfig_shell.hpp"
+#include "server/feed/core_driver.hpp"
+#include "server/feed/core_feed.hpp"
+#include "server/feed/queries.hpp"
+#include "server/feed/runtime_observer.hpp"
 #include "server/maintenance/maintenance_shell.hpp"
 #include "server/maintenance/repairs.hpp"
 #include "server/memory/memory_shell.hpp"
@@ -24,8 +26,6 @@
 #include "server/monitor/health_shell.hpp"
 #include "server/monitor/rate_limited_log.hpp"
 #include "server/monitor/word_handler.hpp"
-#include "server/queries.hpp"
-#include "server/runtime_observer.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -18,8 +18,8 @@
 #include "server/admin/token_files.hpp"
 #include "server/admin/waiting/node_watches.hpp"
 #include "server/admin/wanted_members.hpp"
-#include "server/monitor/server_log.hpp"
 #include "server/runtime.hpp"
+#include "server/system/server_log.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>

@@ -12,7 +12,7 @@
 #include "base/result.hpp"
 #include "net/listening_sockets.hpp"
 #include "server/config/config.hpp"
-#include "server/runtime_observer.hpp"
+#include "server/feed/runtime_observer.hpp"
 
 #include <cstdint>
 #include <memory>

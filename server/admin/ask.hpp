@@ -1,7 +1,7 @@
 // Queries to the core from coroutines on the admin thread.
 #pragma once
 
-#include "server/queries.hpp"
+#include "server/feed/queries.hpp"
 
 #include <boost/asio/awaitable.hpp>
 

@@ -1,7 +1,7 @@
 #include "server/admin/data_jobs.hpp"
 
 #include "base/text.hpp"
-#include "server/monitor/server_log.hpp"
+#include "server/system/server_log.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/use_awaitable.hpp>

@@ -1,7 +1,7 @@
 #include "server/admin/last_backup.hpp"
 
-#include "server/monitor/server_log.hpp"
 #include "server/system/process.hpp"
+#include "server/system/server_log.hpp"
 
 #include <fstream>
 #include <utility>

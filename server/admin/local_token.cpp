@@ -1,7 +1,7 @@
 #include "server/admin/local_token.hpp"
 
 #include "ops/local_token.hpp"
-#include "server/monitor/server_log.hpp"
+#include "server/system/server_log.hpp"
 #include "storage/disk/file.hpp"
 
 #include <fmt/format.h>

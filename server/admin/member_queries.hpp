@@ -9,7 +9,7 @@
 #pragma once
 
 #include "server/config/config.hpp"
-#include "server/queries.hpp"
+#include "server/feed/queries.hpp"
 #include "wire/jute.hpp"
 #include "wire/member_message.hpp"
 

@@ -7,7 +7,7 @@
 
 #include "base/ids.hpp"
 #include "server/config/config.hpp"
-#include "server/queries.hpp"
+#include "server/feed/queries.hpp"
 
 #include <boost/asio/awaitable.hpp>
 

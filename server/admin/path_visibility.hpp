@@ -7,7 +7,7 @@
 
 #include "core/inspect/inspect.hpp"
 #include "server/admin/router.hpp"
-#include "server/queries.hpp"
+#include "server/feed/queries.hpp"
 #include "wire/acl.hpp"
 
 #include <boost/asio/awaitable.hpp>

@@ -5,8 +5,8 @@
 #include "server/config/budgets.hpp"
 #include "server/config/derived_options.hpp"
 #include "server/memory/memory_shell.hpp"
-#include "server/monitor/server_log.hpp"
 #include "server/system/process.hpp"
+#include "server/system/server_log.hpp"
 
 #include <algorithm>
 #include <chrono>

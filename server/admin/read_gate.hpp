@@ -10,7 +10,7 @@
 
 #include "server/admin/router.hpp"
 #include "server/config/config.hpp"
-#include "server/queries.hpp"
+#include "server/feed/queries.hpp"
 
 #include <boost/asio/awaitable.hpp>
 

@@ -7,7 +7,7 @@
 #pragma once
 
 #include "net/http/http.hpp"
-#include "server/clients/local_client.hpp"
+#include "server/feed/local_client.hpp"
 
 #include <boost/asio/awaitable.hpp>
 

@@ -5,7 +5,7 @@
 #include "net/http/http.hpp"
 #include "server/admin/router.hpp"
 #include "server/config/config.hpp"
-#include "server/queries.hpp"
+#include "server/feed/queries.hpp"
 
 #include <boost/asio/awaitable.hpp>
 

@@ -9,7 +9,7 @@
 #include "server/admin/client_endpoints.hpp"
 #include "server/admin/reply.hpp"
 #include "server/config/dynamic_files.hpp"
-#include "server/monitor/server_log.hpp"
+#include "server/system/server_log.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>

@@ -10,12 +10,12 @@
 #include "core/core.hpp"
 #include "net/client_server.hpp"
 #include "server/clients/security_shell.hpp"
-#include "server/core_driver.hpp"
-#include "server/core_feed.hpp"
+#include "server/feed/core_driver.hpp"
+#include "server/feed/core_feed.hpp"
+#include "server/feed/queries.hpp"
+#include "server/feed/server_stats.hpp"
 #include "server/monitor/event_log.hpp"
-#include "server/monitor/server_stats.hpp"
 #include "server/monitor/word_handler.hpp"
-#include "server/queries.hpp"
 
 #include <cstddef>
 #include <cstdint>

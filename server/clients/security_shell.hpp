@@ -9,9 +9,9 @@
 #include "net/tls/endpoint.hpp"
 #include "net/tls/ticket_keys.hpp"
 #include "server/config/config.hpp"
-#include "server/core_feed.hpp"
+#include "server/feed/core_feed.hpp"
+#include "server/feed/server_stats.hpp"
 #include "server/monitor/rate_limited_log.hpp"
-#include "server/monitor/server_stats.hpp"
 
 #include <memory>
 #include <unordered_map>

@@ -64,7 +64,7 @@ net::ServerOptions net_options(const Config& config) {
 
 namespace {
 
-/// This directory is a layer below monitor/server_log.hpp.
+/// This directory is a layer below system/server_log.hpp.
 void report_warning(const std::string& text) { spdlog::warn(text); }
 
 }  // namespace

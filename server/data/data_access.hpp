@@ -8,7 +8,7 @@
 
 #include "base/hard_state.hpp"
 #include "server/config/config.hpp"
-#include "server/queries.hpp"
+#include "server/feed/queries.hpp"
 #include "storage/backup/source.hpp"
 
 #include <atomic>

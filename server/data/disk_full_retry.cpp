@@ -1,7 +1,7 @@
 #include "server/data/disk_full_retry.hpp"
 
-#include "server/monitor/server_log.hpp"
 #include "server/system/held_signals.hpp"
+#include "server/system/server_log.hpp"
 
 #include <fmt/format.h>
 

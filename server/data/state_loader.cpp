@@ -1,7 +1,7 @@
 #include "server/data/state_loader.hpp"
 
 #include "core/state_machine.hpp"
-#include "server/monitor/server_log.hpp"
+#include "server/system/server_log.hpp"
 
 #include <utility>
 

@@ -4,8 +4,8 @@
 #include "server/config/stored_members.hpp"
 #include "server/data/disk_full_retry.hpp"
 #include "server/maintenance/repairs.hpp"
-#include "server/monitor/server_log.hpp"
 #include "server/system/process.hpp"
+#include "server/system/server_log.hpp"
 #include "storage/log/sync_probe.hpp"
 
 #include <boost/asio/post.hpp>

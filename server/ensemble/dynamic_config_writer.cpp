@@ -1,7 +1,7 @@
 #include "server/ensemble/dynamic_config_writer.hpp"
 
 #include "server/config/dynamic_files.hpp"
-#include "server/monitor/server_log.hpp"
+#include "server/system/server_log.hpp"
 
 #include <chrono>
 #include <utility>

@@ -2,8 +2,8 @@
 
 #include "base/assert.hpp"
 #include "base/text.hpp"
-#include "server/monitor/server_log.hpp"
 #include "server/system/process.hpp"
+#include "server/system/server_log.hpp"
 
 #include <boost/asio/post.hpp>
 

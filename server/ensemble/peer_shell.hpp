@@ -6,12 +6,12 @@
 
 #include "net/peer_links.hpp"
 #include "server/config/config.hpp"
-#include "server/core_feed.hpp"
 #include "server/data/storage_shell.hpp"
 #include "server/ensemble/member_messages.hpp"
 #include "server/ensemble/snapshot_reader.hpp"
+#include "server/feed/core_feed.hpp"
+#include "server/feed/server_stats.hpp"
 #include "server/monitor/rate_limited_log.hpp"
-#include "server/monitor/server_stats.hpp"
 #include "server/policy/leader_throttle.hpp"
 
 #include <boost/asio/steady_timer.hpp>

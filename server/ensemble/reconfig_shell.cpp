@@ -1,7 +1,7 @@
 #include "server/ensemble/reconfig_shell.hpp"
 
 #include "server/config/listeners.hpp"
-#include "server/monitor/server_log.hpp"
+#include "server/system/server_log.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>

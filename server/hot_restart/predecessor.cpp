@@ -4,8 +4,8 @@
 #include "server/hot_restart/http_ports.hpp"
 #include "server/hot_restart/processes.hpp"
 #include "server/hot_restart/protocol.hpp"
-#include "server/memory/allocator.hpp"
-#include "server/monitor/server_log.hpp"
+#include "server/system/allocator.hpp"
+#include "server/system/server_log.hpp"
 #include "storage/data_dir.hpp"
 
 #include <fmt/format.h>

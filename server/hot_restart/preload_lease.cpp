@@ -1,6 +1,6 @@
 #include "server/hot_restart/preload_lease.hpp"
 
-#include "server/monitor/server_log.hpp"
+#include "server/system/server_log.hpp"
 
 #include <utility>
 

@@ -1,7 +1,7 @@
 #include "server/hot_restart/receiver.hpp"
 
 #include "base/assert.hpp"
-#include "server/monitor/server_log.hpp"
+#include "server/system/server_log.hpp"
 
 #include <fmt/format.h>
 

@@ -10,7 +10,7 @@
 #include "base/result.hpp"
 #include "net/client_server.hpp"
 #include "server/config/config.hpp"
-#include "server/core_driver.hpp"
+#include "server/feed/core_driver.hpp"
 #include "server/hot_restart/inherited_port.hpp"
 #include "server/hot_restart/predecessor.hpp"
 

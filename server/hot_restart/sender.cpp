@@ -4,8 +4,8 @@
 #include "server/config/listeners.hpp"
 #include "server/hot_restart/protocol.hpp"
 #include "server/memory/memory_shell.hpp"
-#include "server/monitor/server_log.hpp"
 #include "server/system/process.hpp"
+#include "server/system/server_log.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -12,8 +12,8 @@
 #include "core/core.hpp"
 #include "net/client_server.hpp"
 #include "server/config/config.hpp"
+#include "server/feed/runtime_observer.hpp"
 #include "server/hot_restart/successor.hpp"
-#include "server/runtime_observer.hpp"
 
 #include <chrono>
 #include <cstdint>

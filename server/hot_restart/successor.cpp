@@ -3,7 +3,7 @@
 #include "base/assert.hpp"
 #include "server/hot_restart/http_ports.hpp"
 #include "server/hot_restart/processes.hpp"
-#include "server/monitor/server_log.hpp"
+#include "server/system/server_log.hpp"
 
 #include <fmt/format.h>
 #include <unistd.h>

@@ -3,7 +3,7 @@
 #include "base/result.hpp"
 #include "base/system/descriptor.hpp"
 #include "base/text.hpp"
-#include "server/monitor/server_log.hpp"
+#include "server/system/server_log.hpp"
 #include "storage/backup/recovery_target.hpp"
 #include "storage/disk/file.hpp"
 

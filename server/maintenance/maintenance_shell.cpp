@@ -1,7 +1,7 @@
 #include "server/maintenance/maintenance_shell.hpp"
 
 #include "base/text.hpp"
-#include "server/monitor/server_log.hpp"
+#include "server/system/server_log.hpp"
 
 #include <boost/asio/post.hpp>
 

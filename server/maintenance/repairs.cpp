@@ -3,7 +3,7 @@
 #include "base/text.hpp"
 #include "server/config/stored_members.hpp"
 #include "server/maintenance/stored_state.hpp"
-#include "server/monitor/server_log.hpp"
+#include "server/system/server_log.hpp"
 #include "storage/disk/file_watch.hpp"
 
 #include <fmt/format.h>

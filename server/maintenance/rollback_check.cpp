@@ -2,7 +2,7 @@
 
 #include "server/config/stored_members.hpp"
 #include "server/maintenance/archive_thread.hpp"
-#include "server/monitor/server_log.hpp"
+#include "server/system/server_log.hpp"
 #include "storage/backup/archiver.hpp"
 #include "storage/backup/catalog.hpp"
 #include "storage/backup/forks.hpp"

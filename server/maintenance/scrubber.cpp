@@ -5,7 +5,7 @@
 #include "server/data/data_access.hpp"
 #include "server/data/storage_shell.hpp"
 #include "server/maintenance/repairs.hpp"
-#include "server/monitor/server_log.hpp"
+#include "server/system/server_log.hpp"
 #include "storage/backup/file_stream.hpp"
 #include "storage/disk/file.hpp"
 

@@ -1,9 +1,9 @@
 #include "server/maintenance/snapshot_commands.hpp"
 
 #include "base/text.hpp"
-#include "server/memory/allocator.hpp"
-#include "server/monitor/server_log.hpp"
+#include "server/system/allocator.hpp"
 #include "server/system/process.hpp"
+#include "server/system/server_log.hpp"
 #include "storage/backup/new_history.hpp"
 #include "storage/backup/zookeeper_snapshot.hpp"
 #include "wire/ensemble_key.hpp"

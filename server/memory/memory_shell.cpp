@@ -1,8 +1,8 @@
 #include "server/memory/memory_shell.hpp"
 
-#include "server/memory/allocator.hpp"
-#include "server/monitor/server_log.hpp"
+#include "server/system/allocator.hpp"
 #include "server/system/process.hpp"
+#include "server/system/server_log.hpp"
 
 #include <fmt/format.h>
 

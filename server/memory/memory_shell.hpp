@@ -6,7 +6,7 @@
 
 #include "net/client_server.hpp"
 #include "server/config/budgets.hpp"
-#include "server/core_driver.hpp"
+#include "server/feed/core_driver.hpp"
 #include "server/memory/memory_account.hpp"
 #include "server/monitor/rate_limited_log.hpp"
 

@@ -3,7 +3,7 @@
 #include "base/text.hpp"
 #include "server/config/derived_options.hpp"
 #include "server/monitor/refused_clients.hpp"
-#include "server/monitor/server_log.hpp"
+#include "server/system/server_log.hpp"
 
 namespace zabd::server {
 namespace {

@@ -8,8 +8,8 @@
 #include "core/core.hpp"
 #include "net/client_server.hpp"
 #include "server/config/config.hpp"
+#include "server/feed/server_stats.hpp"
 #include "server/monitor/rate_limited_log.hpp"
-#include "server/monitor/server_stats.hpp"
 
 #include <chrono>
 

@@ -5,7 +5,7 @@
 #include "server/config/config.hpp"
 #include "server/monitor/formatting.hpp"
 #include "server/monitor/metric_table.hpp"
-#include "server/version.hpp"
+#include "server/system/version.hpp"
 
 #include <fmt/format.h>
 

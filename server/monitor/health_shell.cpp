@@ -1,6 +1,6 @@
 #include "server/monitor/health_shell.hpp"
 
-#include "server/monitor/server_log.hpp"
+#include "server/system/server_log.hpp"
 
 #include <fmt/format.h>
 

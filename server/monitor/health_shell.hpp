@@ -9,7 +9,7 @@
 
 #include "base/result.hpp"
 #include "server/config/config.hpp"
-#include "server/monitor/server_stats.hpp"
+#include "server/feed/server_stats.hpp"
 #include "wire/health_record.hpp"
 
 #include <chrono>

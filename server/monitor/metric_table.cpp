@@ -2,7 +2,7 @@
 
 #include "base/text.hpp"
 #include "server/monitor/formatting.hpp"
-#include "server/version.hpp"
+#include "server/system/version.hpp"
 
 #include <algorithm>
 #include <span>

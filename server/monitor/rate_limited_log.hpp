@@ -5,7 +5,7 @@
 
 #include "base/time.hpp"
 #include "server/monitor/log_rate_limiter.hpp"
-#include "server/monitor/server_log.hpp"
+#include "server/system/server_log.hpp"
 
 #include <functional>
 #include <string>

@@ -4,8 +4,8 @@
 #include "core/core.hpp"
 #include "net/client_server.hpp"
 #include "server/config/config.hpp"
-#include "server/core_driver.hpp"
-#include "server/queries.hpp"
+#include "server/feed/core_driver.hpp"
+#include "server/feed/queries.hpp"
 
 #include <boost/asio/steady_timer.hpp>
 

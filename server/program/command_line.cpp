@@ -7,7 +7,7 @@
 #include "server/config/listeners.hpp"
 #include "server/hot_restart/processes.hpp"
 #include "server/program/backup_commands.hpp"
-#include "server/version.hpp"
+#include "server/system/version.hpp"
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>

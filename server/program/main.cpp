@@ -3,12 +3,12 @@
 #include "server/convert/import.hpp"
 #include "server/hot_restart/processes.hpp"
 #include "server/maintenance/stored_state.hpp"
-#include "server/monitor/server_log.hpp"
 #include "server/program/command_line.hpp"
 #include "server/program/serving.hpp"
 #include "server/program/start_check.hpp"
 #include "server/system/role_query.hpp"
-#include "server/version.hpp"
+#include "server/system/server_log.hpp"
+#include "server/system/version.hpp"
 
 #include <chrono>
 #include <csignal>

@@ -8,13 +8,13 @@
 #include "server/data/disk_full_retry.hpp"
 #include "server/hot_restart/processes.hpp"
 #include "server/maintenance/repairs.hpp"
-#include "server/memory/allocator.hpp"
-#include "server/monitor/server_log.hpp"
 #include "server/program/command_line.hpp"
 #include "server/program/start_check.hpp"
 #include "server/runtime.hpp"
+#include "server/system/allocator.hpp"
 #include "server/system/held_signals.hpp"
 #include "server/system/process.hpp"
+#include "server/system/server_log.hpp"
 
 #include <unistd.h>
 

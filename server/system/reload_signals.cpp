@@ -1,6 +1,6 @@
 #include "server/system/reload_signals.hpp"
 
-#include "server/monitor/server_log.hpp"
+#include "server/system/server_log.hpp"
 
 #include <sys/wait.h>
 

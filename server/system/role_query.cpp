@@ -1,7 +1,7 @@
 #include "server/system/role_query.hpp"
 
 #include "base/text.hpp"
-#include "server/monitor/server_log.hpp"
+#include "server/system/server_log.hpp"
 
 #include <algorithm>
 #include <chrono>

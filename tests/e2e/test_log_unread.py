@@ -16,7 +16,7 @@ import timings
 import wire
 from waiting import eventually
 
-LINES_WAITING_MAX = 4096  # kLogLinesWaitingMax in server/monitor/server_log.hpp
+LINES_WAITING_MAX = 4096  # kLogLinesWaitingMax in server/system/server_log.hpp
 PIPE_BYTES = 4096
 F_SETPIPE_SZ = 1031
 

@@ -16,7 +16,7 @@
 #include "server/config/server_list.hpp"
 #include "server/monitor/formatting.hpp"
 #include "server/monitor/four_letter_words.hpp"
-#include "server/version.hpp"
+#include "server/system/version.hpp"
 #include "zab/history.hpp"
 #include "znode/path.hpp"
 

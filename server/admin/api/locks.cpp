@@ -13,7 +13,7 @@
 #include "server/admin/reply.hpp"
 #include "server/admin/router.hpp"
 #include "server/admin/services.hpp"
-#include "server/queries.hpp"
+#include "server/feed/queries.hpp"
 #include "wire/error_codes.hpp"
 #include "znode/path.hpp"
 

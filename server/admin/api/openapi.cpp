@@ -3,7 +3,7 @@
 #include "server/admin/api/openapi_json.hpp"
 #include "server/admin/reply.hpp"
 #include "server/admin/services.hpp"
-#include "server/version.hpp"
+#include "server/system/version.hpp"
 
 #include <boost/asio/awaitable.hpp>
 #include <nlohmann/json.hpp>

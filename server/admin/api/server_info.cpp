@@ -6,8 +6,8 @@
 #include "server/admin/reply.hpp"
 #include "server/admin/services.hpp"
 #include "server/config/keys.hpp"
-#include "server/monitor/server_log.hpp"
 #include "server/system/process.hpp"
+#include "server/system/server_log.hpp"
 
 #include <boost/asio/awaitable.hpp>
 #include <nlohmann/json.hpp>

@@ -4,8 +4,8 @@
 #include "base/pressure.hpp"
 #include "base/system/descriptor.hpp"
 #include "server/admin/json_text.hpp"
-#include "server/monitor/server_log.hpp"
 #include "server/system/process.hpp"
+#include "server/system/server_log.hpp"
 #include "storage/disk/file.hpp"
 #include "znode/path.hpp"
 

@@ -3,7 +3,7 @@
 
 #include "server/admin/reply.hpp"
 #include "server/system/process.hpp"
-#include "server/version.hpp"
+#include "server/system/version.hpp"
 
 #include <fmt/format.h>
 

@@ -7,7 +7,7 @@
 #include "server/admin/data_jobs.hpp"
 #include "server/admin/last_backup.hpp"
 #include "server/maintenance/snapshot_commands.hpp"
-#include "server/monitor/server_log.hpp"
+#include "server/system/server_log.hpp"
 
 namespace zabd::admin {
 namespace {

@@ -1,6 +1,6 @@
 #include "server/admin/metrics/history_file.hpp"
 
-#include "server/monitor/server_log.hpp"
+#include "server/system/server_log.hpp"
 #include "storage/disk/crc32c.hpp"
 #include "storage/disk/file.hpp"
 

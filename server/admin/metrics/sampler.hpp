@@ -13,7 +13,7 @@
 #include "server/admin/metrics/load_history.hpp"
 #include "server/admin/metrics/metrics_history.hpp"
 #include "server/admin/waiting/wait_list.hpp"
-#include "server/queries.hpp"
+#include "server/feed/queries.hpp"
 
 #include <boost/asio/steady_timer.hpp>
 

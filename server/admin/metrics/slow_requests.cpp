@@ -2,7 +2,7 @@
 
 #include "base/text.hpp"
 #include "server/admin/json_text.hpp"
-#include "server/monitor/server_log.hpp"
+#include "server/system/server_log.hpp"
 
 #include <nlohmann/json.hpp>
 #include <spdlog/pattern_formatter.h>

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "base/ids.hpp"
-#include "server/runtime_observer.hpp"
+#include "server/feed/runtime_observer.hpp"
 
 #include <algorithm>
 #include <array>

@@ -7,7 +7,7 @@
 #pragma once
 
 #include "core/clients/node_event.hpp"
-#include "server/queries.hpp"
+#include "server/feed/queries.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
 

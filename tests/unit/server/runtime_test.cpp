@@ -1,6 +1,6 @@
 #include "server/runtime.hpp"
 
-#include "server/monitor/server_log.hpp"
+#include "server/system/server_log.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 #include "wire/connect.hpp"

@@ -1,6 +1,6 @@
 #include "server/shells.hpp"
 
-#include "server/monitor/server_log.hpp"
+#include "server/system/server_log.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 #include "tests/waiting.hpp"

@@ -1,7 +1,7 @@
 #include "server/data/storage_shell.hpp"
 
 #include "server/maintenance/repairs.hpp"
-#include "server/monitor/server_log.hpp"
+#include "server/system/server_log.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 #include "tests/waiting.hpp"

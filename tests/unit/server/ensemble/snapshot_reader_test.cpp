@@ -1,6 +1,6 @@
 #include "server/ensemble/snapshot_reader.hpp"
 
-#include "server/monitor/server_log.hpp"
+#include "server/system/server_log.hpp"
 #include "tests/catch.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "server/monitor/four_letter_words.hpp"
 
-#include "server/version.hpp"
+#include "server/system/version.hpp"
 #include "tests/catch.hpp"
 
 using namespace zabd;

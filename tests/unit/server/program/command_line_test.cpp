@@ -1,6 +1,6 @@
 #include "server/program/command_line.hpp"
 
-#include "server/version.hpp"
+#include "server/system/version.hpp"
 #include "tests/catch.hpp"
 
 #include <filesystem>

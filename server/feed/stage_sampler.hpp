@@ -9,7 +9,7 @@
 
 #include "base/summary.hpp"
 #include "core/core.hpp"
-#include "server/runtime_observer.hpp"
+#include "server/feed/runtime_observer.hpp"
 
 #include <chrono>
 #include <cstddef>

@@ -1,4 +1,4 @@
-#include "server/memory/allocator.hpp"
+#include "server/system/allocator.hpp"
 
 #include "base/assert.hpp"
 

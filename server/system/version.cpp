@@ -1,4 +1,4 @@
-#include "server/version.hpp"
+#include "server/system/version.hpp"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "server/core_driver.hpp"
+#include "server/feed/core_driver.hpp"
 
 #include "tests/catch.hpp"
 

@@ -6,7 +6,7 @@
 #include "core/inspect/inspect.hpp"
 #include "net/client_server.hpp"
 #include "net/tls/endpoint.hpp"
-#include "server/monitor/stage_sampler.hpp"
+#include "server/feed/stage_sampler.hpp"
 #include "storage/checkpoint/checkpoint.hpp"
 #include "storage/log/log.hpp"
 

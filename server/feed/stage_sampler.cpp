@@ -1,4 +1,4 @@
-#include "server/monitor/stage_sampler.hpp"
+#include "server/feed/stage_sampler.hpp"
 
 #include "wire/jute.hpp"
 #include "wire/txns.hpp"

@@ -1,4 +1,4 @@
-#include "server/monitor/server_log.hpp"
+#include "server/system/server_log.hpp"
 
 #include "base/assert.hpp"
 

@@ -1,4 +1,4 @@
-#include "server/queries.hpp"
+#include "server/feed/queries.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>

@@ -10,9 +10,9 @@
 #include "base/assert.hpp"
 #include "base/time.hpp"
 #include "core/core.hpp"
-#include "server/memory/allocator.hpp"
-#include "server/monitor/stage_sampler.hpp"
-#include "server/monitor/turn_meter.hpp"
+#include "server/feed/stage_sampler.hpp"
+#include "server/feed/turn_meter.hpp"
+#include "server/system/allocator.hpp"
 #include "server/system/process.hpp"
 
 #include <algorithm>

@@ -8,7 +8,7 @@
 
 #include "base/system/descriptor.hpp"
 #include "core/core.hpp"
-#include "server/clients/local_client.hpp"
+#include "server/feed/local_client.hpp"
 #include "server/monitor/four_letter_words.hpp"
 #include "wire/member_message.hpp"
 
