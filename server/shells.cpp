@@ -302,6 +302,7 @@ ServerStats Shells::stats() const {
     stats.memory_bytes = memory_.account().usage().held_bytes;
     stats.memory_waste_bytes = memory_.account().usage().waste_bytes;
     stats.longest_turn_cpu_us = core_.turns().longest_us();
+    stats.descriptors_max = descriptor_limit();
     stats.server_log_lines_dropped = log_lines_dropped();
     stats.time_in_role = std::chrono::duration_cast<milliseconds>(steady_clock::now() - role_since_);
     clients_.add_stats(stats);

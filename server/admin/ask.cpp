@@ -39,7 +39,7 @@ asio::awaitable<ServerReading> state_of(server::Queries& queries) {
         return ServerReading{context.core().inspect().status(), context.stats()};
     };
     auto state = co_await ask(queries, std::move(query));
-    server::count_descriptors(state.stats);
+    state.stats.descriptors_open = server::open_descriptors();
     co_return state;
 }
 

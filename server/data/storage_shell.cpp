@@ -3,7 +3,6 @@
 #include "base/text.hpp"
 #include "server/config/stored_members.hpp"
 #include "server/data/disk_full_retry.hpp"
-#include "server/maintenance/repairs.hpp"
 #include "server/system/process.hpp"
 #include "server/system/server_log.hpp"
 #include "storage/log/sync_probe.hpp"
@@ -51,6 +50,12 @@ Result<void> check_directories(const Config& config) {
                        directory.string() + ": is not a directory. Create it, or remove datadir.autocreate=false");
     }
     return {};
+}
+
+std::string advice_while_running(const Config& config) {
+    if (!votes_alone(config)) return "This member needs the state of the others";
+    return "The tree in memory is intact, and a graceful shutdown writes it beside the corrupt files. Save it with "
+           "zabctl export in case the disk fails at that, and restart the server";
 }
 
 StorageShell::StorageShell(asio::io_context& io, const Config& config, CoreFeed& feed)

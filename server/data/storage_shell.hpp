@@ -32,6 +32,10 @@ namespace zabd::server {
 /// ErrorKind::kIo if a directory does not exist and datadir.autocreate forbids to create it.
 Result<void> check_directories(const Config& config);
 
+/// Advice for corruption that a running server has found. Call it on the core thread, which may change the members in
+/// `config`.
+[[nodiscard]] std::string advice_while_running(const Config& config);
+
 /// Callbacks of StorageShell::open(), for the owner that creates the core.
 struct RecoveryCallbacks {
     /// Receives the state of the checkpoint, or that at HotStart::committed.

@@ -9,7 +9,8 @@
 #include "base/system/descriptor.hpp"
 #include "core/core.hpp"
 #include "server/feed/local_client.hpp"
-#include "server/monitor/four_letter_words.hpp"
+#include "server/feed/server_stats.hpp"
+#include "wire/health_record.hpp"
 #include "wire/member_message.hpp"
 
 #include <deque>

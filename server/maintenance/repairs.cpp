@@ -114,10 +114,4 @@ Result<void> Repairs::act_on(zab::Findings found, const Config& config, storage:
     return {};
 }
 
-std::string advice_while_running(const Config& config) {
-    if (!votes_alone(config)) return "This member needs the state of the others";
-    return "The tree in memory is intact, and a graceful shutdown writes it beside the corrupt files. Save it with "
-           "zabctl export in case the disk fails at that, and restart the server";
-}
-
 }  // namespace zabd::server

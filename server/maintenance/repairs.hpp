@@ -54,8 +54,4 @@ private:
     std::shared_ptr<const core::ImportedState> diverged_state_;
 };
 
-/// Advice for corruption that a running server has found. Call it on the core thread, which may change the members in
-/// `config`.
-[[nodiscard]] std::string advice_while_running(const Config& config);
-
 }  // namespace zabd::server

@@ -4,7 +4,6 @@
 #include "core/imported_state.hpp"
 #include "server/data/data_access.hpp"
 #include "server/data/storage_shell.hpp"
-#include "server/maintenance/repairs.hpp"
 #include "server/system/server_log.hpp"
 #include "storage/backup/file_stream.hpp"
 #include "storage/disk/file.hpp"

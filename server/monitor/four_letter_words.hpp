@@ -10,6 +10,7 @@
 #include "core/status.hpp"
 #include "server/config/config.hpp"
 #include "server/feed/server_stats.hpp"
+#include "server/system/process.hpp"
 #include "wire/health_record.hpp"
 
 #include <cstdint>
@@ -29,11 +30,6 @@ namespace zabd::server {
 /// False for most words while this server serves no requests, as during an election. Answer not_serving_text() then.
 [[nodiscard]] bool word_answerable(std::string_view word, const core::Status& status);
 [[nodiscard]] std::string not_serving_text();
-
-struct Environment {
-    std::string host_name, os_name, os_arch, os_version, user_name, user_home, user_dir;
-    std::uint64_t memory_free_mb = 0, memory_max_mb = 0, memory_total_mb = 0;
-};
 
 /// `self`: the id of a member of an ensemble. It makes a last line that ZooKeeper does not have, so that other members
 /// can tell who answers; the whitelist may forbid `conf`, which has the id too.

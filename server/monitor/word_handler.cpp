@@ -20,7 +20,7 @@ std::uint64_t mask_of(std::string_view bytes) {
 }
 
 ServerStats with_descriptors(ServerStats stats) {
-    count_descriptors(stats);
+    stats.descriptors_open = open_descriptors();
     return stats;
 }
 

@@ -145,15 +145,14 @@ void raise_descriptor_limit() {
     ::setrlimit(RLIMIT_NOFILE, &limit);  // on failure the limit stays as it is
 }
 
-void count_descriptors(ServerStats& stats) {
+std::size_t open_descriptors() {
     std::error_code error;
-    stats.descriptors_open = 0;
+    std::size_t count = 0;
     for (std::filesystem::directory_iterator entry{"/proc/self/fd", error}, end; !error && entry != end;
          entry.increment(error)) {
-        ++stats.descriptors_open;
+        ++count;
     }
-    rlimit limit{};
-    if (::getrlimit(RLIMIT_NOFILE, &limit) == 0) stats.descriptors_max = limit.rlim_cur;
+    return count;
 }
 
 Environment environment() {

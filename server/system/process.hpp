@@ -3,11 +3,11 @@
 
 #include "base/time.hpp"
 #include "server/config/budgets.hpp"
-#include "server/monitor/four_letter_words.hpp"
 
 #include <sys/types.h>
 
 #include <filesystem>
+#include <string>
 
 namespace zabd::server {
 
@@ -30,8 +30,13 @@ void raise_descriptor_limit();
 [[nodiscard]] std::uint64_t private_bytes(pid_t process = 0);
 /// What the machine can give to programs without swapping. The highest number: unknown.
 [[nodiscard]] std::uint64_t available_bytes();
-/// Sets descriptors_open and descriptors_max. Too slow for every turn of the event loop: it lists all descriptors.
-void count_descriptors(ServerStats& stats);
+/// Too slow for every turn of the event loop: it lists all descriptors.
+[[nodiscard]] std::size_t open_descriptors();
+
+struct Environment {
+    std::string host_name, os_name, os_arch, os_version, user_name, user_home, user_dir;
+    std::uint64_t memory_free_mb = 0, memory_max_mb = 0, memory_total_mb = 0;
+};
 [[nodiscard]] Environment environment();
 
 }  // namespace zabd::server

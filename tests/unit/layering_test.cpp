@@ -51,19 +51,47 @@ const std::map<std::string, Folder> kFolders{
     {"net", {.pure = false, .may_include = {"base", "wire", "net/dns", "net/tls", "net/sasl"}}},
     {"server/config",
      {.pure = false,
-      .may_include = {"base", "wire", "zab", "core", "net", "storage/disk", "storage/log", "storage/checkpoint",
-                      "net/tls", "net/sasl", "znode", "net/dns"}}},
+      .may_include = {"base", "wire", "znode", "zab", "core", "storage/checkpoint", "storage/disk", "storage/log",
+                      "net", "net/dns", "net/sasl", "net/tls"}}},
     {"server/convert",
      {.pure = false,
       .may_include = {"base", "wire", "znode", "core", "storage", "storage/disk", "storage/checkpoint",
                       "storage/zookeeper", "server/config"}}},
+    {"server/system", {.pure = false, .may_include = {"base", "server/config"}}},
+    {"server/feed",
+     {.pure = false,
+      .may_include = {"base", "wire", "zab", "core", "storage/checkpoint", "storage/log", "net", "net/tls",
+                      "server/system"}}},
+    {"server/monitor",
+     {.pure = false, .may_include = {"base", "wire", "core", "net", "server/config", "server/feed", "server/system"}}},
+    {"server/memory",
+     {.pure = false,
+      .may_include = {"base", "core", "net", "server/config", "server/feed", "server/monitor", "server/system"}}},
+    {"server/data",
+     {.pure = false,
+      .may_include = {"base", "zab", "core", "storage", "storage/backup", "storage/checkpoint", "storage/log", "net",
+                      "server/config", "server/convert", "server/feed", "server/policy", "server/system"}}},
+    {"server/clients",
+     {.pure = false,
+      .may_include = {"base", "wire", "core", "net", "net/sasl", "net/tls", "server/config", "server/feed",
+                      "server/monitor", "server/system"}}},
+    {"server/ensemble",
+     {.pure = false,
+      .may_include = {"base", "wire", "zab", "storage/checkpoint", "net", "net/tls", "server/config", "server/data",
+                      "server/feed", "server/monitor", "server/policy", "server/system"}}},
+    {"server/maintenance",
+     {.pure = false,
+      .may_include = {"base", "wire", "zab", "core", "storage", "storage/backup", "storage/checkpoint", "storage/disk",
+                      "storage/log", "server/config", "server/data", "server/system"}}},
     {"server/hot_restart",
-     {.pure = false, .may_include = {"base", "wire", "core", "storage", "net", "server/config", "server"}}},
+     {.pure = false,
+      .may_include = {"base", "wire", "core", "storage", "net", "server/config", "server/data", "server/feed",
+                      "server/memory", "server/system"}}},
     {"server",
      {.pure = false,
-      .may_include = {"base", "wire", "core", "storage", "storage/log", "storage/checkpoint", "net", "server/config",
-                      "server/convert", "server/hot_restart", "storage/disk", "storage/backup", "net/tls", "net/sasl",
-                      "zab", "net/dns", "server/policy"}}},
+      .may_include = {"base", "storage", "net/dns", "server/clients", "server/config", "server/data", "server/ensemble",
+                      "server/feed", "server/hot_restart", "server/maintenance", "server/memory", "server/monitor",
+                      "server/system"}}},
     {"client", {.pure = false, .may_include = {"base", "wire", "net/dns", "net/tls", "net/sasl"}}},
     {"recipes", {.pure = false, .may_include = {"base", "client"}}},
     {"recipes/simple", {.pure = false, .may_include = {"client", "recipes"}}},
@@ -75,17 +103,19 @@ const std::map<std::string, Folder> kFolders{
     {"net/http", {.pure = false, .may_include = {"base", "net", "net/tls"}}},
     {"server/admin",
      {.pure = false,
-      .may_include = {"base", "wire", "znode", "core", "storage/disk", "server", "server/config", "client", "recipes",
-                      "net/http", "net/tls", "ops/scaling", "ops", "net"}}},
+      .may_include = {"base", "wire", "znode", "core", "storage/disk", "net", "net/http", "net/tls", "client",
+                      "recipes", "ops", "ops/scaling", "server", "server/config", "server/feed", "server/maintenance",
+                      "server/memory", "server/monitor", "server/system"}}},
     {"server/admin/api",
      {.pure = false,
-      .may_include = {"base", "znode", "zab", "core", "server", "server/config", "recipes", "client", "net/http",
-                      "server/admin", "storage/backup", "wire", "ops", "ops/past", "ops/scaling", "ops/subtree",
-                      "net/tls"}}},
+      .may_include = {"base", "wire", "znode", "zab", "core", "storage/backup", "client", "recipes", "ops", "ops/past",
+                      "ops/scaling", "ops/subtree", "server/admin", "server/config", "server/data", "server/feed",
+                      "server/monitor", "server/system"}}},
     {"server/program",
      {.pure = false,
-      .may_include = {"base", "storage", "net", "server", "server/config", "server/convert", "server/hot_restart",
-                      "storage/backup", "net/http", "server/admin", "net/tls", "wire", "zab"}}},
+      .may_include = {"base", "wire", "zab", "storage", "storage/backup", "net", "server", "server/admin",
+                      "server/clients", "server/config", "server/convert", "server/data", "server/hot_restart",
+                      "server/maintenance", "server/system"}}},
     {"ops/zabctl",
      {.pure = false,
       .may_include = {"base", "zab", "net/sasl", "client", "recipes", "storage/backup", "wire", "ops", "ops/past",
@@ -94,11 +124,10 @@ const std::map<std::string, Folder> kFolders{
 
 /// These subdirectories only group files by subject. They are not layers, so the rules of their parent apply.
 const std::set<std::string> kSubjectDirectories{
-    "core/clients",         "core/ensemble",         "core/inspect",         "server/monitor",     "server/maintenance",
-    "server/admin/audit",   "server/admin/commands", "server/admin/metrics", "server/admin/locks", "server/admin/page",
-    "server/admin/waiting", "ops/zabctl/commands",   "ops/zabctl/job",       "ops/zabctl/shell",   "zab/election",
-    "zab/leader",           "zab/learner",           "server/clients",       "server/ensemble",    "server/data",
-    "server/memory",        "server/system",         "recipes/subtree",
+    "core/clients",          "core/ensemble",        "core/inspect",       "server/admin/audit",
+    "server/admin/commands", "server/admin/metrics", "server/admin/locks", "server/admin/page",
+    "server/admin/waiting",  "ops/zabctl/commands",  "ops/zabctl/job",     "ops/zabctl/shell",
+    "zab/election",          "zab/leader",           "zab/learner",        "recipes/subtree",
 };
 
 const std::set<std::string> kStandardNotForPure{
@@ -289,6 +318,16 @@ TEST_CASE("the sources keep to the layers", "[layering]") {
     const auto sources = read_sources();
     REQUIRE(sources.contains("base/ids.hpp"));
     for (const auto& finding : check(sources)) FAIL_CHECK(finding);
+}
+
+TEST_CASE("the table of layers has no cycle", "[layering]") {
+    auto left = kFolders;
+    const auto is_lowest = [&](const auto& folder) {
+        return std::ranges::none_of(folder.second.may_include, [&](const auto& name) { return left.contains(name); });
+    };
+    while (std::erase_if(left, is_lowest) != 0) {
+    }
+    for (const auto& [name, rules] : left) FAIL_CHECK(name + " is in a cycle, or above one");
 }
 
 TEST_CASE("a breach of the layers is told with file and line", "[layering]") {
