@@ -6,6 +6,7 @@
 #include "server/config/listeners.hpp"
 #include "server/config/stored_members.hpp"
 #include "server/maintenance/rollback_check.hpp"
+#include "server/policy/flush_plan.hpp"
 #include "server/system/process.hpp"
 #include "server/system/server_log.hpp"
 
@@ -185,31 +186,27 @@ void Shells::finish_batch() {
         if (const auto times = core_.stages().after_outputs(); times && observer_) observer_->on_stages(*times);
 }
 
-/// The leader's commit delay holds its PROPOSALs too, so learners get its batches and need no delay of their own. A
-/// COMMIT goes at once, because the clients for which the batch waits may be waiting for it.
 void Shells::flush() {
     const auto inspect = core_->inspect();
-    const auto outstanding = inspect.outstanding();
-    const bool committed = std::exchange(zxid_applied_, inspect.zxid_applied()) != inspect.zxid_applied();
     const bool learns = peers_ && peers_->throttle().leader_link() != LinkId::kNone;
-    const bool delayed = !learns && storage_.delay_flush();
-    // A member of an ensemble never waits for its disk, because its peers expect messages meanwhile (hazard S-29).
+    const auto plan = plan_flush({.outstanding = inspect.outstanding(),
+                                  .unflushed = storage_.unflushed(),
+                                  .delayed = !learns && storage_.delay_flush(),
+                                  .committed = zxid_applied_ != inspect.zxid_applied(),
+                                  .member = config_.ensemble.has_value()});
+    zxid_applied_ = inspect.zxid_applied();
     // An inline fsync re-enters finish_batch() with LogDurable, and the nested call sends the reply.
-    if (const auto records = storage_.unflushed(); records != 0 && !delayed)
-        storage_.flush(outstanding <= records && !config_.ensemble);
-    // A lone client comes first, because sending to a peer may wake a process that takes this thread's CPU.
-    if (outstanding <= 1) clients_.server().flush();
-    if (peers_ && (committed || !delayed)) peers_->flush();
-    if (outstanding > 1) clients_.server().flush();
+    if (plan.log) storage_.flush(plan.inline_fsync);
+    if (plan.clients_first) clients_.server().flush();
+    if (plan.peers && peers_) peers_->flush();
+    if (!plan.clients_first) clients_.server().flush();
 }
 
 void Shells::execute_outputs() {
-    core_.end_inputs();
-    for (auto& output : core_.outputs().items) {
-        std::visit([this](auto& one) { execute(one); }, output);
-    }
-    if (const auto& audited = core_.outputs().audited; !audited.empty() && observer_) observer_->on_audited(audited);
-    core_.clear_batch();
+    auto& outputs = core_.ready();
+    for (auto& output : outputs.items) std::visit([this](auto& one) { execute(one); }, output);
+    if (!outputs.audited.empty() && observer_) observer_->on_audited(outputs.audited);
+    core_.advance();
     owner_.on_outputs_executed();
     if (core_->has_work() || memory_.has_work()) schedule_deferred_work();
 }

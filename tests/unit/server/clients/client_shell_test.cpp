@@ -11,7 +11,10 @@ namespace {
 /// A runtime that drops all outputs of its core.
 struct MuteRuntime final : CoreFeed, QueryContext {
     void submit(const core::Input& input) override { driver.submit(input); }
-    void finish_batch() override { driver.clear_batch(); }
+    void finish_batch() override {
+        (void)driver.ready();
+        driver.advance();
+    }
     void execute_outputs() override { ++batches; }
     [[nodiscard]] Zxid log_needed() const override { return {}; }
     [[nodiscard]] const core::Core& core() const override { return *driver; }

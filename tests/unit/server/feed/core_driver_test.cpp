@@ -10,8 +10,8 @@ TEST_CASE("the first batch gives the core the time, which starts it", "[server][
 
     driver.submit(zabd::core::FilesChecked{false});
     CHECK_FALSE(driver.outputs().items.empty());
-    driver.outputs().bytes.resize(9 << 20);
-    driver.clear_batch();
+    driver.ready().bytes.resize(9 << 20);
+    driver.advance();
     CHECK(driver.outputs().items.empty());
     CHECK(driver.outputs().bytes.capacity() < 1 << 20);
 }
