@@ -17,6 +17,7 @@ enum class ErrorKind {
     kIo,           // the operating system returned an error; the text contains errno
     kNoSpace,      // no free disk space
     kInUse,        // held by another process
+    kBadBlock,     // as kIo, for a block that the disk cannot read
 
     kDamaged = kCorrupt,  // former name, which user programs still use
 };

@@ -464,6 +464,9 @@ bool QuorumPeer::hears_quorum() const {
 std::string QuorumPeer::why_not_serving() const {
     return impl_->serving || impl_->standalone ? "" : impl_->why_not_serving();
 }
+bool QuorumPeer::awaits_election() const {
+    return role() == Role::kLooking && impl_->consistency_check.claim().empty();
+}
 bool QuorumPeer::disk_full() const { return impl_->replica.disk().full(); }
 bool QuorumPeer::diverged() const {
     return !impl_->serving && (impl_->voter.election().peer_timelines().foreign_server_serves() ||

@@ -47,6 +47,8 @@ public:
     [[nodiscard]] bool serving() const;
     /// Empty while we serve, and on a standalone server.
     [[nodiscard]] std::string why_not_serving() const;
+    /// We have no role, and only lack a leader. why_not_serving() then says what the election waits for.
+    [[nodiscard]] bool awaits_election() const;
     /// See DiskFull.
     [[nodiscard]] bool disk_full() const;
     /// We do not serve because the ensemble serves a different history. Our data are not merely stale.

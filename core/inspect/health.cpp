@@ -34,7 +34,7 @@ std::string unserved_text(const Status& status, const zab::QuorumPeer& zab) {
         return "the server lags by " + std::to_string(status.lag.count()) + " ms: check its disk and network";
     const auto why = zab.why_not_serving();
     if (status.state != ServerState::kLooking) return why.empty() ? "the server is catching up" : why;
-    return why.starts_with("no leader") ? "there is " + why : "there is no leader: " + why;
+    return zab.awaits_election() ? "there is " + why : "there is no leader: " + why;
 }
 
 /// A learner accepts proposals without checking for disk space, so its full disk stalls writes instead of refusing

@@ -40,9 +40,9 @@ Result<void> DiskFullRetry::run(std::string_view purpose, const std::function<Re
 }
 
 std::string full_disk_line(const Config& config, std::string_view purpose, const Error& error) {
-    const bool of_log = error.where.starts_with((config.log_dir.lexically_normal() / "zabd").string());
-    return fmt::format("disk full directory={}: free some space. This server waits to {} ({})",
-                       (of_log ? config.log_dir : config.data_dir).string(), purpose, error.where);
+    const auto other = config.log_dir == config.data_dir ? "" : " here or in " + config.log_dir.string();
+    return fmt::format("disk full directory={}: free some space{}. This server waits to {} ({})",
+                       config.data_dir.string(), other, purpose, error.where);
 }
 
 }  // namespace zabd::server

@@ -102,11 +102,7 @@ Result<void> scrub_checkpoint(backup::Source& source) {
     }
 }
 
-/// A block that the disk cannot read counts. A lack of memory or descriptors does not.
-bool found_corruption(const Result<void>& outcome) {
-    return !outcome && (outcome.error().code == ErrorKind::kCorrupt ||
-                        outcome.error().where.contains(std::generic_category().message(EIO)));
-}
+bool found_corruption(const Result<void>& outcome) { return !outcome && storage::is_damage(outcome.error()); }
 
 }  // namespace
 

@@ -132,7 +132,7 @@ Result<void> HistoryChain::follow(const Reader& reader) const {
             // Transactions before a corrupt frame have passed their checksums, so another file can continue from there.
             // An error at the end of a file is final, because the tree is then wrong.
             const auto kind = outcome ? ErrorKind::kIo : outcome.error().code;
-            const bool passable = kind == ErrorKind::kIo || kind == ErrorKind::kCorrupt;
+            const bool passable = kind == ErrorKind::kIo || kind == ErrorKind::kBadBlock || kind == ErrorKind::kCorrupt;
             if (!outcome && (!passable || reader.zxid() == log.zxid)) return outcome;
             server = log.server;
             if (reader.zxid() != at || reader.done()) break;

@@ -35,8 +35,7 @@ Result<void> Replay::read_to(const HistoryChain& chain, Zxid target) {
     for (const auto& base : history->names | std::views::reverse) {
         if (base.kind != Kind::kBase || base.zxid > target) continue;
         auto loaded = read(chain.catalog(), base);
-        if (!loaded && loaded.error().code != ErrorKind::kCorrupt && loaded.error().code != ErrorKind::kIo)
-            return loaded;
+        if (!loaded && !storage::is_damage(loaded.error()) && loaded.error().code != ErrorKind::kIo) return loaded;
         if (!loaded) {
             skipped_bases_.push_back(std::move(loaded.error()));
             continue;

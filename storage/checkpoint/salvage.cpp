@@ -167,8 +167,7 @@ Result<SalvagedCheckpoint> salvage_copy(const fs::path& data, const fs::path& sc
     }
     const auto restored = restore_head(scratch / data.filename());
     auto salvaged = restored ? salvage_in_place(scratch, visitor) : std::unexpected(restored.error());
-    if (!salvaged && salvaged.error().where.starts_with(scratch.string()))
-        salvaged.error().where.replace(0, scratch.string().size(), data.parent_path().string());
+    if (!salvaged) salvaged.error().where = data.string() + ": in a copy of it, " + salvaged.error().where;
     return salvaged;
 }
 

@@ -37,6 +37,7 @@ public:
             const auto size =
                 ::pread(descriptor_.get(), into.data() + done, into.size() - done, static_cast<off_t>(offset + done));
             if (size < 0 && errno == EINTR) continue;
+            if (size < 0 && errno == EIO) return failure(ErrorKind::kBadBlock, system_error(EIO, path_, "read").where);
             if (size < 0) return failed(path_, "read");
             if (size == 0) break;
             done += static_cast<std::size_t>(size);

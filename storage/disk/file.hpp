@@ -3,9 +3,9 @@
 // Rules     Bytes written with write_at() survive a power loss after sync_data() or sync_all() has returned, and the
 //           name of a file after sync_directory() has. Nothing else is durable.
 // Threads   A FileSystem may be used from any thread, a File from one at a time.
-// Errors    Failures are returned: ErrorKind::kNoSpace for a full disk or quota, else ErrorKind::kIo. The text names
-//           the file, the call and errno. Interrupted and partial system calls are continued here; callers never see
-//           them.
+// Errors    Failures are returned: ErrorKind::kNoSpace for a full disk or quota, ErrorKind::kBadBlock for a read that
+//           gives EIO, else ErrorKind::kIo. The text names the file, the call and errno. Interrupted and partial system
+//           calls are continued here; callers never see them.
 //
 // Tests replace real_file_system() with a disk that fails.
 #pragma once
@@ -89,6 +89,10 @@ Result<void> replace_file(FileSystem& files, const std::filesystem::path& path, 
 /// The error of a failed system call: "PATH: cannot CALL: reason".
 Error system_error(int error_number, const std::filesystem::path& path, std::string_view call);
 
+/// The stored data are damaged or unreadable, unlike after a lack of permissions, memory or descriptors.
+[[nodiscard]] inline bool is_damage(const Error& error) {
+    return error.code == ErrorKind::kCorrupt || error.code == ErrorKind::kBadBlock;
+}
 /// Stops the process after a failed write or fsync, because it is unknown what reached the disk. `part` begins the
 /// message: "log", "checkpoint".
 [[noreturn]] void stop_after_disk_error(std::string_view part, const Error& error);

@@ -146,7 +146,7 @@ void LogReadThread::run() {
         if (!records) {
             const std::lock_guard relock(mutex_);
             ++failures_.count;
-            if (records.error().code == ErrorKind::kCorrupt) ++failures_.corrupt;
+            if (is_damage(records.error())) ++failures_.corrupt;
             failures_.last = records.error().where;
         }
         read.done(records ? std::move(*records) : Log::Records());

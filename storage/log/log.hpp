@@ -113,7 +113,7 @@ public:
         std::uint64_t sync_us_now = 0;  // how long the running fsync has taken so far; 0: none is running
         std::uint64_t size_bytes = 0;   // of the segments on disk
         std::uint64_t reads_failed = 0;
-        std::uint64_t reads_corrupt = 0;  // those of them that found corruption
+        std::uint64_t reads_corrupt = 0;  // those of them that found corruption or a bad block
         std::string read_error{};         // of the last failed read, with file and offset
     };
     [[nodiscard]] virtual Stats stats() const = 0;  // from any thread

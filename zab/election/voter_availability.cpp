@@ -68,7 +68,7 @@ std::string VoterAvailability::why_no_leader(Instant now, std::string_view confi
         return misconfigured(voter) ||
                (last != heard_.messages().end() && !same_members(last->second.notification.config, config_text));
     });
-    std::string text = "no leader yet:";
+    std::string text;
     if (!absent.empty()) text += " not heard: " + names_of(absent) + ".";
     if (!abstaining_.empty())
         text += " kept from voting by their disks: " + names_of({abstaining_.begin(), abstaining_.end()}) + ".";
@@ -76,9 +76,9 @@ std::string VoterAvailability::why_no_leader(Instant now, std::string_view confi
         text += " elected, but could not lead: " + names_of({yielding_.begin(), yielding_.end()}) + ".";
     if (!empty.empty()) text += " without a history: " + names_of(empty) + ".";
     if (!others.empty()) text += " with other server lines than ours: " + names_of(others) + ".";
-    if (text.ends_with(':')) text += " all voters are heard, but no quorum agrees.";
+    if (text.empty()) text += " all voters are heard, but no quorum agrees.";
     if (!absent.empty()) text += " Start the voters that are not heard, or open their election ports.";
-    return text;
+    return "no leader yet:" + text;
 }
 
 std::string VoterAvailability::why_not_new(std::string_view config_text) const {
