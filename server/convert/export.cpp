@@ -4,7 +4,7 @@
 #include "server/convert/state_stream.hpp"
 #include "storage/disk/file.hpp"
 #include "storage/new_directory.hpp"
-#include "storage/recovery.hpp"
+#include "storage/storage.hpp"
 #include "storage/zookeeper/content.hpp"
 #include "storage/zookeeper/directory.hpp"
 #include "storage/zookeeper/log_file.hpp"

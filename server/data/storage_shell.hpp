@@ -18,8 +18,8 @@
 #include "server/feed/server_stats.hpp"
 #include "server/policy/storage_sequencer.hpp"
 #include "storage/log/commit_delay.hpp"
-#include "storage/recovery.hpp"
 #include "storage/repair.hpp"
+#include "storage/storage.hpp"
 
 #include <chrono>
 #include <functional>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "server/data/restore.hpp"
-#include "storage/recovery.hpp"
+#include "storage/storage.hpp"
 #include "tests/catch.hpp"
 #include "tests/source_root.hpp"
 #include "wire/jute.hpp"

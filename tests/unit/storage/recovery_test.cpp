@@ -1,5 +1,4 @@
-#include "storage/recovery.hpp"
-
+#include "storage/storage.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 #include "wire/ensemble_key.hpp"

@@ -1,7 +1,7 @@
 // A server reduced to its storage: what it was told when it started, and a history of one node a transaction.
 #pragma once
 
-#include "storage/recovery.hpp"
+#include "storage/storage.hpp"
 #include "tests/catch.hpp"
 
 #include <condition_variable>

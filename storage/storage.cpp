@@ -1,4 +1,4 @@
-#include "storage/recovery.hpp"
+#include "storage/storage.hpp"
 
 #include "base/assert.hpp"
 #include "storage/disk/file.hpp"
