@@ -1,7 +1,6 @@
 #include "storage/data_owner.hpp"
 
 #include "base/system/descriptor.hpp"
-#include "storage/data_dir.hpp"
 #include "storage/disk/file.hpp"
 
 #include <dirent.h>
@@ -17,13 +16,13 @@ namespace zabd::storage {
 
 namespace fs = std::filesystem;
 
-DataOwner::DataOwner(const fs::path& root, const fs::path& log_root) {
+DataOwner::DataOwner(const Layout& layout) {
     if (::geteuid() != 0) return;
     std::error_code ignored;
-    for (const auto& place : {root, log_root}) {
-        auto top = fs::weakly_canonical(fs::absolute(place, ignored), ignored) / "zabd";
+    for (const auto& side : layout.sides()) {
+        auto top = Layout(fs::weakly_canonical(fs::absolute(side.root(), ignored), ignored)).home();
         while (top.has_relative_path() && !fs::exists(top.parent_path(), ignored)) top = top.parent_path();
-        trees_.insert(trees_.end(), {top, place / kUnfinishedDirectory});
+        trees_.insert(trees_.end(), {top, side.unfinished().root()});
         for (const auto& model : {top, top.parent_path()}) {
             struct stat status{};
             if (user_ != 0 || ::stat(model.c_str(), &status) != 0) continue;
@@ -31,7 +30,7 @@ DataOwner::DataOwner(const fs::path& root, const fs::path& log_root) {
             group_ = status.st_gid;
         }
     }
-    if (user_ != 0 || fs::exists(root / "zabd", ignored)) return;
+    if (user_ != 0 || fs::exists(layout.home(), ignored)) return;
     if (const auto* service = ::getpwnam("zabd")) {
         user_ = service->pw_uid;
         group_ = service->pw_gid;

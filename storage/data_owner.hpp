@@ -9,6 +9,7 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "storage/layout.hpp"
 
 #include <sys/types.h>
 
@@ -20,7 +21,7 @@ namespace zabd::storage {
 class DataOwner {
 public:
     /// Construct it before anything is created in the two directories, which may be the same.
-    DataOwner(const std::filesystem::path& root, const std::filesystem::path& log_root);
+    explicit DataOwner(const Layout& layout);
 
     /// Another file that is being created.
     void add(const std::filesystem::path& path) { trees_.push_back(path); }

@@ -67,10 +67,16 @@ bool decode_timelines(std::string_view slot, Timelines& timelines) {
     return static_cast<std::uint32_t>(in.get_int()) == sum && !in.failed() && timelines.size() <= kTimelinesMax;
 }
 
-constexpr const char* kMembersFile = "members";
-
 /// The first line of the file of the members.
 std::string members_heading(std::string_view members) { return "crc32c " + hex(crc32c(members)) + "\n"; }
+
+Result<std::string> read_members_file(FileSystem& files, const std::filesystem::path& path) {
+    const auto content = ZABD_TRY(read_file(files, path));
+    auto members = content.substr(content.find('\n') + 1);
+    if (!content.starts_with(members_heading(members)))
+        return failure(ErrorKind::kCorrupt, path.string() + ": corrupt or edited: the membership is unknown");
+    return members;
+}
 
 }  // namespace
 
@@ -137,14 +143,14 @@ std::optional<HardStateSlot> decode_slot(std::string_view bytes) {
 }
 
 Result<HardStateFound> read_hard_state(FileSystem& files, const std::filesystem::path& path) {
-    const auto file = ZABD_TRY(files.open_to_read(path));
-    const auto content = ZABD_TRY(read_contents(*file));
+    const auto content = ZABD_TRY(read_file(files, path));
     return found_in(content, path);
 }
 
-Result<void> write_hard_state(FileSystem& files, const std::filesystem::path& path, const StoredHardState& state) {
-    const auto members = path.parent_path() / kMembersFile;
-    if (!state.members.empty() || files.open_to_read(members))
+Result<void> write_hard_state(Volume& files, const std::filesystem::path& path, const StoredHardState& state) {
+    const auto members = Layout::members_beside(path);
+    const bool had_members = ZABD_TRY(files.exists(members));
+    if (had_members || !state.members.empty())
         ZABD_TRY(replace_file(files, members, members_heading(state.members) + state.members));
     return replace_file(files, path, file_content({.write = 2, .state = state}), true);
 }
@@ -160,23 +166,19 @@ Result<std::unique_ptr<HardStateFile>> HardStateFile::open(FileSystem& files, co
     auto file = ZABD_TRY(files.open(path));
     std::unique_ptr<HardStateFile> hard_state(new HardStateFile(files, path, std::move(file)));
     ZABD_TRY(hard_state->read());
-    if (std::ranges::binary_search(names, std::string(kMembersFile))) ZABD_TRY(hard_state->read_members());
+    if (std::ranges::binary_search(names, Layout::members_beside(path).filename().string()))
+        ZABD_TRY(hard_state->read_members());
     return hard_state;
 }
 
-Result<std::string> read_stored_members(FileSystem& files, const std::filesystem::path& directory) {
-    const auto path = directory / kMembersFile;
-    const auto file = ZABD_TRY(files.open_to_read(path));
-    const auto content = ZABD_TRY(read_contents(*file));
-    auto members = content.substr(content.find('\n') + 1);
-    if (!content.starts_with(members_heading(members)))
-        return failure(ErrorKind::kCorrupt, path.string() + ": corrupt or edited: the membership is unknown");
-    return members;
+Result<std::string> read_stored_members(Volume& files, const Layout& layout) {
+    const bool there = ZABD_TRY(files.exists(layout.members()));
+    return there ? read_members_file(files, layout.members()) : "";
 }
 
 Result<void> HardStateFile::read_members() {
-    current_.members = ZABD_TRY(read_stored_members(files_, path_.parent_path()));
-    const auto file = ZABD_TRY(files_.open(path_.parent_path() / kMembersFile));
+    current_.members = ZABD_TRY(read_members_file(files_, Layout::members_beside(path_)));
+    const auto file = ZABD_TRY(files_.open(Layout::members_beside(path_)));
     file->track(0, members_heading(current_.members) + current_.members);
     return files_.sync_directory(path_.parent_path());  // its name may not be durable yet
 }
@@ -200,7 +202,7 @@ Result<void> HardStateFile::save(const StoredHardState& state) {
     ZABD_ASSERT(state.timelines.size() <= kTimelinesMax);  // a longer chain would read back as corrupt
     if (state.members != current_.members) {
         const auto content = members_heading(state.members) + state.members;
-        ZABD_TRY(replace_file(files_, path_.parent_path() / kMembersFile, content));
+        ZABD_TRY(replace_file(files_, Layout::members_beside(path_), content));
         current_.members = state.members;
         if (state == current_) return {};
     }
@@ -223,7 +225,7 @@ Result<void> HardStateFile::ensure_copy() {
 
 Result<void> HardStateFile::forget_members() {
     if (std::exchange(current_.members, {}).empty()) return {};
-    ZABD_TRY(files_.remove(path_.parent_path() / kMembersFile));
+    ZABD_TRY(files_.remove(Layout::members_beside(path_)));
     return files_.sync_directory(path_.parent_path());
 }
 

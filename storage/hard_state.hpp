@@ -19,6 +19,7 @@
 #include "base/ids.hpp"
 #include "base/result.hpp"
 #include "storage/disk/file.hpp"
+#include "storage/layout.hpp"
 
 #include <cstdint>
 #include <filesystem>
@@ -31,7 +32,7 @@ namespace zabd::storage {
 
 /// The hard state, and what only the storage uses.
 struct StoredHardState : HardState {
-    std::uint64_t generation = 0;  // which log and checkpoint directories are valid. Never decreases
+    Generation generation = 0;  // which log and checkpoint directories are valid. Never decreases
     friend bool operator==(const StoredHardState&, const StoredHardState&) = default;
 };
 
@@ -92,9 +93,9 @@ struct HardStateFound {
 };
 /// Changes nothing.
 Result<HardStateFound> read_hard_state(FileSystem& files, const std::filesystem::path& path);
-/// HardState::members, from their file beside the hard state. Changes nothing.
-Result<std::string> read_stored_members(FileSystem& files, const std::filesystem::path& directory);
+/// HardState::members, from their file beside the hard state; empty if there is none. Changes nothing.
+Result<std::string> read_stored_members(Volume& files, const Layout& layout);
 /// Replaces the members and then the hard state, whatever their files hold.
-Result<void> write_hard_state(FileSystem& files, const std::filesystem::path& path, const StoredHardState& state);
+Result<void> write_hard_state(Volume& files, const std::filesystem::path& path, const StoredHardState& state);
 
 }  // namespace zabd::storage

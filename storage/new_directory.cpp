@@ -1,13 +1,17 @@
 #include "storage/new_directory.hpp"
 
-#include "storage/checkpoint/lmdb_store.hpp"
+#include "storage/contents.hpp"
 #include "storage/data_dir.hpp"
 #include "storage/disk/file.hpp"
-#include "storage/generations.hpp"
-#include "storage/log/log.hpp"
+#include "storage/format_file.hpp"
+#include "storage/recovery.hpp"
+#include "storage/zookeeper/directory.hpp"
 #include "wire/ensemble_key.hpp"
 
+#include <fnmatch.h>
+
 #include <algorithm>
+#include <array>
 #include <optional>
 #include <system_error>
 #include <utility>
@@ -19,12 +23,24 @@ namespace fs = std::filesystem;
 namespace {
 
 /// After a crash between the two last renames, only the log of the unfinished directory is in its place.
-Result<void> undo_log_rename(const fs::path& root, const fs::path& log_root) {
-    const auto unfinished = identity_in_format(root / kUnfinishedDirectory).value_or(std::nullopt);
-    if (!unfinished || identity_in_format(log_root).value_or(std::nullopt) != unfinished) return {};
-    std::error_code ignored;  // the rename reports it
-    fs::create_directory(log_root / kUnfinishedDirectory, ignored);
-    return real_file_system().rename(log_root / "zabd", log_root / kUnfinishedDirectory / "zabd");
+Result<void> undo_log_rename(const Layout& layout) {
+    auto& files = real_file_system();
+    const auto unfinished = read_identity(files, layout.unfinished());
+    const auto in_place = read_identity(files, layout.log_side());
+    if (!unfinished || !in_place || !*unfinished || *unfinished != *in_place) return {};  // no proof that it is ours
+    ZABD_TRY(files.make_directory(layout.unfinished().log_root()));
+    return files.rename(layout.log_home(), layout.unfinished().log_home());
+}
+
+/// Whether a directory with this entry still counts as empty. Any other file suggests a mistyped path.
+bool is_stray(const fs::path& entry) {
+    constexpr std::array kPatterns{"lost+found", ".*", "*~", "#*#", "*.bak", "*.tmp", "*.pid"};
+    const auto name = entry.filename();
+    if (name == kZookeeperVersion) return !holds_data(real_file_system(), entry).value_or(true);
+    if (std::error_code ignored; fs::is_directory(fs::symlink_status(entry, ignored)) && fs::is_empty(entry, ignored))
+        return true;
+    return std::ranges::any_of(kPatterns,
+                               [&](const char* pattern) { return ::fnmatch(pattern, name.c_str(), 0) == 0; });
 }
 
 }  // namespace
@@ -34,18 +50,17 @@ Result<void> prepare_empty_directory(const fs::path& root) {
     fs::create_directories(root, error);
     if (error) return std::unexpected(system_error(error.value(), root, "create the directory"));
     const auto names = ZABD_TRY(real_file_system().list(root));
+    const auto unfinished = Layout(root).unfinished().root();
     for (const auto& name : names) {
         // A member has its myid before there are data.
-        if (name == kUnfinishedDirectory || name == "myid" || is_stray(root / name)) continue;
+        if (name == unfinished.filename() || name == "myid" || is_stray(root / name)) continue;
         return failure(ErrorKind::kBadConfig, root.string() + ": is not empty (" + name +
                                                   "): choose an empty directory, or one that does not exist yet");
     }
     // The directory itself stays all the time, so that no server starts here.
-    const auto unfinished = root / kUnfinishedDirectory;
-    fs::create_directory(unfinished, error);
-    for (const auto& name : real_file_system().list(unfinished).value_or(std::vector<std::string>()))
-        if (!error) fs::remove_all(unfinished / name, error);
-    if (error) return std::unexpected(system_error(error.value(), unfinished, "make an empty directory"));
+    ZABD_TRY(real_file_system().make_directory(unfinished));
+    const auto left = ZABD_TRY(real_file_system().list(unfinished));
+    for (const auto& name : left) ZABD_TRY(real_file_system().remove_tree(unfinished / name));
     return real_file_system().sync_directory(root);
 }
 
@@ -61,52 +76,46 @@ HardState ImportedEpochs::applied_to(const HardState& former) const {
     return state;
 }
 
-NewDirectory::NewDirectory(DataOwner owner) : owner_(std::move(owner)), pending_(Zxid{}) {}
-
 NewDirectory::~NewDirectory() {
-    store_.reset();
+    draft_.reset();
     if (directory_) (void)owner_.apply();  // for the quarantine, and for what a failure has left
-    std::error_code error;                 // the next attempt removes what remains
-    for (const auto& root : roots_)
-        fs::remove_all(keeps_marker_ ? root / kUnfinishedDirectory / "zabd" : root / kUnfinishedDirectory, error);
+    for (const auto& side : sides_)        // the next attempt removes what remains
+        (void)real_file_system().remove_tree(keeps_marker_ ? side.unfinished().home() : side.unfinished().root());
 }
 
-Result<std::unique_ptr<NewDirectory>> NewDirectory::begin(const fs::path& root, const fs::path& log_root) {
+Result<std::unique_ptr<NewDirectory>> NewDirectory::begin(const Layout& given) {
     std::error_code error;
-    const bool two_roots = !log_root.empty() &&
-                           fs::weakly_canonical(root / "zabd", error) != fs::weakly_canonical(log_root / "zabd", error);
-    if (two_roots) ZABD_TRY(undo_log_rename(root, log_root));
-    std::unique_ptr<NewDirectory> made(new NewDirectory({root, two_roots ? log_root : root}));
-    const bool was_marked = fs::exists(root / kUnfinishedDirectory, error);
+    const auto home = fs::weakly_canonical(given.home(), error);
+    const auto layout = !error && home == fs::weakly_canonical(given.log_home(), error) ? Layout(given.root()) : given;
+    if (layout.is_split()) ZABD_TRY(undo_log_rename(layout));
+    std::unique_ptr<NewDirectory> made(new NewDirectory(layout));
+    const bool was_marked = ZABD_TRY(real_file_system().exists(layout.unfinished().root()));
     made->keeps_marker_ = was_marked;
-    for (const auto& place : two_roots ? std::vector{root, log_root} : std::vector{root}) {
-        ZABD_TRY(prepare_empty_directory(place));
-        made->roots_.insert(made->roots_.begin(), place);
+    for (const auto& side : layout.sides()) {
+        ZABD_TRY(prepare_empty_directory(side.root()));
+        made->sides_.insert(made->sides_.begin(), side);
     }
-    const auto opened = made->open(root / kUnfinishedDirectory, made->roots_.front() / kUnfinishedDirectory);
+    const auto opened = made->open(layout.unfinished(), {});
     made->keeps_marker_ = was_marked || !opened;
     if (!opened) return std::unexpected(opened.error());
     return made;
 }
 
-Result<std::unique_ptr<NewDirectory>> NewDirectory::replace(const fs::path& root, const fs::path& log_root) {
-    std::unique_ptr<NewDirectory> made(new NewDirectory({root, log_root}));
-    ZABD_TRY(made->open(root, log_root));
+Result<std::unique_ptr<NewDirectory>> NewDirectory::replace(const Layout& layout, Report report) {
+    std::unique_ptr<NewDirectory> made(new NewDirectory(layout));
+    ZABD_TRY(made->open(layout, std::move(report)));
     return made;
 }
 
-Result<void> NewDirectory::open(const fs::path& root, const fs::path& log_root) {
-    directory_ = ZABD_TRY(DataDir::open(root, log_root));
-    hard_state_ = ZABD_TRY(HardStateFile::open(real_file_system(), directory_->hard_state_path(), std::nullopt));
-    if (roots_.empty()) {
-        generation_ = hard_state_->current().generation + 1;
-        ZABD_TRY(directory_->remove_other_generations(generation_ - 1));
-        ZABD_TRY(directory_->make_generation(generation_));
-    }
-    CheckpointSummary nothing;
-    store_ = ZABD_TRY(LmdbStore::open(
-        {.directory = directory_->checkpoint_directory(generation_), .identity = directory_->identity(generation_)}, {},
-        nothing));
+Result<void> NewDirectory::open(const Layout& layout, Report report) {
+    directory_ = ZABD_TRY(DataDir::open(layout));
+    hard_state_ = ZABD_TRY(open_hard_state(real_file_system(), directory_->layout()));
+    generations_ = std::make_unique<Generations>(real_file_system(), directory_->layout(), directory_->identity(),
+                                                 GenerationOptions{.report = std::move(report)});
+    const auto valid = hard_state_->current().generation;
+    if (sides_.empty()) ZABD_TRY(generations_->remove_others(valid));
+    draft_ = std::make_unique<Draft>(*generations_, sides_.empty() ? valid + 1 : valid);
+    ZABD_TRY(draft_->write());
     return owner_.apply();  // so that the service can remove this generation if the command is killed
 }
 
@@ -115,52 +124,45 @@ std::optional<std::uint64_t> NewDirectory::ensemble() const {
 }
 
 Result<void> NewDirectory::put(StateImages images) {
-    pending_.add(std::move(images));
-    return pending_.bytes() < kBatchBytes ? Result<void>() : commit();
+    draft_->put(std::move(images));
+    if (draft_->wants_write()) keep_marker();
+    return draft_->write();
 }
 
-Result<void> NewDirectory::commit() {
-    keeps_marker_ = true;
-    if (pending_.empty()) return {};
-    auto written = pending_.split();
-    return store_->commit(written.batch());
+Result<bool> NewDirectory::replaces_data() const {
+    if (!sides_.empty()) return false;
+    const auto& former = hard_state_->current();
+    if (former.has_history) return true;
+    const auto segments = ZABD_TRY(count_segments(real_file_system(), directory_->layout().log(former.generation)));
+    return segments != 0;
 }
 
 Result<void> NewDirectory::finish(Zxid zxid, const ImportedEpochs& imported) {
-    const auto& former = hard_state_->current();
+    const auto former = hard_state_->current();
     if (former.current_epoch > imported.current_epoch)
         return failure(ErrorKind::kBadConfig,
-                       directory_->hard_state_path().string() + ": has a later epoch than the new state");
-    return switch_to(zxid, imported.applied_to(former));
-}
-
-Result<void> NewDirectory::switch_to(Zxid zxid, HardState state) {
-    ZABD_TRY(commit());
-    store_.reset();
-    const auto log_directory = directory_->log_directory(generation_);
-    auto log = ZABD_TRY(Log::create({.directory = log_directory, .identity = directory_->identity(generation_)}, zxid));
-    log.reset();
-    ZABD_TRY(real_file_system().sync_directory(log_directory));
-    const bool had_data = roots_.empty() && (hard_state_->current().has_history ||
-                                             has_segment(directory_->log_directory(generation_ - 1)));
-    if (had_data) ZABD_TRY(directory_->mark_for_quarantine(generation_ - 1));
-    ZABD_TRY(owner_.apply());
-    state.has_history = true;
-    ZABD_TRY(hard_state_->save({std::move(state), generation_}));
+                       directory_->layout().hard_state().string() + ": has a later epoch than the new state");
+    keep_marker();
+    const bool had_data = ZABD_TRY(replaces_data());
+    const auto switch_to = [&](Generation generation) -> Result<void> {
+        if (had_data) ZABD_TRY(generations_->mark_for_quarantine(former.generation));
+        ZABD_TRY(owner_.apply());
+        return hard_state_->save({imported.applied_to(former), generation});
+    };
+    ZABD_TRY(draft_->commit(zxid, {}, switch_to));
     if (!keeps_members_)  // only now: the old history must never run with a different membership
         ZABD_TRY(hard_state_->forget_members());
     if (!had_data) return defers_rename_ ? Result<void>() : move_into_place();
-    quarantine_ = ZABD_TRY(directory_->quarantine(generation_ - 1));
+    quarantine_ = ZABD_TRY(generations_->quarantine(former.generation));
     return {};
 }
 
 Result<void> NewDirectory::move_into_place() {
-    for (const auto& root : roots_) {
-        const auto unfinished = root / kUnfinishedDirectory;
-        ZABD_TRY(real_file_system().rename(unfinished / "zabd", root / "zabd"));
-        std::error_code error;
-        fs::remove(unfinished, error);
-        ZABD_TRY(real_file_system().sync_directory(root));
+    for (const auto& side : sides_) {
+        ZABD_TRY(real_file_system().rename(side.unfinished().home(), side.home()));
+        std::error_code ignored;  // beside a format it means nothing
+        fs::remove(side.unfinished().root(), ignored);
+        ZABD_TRY(real_file_system().sync_directory(side.root()));
     }
     return {};
 }

@@ -8,17 +8,16 @@
 // - If root does this, the files go to the user of the service (data_owner.hpp).
 //
 // Threads   the caller's.
-// Errors    ErrorKind::kBadConfig if ROOT holds anything else; those of DataDir, LmdbStore and Log. ROOT/unfinished is
+// Errors    ErrorKind::kBadConfig if ROOT holds anything else; those of DataDir and Draft. ROOT/unfinished is
 //           emptied. It stays if it was there before or writing had begun, so that no server starts with nothing.
-// Bounds    Images wait in memory up to kBatchBytes.
 #pragma once
 
 #include "base/ids.hpp"
 #include "base/result.hpp"
 #include "base/state_images.hpp"
-#include "storage/checkpoint/pending_images.hpp"
 #include "storage/data_dir.hpp"
 #include "storage/data_owner.hpp"
+#include "storage/draft.hpp"
 #include "storage/hard_state.hpp"
 
 #include <cstdint>
@@ -28,9 +27,6 @@
 #include <vector>
 
 namespace zabd::storage {
-
-class HardStateFile;
-class LmdbStore;
 
 /// The part of the hard state that comes with the imported state.
 struct ImportedEpochs {
@@ -46,16 +42,9 @@ struct ImportedEpochs {
 
 class NewDirectory {
 public:
-    /// Kept small: LMDB needs up to twice as much for its pages, and the server's tree may already fill its memory
-    /// budget.
-    static constexpr std::uint64_t kBatchBytes = 8 << 20;
-
-    /// `log_root`: the dataLogDir; empty: `root`.
-    static Result<std::unique_ptr<NewDirectory>> begin(const std::filesystem::path& root,
-                                                       const std::filesystem::path& log_root = {});
+    static Result<std::unique_ptr<NewDirectory>> begin(const Layout& given);
     /// For a data directory that may exist, and that no server uses.
-    static Result<std::unique_ptr<NewDirectory>> replace(const std::filesystem::path& root,
-                                                         const std::filesystem::path& log_root);
+    static Result<std::unique_ptr<NewDirectory>> replace(const Layout& layout, Report report = {});
     ~NewDirectory();
 
     /// The members that the directory has stored stay valid. Otherwise those of zoo.cfg count again.
@@ -76,27 +65,25 @@ public:
     [[nodiscard]] const std::filesystem::path& quarantine() const { return quarantine_; }
 
 private:
-    explicit NewDirectory(DataOwner owner);
-    Result<void> open(const std::filesystem::path& root, const std::filesystem::path& log_root);
-    Result<void> switch_to(Zxid zxid, HardState state);
-    Result<void> commit();
+    explicit NewDirectory(const Layout& layout) : owner_(layout) {}
+    Result<void> open(const Layout& layout, Report report);
+    [[nodiscard]] Result<bool> replaces_data() const;
 
     DataOwner owner_;
     /// In which ROOT/unfinished is built, the dataDir last; none when replacing.
-    std::vector<std::filesystem::path> roots_;
+    std::vector<Layout> sides_;
     std::filesystem::path quarantine_;
     bool keeps_members_ = false;
     bool defers_rename_ = false;
     bool keeps_marker_ = false;  // ROOT/unfinished, after an error
-    DataDir::Generation generation_ = 0;
     std::unique_ptr<DataDir> directory_;
     std::unique_ptr<HardStateFile> hard_state_;
-    std::unique_ptr<LmdbStore> store_;
-    PendingImages pending_;
+    std::unique_ptr<Generations> generations_;
+    std::unique_ptr<Draft> draft_;
 };
 
-/// Creates the directory if it is missing, and an empty kUnfinishedDirectory in it. Error if it holds anything else,
-/// except for myid and stray files (is_stray()).
+/// Creates the directory if it is missing, and an empty Layout::unfinished() in it. Error if it holds anything else,
+/// except for myid and the stray files of editors, file systems and ZooKeeper's scripts.
 Result<void> prepare_empty_directory(const std::filesystem::path& root);
 
 }  // namespace zabd::storage

@@ -8,11 +8,12 @@
 // Errors    Failures do not imply corruption, because the files may have changed during a read.
 #pragma once
 
+#include "base/hard_state.hpp"
 #include "base/result.hpp"
 #include "storage/checkpoint/checkpoint.hpp"
 #include "storage/checkpoint/format.hpp"
+#include "storage/layout.hpp"
 #include "storage/log/tailer.hpp"
-#include "storage/salvageable_files.hpp"
 
 #include <functional>
 
@@ -34,6 +35,6 @@ struct PreloadVisitor {
 };
 
 /// Reads the checkpoint, and then the log until it has caught up with the writer.
-Result<Preload> preload(const DataPlace& place, const PreloadVisitor& visitor);
+Result<Preload> preload(const Layout& layout, const PreloadVisitor& visitor);
 
 }  // namespace zabd::storage

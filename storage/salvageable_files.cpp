@@ -1,58 +1,52 @@
 #include "storage/salvageable_files.hpp"
 
+#include "storage/contents.hpp"
 #include "storage/data_dir.hpp"
+#include "storage/format_file.hpp"
 #include "storage/generations.hpp"
 #include "storage/hard_state.hpp"
 
-#include <algorithm>
-
 namespace zabd::storage {
-
-namespace fs = std::filesystem;
 
 namespace {
 
-fs::path with_generations(const fs::path& root) {
-    std::error_code ignored;
-    return fs::is_directory(root / "zabd", ignored) ? root / "zabd" : root;
+Result<std::filesystem::path> home_or_root(const Layout& side) {
+    const auto kind = ZABD_TRY(real_file_system().kind_of(side.home()));
+    return kind == EntryKind::kDirectory ? side.home() : side.root();
+}
+
+Result<StoredHardState> salvage_hard_state(const Layout& layout, std::optional<Generation> newest) {
+    const auto path = layout.hard_state();
+    const bool there = ZABD_TRY(real_file_system().exists(path));
+    if (!there) return failure(ErrorKind::kCorrupt, path.string() + ": is missing");
+    const auto found = ZABD_TRY(read_hard_state(real_file_system(), path));
+    if (found.may_be_outdated && newest > found.newest.state.generation)
+        return failure(ErrorKind::kCorrupt, path.string() + ": corrupt: it is older than the log");
+    return found.newest.state;
 }
 
 }  // namespace
 
-Result<std::optional<SalvageableFiles>> find_salvageable_files(const DataPlace& place) {
-    const auto own = with_generations(place.root), log = with_generations(place.log_root);
-    const auto directories = generations_in(own);
-    if (directories.empty() && generations_in(log).empty()) return std::nullopt;
-    const auto root = own.filename() == "zabd" ? own.parent_path() : own;
-    ZABD_TRY(check_unlocked(root));
-    const auto identity = identity_in_format(root);
-    if (!identity && identity.error().code != ErrorKind::kCorrupt) return std::unexpected(identity.error());
+Result<std::optional<SalvageableFiles>> find_salvageable_files(const Layout& place) {
+    auto& files = real_file_system();
+    const auto home = ZABD_TRY(home_or_root(place));
+    const auto log_home = ZABD_TRY(home_or_root(place.log_side()));
+    const auto layout = Layout::of_homes(home, log_home);
+    const auto present = ZABD_TRY(generations_in(files, layout));
+    if (present.empty()) return std::nullopt;
+    ZABD_TRY(check_unlocked(layout));
+    const auto identity = read_identity(files, layout);
+    if (!identity && !is_damage(identity.error())) return std::unexpected(identity.error());
+    const auto newest = ZABD_TRY(newest_with_log(files, layout));
+    const auto state = salvage_hard_state(layout, newest);
+    if (!state && !is_damage(state.error())) return std::unexpected(state.error());
 
-    auto generation = newest_with_log(log);
-    auto found = read_hard_state(real_file_system(), own / "hard-state");
-    if (found && found->may_be_outdated && generation > found->newest.state.generation)
-        found = failure(ErrorKind::kCorrupt, (own / "hard-state").string() + ": corrupt: it is older than the log");
-    if (found) generation = found->newest.state.generation;
-    if (!generation)
-        for (const auto& directory : directories)
-            generation = std::max(generation, generation_of(directory.filename()));
-
-    SalvageableFiles salvaged{.checkpoint = own / generation_name(kCheckpointDirectory, generation.value_or(0)),
-                              .log = log / generation_name(kLogDirectory, generation.value_or(0))};
-    if (identity && *identity) salvaged.identity = **identity + generation.value_or(0);
-    if (found) salvaged.hard_state = found->newest.state;
-    if (!found) salvaged.hard_state = failure(ErrorKind::kCorrupt, found.error().where);
+    const auto generation = state ? state->generation : newest.value_or(*present.rbegin());
+    SalvageableFiles salvaged{
+        .checkpoint = layout.checkpoint(generation), .log = layout.log(generation), .hard_state = state};
+    if (const auto number = identity.value_or(std::nullopt))
+        salvaged.identity = Generations(files, layout, *number).log_options(generation).identity;
     return salvaged;
-}
-
-std::vector<DataPlace> quarantines_of(const DataPlace& place) {
-    auto names = real_file_system().list(place.root / "zabd").value_or(std::vector<std::string>());
-    std::erase_if(names, [](const std::string& name) { return !name.starts_with("quarantine-"); });
-    std::ranges::stable_sort(names, {}, &std::string::size);  // by number
-    std::vector<DataPlace> places;
-    for (auto name = names.rbegin(); name != names.rend(); ++name)
-        places.push_back({place.root / "zabd" / *name, place.log_root / "zabd" / *name});
-    return places;
 }
 
 }  // namespace zabd::storage

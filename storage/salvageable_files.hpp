@@ -2,11 +2,12 @@
 //
 // The place is a dataDir, or a directory that has log and checkpoint right in it, such as a quarantine.
 //
-// Errors    ErrorKind::kInUse if a server runs there; ErrorKind::kUnsupported for a later format.
+// Errors    ErrorKind::kInUse if a server runs there; ErrorKind::kUnsupported for a later format; those of the disk.
 #pragma once
 
 #include "base/hard_state.hpp"
 #include "base/result.hpp"
+#include "storage/layout.hpp"
 
 #include <cstdint>
 #include <filesystem>
@@ -14,11 +15,6 @@
 #include <vector>
 
 namespace zabd::storage {
-
-struct DataPlace {
-    std::filesystem::path root;
-    std::filesystem::path log_root;
-};
 
 struct SalvageableFiles {
     std::filesystem::path checkpoint;  // these two need not exist
@@ -28,8 +24,6 @@ struct SalvageableFiles {
 };
 
 /// nullopt: there is no log and no checkpoint.
-Result<std::optional<SalvageableFiles>> find_salvageable_files(const DataPlace& place);
-/// The quarantine directories of a dataDir, newest first.
-[[nodiscard]] std::vector<DataPlace> quarantines_of(const DataPlace& place);
+Result<std::optional<SalvageableFiles>> find_salvageable_files(const Layout& place);
 
 }  // namespace zabd::storage

@@ -1,4 +1,4 @@
-// Installs a snapshot: builds a new checkpoint and an empty log beside those in use, which then replace them.
+// Runs an Installer (installer.hpp) on a thread of its own.
 //
 // Use       put() the images of a whole state, the first ones with `begins`, then finish(). When `done` was called,
 //           start the new log and checkpoint, pass them what was kept for them, and retire() the old ones.
@@ -8,19 +8,16 @@
 //           starts.
 // Errors    If the disk is full, every step is retried each second, until it succeeds or drop() is called.
 //           Any other failed write or fsync stops the process.
-// Bounds    Images are written in batches of NewDirectory::kBatchBytes. The caller keeps queued_bytes() small.
+// Bounds    Images are written in batches of Draft::kBatchBytes. The caller keeps queued_bytes() small.
 //
-// - Whatever is to be appended to the log or put into the checkpoint after finish() belongs to the new ones, so the
-//   caller keeps it until `done`. Ignore callbacks of the old ones from finish() on.
-// - The new log and checkpoint are durable beside the old ones before one write of the hard state names their
-//   generation. After a crash before that write the old pair is valid, after it the new one. A start removes the
-//   directories of the other pair.
+// Whatever is to be appended to the log or put into the checkpoint after finish() belongs to the new ones, so the
+// caller keeps it until `done`. Ignore callbacks of the old ones from finish() on.
 #pragma once
 
 #include "base/ids.hpp"
 #include "base/state_images.hpp"
 #include "storage/checkpoint/checkpoint.hpp"
-#include "storage/data_dir.hpp"
+#include "storage/generations.hpp"
 #include "storage/hard_state_writer.hpp"
 #include "storage/log/log.hpp"
 
@@ -32,11 +29,16 @@
 
 namespace zabd::storage {
 
-struct SnapshotInstallerOptions {
-    LogOptions log{};  // without directory, identity and files, which come from the data directory
-    CheckpointTriggers checkpoint{};
-    std::uint64_t generation = 0;  // of the log and checkpoint in use
+/// Gives the parts of an open generation their threads, which are not started yet.
+struct GenerationThreads {
+    Generations generations;
+    CheckpointTriggers triggers;
     FileWatch& watch;
+
+    /// `store` holds the state at `zxid`.
+    [[nodiscard]] std::unique_ptr<Checkpoint> checkpoint(Generation generation, std::unique_ptr<CheckpointStore> store,
+                                                         Zxid zxid) const;
+    [[nodiscard]] std::unique_ptr<Log> log(Generation generation, std::unique_ptr<LogSegments> segments) const;
 };
 
 /// The new log and checkpoint, not started yet.
@@ -48,8 +50,8 @@ struct Installed {
 
 class SnapshotInstaller {
 public:
-    /// `directory` and `hard_state` must outlive the installer.
-    SnapshotInstaller(const DataDir& directory, HardStateWriter& hard_state, const SnapshotInstallerOptions& options);
+    /// `hard_state` and the watch must outlive the installer.
+    SnapshotInstaller(const GenerationThreads& threads, Generation valid, HardStateWriter& hard_state);
     ~SnapshotInstaller();
     SnapshotInstaller(const SnapshotInstaller&) = delete;
     SnapshotInstaller& operator=(const SnapshotInstaller&) = delete;

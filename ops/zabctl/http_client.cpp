@@ -11,6 +11,7 @@
 #include "ops/local_token.hpp"
 #include "ops/zabctl/command_failure.hpp"
 #include "ops/zabctl/context.hpp"
+#include "storage/layout.hpp"
 
 #include <boost/asio/connect.hpp>
 #include <boost/asio/error.hpp>
@@ -71,7 +72,7 @@ std::string local_token(const HttpEndpoint& endpoint, const std::string& ip_addr
     // If the named server is down or behind a tunnel, another one may have its HTTP port here.
     if (!client_port || (endpoint.client_port && endpoint.client_port != client_port)) return {};
     std::string token;
-    std::ifstream(std::filesystem::path(directory) / ops::kLocalTokenFile) >> token;
+    std::ifstream(storage::Layout(directory).file(storage::SideFile::kOperatorToken)) >> token;
     return token;
 }
 

@@ -2,19 +2,14 @@
 
 #include "server/system/process.hpp"
 #include "server/system/server_log.hpp"
+#include "storage/layout.hpp"
 
 #include <fstream>
 #include <utility>
 
 namespace zabd::admin {
-namespace {
-
-constexpr auto kLastBackupFile = "zabd/last-backup";
-
-}  // namespace
-
 boost::asio::awaitable<void> record_backup(DataJobs& jobs, std::filesystem::path data_dir) {
-    const auto path = data_dir / kLastBackupFile;
+    const auto path = storage::Layout(data_dir).file(storage::SideFile::kLastBackup);
     const auto write = [path] {
         std::ofstream file(path);
         file << std::to_underlying(server::wall_now()) << '\n' << std::flush;
@@ -25,7 +20,7 @@ boost::asio::awaitable<void> record_backup(DataJobs& jobs, std::filesystem::path
 }
 
 WallTime last_backup(const std::filesystem::path& data_dir) {
-    std::ifstream file(data_dir / kLastBackupFile);
+    std::ifstream file(storage::Layout(data_dir).file(storage::SideFile::kLastBackup));
     std::int64_t ms = 0;
     return file >> ms ? WallTime{ms} : WallTime{};
 }

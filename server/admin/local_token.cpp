@@ -45,7 +45,7 @@ Result<std::string> create_private_token(const std::filesystem::path& file) {
 
 std::filesystem::path local_token_file(const server::Config& config) {
     if (!config.admin.local_token) return {};
-    return std::filesystem::absolute(config.data_dir / ops::kLocalTokenFile);
+    return std::filesystem::absolute(config.layout().file(storage::SideFile::kOperatorToken));
 }
 
 server::Config with_local_token(server::Config config) {

@@ -15,6 +15,7 @@
 #include "net/tls/options.hpp"
 #include "server/config/server_list.hpp"
 #include "storage/checkpoint/writer.hpp"
+#include "storage/layout.hpp"
 #include "storage/log/log.hpp"
 
 #include <array>
@@ -202,6 +203,7 @@ struct Config {
     std::vector<std::string> warnings;      // to log after the log is set up
     std::vector<PortProblem> closed_ports;  // that the file names, but whose keys are incomplete
 
+    [[nodiscard]] storage::Layout layout() const { return storage::Layout(data_dir, log_dir); }
     [[nodiscard]] bool serves_tls() const { return client_tls_ready.value_or(secure_port || net.tls_on_plain_port); }
     [[nodiscard]] bool serves_only_tls() const { return !has_plain_port; }
     /// Whether members of this version come from a reconfig, and not from the first leader's file.

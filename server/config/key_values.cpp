@@ -7,6 +7,7 @@
 #include "base/suggestions.hpp"
 #include "base/system/text_file.hpp"
 #include "server/config/mistakes.hpp"
+#include "storage/layout.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -154,7 +155,7 @@ KeyValue as_data_directory(std::filesystem::path& field, const char* remedy) {
         std::error_code ignored;
         const auto whole = std::filesystem::absolute(value, ignored);
         const bool mistaken = value.contains(" #") || !likely_mistake(value, false).empty();
-        if (mistaken && exists(whole / "zabd", ignored))
+        if (mistaken && exists(storage::Layout(whole).home(), ignored))
             return warning("has put the data into " + printable(shell_word(whole.string())) +
                            ". Stop the server and move that directory before you correct the line");
         if (value.starts_with('/') || value.starts_with('.')) return accepted();

@@ -1,6 +1,7 @@
 #include "server/config/mistakes.hpp"
 
 #include "base/properties.hpp"
+#include "storage/layout.hpp"
 
 #include <cctype>
 #include <cstdlib>
@@ -45,8 +46,8 @@ std::optional<std::filesystem::path> data_directory_meant(std::string_view writt
             if (meant.starts_with(name)) meant.replace(0, name.size() - 1, home);
     std::error_code ignored;
     if (std::filesystem::exists(written, ignored)) return std::nullopt;
-    for (const auto* files : {"/zabd", "/version-2"})
-        if (std::filesystem::is_directory(meant + files, ignored)) return meant;
+    for (const auto& files : {storage::Layout(meant).home(), std::filesystem::path(meant) / "version-2"})
+        if (std::filesystem::is_directory(files, ignored)) return meant;
     return std::nullopt;
 }
 

@@ -73,7 +73,7 @@ Result<void> check_stored_members(const Config& config, std::string_view stored)
     if (conflict == zab::MembersConflict::kNone) return {};
     return failure(ErrorKind::kBadConfig,
                    fmt::format("{}: {}. To overrule the stored members, stop all servers and delete this file on each",
-                               (config.data_dir / "zabd" / "members").string(), conflict_text(conflict, recorded)));
+                               config.layout().members().string(), conflict_text(conflict, recorded)));
 }
 
 }  // namespace zabd::server

@@ -32,8 +32,8 @@ public:
     explicit Export(const ExportOptions& options) : options_(options) {}
 
     Result<ExportReport> run() {
-        std::error_code error;
-        if (!fs::exists(options_.from / "zabd" / "format", error)) {
+        const bool formatted = ZABD_TRY(storage::real_file_system().exists(storage::Layout(options_.from).format()));
+        if (!formatted) {
             return failure(ErrorKind::kBadConfig,
                            options_.from.string() + ": is not a dataDir of zabd: the file zabd/format is missing");
         }
@@ -66,7 +66,7 @@ private:
 
     Result<void> begin() {
         ZABD_TRY(storage::prepare_empty_directory(options_.to));
-        unfinished_ = options_.to / storage::kUnfinishedDirectory;
+        unfinished_ = storage::Layout(options_.to).unfinished().root();
         return {};
     }
 

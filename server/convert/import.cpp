@@ -262,7 +262,7 @@ private:
 }  // namespace
 
 Result<ImportReport> import_zookeeper(const ImportOptions& options) {
-    auto target = storage::NewDirectory::begin(options.to);
+    auto target = storage::NewDirectory::begin(storage::Layout(options.to));
     if (!target) return std::unexpected(target.error());
     return import_zookeeper(options, [&] { return std::move(target); });
 }

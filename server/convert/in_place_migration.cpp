@@ -2,7 +2,7 @@
 
 #include "base/properties.hpp"
 #include "base/system/text_file.hpp"
-#include "storage/data_dir.hpp"
+#include "storage/contents.hpp"
 #include "storage/disk/crc32c.hpp"
 #include "storage/disk/file.hpp"
 #include "storage/zookeeper/content.hpp"
@@ -76,9 +76,20 @@ std::optional<std::string> zookeeper_process(const fs::path& data_dir, const fs:
 
 constexpr std::string_view kMigrationTitle = "zabd/ continues these files of ZooKeeper:\n";
 
-bool is_there(const fs::path& path) {
-    std::error_code ignored;
-    return fs::exists(path, ignored);
+Result<bool> either_exists(const fs::path& one, const fs::path& other) {
+    const bool first = ZABD_TRY(storage::real_file_system().exists(one));
+    return first ? true : storage::real_file_system().exists(other);
+}
+
+/// Those of the two directories whose version-2 has data.
+Result<std::vector<fs::path>> roots_with_data(const MigrationOptions& options) {
+    std::vector<fs::path> roots;
+    for (const auto& root : std::set{options.data_dir, options.log_dir}) {
+        const bool has_data =
+            ZABD_TRY(storage::holds_data(storage::real_file_system(), root / storage::kZookeeperVersion));
+        if (has_data) roots.push_back(root);
+    }
+    return roots;
 }
 
 Result<std::uint32_t> checksum_of_file(const fs::path& path) {
@@ -94,8 +105,8 @@ Result<std::uint32_t> checksum_of_file(const fs::path& path) {
 /// ahead, nor times, which a copy changes.
 Result<std::vector<std::string>> zookeeper_files(const MigrationOptions& options) {
     std::vector<std::string> lines;
-    for (const auto& root : std::set{options.data_dir, options.log_dir}) {
-        if (!storage::holds_data(root / storage::kZookeeperVersion)) continue;
+    const auto roots = ZABD_TRY(roots_with_data(options));
+    for (const auto& root : roots) {
         const auto found = ZABD_TRY(storage::list_zookeeper_directory(root, {}));
         for (const auto& files : {found.snapshots, found.logs})
             for (const auto& file : files) lines.push_back(file.path.filename());
@@ -106,9 +117,11 @@ Result<std::vector<std::string>> zookeeper_files(const MigrationOptions& options
     return lines;
 }
 
-Result<std::string> read_migration_record(const fs::path& path) {
-    const auto file = ZABD_TRY(storage::real_file_system().open_to_read(path));
-    return storage::read_contents(*file);
+/// nullopt: there is none.
+Result<std::optional<std::string>> read_migration_record(const storage::Layout& layout) {
+    const bool there = ZABD_TRY(storage::real_file_system().exists(layout.migration_marker()));
+    if (!there) return std::nullopt;
+    return storage::read_file(storage::real_file_system(), layout.migration_marker());
 }
 
 std::unexpected<Error> two_states(const MigrationOptions& options, std::string_view why) {
@@ -122,30 +135,28 @@ std::unexpected<Error> two_states(const MigrationOptions& options, std::string_v
 
 Result<Migration> check_migration(const MigrationOptions& options) {
     // ZooKeeper 3.4 has an empty version-2 until its first write.
-    const bool may_run = is_there(options.data_dir / storage::kZookeeperVersion) ||
-                         is_there(options.log_dir / storage::kZookeeperVersion);
+    const bool may_run = ZABD_TRY(
+        either_exists(options.data_dir / storage::kZookeeperVersion, options.log_dir / storage::kZookeeperVersion));
     if (const auto process = may_run ? zookeeper_process(options.data_dir, options.log_dir) : std::nullopt) {
         return failure(ErrorKind::kInUse,
                        fmt::format("{}: ZooKeeper still runs on this directory, as process {}. Stop it first",
                                    options.data_dir.string(), *process));
     }
-    if (!storage::holds_data(options.data_dir / storage::kZookeeperVersion) &&
-        !storage::holds_data(options.log_dir / storage::kZookeeperVersion)) {
-        // An unfinished record is completed. Otherwise a version-2 that returns would replace what is written from now
-        // on.
-        return read_migration_record(options.data_dir / storage::kMigrationMarkerFile) == "" ? Migration::kDue
-                                                                                             : Migration::kNone;
-    }
-    const bool has_own = is_there(options.data_dir / "zabd/format") || is_there(options.data_dir / "zabd/hard-state");
-    if (!is_there(options.data_dir / storage::kMigrationMarkerFile)) {
+    const storage::Layout layout(options.data_dir, options.log_dir);
+    const auto roots = ZABD_TRY(roots_with_data(options));
+    const auto record = ZABD_TRY(read_migration_record(layout));
+    // An unfinished record is completed even without data. Otherwise a version-2 that returns would replace what is
+    // written from now on.
+    if (record && record->empty()) return Migration::kDue;
+    if (roots.empty()) return Migration::kNone;
+    const bool has_own = ZABD_TRY(either_exists(layout.format(), layout.hard_state()));
+    if (!record) {
         if (has_own) return two_states(options, "it is not known which are newer");
         return Migration::kDue;
     }
-    const auto record = ZABD_TRY(read_migration_record(options.data_dir / storage::kMigrationMarkerFile));
-    if (record.empty()) return Migration::kDue;
     const auto files = ZABD_TRY(zookeeper_files(options));
     for (const auto& line : files) {
-        if (record.contains("\n" + line + "\n")) continue;
+        if (record->contains("\n" + line + "\n")) continue;
         if (!has_own) return Migration::kDue;
         return two_states(options, "ZooKeeper has written " + line.substr(0, line.find(' ')) + " since the migration");
     }
@@ -154,18 +165,18 @@ Result<Migration> check_migration(const MigrationOptions& options) {
     return failure(ErrorKind::kUnsupported,
                    fmt::format("{}: zabd/ is missing, and ZooKeeper's files lack all that was written since the "
                                "migration. Put zabd/ back, or remove {} to migrate them again",
-                               options.data_dir.string(), storage::kMigrationMarkerFile));
+                               options.data_dir.string(), layout.migration_marker().filename().string()));
 }
 
 Result<std::optional<ImportReport>> migrate_in_place(const MigrationOptions& options) {
     const auto files = ZABD_TRY(zookeeper_files(options));
+    const storage::Layout layout(options.data_dir, options.log_dir);
     const auto record = [&](std::string_view text) {
-        return storage::replace_file(storage::real_file_system(), options.data_dir / storage::kMigrationMarkerFile,
-                                     text);
+        return storage::replace_file(storage::real_file_system(), layout.migration_marker(), text);
     };
     const auto open_target = [&]() -> Result<std::unique_ptr<storage::NewDirectory>> {
         ZABD_TRY(record(""));
-        return storage::NewDirectory::replace(options.data_dir, options.log_dir);
+        return storage::NewDirectory::replace(layout);
     };
     std::optional<ImportReport> report;
     if (!files.empty()) {

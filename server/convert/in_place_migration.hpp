@@ -1,7 +1,7 @@
 // In-place migration: when zabd starts on ZooKeeper's own data directory, it imports the state into zabd/, beside
 // version-2, which is not changed.
 //
-// The file storage::kMigrationMarkerFile is empty during the import, so that a crash leads to another import. Then it
+// storage::Layout::migration_marker() is empty during the import, so that a crash leads to another import. Then it
 // lists ZooKeeper's files, so that a later start notices if ZooKeeper has written since.
 //
 // Errors    ErrorKind::kInUse while ZooKeeper runs; ErrorKind::kUnsupported if both kinds of data are there, and zabd's

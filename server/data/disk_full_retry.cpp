@@ -2,6 +2,7 @@
 
 #include "server/system/held_signals.hpp"
 #include "server/system/server_log.hpp"
+#include "storage/disk/file.hpp"
 
 #include <fmt/format.h>
 
@@ -15,8 +16,7 @@ Result<void> DiskFullRetry::run(std::string_view purpose, const std::function<Re
     using std::chrono::steady_clock;
     constexpr milliseconds kPauseMin{1000};
     constexpr int kPausePerAttempt = 4;
-    std::error_code ignored;
-    const bool waits = config_.ensemble || std::filesystem::exists(config_.data_dir / "zabd" / "format", ignored);
+    const bool waits = config_.ensemble || storage::real_file_system().exists(config_.layout().format()).value_or(true);
     auto began = steady_clock::now();
     auto done = attempt();
     const auto full = [&] { return !done && done.error().code == ErrorKind::kNoSpace; };

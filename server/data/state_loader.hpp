@@ -12,7 +12,7 @@
 #include "server/convert/large_nodes.hpp"
 #include "server/data/restore.hpp"
 #include "storage/preload.hpp"
-#include "storage/storage.hpp"
+#include "storage/recovery.hpp"
 
 #include <memory>
 

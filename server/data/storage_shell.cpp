@@ -44,13 +44,15 @@ void log_rewrites(storage::RewriteStats& logged, const storage::RewriteStats& no
 Result<void> check_directories(const Config& config) {
     if (config.create_directories) return {};
     for (const auto& directory : {config.data_dir, config.log_dir}) {
-        std::error_code error;
-        if (std::filesystem::is_directory(directory, error)) continue;
+        const auto kind = ZABD_TRY(storage::real_file_system().kind_of(directory));
+        if (kind == storage::EntryKind::kDirectory) continue;
         return failure(ErrorKind::kIo,
                        directory.string() + ": is not a directory. Create it, or remove datadir.autocreate=false");
     }
     return {};
 }
+
+void log_storage_change(const std::string& line) { log_info("{}", line); }
 
 std::string advice_while_running(const Config& config) {
     if (!votes_alone(config)) return "This member needs the state of the others";
@@ -102,7 +104,8 @@ Result<void> StorageShell::open(const RecoveryCallbacks& callbacks, const storag
          .log_root = config_.log_dir,
          .log = log_options,
          .checkpoint = triggers,
-         .member = config_.ensemble.has_value()},
+         .member = config_.ensemble.has_value(),
+         .report = log_storage_change},
         {.state = loader->visitor(), .on_state = on_state, .on_record = on_record, .preloaded = preloaded}));
     if (loader) pass_state();
     storage_ = std::move(opened);
@@ -116,7 +119,7 @@ void StorageShell::start() {
     sequencer_.start({.log_begin = storage_.log_found.zxid_begin,
                       .logged = storage_.log_found.zxid_last,
                       .checkpointed = storage_.checkpoint_found.zxid});
-    const auto directory = storage_.directory->checkpoint_directory(storage_.hard_state_found.generation);
+    const auto directory = storage_.directory->layout().checkpoint(storage_.hard_state_found.generation);
     checkpoint_at_ = written_at(directory / "data.mdb");
     start_log_and_checkpoint();
     watch().start();
@@ -317,7 +320,7 @@ void StorageShell::on_tick() {
 }
 
 void StorageShell::warn_of_fast_syncs() const {
-    const auto directory = storage_.directory->log_directory(storage_.hard_state_found.generation);
+    const auto directory = storage_.directory->layout().log(storage_.hard_state_found.generation);
     const auto took = storage::probe_sync(storage::real_file_system(), directory);
     if (!took) return log_warning("cannot measure how long an fsync of the log's disk takes: {}", took.error().where);
     if (*took >= storage::kSyncPlausibleMin) return;

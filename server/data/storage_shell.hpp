@@ -17,8 +17,8 @@
 #include "server/feed/core_feed.hpp"
 #include "server/feed/server_stats.hpp"
 #include "server/policy/storage_sequencer.hpp"
+#include "storage/format_file.hpp"
 #include "storage/log/commit_delay.hpp"
-#include "storage/repair.hpp"
 #include "storage/storage.hpp"
 
 #include <chrono>
@@ -31,6 +31,9 @@ namespace zabd::server {
 
 /// ErrorKind::kIo if a directory does not exist and datadir.autocreate forbids to create it.
 Result<void> check_directories(const Config& config);
+
+/// The server's storage::Report.
+void log_storage_change(const std::string& line);
 
 /// Advice for corruption that a running server has found. Call it on the core thread, which may change the members in
 /// `config`.
@@ -107,7 +110,7 @@ public:
     [[nodiscard]] bool disk_is_full() const { return sequencer_.disk_full(); }
     /// It may not be durable yet.
     [[nodiscard]] const HardState& hard_state() const { return hard_state_; }
-    [[nodiscard]] storage::Metadata metadata() const { return {storage_.directory->identity(0), hard_state_}; }
+    [[nodiscard]] storage::Metadata metadata() const { return {storage_.directory->identity(), hard_state_}; }
     [[nodiscard]] storage::FileWatch& watch() const { return *storage_.watch; }
 
     /// Call it about every tick. Logs warnings about the disk, and removes log segments that are no longer needed.

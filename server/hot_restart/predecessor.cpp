@@ -96,11 +96,11 @@ private:
         ZABD_TRY(receive_grant());
         const auto began = std::chrono::steady_clock::now();
         auto loader = std::make_unique<StateLoader>(config_.net.frame_bytes_max);
-        auto files = storage::preload({config_.data_dir, config_.log_dir},
-                                      {.state = loader->visitor(),
-                                       .on_state = std::bind_front(&StateLoader::end_checkpoint, loader.get()),
-                                       .on_record = std::bind_front(&StateLoader::apply, loader.get()),
-                                       .check_cancelled = [this] { return check_lease(); }});
+        auto files =
+            storage::preload(config_.layout(), {.state = loader->visitor(),
+                                                .on_state = std::bind_front(&StateLoader::end_checkpoint, loader.get()),
+                                                .on_record = std::bind_front(&StateLoader::apply, loader.get()),
+                                                .check_cancelled = [this] { return check_lease(); }});
         if (!files) return std::unexpected(files.error());
         log_info("preloaded zxid={} checkpoint_zxid={} took_ms={}", hex(loader->zxid()), hex(files->checkpoint.zxid),
                  (std::chrono::steady_clock::now() - began) / milliseconds{1});

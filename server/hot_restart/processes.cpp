@@ -155,7 +155,7 @@ Result<void> become_script_user(const fs::path& file, const Overrides& overrides
     const auto server = storage::lock_holder(data_dir).value_or(0);
     ZABD_TRY(become_user_of(server));
     // The server's user can write any process id into the lock, also one of another user.
-    if (struct stat lock{}; ::geteuid() != 0 && (::lstat((data_dir / "zabd/lock").c_str(), &lock) != 0 ||
+    if (struct stat lock{}; ::geteuid() != 0 && (::lstat(storage::Layout(data_dir).lock().c_str(), &lock) != 0 ||
                                                  (lock.st_uid != 0 && lock.st_uid != ::geteuid())))
         return failure(ErrorKind::kBadConfig,
                        printable(data_dir.string()) +

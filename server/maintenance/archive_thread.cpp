@@ -125,7 +125,9 @@ Instant archive_clock() { return instant_of(std::chrono::steady_clock::now()); }
 
 }  // namespace
 
-std::filesystem::path archive_position_file(const Config& config) { return config.data_dir / "zabd/archive-position"; }
+std::filesystem::path archive_position_file(const Config& config) {
+    return config.layout().file(storage::SideFile::kArchivePosition);
+}
 
 ArchiveThread::ArchiveThread(const Config& config, DataAccess& access)
     : config_(config),
@@ -159,7 +161,8 @@ void ArchiveThread::request_stop() {
 backup::ArchiverOptions ArchiveThread::options() {
     const auto& keys = config_.backup;
     const bool keeps_files = !keys.archive_directory.empty();
-    const auto directory = keeps_files ? keys.archive_directory : config_.data_dir / "zabd" / "archive-outbox";
+    const auto directory =
+        keeps_files ? keys.archive_directory : config_.layout().file(storage::SideFile::kArchiveOutbox);
     const auto deliver = [this, directory](const backup::Name& name) -> Result<void> {
         return run_archive_command(config_.backup.archive_command, directory / name.text(), access_.stopping());
     };

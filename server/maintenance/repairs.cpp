@@ -2,8 +2,10 @@
 
 #include "base/text.hpp"
 #include "server/config/stored_members.hpp"
+#include "server/data/storage_shell.hpp"
 #include "server/maintenance/stored_state.hpp"
 #include "server/system/server_log.hpp"
+#include "storage/data_dir.hpp"
 #include "storage/disk/file_watch.hpp"
 
 #include <fmt/format.h>
@@ -28,7 +30,23 @@ std::string advice_for(const zab::Findings& found, const Config& config) {
                        member.string());
 }
 
+/// Corruption is a finding, and gives an empty value. After any other error nothing is known.
+template <class T>
+Result<T> unless_corrupt(Result<T> read) {
+    if (!read && read.error().code == ErrorKind::kCorrupt) return T{};
+    return read;
+}
+
 }  // namespace
+
+std::optional<storage::IntactHistory> history_in_memory(const core::Core& core, bool votes_alone) {
+    auto tail = core.inspect().unapplied_records();
+    if (!tail && votes_alone && core.inspect().status().serving)
+        tail.emplace();  // it has acknowledged only what it has applied
+    if (!tail) return std::nullopt;
+    return storage::IntactHistory{[&core](const auto& visit) { core.inspect().for_each_images(visit); },
+                                  core.inspect().zxid_applied(), std::move(*tail)};
+}
 
 void Repairs::note(zab::Fault fault, std::string why) {
     if (fault_) return;
@@ -47,20 +65,20 @@ void Repairs::note(const core::DistrustData& verdict, bool fits_twice) {
 Result<void> Repairs::execute(const Config& config, const std::optional<Memory>& memory) {
     if (!fault_) return {};
     if (std::exchange(tree_diverged_, false))
-        diverged_state_ = read_stored_state({config.data_dir, config.log_dir}).value_or(StoredState{}).state;
+        diverged_state_ = read_stored_state(config.layout()).value_or(StoredState{}).state;
     // A cleanup job that is still running would delete the new files too.
     if (fault_ == zab::Fault::kRemoved)
-        storage::wait_for_quiescence({config.data_dir / "zabd", config.log_dir / "zabd"});
+        storage::wait_for_quiescence({config.layout().home(), config.layout().log_home()});
     auto done = memory ? from_memory(config, *memory) : from_files(config);
     if (done) fault_.reset();
     return done;
 }
 
 Result<void> Repairs::from_files(const Config& config) {
-    const storage::DataPlace place{config.data_dir, config.log_dir};
-    const auto metadata = storage::read_metadata(place).value_or(std::nullopt);
+    const auto metadata = ZABD_TRY(unless_corrupt(read_closed_metadata(config.layout())));
     const bool alone = votes_alone(config, metadata ? metadata->hard_state.members : "");
-    const auto stored = alone ? read_stored_state(place).value_or(StoredState{}) : StoredState{};  // it takes long
+    StoredState stored;
+    if (alone) stored = ZABD_TRY(unless_corrupt(read_stored_state(config.layout())));  // it takes long
     const bool intact = stored.has_history() && stored.fits_format && stored.losses.empty();
     return act_on(
         {.copy = intact ? zab::IntactCopy::kInFiles : zab::IntactCopy::kNone,
@@ -71,15 +89,10 @@ Result<void> Repairs::from_files(const Config& config) {
 }
 
 Result<void> Repairs::from_memory(const Config& config, const Memory& memory) {
-    const auto& core = memory.core;
     const bool alone = votes_alone(config);
-    auto tail = core.inspect().unapplied_records();
-    if (!tail && alone && core.inspect().status().serving)
-        tail.emplace();  // it has acknowledged only what it has applied
-    return act_on({.copy = tail ? zab::IntactCopy::kInMemory : zab::IntactCopy::kNone, .votes_alone = alone}, config,
-                  memory.metadata,
-                  {[&](const auto& visit) { core.inspect().for_each_images(visit); }, core.inspect().zxid_applied(),
-                   tail ? std::span<const LogRecord>(*tail) : std::span<const LogRecord>()});
+    const auto history = history_in_memory(memory.core, alone);
+    return act_on({.copy = history ? zab::IntactCopy::kInMemory : zab::IntactCopy::kNone, .votes_alone = alone}, config,
+                  memory.metadata, history.value_or(storage::IntactHistory{}));
 }
 
 Result<void> Repairs::act_on(zab::Findings found, const Config& config, storage::Metadata metadata,
@@ -92,7 +105,10 @@ Result<void> Repairs::act_on(zab::Findings found, const Config& config, storage:
     const auto why = why_ + (found.fault == zab::Fault::kCorrupt ? kLiveCopyHint : "");
     if (repair == kRefuse)
         return failure(ErrorKind::kCorrupt, why + " Nothing was changed. " + advice_for(found, config));
-    const auto former = storage::replace_generation({config.data_dir, config.log_dir}, std::move(metadata),
+    const auto directory = ZABD_TRY(storage::DataDir::reclaim(config.layout(), metadata.identity));
+    const storage::Generations generations(storage::real_file_system(), directory->layout(), metadata.identity,
+                                           {.report = log_storage_change});
+    const auto former = storage::replace_generation(generations, std::move(metadata.hard_state),
                                                     repair == kRewrite ? std::optional(history) : std::nullopt);
     if (!former)
         return failure(former.error().code == ErrorKind::kCorrupt ? ErrorKind::kIo : former.error().code,

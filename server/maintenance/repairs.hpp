@@ -13,6 +13,9 @@
 
 namespace zabd::server {
 
+/// Everything that the server has acknowledged. It refers to `core`. nullopt: some of it is only in the log.
+[[nodiscard]] std::optional<storage::IntactHistory> history_in_memory(const core::Core& core, bool votes_alone);
+
 class Repairs {
 public:
     /// The in-memory state of a server that has closed its data.

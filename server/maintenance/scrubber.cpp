@@ -84,9 +84,9 @@ void log_diverged_nodes(const core::ImportedState& former, DataAccess& access) {
 }
 
 /// So that the disk is read, and not the page cache. Not lock.mdb: closing it would release LMDB's locks.
-void drop_cached_pages(const std::filesystem::path& root) {
+void drop_cached_pages(const std::filesystem::path& home) {
     std::error_code error;
-    for (std::filesystem::recursive_directory_iterator entry(root / "zabd", error), end; !error && entry != end;
+    for (std::filesystem::recursive_directory_iterator entry(home, error), end; !error && entry != end;
          entry.increment(error)) {
         if (entry->path().extension() != ".log" && entry->path().filename() != "data.mdb") continue;
         if (const auto file = storage::real_file_system().open_to_read(entry->path())) (*file)->drop_cache();
@@ -146,7 +146,7 @@ void Scrubber::report(const Result<void>& outcome) {
 Result<void> Scrubber::read_all() {
     const auto source = access_.source(config_.backup.scrub_mebibytes_per_second);
     source->keep_log_after(kZxidUnknown);  // what is discarded need not be checked
-    for (const auto& root : {config_.data_dir, config_.log_dir}) drop_cached_pages(root);
+    for (const auto& side : config_.layout().sides()) drop_cached_pages(side.home());
     ZABD_TRY(scrub_checkpoint(*source));
     return read_log(*source);
 }

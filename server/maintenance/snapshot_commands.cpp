@@ -1,6 +1,7 @@
 #include "server/maintenance/snapshot_commands.hpp"
 
 #include "base/text.hpp"
+#include "server/data/storage_shell.hpp"
 #include "server/system/allocator.hpp"
 #include "server/system/process.hpp"
 #include "server/system/server_log.hpp"
@@ -34,14 +35,17 @@ Result<std::unique_ptr<core::ImportedState>> state_of_snapshot(const SnapshotUpl
                    "the body is not a complete, uncompressed snapshot of ZooKeeper: " + state.error().where);
 }
 
-std::filesystem::path restore_note(const Config& config) { return config.data_dir / "zabd" / "restored"; }
+std::filesystem::path restore_note(const Config& config) {
+    return config.layout().file(storage::SideFile::kRestoreNote);
+}
 
 /// Notes that this member has had its restore command for the ensemble. False: it had it before.
 Result<bool> note_restore(const Config& config, std::uint64_t ensemble) {
     auto& files = storage::real_file_system();
     const auto path = restore_note(config);
-    const auto file = files.open_to_read(path);
-    if (file && storage::read_contents(**file).value_or("") == hex(ensemble)) return false;
+    const bool noted = ZABD_TRY(files.exists(path));
+    const auto former = ZABD_TRY(noted ? storage::read_file(files, path) : "");
+    if (former == hex(ensemble)) return false;
     ZABD_TRY(storage::replace_file(files, path, hex(ensemble)));
     return true;
 }
@@ -56,7 +60,7 @@ Result<bool> has_joined_restored(const Config& config, const HardState& own, con
 }
 
 Result<void> replace_data(const Config& config, const backup::NewHistory& history) {
-    const auto directory = ZABD_TRY(storage::NewDirectory::replace(config.data_dir, config.log_dir));
+    const auto directory = ZABD_TRY(storage::NewDirectory::replace(config.layout(), log_storage_change));
     directory->keep_members();
     const auto ensemble = history.marks().ensemble;
     const bool joined_meanwhile = directory->ensemble() == ensemble;

@@ -4,7 +4,9 @@
 #include "server/data/restore.hpp"
 #include "storage/backup/file_reader.hpp"
 #include "storage/checkpoint/salvage.hpp"
+#include "storage/data_dir.hpp"
 #include "storage/log/salvage.hpp"
+#include "storage/repair.hpp"
 
 #include <fmt/format.h>
 
@@ -100,7 +102,7 @@ bool StoredState::has_history() const {
     return kept && state->zxid() >= hard_state->fuzzy_until;
 }
 
-Result<StoredState> read_stored_state(const storage::DataPlace& place) {
+Result<StoredState> read_stored_state(const storage::Layout& place) {
     const auto found = ZABD_TRY(storage::find_salvageable_files(place));
     if (!found) return StoredState{};
     const auto& remains = *found;
@@ -128,6 +130,11 @@ Result<StoredState> read_stored_state(const storage::DataPlace& place) {
     ZABD_TRY(replay(log, *stored.state));
     if (auto loss = loss_of_log(log, stored.state->zxid()); !loss.empty()) stored.losses.push_back(std::move(loss));
     return stored;
+}
+
+Result<std::optional<storage::Metadata>> read_closed_metadata(const storage::Layout& place) {
+    const auto layout = ZABD_TRY(storage::check_data_dir(place));
+    return storage::read_metadata(storage::real_file_system(), layout);
 }
 
 }  // namespace zabd::server

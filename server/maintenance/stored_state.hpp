@@ -9,6 +9,7 @@
 #pragma once
 
 #include "core/imported_state.hpp"
+#include "storage/format_file.hpp"
 #include "storage/salvageable_files.hpp"
 
 #include <memory>
@@ -29,6 +30,9 @@ struct StoredState {
     [[nodiscard]] bool has_history() const;
 };
 
-Result<StoredState> read_stored_state(const storage::DataPlace& place);
+Result<StoredState> read_stored_state(const storage::Layout& place);
+
+/// As storage::read_metadata(), but also fails if this process could not open the directory.
+Result<std::optional<storage::Metadata>> read_closed_metadata(const storage::Layout& place);
 
 }  // namespace zabd::server

@@ -42,8 +42,7 @@ int print_report(const auto& report) {
 Result<server::ExportReport> export_with_salvage(const server::ExportOptions& options) {
     auto report = server::export_zookeeper(options);
     if (report || report.error().code == ErrorKind::kInUse || report.error().code == ErrorKind::kNoSpace) return report;
-    const auto stored =
-        server::read_stored_state({options.from, options.log_from.empty() ? options.from : options.log_from});
+    const auto stored = server::read_stored_state(storage::Layout(options.from, options.log_from));
     if (!stored || !stored->has_history()) return report;
     if (!stored->losses.empty() && report.error().code == ErrorKind::kBadConfig && stored->hard_state) return report;
     if (!stored->losses.empty())

@@ -4,7 +4,7 @@
 #include "server/config/config.hpp"
 #include "server/convert/in_place_migration.hpp"
 #include "storage/backup/new_history.hpp"
-#include "storage/repair.hpp"
+#include "storage/contents.hpp"
 #include "wire/ensemble_key.hpp"
 #include "zab/branches.hpp"
 #include "zab/ensemble_id.hpp"
@@ -18,15 +18,10 @@ namespace {
 
 namespace fs = std::filesystem;
 
-Result<storage::DataPlace> place_of(const std::string& member) {
-    if (std::error_code ignored; !fs::is_regular_file(member, ignored)) return storage::DataPlace{member, member};
+Result<storage::Layout> place_of(const std::string& member) {
+    if (std::error_code ignored; !fs::is_regular_file(member, ignored)) return storage::Layout(member);
     const auto config = ZABD_TRY(server::read_config(member));
-    return storage::DataPlace{config.data_dir, config.log_dir};
-}
-
-bool is_present(const fs::path& path) {
-    std::error_code ignored;
-    return fs::exists(path, ignored);
+    return config.layout();
 }
 
 HardState hard_state_of(const server::StoredState& stored) { return stored.hard_state.value_or(HardState{}); }
@@ -62,8 +57,9 @@ Result<RecoveryCandidates> RecoveryCandidates::find(const std::vector<std::strin
                        "none of these directories has a history, so restore a backup instead\n" + candidates.findings_);
     for (const auto& target : more_targets) {
         const auto place = ZABD_TRY(place_of(target));
-        if (is_present(place.root / "zabd"))
-            return failure(ErrorKind::kBadConfig, place.root.string() + ": has data. Give it to --members instead");
+        const bool has_data = ZABD_TRY(storage::real_file_system().exists(place.home()));
+        if (has_data)
+            return failure(ErrorKind::kBadConfig, place.root().string() + ": has data. Give it to --members instead");
         candidates.targets_.push_back(place);
     }
     if (!more_targets.empty() || (!candidates.targets_.empty() && !candidates.irreplaceable_)) return candidates;
@@ -72,42 +68,44 @@ Result<RecoveryCandidates> RecoveryCandidates::find(const std::vector<std::strin
     return failure(why.code, why.where + ". Give an empty directory for the state with --to\n" + candidates.findings_);
 }
 
-void RecoveryCandidates::note(const storage::DataPlace& place, const std::string& finding) {
-    findings_ += fmt::format("{}: {}\n", place.root.string(), finding);
+void RecoveryCandidates::note(const storage::Layout& place, const std::string& finding) {
+    findings_ += fmt::format("{}: {}\n", place.root().string(), finding);
 }
 
-Result<void> RecoveryCandidates::add(const storage::DataPlace& place) {
+Result<void> RecoveryCandidates::add(const storage::Layout& place) {
     std::error_code error;
-    const auto is_same = [&](const fs::path& other) { return fs::equivalent(other, place.root, error); };
+    const auto is_same = [&](const fs::path& other) { return fs::equivalent(other, place.root(), error); };
     if (std::ranges::any_of(seen_, is_same)) {
         note(place, "given twice");
         return {};
     }
-    seen_.push_back(place.root);
-    const bool has_data = fs::exists(place.root / "zabd", error);
+    seen_.push_back(place.root());
+    const bool has_data = fs::exists(place.home(), error);
     if (error) {
         note(place, "not reachable: " + error.message());
         return {};
     }
-    const auto migration = ZABD_TRY(server::check_migration({place.root, place.log_root, true}));
+    const auto migration = ZABD_TRY(server::check_migration({place.root(), place.log_root(), true}));
     if (migration == server::Migration::kDue)
         return failure(ErrorKind::kBadConfig,
-                       place.root.string() +
+                       place.root().string() +
                            ": has data of ZooKeeper. Start zabd on it, which migrates them, stop it, and try again");
 
     auto stored = server::read_stored_state(place);
     if (!stored && stored.error().code != ErrorKind::kCorrupt) return std::unexpected(stored.error());
     if (stored && !stored->state && !has_data) {
-        const bool is_member = is_present(place.root / "myid");
+        const bool is_member = ZABD_TRY(storage::real_file_system().exists(place.root() / "myid"));
         note(place, is_member ? "empty" : "not reachable: there is neither zabd/ nor myid");
         if (is_member) targets_.push_back(place);
         return {};
     }
     if (!stored) note(place, "corrupt: " + stored.error().where);
     auto has_history = stored ? consider(place, std::move(*stored)) : false;
-    for (const auto& quarantine : storage::quarantines_of(place)) {
+    const auto quarantines = ZABD_TRY(storage::quarantines_in(storage::real_file_system(), place));
+    for (const auto& quarantine : quarantines) {
         if (!has_history || *has_history) break;
         auto aside = server::read_stored_state(quarantine);
+        if (!aside && aside.error().code == ErrorKind::kIo) return std::unexpected(aside.error());
         if (aside) has_history = consider(quarantine, std::move(*aside));
         if (!aside) note(quarantine, "corrupt: " + aside.error().where);
     }
@@ -117,14 +115,14 @@ Result<void> RecoveryCandidates::add(const storage::DataPlace& place) {
         return {};
     }
 
-    const auto replaceable = storage::read_metadata(place);
+    const auto replaceable = server::read_closed_metadata(place);
     if (replaceable) targets_.push_back(place);
     if (!replaceable) note(place, "is only read: " + replaceable.error().where);
     if (!replaceable && replaceable.error().code != ErrorKind::kIo) irreplaceable_ = replaceable.error();
     return {};
 }
 
-Result<bool> RecoveryCandidates::consider(const storage::DataPlace& place, server::StoredState stored) {
+Result<bool> RecoveryCandidates::consider(const storage::Layout& place, server::StoredState stored) {
     const auto hard = hard_state_of(stored);
     const auto zxid = stored.state ? stored.state->zxid() : Zxid{};
     epoch_highest_ = std::max({epoch_highest_, hard.accepted_epoch, zxid.epoch()});
@@ -138,7 +136,7 @@ Result<bool> RecoveryCandidates::consider(const storage::DataPlace& place, serve
                            .committed = hard.provisional ? Zxid{} : stored.checkpointed,
                            .tree_intact = stored.tree_intact,
                            .log_intact = stored.losses.empty()});
-    places_.push_back(place.root);
+    places_.push_back(place.root());
     const auto best = zab::best_recovery_source(candidates_);  // at each one, so that only two states are in memory
     if (!best) return failure(ErrorKind::kBadConfig, rivals_text(best.error(), candidates_, places_));
     const auto id = zab::lineage_of(hard, zxid).id;
@@ -149,14 +147,14 @@ Result<bool> RecoveryCandidates::consider(const storage::DataPlace& place, serve
     for (const auto& loss : stored.losses) findings_ += "    corrupt: " + loss + "\n";
     if (*best + 1 == candidates_.size()) {
         best_ = std::move(stored);
-        best_place_ = place.root;
+        best_place_ = place.root();
     }
     return true;
 }
 
 std::string RecoveryCandidates::plan() const {
     std::string targets;
-    for (const auto& target : targets_) targets += " " + target.root.string();
+    for (const auto& target : targets_) targets += " " + target.root().string();
     return fmt::format(
         "{}\nThe best is {}. These directories get its state, as a new history:{}\n{}"
         "- Writes after {} are lost, even if they were acknowledged.\n"
@@ -171,11 +169,10 @@ std::string RecoveryCandidates::plan() const {
 
 Result<std::string> RecoveryCandidates::recover() {
     std::vector<std::unique_ptr<storage::NewDirectory>> targets;  // all are locked before any is changed
-    for (const auto& [root, log_root] : targets_) {
+    for (const auto& place : targets_) {
         // No server starts on a directory that begin() has left unfinished. It refuses one with other files.
-        auto target = storage::NewDirectory::begin(root, log_root);
-        if (!target && target.error().code == ErrorKind::kBadConfig)
-            target = storage::NewDirectory::replace(root, log_root);
+        auto target = storage::NewDirectory::begin(place);
+        if (!target && target.error().code == ErrorKind::kBadConfig) target = storage::NewDirectory::replace(place);
         if (!target) return std::unexpected(target.error());
         targets.push_back(std::move(*target));
     }
@@ -191,7 +188,7 @@ Result<std::string> RecoveryCandidates::recover() {
     }
     if (const auto warning = history.warning(); !warning.empty()) report += "note: " + warning + "\n";
     report += backup::NewHistory::kLockAdvice;
-    if (alone) return report + "Start the server with " + targets_.front().root.string() + " as its dataDir.\n";
+    if (alone) return report + "Start the server with " + targets_.front().root().string() + " as its dataDir.\n";
     return report +
            "List the members that you have now in every zoo.cfg, as server.N lines without dynamicConfigFile.\n"
            "Start the recovered ones. Then start all others empty, with only myid in dataDir.\n"

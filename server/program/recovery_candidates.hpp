@@ -31,13 +31,13 @@ public:
 
 private:
     RecoveryCandidates() = default;
-    Result<void> add(const storage::DataPlace& place);
+    Result<void> add(const storage::Layout& place);
     /// Returns whether it has a history.
-    Result<bool> consider(const storage::DataPlace& place, server::StoredState stored);
-    void note(const storage::DataPlace& place, const std::string& finding);
+    Result<bool> consider(const storage::Layout& place, server::StoredState stored);
+    void note(const storage::Layout& place, const std::string& finding);
 
     std::vector<std::filesystem::path> seen_;
-    std::vector<storage::DataPlace> targets_;
+    std::vector<storage::Layout> targets_;
     std::optional<Error> irreplaceable_;  // the corruption of a directory that would otherwise be a target
     std::string findings_;
     std::vector<zab::RecoverySource> candidates_;

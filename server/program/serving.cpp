@@ -39,7 +39,7 @@ Result<void> migrate_zookeeper_data(const server::Config& config, const server::
         server::log_warning(
             "this member starts empty: ZooKeeper's files were migrated before, and are stale. To migrate them again, "
             "remove zabd/ and {}",
-            storage::kMigrationMarkerFile);
+            config.layout().migration_marker().filename().string());
     }
     if (migration != server::Migration::kDue) return {};
     if (client_port_is_used(config))

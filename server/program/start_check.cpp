@@ -9,6 +9,7 @@
 #include "server/data/storage_shell.hpp"
 #include "server/system/role_query.hpp"
 #include "storage/data_dir.hpp"
+#include "storage/format_file.hpp"
 #include "storage/hard_state.hpp"
 
 #include <fmt/format.h>
@@ -72,13 +73,11 @@ Result<void> check_data(const server::Config& config, std::vector<std::string>& 
                             ": holds files of Apache ZooKeeper (version-2), whose data zabd migrates in place");
         return {};
     }
-    auto usable =
-        migration ? storage::check_data_dir(config.data_dir, config.log_dir) : std::unexpected(migration.error());
-    if (!usable && usable.error().code != ErrorKind::kInUse) return usable;
+    auto usable = migration ? storage::check_data_dir(config.layout()) : std::unexpected(migration.error());
+    if (!usable && usable.error().code != ErrorKind::kInUse) return std::unexpected(usable.error());
     if (!usable) obstacles.push_back(std::move(usable.error().where));
-    const auto members = storage::read_stored_members(storage::real_file_system(), config.data_dir / "zabd");
-    if (!members && members.error().code == ErrorKind::kCorrupt) return std::unexpected(members.error());
-    return server::check_stored_members(config, members.value_or(""));
+    const auto members = ZABD_TRY(storage::read_stored_members(storage::real_file_system(), config.layout()));
+    return server::check_stored_members(config, members);
 }
 
 }  // namespace
@@ -90,12 +89,12 @@ Result<std::vector<server::PortProblem>> check_ports(const server::Config& confi
 
 server::Config current_config(const server::Config& config) {
     if (!config.core.zab.reconfig_enabled) return config;
-    const auto members = storage::read_stored_members(storage::real_file_system(), config.data_dir / "zabd");
+    const auto members = storage::read_stored_members(storage::real_file_system(), config.layout());
     return server::with_stored_members(config, members.value_or(""));
 }
 
 Result<void> check_mounts(const server::Config& config) {
-    auto mounted = storage::check_log_mounted(config.data_dir, config.log_dir);
+    auto mounted = storage::check_log_mounted(storage::real_file_system(), config.layout());
     if (!mounted)
         mounted.error().where += " Nothing was changed. If the disk is lost, start a member empty, or use zabd recover";
     return mounted;
@@ -114,7 +113,8 @@ std::string summary_text(const server::Config& config) {
     };
     for (const auto& [key, directory] : {std::pair("dataDir", config.data_dir), {"dataLogDir", config.log_dir}}) {
         std::error_code ignored;
-        const bool used = exists(directory / "zabd", ignored) || exists(directory / "version-2", ignored);
+        const bool used =
+            exists(storage::Layout(directory).home(), ignored) || exists(directory / "version-2", ignored);
         add(key, absolute(directory, ignored).lexically_normal().string() + (used ? "" : " (no data yet)"));
     }
     add("myid", config.ensemble ? std::to_string(std::to_underlying(config.ensemble->self)) : "none (standalone)");

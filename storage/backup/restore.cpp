@@ -27,12 +27,12 @@ Result<void> begin_directories(const RestoreOptions& options, NewDirectories& di
         const auto& log_root = options.log_to.empty() ? root : options.log_to[member];
         for (const auto& place : {root, log_root}) {
             std::error_code ignored;
-            const auto real =
-                std::filesystem::weakly_canonical(std::filesystem::absolute(place / "zabd", ignored), ignored);
+            const auto real = std::filesystem::weakly_canonical(
+                std::filesystem::absolute(storage::Layout(place).home(), ignored), ignored);
             if (members.emplace(real, member).first->second != member)
                 return failure(ErrorKind::kBadConfig, place.string() + ": is given for two members");
         }
-        auto directory = ZABD_TRY(storage::NewDirectory::begin(root, log_root));
+        auto directory = ZABD_TRY(storage::NewDirectory::begin(storage::Layout(root, log_root)));
         directories.push_back(std::move(directory));
     }
     return {};

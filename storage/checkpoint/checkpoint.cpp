@@ -355,17 +355,18 @@ private:
 
 }  // namespace
 
-Result<std::unique_ptr<Checkpoint>> Checkpoint::open(const CheckpointOptions& options, const CheckpointVisitor& visitor,
-                                                     CheckpointSummary& summary) {
+Result<std::unique_ptr<CheckpointStore>> Checkpoint::open_store(const CheckpointOptions& options,
+                                                                const CheckpointVisitor& visitor,
+                                                                CheckpointSummary& summary) {
     remove_spare_if_space_is_short(options.directory, options.rewrite.reserve_bytes);
-    const LmdbStoreOptions store_options{.directory = options.directory, .identity = options.identity};
-    auto store = ZABD_TRY(LmdbStore::open(store_options, visitor, summary));
-    return with_store(options, std::move(store), summary.zxid);
+    return LmdbStore::open({.directory = options.directory, .identity = options.identity}, visitor, summary);
 }
 
-std::unique_ptr<Checkpoint> Checkpoint::with_store(const CheckpointOptions& options, std::unique_ptr<LmdbStore> store,
-                                                   Zxid zxid) {
-    return std::make_unique<ThreadedCheckpoint>(options, std::move(store), zxid);
+std::unique_ptr<Checkpoint> Checkpoint::with_store(const CheckpointOptions& options,
+                                                   std::unique_ptr<CheckpointStore> store, Zxid zxid) {
+    std::unique_ptr<LmdbStore> lmdb(dynamic_cast<LmdbStore*>(store.release()));
+    ZABD_ASSERT(lmdb != nullptr);
+    return std::make_unique<ThreadedCheckpoint>(options, std::move(lmdb), zxid);
 }
 
 }  // namespace zabd::storage

@@ -4,7 +4,7 @@
 //           image of each node, and writes them in one atomic batch together with the zxid up to which they are
 //           complete. So the state on disk is always that of exactly one zxid.
 // Threads   put() and stop() from one thread (the core's). `on_progress` is called on the checkpoint's thread.
-// Errors    open() returns them. A commit that fails for any reason but a full disk or corruption stops the process.
+// Errors    A commit that fails for any reason but a full disk or corruption stops the process.
 // Format    The keys are node ids: a path may be longer than an LMDB key, and a forward scan meets parents before their
 //           children.
 //
@@ -43,7 +43,7 @@ struct CheckpointMeta;
 
 struct CheckpointOptions {
     std::filesystem::path directory;
-    std::uint64_t identity = 0;  // DataDir::identity(): distinguishes this checkpoint from that of another directory
+    std::uint64_t identity = 0;  // distinguishes this checkpoint from that of another directory
     CheckpointTriggers triggers{};
     RewriteOptions rewrite{};
     FileWatch* watch = nullptr;  // after its alarm the checkpoint counts as corrupt
@@ -118,16 +118,15 @@ public:
     virtual Result<bool> next(std::string& out, std::size_t bytes_about) = 0;
 };
 
-class LmdbStore;
-
 class Checkpoint {
 public:
     /// Opens the checkpoint and passes its content to `visitor`. Corruption gives ErrorKind::kCorrupt with the file.
-    static Result<std::unique_ptr<Checkpoint>> open(const CheckpointOptions& options, const CheckpointVisitor& visitor,
-                                                    CheckpointSummary& summary);
-    /// A checkpoint that writes into `store`, which holds the state at `zxid`.
-    static std::unique_ptr<Checkpoint> with_store(const CheckpointOptions& options, std::unique_ptr<LmdbStore> store,
-                                                  Zxid zxid);
+    static Result<std::unique_ptr<CheckpointStore>> open_store(const CheckpointOptions& options,
+                                                               const CheckpointVisitor& visitor,
+                                                               CheckpointSummary& summary);
+    /// A checkpoint that writes into `store`, which comes from open_store() and holds the state at `zxid`.
+    static std::unique_ptr<Checkpoint> with_store(const CheckpointOptions& options,
+                                                  std::unique_ptr<CheckpointStore> store, Zxid zxid);
     virtual ~Checkpoint() = default;
 
     /// Starts the thread. `on_progress` is called after every change of the progress.

@@ -116,7 +116,7 @@ private:
     std::optional<HugePage> aligned_;  // while the cache is bypassed
 };
 
-class PosixFileSystem final : public FileSystem {
+class PosixFileSystem final : public Volume {
 public:
     Result<std::unique_ptr<File>> open(const fs::path& path) override { return open_with(path, O_RDWR, 0); }
     Result<std::unique_ptr<File>> open_to_read(const fs::path& path) override { return open_with(path, O_RDONLY, 0); }
@@ -152,6 +152,41 @@ public:
         return names;
     }
 
+    Result<EntryKind> kind_of(const fs::path& path) override {
+        const auto is_missing = [] { return errno == ENOENT || errno == ENOTDIR; };
+        struct stat status{};
+        if (::stat(path.c_str(), &status) == 0)
+            return S_ISDIR(status.st_mode) ? EntryKind::kDirectory : EntryKind::kFile;
+        if (is_missing() && ::lstat(path.c_str(), &status) == 0) return EntryKind::kBrokenLink;
+        return is_missing() ? Result<EntryKind>(EntryKind::kMissing) : failed(path, "access");
+    }
+
+    Result<void> make_directory(const fs::path& path) override {
+        std::error_code error;
+        fs::create_directory(path, error);
+        if (error) return std::unexpected(system_error(error.value(), path, "create the directory"));
+        return {};
+    }
+
+    /// overlayfs cannot rename a directory of an image's layer, but it can rename the files.
+    Result<void> move_directory(const fs::path& from, const fs::path& to) override {
+        if (::rename(from.c_str(), to.c_str()) == 0) return {};
+        if (errno != EXDEV && errno != ENOTEMPTY && errno != EEXIST) return failed(from, "rename");
+        ZABD_TRY(make_directories(to));
+        const auto names = ZABD_TRY(list(from));
+        for (const auto& name : names) ZABD_TRY(rename(from / name, to / name));
+        ZABD_TRY(sync_directory(to));
+        if (::rmdir(from.c_str()) != 0) return failed(from, "remove");
+        return {};
+    }
+
+    Result<void> remove_tree(const fs::path& path) override {
+        std::error_code error;
+        fs::remove_all(path, error);
+        if (error) return std::unexpected(system_error(error.value(), path, "remove"));
+        return {};
+    }
+
 private:
     static Result<std::unique_ptr<File>> open_with(const fs::path& path, int flags, mode_t mode) {
         const int descriptor = ::open(path.c_str(), flags | O_CLOEXEC, mode);
@@ -162,7 +197,26 @@ private:
 
 }  // namespace
 
-FileSystem& real_file_system() {
+Result<bool> Volume::exists(const fs::path& path) {
+    const auto kind = ZABD_TRY(kind_of(path));
+    return kind != EntryKind::kMissing;
+}
+
+Result<std::vector<std::string>> Volume::list_if_present(const fs::path& directory) {
+    const auto kind = ZABD_TRY(kind_of(directory));
+    return kind == EntryKind::kMissing || kind == EntryKind::kFile ? std::vector<std::string>() : list(directory);
+}
+
+Result<void> Volume::make_directories(const fs::path& path) {
+    const auto kind = ZABD_TRY(kind_of(path));
+    if (kind == EntryKind::kDirectory) return {};
+    const auto parent = path.has_parent_path() ? path.parent_path() : fs::path(".");
+    ZABD_TRY(make_directories(parent));
+    ZABD_TRY(make_directory(path));
+    return sync_directory(parent);
+}
+
+Volume& real_file_system() {
     static PosixFileSystem files;
     return files;
 }
@@ -173,6 +227,11 @@ Result<std::string> read_contents(File& file, std::string buffer) {
     const auto read = ZABD_TRY(file.read_at(0, buffer));
     buffer.resize(read);
     return buffer;
+}
+
+Result<std::string> read_file(FileSystem& files, const fs::path& path) {
+    const auto file = ZABD_TRY(files.open_to_read(path));
+    return read_contents(*file);
 }
 
 bool write_back_range(int descriptor, std::uint64_t offset, std::uint64_t bytes) {

@@ -68,10 +68,33 @@ public:
     virtual Result<std::vector<std::string>> list(const std::filesystem::path& directory) = 0;
 };
 
-FileSystem& real_file_system();
+enum class EntryKind : std::uint8_t { kMissing, kFile, kDirectory, kBrokenLink };
+
+/// A file system with its directories. An error of a question is no answer: it never means that something is missing.
+class Volume : public FileSystem {
+public:
+    /// Follows symbolic links.
+    virtual Result<EntryKind> kind_of(const std::filesystem::path& path) = 0;
+    virtual Result<void> make_directory(const std::filesystem::path& path) = 0;
+    /// May move one file after the other. If that is interrupted, the next call moves the rest.
+    virtual Result<void> move_directory(const std::filesystem::path& from, const std::filesystem::path& to) = 0;
+    /// Follows no symbolic link.
+    virtual Result<void> remove_tree(const std::filesystem::path& path) = 0;
+
+    /// True also for a broken link, whose target may be on a disk that is not mounted.
+    Result<bool> exists(const std::filesystem::path& path);
+    /// As list(), but empty if there is no such directory.
+    Result<std::vector<std::string>> list_if_present(const std::filesystem::path& directory);
+    /// Creates the directory and its parents, as far as they are missing. Each new entry is durable.
+    Result<void> make_directories(const std::filesystem::path& path);
+};
+
+Volume& real_file_system();
 
 /// Uses the memory of `buffer`.
 Result<std::string> read_contents(File& file, std::string buffer = {});
+
+Result<std::string> read_file(FileSystem& files, const std::filesystem::path& path);
 
 /// As File::write_back(); 0 bytes means up to the end. Uses fdatasync where the kernel, the file system or a seccomp
 /// filter does not offer sync_file_range. False: errno has the cause.

@@ -251,6 +251,24 @@ Result<std::vector<std::string>> FileWatch::list(const fs::path& directory) {
     return unless_alarmed([&] { return real_file_system().list(directory); });
 }
 
+Result<EntryKind> FileWatch::kind_of(const fs::path& path) {
+    return unless_alarmed([&] { return real_file_system().kind_of(path); });
+}
+
+Result<void> FileWatch::make_directory(const fs::path& path) {
+    return unless_alarmed([&] { return real_file_system().make_directory(path); });
+}
+
+Result<void> FileWatch::move_directory(const fs::path& from, const fs::path& to) {
+    release(from);
+    return unless_alarmed([&] { return real_file_system().move_directory(from, to); });
+}
+
+Result<void> FileWatch::remove_tree(const fs::path& path) {
+    release(path);
+    return unless_alarmed([&] { return real_file_system().remove_tree(path); });
+}
+
 void wait_for_quiescence(const std::vector<fs::path>& directories) {
     constexpr std::chrono::milliseconds kQuiet{250};
     constexpr auto kLooksMax = std::chrono::seconds(10) / kQuiet;

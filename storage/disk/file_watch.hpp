@@ -24,7 +24,7 @@
 
 namespace zabd::storage {
 
-class FileWatch final : public FileSystem {
+class FileWatch final : public Volume {
 public:
     static constexpr std::chrono::milliseconds kInterval{250};
 
@@ -48,6 +48,10 @@ public:
     Result<void> remove(const std::filesystem::path& path) override;
     Result<void> sync_directory(const std::filesystem::path& directory) override;
     Result<std::vector<std::string>> list(const std::filesystem::path& directory) override;
+    Result<EntryKind> kind_of(const std::filesystem::path& path) override;
+    Result<void> make_directory(const std::filesystem::path& path) override;
+    Result<void> move_directory(const std::filesystem::path& from, const std::filesystem::path& to) override;
+    Result<void> remove_tree(const std::filesystem::path& path) override;
 
 private:
     struct Expected;

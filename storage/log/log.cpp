@@ -430,14 +430,7 @@ private:
 
 }  // namespace
 
-Result<std::unique_ptr<Log>> Log::open(const LogOptions& options, Zxid after,
-                                       const std::function<void(LogRecord)>& visit, LogScan& scan) {
-    auto segments = ZABD_TRY(LogSegments::open(options, after, visit, scan));
-    return std::make_unique<ThreadedLog>(std::move(segments), options);
-}
-
-Result<std::unique_ptr<Log>> Log::create(const LogOptions& options, Zxid zxid) {
-    auto segments = ZABD_TRY(LogSegments::create(options, zxid));
+std::unique_ptr<Log> Log::with_segments(const LogOptions& options, std::unique_ptr<LogSegments> segments) {
     return std::make_unique<ThreadedLog>(std::move(segments), options);
 }
 

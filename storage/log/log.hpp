@@ -5,8 +5,8 @@
 // Threads   append(), truncate(), flush(), read(), discard_through() and stop() from one thread (the core's).
 //           `on_progress` is called on the writer thread, the callback of read() on the reading thread. Appended bytes
 //           are shared, not copied, until they are written.
-// Errors    open() and create() return them. A write or fsync that fails later is never retried: the process stops,
-//           because it is unknown what reached the disk (docs/internals/storage.md).
+// Errors    A write or fsync that fails is never retried: the process stops, because it is unknown what reached the
+//           disk (docs/internals/storage.md).
 //           A full disk is not an error while serving: queued records wait, and LogProgress says how many bytes still
 //           fit.
 // Invariant zxid_begin <= zxid_durable. Appended zxids have no gaps, and only a truncation lowers the end of the log.
@@ -37,12 +37,13 @@
 namespace zabd::storage {
 
 class FileSystem;
+class LogSegments;
 struct LogPrefix;
 
 struct LogOptions {
     std::filesystem::path directory{};
     std::size_t segment_bytes = 16 << 20;  // a segment is closed when the next batch would exceed this
-    std::uint64_t identity = 0;            // DataDir::identity(): distinguishes this log from that of another directory
+    std::uint64_t identity = 0;            // distinguishes this log from that of another directory
     /// Segments that the checkpoint covers are kept for lagging learners: the newest ones, up to this many bytes.
     std::uint64_t retain_bytes = 64 << 20;
     bool pacing = true;           // see sync_pacer.hpp
@@ -52,7 +53,7 @@ struct LogOptions {
     const LogPrefix* preloaded = nullptr;
 };
 
-/// What open() found while it read all records after `after`, in order.
+/// What LogSegments::open() found while it read all records after `after`, in order.
 struct LogScan {
     Zxid zxid_last;                  // of the last valid record; `after` if there is none
     Zxid zxid_begin{};               // records after this one can be read
@@ -62,15 +63,8 @@ struct LogScan {
 
 class Log {
 public:
-    /// Scans the segments, passes each record after `after` to `visit` in order, cuts a torn tail and opens the log for
-    /// appending. Corruption anywhere else gives ErrorKind::kCorrupt with file and offset, and changes nothing. It is
-    /// corruption too if `after` is older than the oldest record kept, or if a zxid is missing. At the first call of
-    /// `visit`, `scan` already has zxid_begin and the epochs that ended up to `after`.
-    static Result<std::unique_ptr<Log>> open(const LogOptions& options, Zxid after,
-                                             const std::function<void(LogRecord)>& visit, LogScan& scan);
-    /// Creates a log that begins after `zxid`, in a directory that has none. Durable on return, except for the
-    /// directory itself.
-    static Result<std::unique_ptr<Log>> create(const LogOptions& options, Zxid zxid);
+    /// `segments` were opened or created with these options.
+    static std::unique_ptr<Log> with_segments(const LogOptions& options, std::unique_ptr<LogSegments> segments);
     virtual ~Log() = default;
 
     /// Call it before start().

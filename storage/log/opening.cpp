@@ -72,9 +72,9 @@ public:
     /// All arguments must outlive it. `options.files` is not nullptr.
     Opening(const LogOptions& options, Zxid after, const std::function<void(LogRecord)>& visit, LogScan& scan);
 
-    /// As Log::open.
+    /// As LogSegments::open.
     Result<std::unique_ptr<LogSegments>> open();
-    /// As Log::create.
+    /// As LogSegments::create.
     Result<std::unique_ptr<LogSegments>> create(Zxid zxid);
 
 private:

@@ -71,11 +71,15 @@ Result<void> drop_new_log(FileSystem& files, const std::filesystem::path& direct
 
 class LogSegments {
 public:
-    /// As Log::open. See storage/log/opening.cpp.
+    /// Scans the segments, passes each record after `after` to `visit` in order, cuts a torn tail and opens the log for
+    /// appending. Corruption anywhere else gives ErrorKind::kCorrupt with file and offset, and changes nothing. It is
+    /// corruption too if `after` is older than the oldest record kept, or if a zxid is missing. At the first call of
+    /// `visit`, `scan` already has zxid_begin and the epochs that ended up to `after`.
     static Result<std::unique_ptr<LogSegments>> open(const LogOptions& options, Zxid after,
                                                      const std::function<void(LogRecord)>& visit, LogScan& scan);
 
-    /// As Log::create.
+    /// Creates a log that begins after `zxid`, in a directory that has none. Durable on return, except for the
+    /// directory itself.
     static Result<std::unique_ptr<LogSegments>> create(const LogOptions& options, Zxid zxid);
 
     /// Writes the records as one batch and syncs it. Without records, the batch only states that all earlier ones are

@@ -1,6 +1,6 @@
 // Reads a log that another process is writing. It changes nothing, and takes no lock.
 //
-// The records continue each other, but the writer may truncate them later. Log::open() finds that out if it gets
+// The records continue each other, but the writer may truncate them later. LogSegments::open() notices that from
 // prefix(): the chain of a position is a hash over all records before it.
 //
 // Errors    A read may overlap a write, and old segments vanish. So the only error is a gap in the records.

@@ -8,6 +8,7 @@
 #include "server/config/keys.hpp"
 #include "server/system/process.hpp"
 #include "server/system/server_log.hpp"
+#include "storage/contents.hpp"
 
 #include <boost/asio/awaitable.hpp>
 #include <nlohmann/json.hpp>
@@ -30,16 +31,16 @@ using nlohmann::json;
 
 /// Number of log segments; null: the directory cannot be read.
 json segment_count(const server::Config& config) {
-    std::error_code error;
+    const auto layout = config.layout().log_side();
+    const auto generations = storage::generations_in(storage::real_file_system(), layout);
+    if (!generations) return nullptr;
     std::uint64_t count = 0;
-    for (fs::directory_iterator log{config.log_dir / "zabd", error}, end; !error && log != end; log.increment(error)) {
-        const auto name = log->path().filename().string();
-        if (name != "log" && !name.starts_with("log.")) continue;
-        for (fs::directory_iterator segment{log->path(), error}; !error && segment != end; segment.increment(error)) {
-            if (segment->path().extension() != ".tmp") ++count;
-        }
+    for (const auto generation : *generations) {
+        const auto segments = storage::count_segments(storage::real_file_system(), layout.log(generation));
+        if (!segments) return nullptr;
+        count += *segments;
     }
-    return error ? json() : json(count);
+    return count;
 }
 
 json disk_of(const server::Config& config) {

@@ -1,6 +1,7 @@
 #include "storage/data_dir.hpp"
 
 #include "storage/disk/file.hpp"
+#include "storage/generations.hpp"
 #include "storage/hard_state.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/storage/forked.hpp"
@@ -29,6 +30,12 @@ StoredHardState hard_state_of(const fs::path& root) {
     return (*file)->current();
 }
 
+Result<std::unique_ptr<DataDir>> open_data(const fs::path& root, const fs::path& log_root) {
+    return DataDir::open(Layout(root, log_root));
+}
+
+Generations generations_of(const DataDir& data) { return {real_file_system(), data.layout(), data.identity()}; }
+
 }  // namespace
 
 TEST_CASE("a data directory is made once and is the same ever after", "[storage][data_dir]") {
@@ -36,37 +43,37 @@ TEST_CASE("a data directory is made once and is the same ever after", "[storage]
     const auto root = directory.path() / "a" / "b";
     std::uint64_t identity = 0;
     {
-        const auto made = DataDir::open(root, root);
+        const auto made = open_data(root, root);
         REQUIRE(made);
-        identity = (*made)->identity(0);
-        CHECK((*made)->log_directory(0) == root / "zabd" / "log");
-        CHECK((*made)->checkpoint_directory(0) == root / "zabd" / "checkpoint");
-        CHECK(fs::is_directory((*made)->log_directory(0)));
-        CHECK(fs::is_directory((*made)->checkpoint_directory(0)));
+        identity = (*made)->identity();
+        CHECK((*made)->layout().log(0) == root / "zabd" / "log");
+        CHECK((*made)->layout().checkpoint(0) == root / "zabd" / "checkpoint");
+        CHECK(fs::is_directory((*made)->layout().log(0)));
+        CHECK(fs::is_directory((*made)->layout().checkpoint(0)));
     }
     const auto begun = hard_state_of(root);
     CHECK(begun.secret != std::array<unsigned char, 32>{});
     CHECK_FALSE(begun.has_history);
     CHECK(identity != 0);
-    const auto again = DataDir::open(root, root);
+    const auto again = open_data(root, root);
     REQUIRE(again);
     CHECK(hard_state_of(root) == begun);
-    CHECK((*again)->identity(0) == identity);
-    CHECK((*again)->identity(1) != identity);
+    CHECK((*again)->identity() == identity);
+    CHECK(generations_of(**again).log_options(1).identity != identity);
 }
 
 TEST_CASE("two data directories have nothing in common", "[storage][data_dir]") {
     const TemporaryDirectory a;
     const TemporaryDirectory b;
-    const auto first = DataDir::open(a.path(), a.path());
-    const auto second = DataDir::open(b.path(), b.path());
+    const auto first = open_data(a.path(), a.path());
+    const auto second = open_data(b.path(), b.path());
     CHECK(hard_state_of(a.path()).secret != hard_state_of(b.path()).secret);
-    CHECK((*first)->identity(0) != (*second)->identity(0));
+    CHECK((*first)->identity() != (*second)->identity());
 }
 
 TEST_CASE("the secret is for the owner alone", "[storage][data_dir]") {
     const TemporaryDirectory directory;
-    REQUIRE(DataDir::open(directory.path(), directory.path()));
+    REQUIRE(open_data(directory.path(), directory.path()));
     struct stat status{};
     REQUIRE(::stat((directory.path() / "zabd" / "hard-state").c_str(), &status) == 0);
     CHECK((status.st_mode & 0777) == 0600);
@@ -75,19 +82,19 @@ TEST_CASE("the secret is for the owner alone", "[storage][data_dir]") {
 TEST_CASE("S-27: a second process is refused, and told who holds the directory", "[storage][data_dir]") {
     const TemporaryDirectory directory;
     {
-        const auto held = DataDir::open(directory.path(), directory.path());
+        const auto held = open_data(directory.path(), directory.path());
         REQUIRE(held);
-        const auto second = DataDir::open(directory.path(), directory.path());
+        const auto second = open_data(directory.path(), directory.path());
         REQUIRE_FALSE(second);
         CHECK(second.error().code == ErrorKind::kInUse);
         CHECK_THAT(second.error().where, ContainsSubstring("in use by process " + std::to_string(::getpid())));
         const auto ending = run_forked([&] {
-            const auto other = DataDir::open(directory.path(), directory.path());
+            const auto other = open_data(directory.path(), directory.path());
             ::_exit(!other && other.error().code == ErrorKind::kInUse ? 5 : 6);
         });
         CHECK(ending.exit_code == 5);
     }
-    CHECK(DataDir::open(directory.path(), directory.path()));
+    CHECK(open_data(directory.path(), directory.path()));
 }
 
 TEST_CASE("a directory with ZooKeeper's own files is refused and left as it is", "[storage][data_dir]") {
@@ -97,7 +104,7 @@ TEST_CASE("a directory with ZooKeeper's own files is refused and left as it is",
     const bool as_log = GENERATE(false, true);
     CAPTURE(as_log);
     const auto opened =
-        as_log ? DataDir::open(other.path(), directory.path()) : DataDir::open(directory.path(), directory.path());
+        as_log ? open_data(other.path(), directory.path()) : open_data(directory.path(), directory.path());
     REQUIRE_FALSE(opened);
     CHECK(opened.error().code == ErrorKind::kUnsupported);
     CHECK_THAT(opened.error().where, ContainsSubstring(directory.path().string()) &&
@@ -125,7 +132,7 @@ TEST_CASE("a format that is not ours is refused", "[storage][data_dir]") {
     CAPTURE(c.name);
     const TemporaryDirectory directory;
     put_file(directory.path() / "zabd" / "format", c.format);
-    const auto opened = DataDir::open(directory.path(), directory.path());
+    const auto opened = open_data(directory.path(), directory.path());
     REQUIRE_FALSE(opened);
     CHECK(opened.error().code == c.code);
     CHECK_THAT(opened.error().where,
@@ -137,44 +144,42 @@ TEST_CASE("S-12: directories that do not belong together are told", "[storage][d
     const auto state = top.path() / "state";
     const auto log = top.path() / "log";
     {
-        const auto made = DataDir::open(state, log);
+        const auto made = open_data(state, log);
         REQUIRE(made);
-        CHECK((*made)->log_directory(0) == log / "zabd" / "log");
+        CHECK((*made)->layout().log(0) == log / "zabd" / "log");
         CHECK_FALSE(fs::exists(state / "zabd" / "log"));
     }
-    REQUIRE(DataDir::open(state, log));
+    REQUIRE(open_data(state, log));
 
-    SECTION("swapped") { CHECK_THAT(DataDir::open(log, state).error().where, ContainsSubstring("swapped?")); }
+    SECTION("swapped") { CHECK_THAT(open_data(log, state).error().where, ContainsSubstring("swapped?")); }
     SECTION("the log's disk is not mounted") {
         fs::remove_all(log);
-        const auto opened = DataDir::open(state, log);
+        const auto opened = open_data(state, log);
         CHECK(opened.error().code == ErrorKind::kCorrupt);
         CHECK_THAT(opened.error().where, ContainsSubstring("Is its disk mounted?"));
         CHECK_FALSE(fs::exists(log));
     }
     SECTION("dataLogDir was dropped from the configuration") {
-        CHECK_THAT(DataDir::open(state, state).error().where, ContainsSubstring("its log is in another directory"));
+        CHECK_THAT(open_data(state, state).error().where, ContainsSubstring("its log is in another directory"));
     }
     SECTION("dataLogDir was added to the configuration") {
-        REQUIRE(DataDir::open(top.path() / "one", top.path() / "one"));
-        CHECK_THAT(DataDir::open(top.path() / "one", top.path() / "new").error().where,
+        REQUIRE(open_data(top.path() / "one", top.path() / "one"));
+        CHECK_THAT(open_data(top.path() / "one", top.path() / "new").error().where,
                    ContainsSubstring("holds its log itself"));
     }
     SECTION("the log of another server") {
-        REQUIRE(DataDir::open(top.path() / "state2", top.path() / "log2"));
-        CHECK_THAT(DataDir::open(state, top.path() / "log2").error().where,
-                   ContainsSubstring("belongs to another server"));
+        REQUIRE(open_data(top.path() / "state2", top.path() / "log2"));
+        CHECK_THAT(open_data(state, top.path() / "log2").error().where, ContainsSubstring("belongs to another server"));
     }
     SECTION("a fresh data directory beside a log that is in use") {
         put_file(log / "zabd" / "log" / "0000000000000001.log", "");
-        CHECK_THAT(DataDir::open(top.path() / "fresh", log).error().where,
-                   ContainsSubstring("log of another directory"));
+        CHECK_THAT(open_data(top.path() / "fresh", log).error().where, ContainsSubstring("log of another directory"));
     }
     SECTION("a crash left the log directory's format alone") {
         fs::remove_all(state);
         if (GENERATE(false, true)) fs::remove_all(log / "zabd" / "log");
-        CHECK(DataDir::open(state, log));
-        CHECK(DataDir::open(state, log));
+        CHECK(open_data(state, log));
+        CHECK(open_data(state, log));
     }
 }
 
@@ -184,9 +189,10 @@ TEST_CASE("directories of generations come and go, and nothing else", "[storage]
     CAPTURE(apart);
     const auto state = top.path() / "state";
     const auto log = apart ? top.path() / "log" : state;
-    const auto directory = DataDir::open(state, log);
+    const auto directory = open_data(state, log);
     REQUIRE(directory);
-    REQUIRE((*directory)->make_generation(12));
+    CheckpointSummary nothing;
+    REQUIRE(generations_of(**directory).open_checkpoint(12, {}, nothing));
     CHECK(fs::is_directory(log / "zabd" / "log.12"));
     CHECK(fs::is_directory(state / "zabd" / "checkpoint.12"));
     put_file(state / "zabd" / "log.old" / "kept", "");
@@ -196,7 +202,7 @@ TEST_CASE("directories of generations come and go, and nothing else", "[storage]
     for (const auto* spare : {"checkpoint.tmp", "checkpoint.11.tmp", "checkpoint.12.tmp"})
         put_file(state / "zabd" / spare / "data.mdb", "");
 
-    REQUIRE((*directory)->remove_other_generations(12));
+    REQUIRE(generations_of(**directory).remove_others(12));
     CHECK_FALSE(fs::exists(state / "zabd" / "checkpoint.tmp"));
     CHECK_FALSE(fs::exists(state / "zabd" / "checkpoint.11.tmp"));
     CHECK(fs::exists(state / "zabd" / "checkpoint.12.tmp"));  // the checkpoint's thread removes it, in slices
@@ -208,7 +214,7 @@ TEST_CASE("directories of generations come and go, and nothing else", "[storage]
     CHECK(fs::exists(state / "zabd" / "checkpoint.012" / "kept"));
     CHECK(fs::exists(state / "zabd" / "quarantine-1" / "kept"));
 
-    const auto aside = (*directory)->quarantine(12);
+    const auto aside = generations_of(**directory).quarantine(12);
     REQUIRE(aside);
     CHECK(*aside == state / "zabd" / "quarantine-2");
     CHECK(fs::is_directory(log / "zabd" / "quarantine-2" / "log.12"));
@@ -218,18 +224,18 @@ TEST_CASE("directories of generations come and go, and nothing else", "[storage]
 
 TEST_CASE("a quarantine that was interrupted between two files is completed", "[storage][data_dir]") {
     const TemporaryDirectory root;
-    const auto directory = DataDir::open(root.path(), root.path());
+    const auto directory = open_data(root.path(), root.path());
     REQUIRE(directory);
     const auto own = root.path() / "zabd";
     for (const auto* file : {"quarantine-1/log/first", "log/second", "checkpoint/head"}) put_file(own / file, "");
     SECTION("in the same directory") {
-        CHECK((*directory)->quarantine(0).value() == own / "quarantine-1");
+        CHECK(generations_of(**directory).quarantine(0).value() == own / "quarantine-1");
         for (const auto* file : {"log/first", "log/second", "checkpoint/head"})
             CHECK(fs::exists(own / "quarantine-1" / file));
     }
     SECTION("but not over an earlier one") {
         put_file(own / "log/first", "");
-        CHECK((*directory)->quarantine(0).value() == own / "quarantine-2");
+        CHECK(generations_of(**directory).quarantine(0).value() == own / "quarantine-2");
     }
     CHECK_FALSE(fs::exists(own / "log"));
 }
@@ -238,7 +244,7 @@ TEST_CASE("a directory that cannot be made is an error with its name", "[storage
     const TemporaryDirectory directory;
     put_file(directory.path() / "file", "");
     const auto root = directory.path() / "file" / "below";
-    const auto opened = DataDir::open(root, root);
+    const auto opened = open_data(root, root);
     REQUIRE_FALSE(opened);
     CHECK_THAT(opened.error().where, ContainsSubstring("file"));
 }

@@ -17,7 +17,7 @@ TEST_CASE("killed at any call of the disk, a restore leaves what was there or th
     const StorageOptions options{.data_root = root, .log_root = {}};
     const auto restore = [&] {
         const auto zxid = Zxid::of(2000, 1);
-        const auto target = replaces ? NewDirectory::replace(root, root) : NewDirectory::begin(root);
+        const auto target = replaces ? NewDirectory::replace(Layout(root)) : NewDirectory::begin(Layout(root));
         return target && (*target)->put(image_of(zxid, 1, "new")) && (*target)->finish(zxid, {2000, 2000, false, 77});
     };
     int unfinished = 0;

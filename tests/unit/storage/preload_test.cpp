@@ -32,8 +32,8 @@ TEST_CASE("recovery continues a preload only if the data begin with it", "[stora
     std::vector<Counter> records;
     const auto accept = [](auto&, auto&) { return Result<void>(); };
     const auto note = [&](const LogRecord& record) { records.push_back(record.zxid.counter()); };
-    const auto preloaded = preload({options.data_root, options.log_root},
-                                   {.state = model.visitor(), .on_state = accept, .on_record = note});
+    const auto preloaded =
+        preload(Layout(options.data_root), {.state = model.visitor(), .on_state = accept, .on_record = note});
     REQUIRE(preloaded);
     CHECK(preloaded->checkpoint.node_count == 3);
     CHECK(std::exchange(records, {}) == std::vector<Counter>{4, 5});

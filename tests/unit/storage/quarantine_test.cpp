@@ -22,8 +22,9 @@ StorageOptions options_for(const fs::path& root, const fs::path& log_root = {}) 
 
 /// What a member's start does about damage.
 Result<fs::path> put_aside(const StorageOptions& options) {
-    const DataPlace place{options.data_root, options.log_root};
-    return replace_generation(place, read_metadata(place).value().value(), {});
+    const Layout layout(options.data_root, options.log_root);
+    const auto metadata = read_metadata(real_file_system(), layout).value().value();
+    return replace_generation({real_file_system(), layout, metadata.identity}, metadata.hard_state, {});
 }
 
 void flip_bit(const fs::path& path, std::uint64_t offset) {
@@ -224,10 +225,10 @@ TEST_CASE("killed at any call of the disk, a rewrite leaves all of the history o
     const TemporaryDirectory top;
     const auto options = options_for(top.path() / "data");
     const auto zxid = Zxid::of(1, 9);
-    const LogRecord tail[] = {{Zxid::of(2, 1), Bytes::copy_of(std::string(1 << 20, 'p'))}};
+    const std::vector<LogRecord> tail{{Zxid::of(2, 1), Bytes::copy_of(std::string(1 << 20, 'p'))}};
     const IntactHistory history{[&](const auto& visit) { visit(image_of(zxid, 1, "new")); }, zxid, tail};
     make_server(options_for(top.path() / "made"), 9, 5);
-    auto metadata = read_metadata({top.path() / "made", top.path() / "made"}).value().value();
+    auto metadata = read_metadata(real_file_system(), Layout(top.path() / "made")).value().value();
     metadata.hard_state.timelines = {{.id = TimelineId{7}}};
     fs::remove_all(top.path() / "made/zabd/log");
     int exit_code = DiskCalls::kKilled;
@@ -237,7 +238,8 @@ TEST_CASE("killed at any call of the disk, a rewrite leaves all of the history o
         fs::copy(top.path() / "made", options.data_root, fs::copy_options::recursive);
         exit_code = run_forked([&] {
                         DiskCalls::instance().die_before(call);
-                        ::_exit(replace_generation({options.data_root, options.log_root}, metadata, history) ? 0 : 1);
+                        const Generations generations(real_file_system(), Layout(options.data_root), metadata.identity);
+                        ::_exit(replace_generation(generations, metadata.hard_state, history) ? 0 : 1);
                     }).exit_code;
         const StoredServer server(options);
         if (!server.storage.log && server.error.code == ErrorKind::kCorrupt && exit_code == DiskCalls::kKilled)

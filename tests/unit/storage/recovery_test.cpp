@@ -169,7 +169,7 @@ TEST_CASE("the file initialize marks the key of an empty member, and goes", "[st
     const TemporaryDirectory directory;
     const auto data = directory.path() / "data";
     const auto log = directory.path() / "log";
-    const auto file = (c.in_log_root ? log : data) / kInitializeFile;
+    const auto file = (c.in_log_root ? log : data) / "initialize";
     std::filesystem::create_directories(file.parent_path());
     if (c.there) std::ofstream(file) << "";
     const Server server({.data_root = data, .log_root = log, .member = c.member});

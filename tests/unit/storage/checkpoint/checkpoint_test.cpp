@@ -5,6 +5,7 @@
 #include "tests/unit/storage/disk_calls.hpp"
 #include "tests/unit/storage/forked.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
+#include "tests/unit/storage/threaded.hpp"
 
 #include <algorithm>
 #include <atomic>
@@ -36,7 +37,7 @@ struct Loaded {
 
 Loaded load(const CheckpointOptions& options) {
     Loaded loaded;
-    auto opened = Checkpoint::open(options, loaded.model.visitor(), loaded.summary);
+    auto opened = open_threaded(options, loaded.model.visitor(), loaded.summary);
     if (opened) {
         loaded.checkpoint = std::move(*opened);
     } else {
@@ -252,7 +253,7 @@ TEST_CASE("a long scan says how far it is", "[storage][checkpoint]") {
         told.push_back(progress.nodes);
     };
     CheckpointSummary summary;
-    REQUIRE(Checkpoint::open(options, visitor, summary));
+    REQUIRE(open_threaded(options, visitor, summary));
     CHECK(told.size() >= 3);
     CHECK(std::is_sorted(told.begin(), told.end()));
 }

@@ -8,6 +8,7 @@
 #include "tests/unit/storage/disk_calls.hpp"
 #include "tests/unit/storage/forked.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
+#include "tests/unit/storage/threaded.hpp"
 
 #include <lmdb.h>
 #include <sys/socket.h>
@@ -335,7 +336,7 @@ TEST_CASE("a start that is short of space removes the spare directory at once", 
     const RewriteOptions options{.reserve_bytes = short_of_space ? fs::space(sparse.path).capacity : 0};
     Model model;
     CheckpointSummary summary;
-    REQUIRE(Checkpoint::open({.directory = sparse.path, .rewrite = options}, model.visitor(), summary));
+    REQUIRE(open_threaded({.directory = sparse.path, .rewrite = options}, model.visitor(), summary));
     CHECK(fs::exists(sparse.spare) == !short_of_space);
 }
 
@@ -432,7 +433,7 @@ TEST_CASE("the checkpoint's thread rewrites without a batch to wake it", "[stora
     options.delay = 1ms;
     FileWatch watch;
     auto checkpoint =
-        Checkpoint::open({.directory = sparse.path, .rewrite = options, .watch = &watch}, model.visitor(), summary)
+        open_threaded({.directory = sparse.path, .rewrite = options, .watch = &watch}, model.visitor(), summary)
             .value();
     checkpoint->start([](const auto&) {});
     while (checkpoint->stats().rewrites.count == 0 || fs::exists(sparse.spare)) std::this_thread::sleep_for(1ms);
@@ -461,7 +462,7 @@ TEST_CASE("request_flush() and stop() write their batches beside a rewrite", "[s
             .directory = sparse.path, .triggers = {.age = 1h, .quiet = 1h}, .rewrite = kEagerRewrite};
         std::promise<void> flush_due;
         const auto written = flush_due.get_future();
-        const auto checkpoint = Checkpoint::open(options, model.visitor(), summary).value();
+        const auto checkpoint = open_threaded(options, model.visitor(), summary).value();
         checkpoint->start([&](const auto& progress) {
             if (progress.zxid_durable == first.zxid) flush_due.set_value();
         });

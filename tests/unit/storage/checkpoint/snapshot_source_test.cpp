@@ -4,6 +4,7 @@
 #include "tests/catch.hpp"
 #include "tests/unit/storage/checkpoint_model.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
+#include "tests/unit/storage/threaded.hpp"
 #include "wire/acl.hpp"
 #include "wire/snapshot_stream.hpp"
 
@@ -262,8 +263,8 @@ namespace {
 
 std::unique_ptr<Checkpoint> started_checkpoint(const TemporaryDirectory& directory) {
     CheckpointSummary summary;
-    auto checkpoint = Checkpoint::open(
-        {.directory = directory.path(), .identity = 42, .triggers = {.quiet = Millis(1)}}, {}, summary);
+    auto checkpoint =
+        open_threaded({.directory = directory.path(), .identity = 42, .triggers = {.quiet = Millis(1)}}, {}, summary);
     REQUIRE(checkpoint);
     (*checkpoint)->start([](const auto&) {});
     return std::move(*checkpoint);
@@ -309,7 +310,7 @@ TEST_CASE("a snapshot that is asked for while another one is opened does not wai
 TEST_CASE("a checkpoint that stops with nothing to stream says so", "[storage][snapshot]") {
     const TemporaryDirectory directory;
     CheckpointSummary summary;
-    auto checkpoint = Checkpoint::open({.directory = directory.path(), .identity = 42}, {}, summary);
+    auto checkpoint = open_threaded({.directory = directory.path(), .identity = 42}, {}, summary);
     REQUIRE(checkpoint);
     (*checkpoint)->start([](const auto&) {});
     std::promise<bool> ready;

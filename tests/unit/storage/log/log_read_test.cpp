@@ -4,6 +4,7 @@
 #include "tests/catch.hpp"
 #include "tests/unit/storage/log_history.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
+#include "tests/unit/storage/threaded.hpp"
 
 #include <condition_variable>
 #include <future>
@@ -48,7 +49,7 @@ private:
 
 std::unique_ptr<Log> open_log(const LogOptions& options) {
     LogScan scan;
-    auto log = Log::open(options, {}, [](const LogRecord&) {}, scan);
+    auto log = open_threaded(options, {}, [](const LogRecord&) {}, scan);
     REQUIRE(log);
     return std::move(*log);
 }

@@ -6,6 +6,7 @@
 #include "tests/unit/storage/forked.hpp"
 #include "tests/unit/storage/memory_file_system.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
+#include "tests/unit/storage/threaded.hpp"
 
 #include <chrono>
 #include <condition_variable>
@@ -53,14 +54,14 @@ std::vector<std::string> read_back(const LogOptions& options, Zxid after = {}) {
     std::vector<std::string> txns;
     LogScan scan;
     const auto log =
-        Log::open(options, after, [&](const LogRecord& record) { txns.emplace_back(record.txn.view()); }, scan);
+        open_threaded(options, after, [&](const LogRecord& record) { txns.emplace_back(record.txn.view()); }, scan);
     REQUIRE(log);
     return txns;
 }
 
 std::unique_ptr<Log> started_log(const LogOptions& options, Zxid after = {}) {
     LogScan scan;
-    auto log = Log::open(options, after, [](const LogRecord&) {}, scan);
+    auto log = open_threaded(options, after, [](const LogRecord&) {}, scan);
     REQUIRE(log);
     return std::move(*log);
 }
@@ -155,7 +156,7 @@ TEST_CASE("a stop leaves no discarded segment for the next start to read", "[sto
     log->stop();
     LogScan scan;
     const auto ignore = [](const LogRecord&) {};
-    REQUIRE(Log::open(options, Zxid::of(0, kLast), ignore, scan));
+    REQUIRE(open_threaded(options, Zxid::of(0, kLast), ignore, scan));
     CHECK(begin > Zxid{});
     CHECK(scan.zxid_begin == begin);
 }

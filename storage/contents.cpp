@@ -1,0 +1,67 @@
+#include "storage/contents.hpp"
+
+#include "storage/checkpoint/spare_directory.hpp"
+#include "storage/log/format.hpp"
+#include "storage/zookeeper/directory.hpp"
+
+#include <algorithm>
+#include <functional>
+
+namespace zabd::storage {
+
+Result<std::set<Generation>> generations_in(Volume& files, const Layout& layout) {
+    std::set<Generation> found;
+    for (const auto& side : layout.sides()) {
+        const auto names = ZABD_TRY(files.list_if_present(side.home()));
+        for (std::string_view name : names) {
+            if (name.ends_with(kSpareSuffix)) name.remove_suffix(kSpareSuffix.size());
+            if (const auto generation = Layout::generation_of(name)) found.insert(*generation);
+        }
+    }
+    return found;
+}
+
+Result<std::vector<Layout>> quarantines_in(Volume& files, const Layout& layout) {
+    const auto names = ZABD_TRY(files.list_if_present(layout.home()));
+    std::set<std::uint64_t, std::greater<>> numbers;
+    for (const auto& name : names)
+        if (const auto number = Layout::quarantine_of(name)) numbers.insert(*number);
+    std::vector<Layout> quarantines;
+    quarantines.reserve(numbers.size());
+    for (const auto number : numbers) quarantines.push_back(layout.quarantine(number));
+    return quarantines;
+}
+
+Result<std::size_t> count_segments(Volume& files, const std::filesystem::path& log) {
+    const auto names = ZABD_TRY(files.list_if_present(log));
+    return std::ranges::count_if(names, [](const auto& name) { return segment_number(name).has_value(); });
+}
+
+Result<std::optional<Generation>> newest_with_log(Volume& files, const Layout& layout) {
+    const auto generations = ZABD_TRY(generations_in(files, layout));
+    for (auto generation = generations.rbegin(); generation != generations.rend(); ++generation) {
+        const auto segments = ZABD_TRY(count_segments(files, layout.log(*generation)));
+        if (segments != 0) return *generation;
+    }
+    return std::nullopt;
+}
+
+Result<bool> holds_data(Volume& files, const std::filesystem::path& directory) {
+    const auto kind = ZABD_TRY(files.kind_of(directory));
+    if (kind != EntryKind::kDirectory) return false;
+    const auto names = ZABD_TRY(files.list(directory));
+    return std::ranges::any_of(names, [](const std::string& name) {
+        return segment_number(name) || name == "data.mdb" || name == "head" || zxid_of_name(kSnapshotKind, name) ||
+               zxid_of_name(kLogKind, name);
+    });
+}
+
+Result<bool> holds_data(Volume& files, const Layout& layout) {
+    const auto generations = ZABD_TRY(generations_in(files, layout));
+    for (const auto generation : generations)
+        for (const auto& directory : {layout.log(generation), layout.checkpoint(generation)})
+            if (auto holds = holds_data(files, directory); !holds || *holds) return holds;
+    return false;
+}
+
+}  // namespace zabd::storage

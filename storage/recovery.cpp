@@ -1,0 +1,130 @@
+#include "storage/recovery.hpp"
+
+#include "base/assert.hpp"
+#include "storage/contents.hpp"
+#include "storage/preload.hpp"
+#include "wire/ensemble_key.hpp"
+
+#include <optional>
+#include <utility>
+
+namespace zabd::storage {
+
+namespace {
+
+class Recovery {
+public:
+    Recovery(const Generations& generations, const StoreVisitor& visitor)
+        : generations_(generations), visitor_(visitor) {}
+
+    Result<RecoveredFiles> run(bool member) {
+        found_.hard_state = ZABD_TRY(open_hard_state(files_, layout_));
+        for (const auto& side : layout_.sides()) ZABD_TRY(handle_initialize_file(side, member));
+        const auto opened = open_generation();
+        // Other generations are removed only if this one has proved intact, or needs their disk space.
+        if (!opened && opened.error().code != ErrorKind::kNoSpace) return std::unexpected(opened.error());
+        ZABD_TRY(remove_other_generations());
+        if (!opened) return std::unexpected(opened.error());
+        return std::move(found_);
+    }
+
+private:
+    [[nodiscard]] const StoredHardState& state() const { return found_.hard_state->current(); }
+
+    Result<void> remove_other_generations() {
+        // A restart must work on a disk that takes no write.
+        if (auto copied = found_.hard_state->ensure_copy(); !copied && copied.error().code != ErrorKind::kNoSpace)
+            return copied;
+        return generations_.remove_others(state().generation);
+    }
+
+    /// Marks an empty member as one of a new ensemble, if the operator's file is there. The file is removed after the
+    /// mark is durable.
+    Result<void> handle_initialize_file(const Layout& side, bool member) {
+        const auto kind = ZABD_TRY(files_.kind_of(side.initialize_file()));
+        if (kind != EntryKind::kFile) return {};
+        if (auto marked = state(); member && !marked.has_history && marked.current_epoch == 0) {
+            found_.initialized = true;
+            wire::mark_as_new(marked.secret);
+            ZABD_TRY(found_.hard_state->save(marked));
+        }
+        ZABD_TRY(files_.remove(side.initialize_file()));
+        return files_.sync_directory(side.root());
+    }
+
+    Result<void> open_generation() {
+        ZABD_TRY(expect_log());
+        ZABD_TRY(check_preloaded_hard_state());
+        auto loader = visitor_.state;
+        if (visitor_.preloaded) loader.preloaded = &visitor_.preloaded->checkpoint;
+        store_ = ZABD_TRY(generations_.open_checkpoint(state().generation, loader, checkpoint_));
+        return open_log();
+    }
+
+    /// A server with a history must have a segment, because the log never removes its last one.
+    [[nodiscard]] Result<void> expect_log() const {
+        if (!state().has_history) return {};
+        const auto directory = layout_.log(state().generation);
+        const auto segments = ZABD_TRY(count_segments(files_, directory));
+        if (segments != 0) return {};
+        return failure(
+            ErrorKind::kCorrupt,
+            directory.string() +
+                ": the log is lost: this server has a history, but there is no segment. Is its disk mounted?");
+    }
+
+    /// These fields decide how records are applied. The generation is a part of the checkpoint's identity.
+    [[nodiscard]] Result<void> check_preloaded_hard_state() const {
+        const auto rules = [](const HardState& one) { return std::pair(one.fuzzy_until, one.mixed_until); };
+        if (!visitor_.preloaded || rules(visitor_.preloaded->hard_state) == rules(state())) return {};
+        return failure(ErrorKind::kIo, layout_.hard_state().string() + ": has changed since the preload");
+    }
+
+    Result<void> visit_state() {
+        RecoveredState recovered{state(), checkpoint_, found_.scan.zxid_begin, found_.scan.epoch_ends};
+        std::erase_if(recovered.epoch_ends, [&](Zxid end) { return end > checkpoint_.zxid; });
+        return visitor_.on_state(recovered, std::move(store_));
+    }
+
+    Result<void> open_log() {
+        auto options = generations_.log_options(state().generation);
+        options.preloaded = visitor_.preloaded ? &visitor_.preloaded->log : nullptr;
+        // on_state needs the begin of the log, which is known only when the log passes its first record.
+        std::optional<Result<void>> state_visited;
+        const auto on_record = [&](LogRecord record) {
+            ZABD_ASSERT(record.zxid > checkpoint_.zxid);
+            if (!state_visited) state_visited = visit_state();
+            if (*state_visited) visitor_.on_record(std::move(record));
+        };
+        found_.log = ZABD_TRY(LogSegments::open(options, checkpoint_.zxid, on_record, found_.scan));
+        // LogSegments::open() has returned an error for files that violate this.
+        ZABD_ASSERT(found_.scan.zxid_begin <= checkpoint_.zxid);
+        ZABD_ASSERT(checkpoint_.zxid <= found_.scan.zxid_last);
+        return state_visited ? *state_visited : visit_state();
+    }
+
+    const Generations& generations_;
+    Volume& files_ = generations_.files();
+    const Layout& layout_ = generations_.layout();
+    const StoreVisitor& visitor_;
+    std::unique_ptr<CheckpointStore> store_;  // until the visitor gets it
+    CheckpointSummary checkpoint_;
+    RecoveredFiles found_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<HardStateFile>> open_hard_state(Volume& files, const Layout& layout) {
+    auto file = ZABD_TRY(HardStateFile::open(files, layout.hard_state(), std::nullopt));
+    if (!file->may_be_outdated()) return file;
+    const auto newest = ZABD_TRY(newest_with_log(files, layout));
+    if (!newest || *newest <= file->current().generation) return file;
+    return failure(ErrorKind::kCorrupt,
+                   layout.hard_state().string() + ": corrupt: it is older than " + layout.log(*newest).string());
+}
+
+Result<RecoveredFiles> recover(const Generations& generations, bool member, const StoreVisitor& visitor) {
+    return Recovery(generations, visitor).run(member);
+}
+
+}  // namespace zabd::storage
