@@ -31,7 +31,7 @@ Core::Core(const Options& options, Recovered recovered)
     : impl_(std::make_unique<CoreImpl>(options, std::move(recovered))) {}
 Core::~Core() = default;
 
-TimeSlice Core::step(const Input& input, Outputs& out) {
+Core::TimeSlice Core::step(const Input& input, Outputs& out) {
     const auto& work = impl_->work_;
     ZABD_ASSERT(!work.interrupted() || std::holds_alternative<TimeSpent>(input));
     bool follows_up = true;

@@ -1,7 +1,7 @@
 // The core of a server: one deterministic object that makes every decision about requests, sessions and agreement.
 //
-// Use       Call step() with each input (inputs.hpp), and begin each batch of inputs with TimeIs. Then execute
-//           `out.items` (outputs.hpp), and clear them. All queries go through inspect(), and change nothing.
+// Use       A Driver (driver.hpp) gives it inputs (inputs.hpp) and collects its outputs (outputs.hpp). Everybody else
+//           sees it as const. All queries go through inspect().
 // Effects   None: no clock, random source, thread, file or socket. The same inputs give the same outputs.
 // Time      A batch is short, by the time that the shell measures (work.hpp). Longer work is deferred: while
 //           has_work(), pass RunDeferredWork whenever no other input waits.
@@ -31,19 +31,10 @@
 
 namespace zabd::core {
 
-/// When the core needs TimeSpent (work.hpp).
-enum class TimeSlice : std::uint8_t {
-    kRunning,
-    kOver,         // before the next input of this batch
-    kInterrupted,  // at once, and before any query: the step is not complete
-};
-
 class Core {
 public:
-    Core(const Options& options, Recovered recovered);
     ~Core();
 
-    TimeSlice step(const Input& input, Outputs& out);
     /// Work was deferred, and needs RunDeferredWork.
     [[nodiscard]] bool has_work() const;
     [[nodiscard]] Inspector inspect() const { return Inspector(*impl_); }
@@ -51,12 +42,23 @@ public:
     /// An optional hint for the CPU cache: these frames with their length prefixes, or these records, will be the next inputs.
     void prefetch(std::string_view frames, std::span<const ConnectionId> senders = {}) const;
     void prefetch(std::span<const LogRecovered> records) const;
-    /// Frees the tree of a core that gets no more inputs, but that others still refer to.
-    void abandon();
     /// O(n), for tests and the simulator.
     void check_invariants() const;
 
 private:
+    friend class Driver;
+
+    /// When the core needs TimeSpent (work.hpp).
+    enum class TimeSlice : std::uint8_t {
+        kRunning,
+        kOver,         // before the next input of this batch
+        kInterrupted,  // at once, and before any query: the step is not complete
+    };
+
+    Core(const Options& options, Recovered recovered);
+    TimeSlice step(const Input& input, Outputs& out);
+    void abandon();
+
     std::unique_ptr<CoreImpl> impl_;
 };
 

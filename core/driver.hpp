@@ -90,6 +90,7 @@ public:
     void abandon() { core_.abandon(); }
 
 private:
+    using TimeSlice = Core::TimeSlice;
     enum class Phase : std::uint8_t { kRestoring, kIdle, kStepping, kExecuting };
 
     static constexpr std::size_t kBytesReservedMax = 8 << 20;  // capacity for replies that is kept between batches

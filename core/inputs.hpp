@@ -37,8 +37,7 @@ struct TimeIs {
     SendBufferUse send_buffers{};
 };
 
-/// How long the core has worked since the last TimeIs or TimeSpent. Core::step() says when to give it. Give it also
-/// when the frames of one client end, so that no other client is charged for them.
+/// How long the core has worked since the last TimeIs or TimeSpent. Only the Driver gives these two.
 struct TimeSpent {
     std::chrono::nanoseconds time{};
 };

@@ -37,6 +37,10 @@
 #include <utility>
 #include <vector>
 
+namespace zabd::zab {
+class QuorumPeer;
+}
+
 namespace zabd::core {
 
 struct SessionView {
@@ -96,6 +100,7 @@ public:
     // --- peers ---
 
     [[nodiscard]] const zab::ConfigurationTracker& members() const;
+    [[nodiscard]] const zab::QuorumPeer& zab() const;
     [[nodiscard]] std::vector<zab::LearnerStatus> learners() const;
     /// Whether this server leads and could transfer leadership to a follower.
     [[nodiscard]] bool can_step_down() const;

@@ -75,6 +75,7 @@ std::size_t Inspector::write_bytes() const { return core_.clients_.write_bytes()
 Zxid Inspector::zxid_applied() const { return core_.pipeline_.zxid_applied(); }
 Zxid Inspector::log_needed() const { return core_.pipeline_.zab().log_needed(); }
 bool Inspector::wants_log_segment() const { return core_.pipeline_.proposer().wants_log_segment(); }
+const zab::QuorumPeer& Inspector::zab() const { return core_.pipeline_.zab(); }
 const zab::ConfigurationTracker& Inspector::members() const { return core_.pipeline_.zab().members(); }
 Inherited Inspector::hot_restart_state() const { return {core_.pipeline_.zab().recorded()}; }
 bool Inspector::is_connected(ConnectionId connection) const {

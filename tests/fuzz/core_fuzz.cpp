@@ -9,6 +9,7 @@
 #include "core/core.hpp"
 #include "server/data/restore.hpp"
 #include "tests/fuzz/input.hpp"
+#include "tests/manual_clock.hpp"
 #include "wire/connect.hpp"
 #include "wire/frame.hpp"
 #include "wire/keeper.hpp"
@@ -341,7 +342,7 @@ public:
         } else {
             cut_power(input.below(2) == 0);
         }
-        core_->check_invariants();
+        driver_->core().check_invariants();
     }
 
     /// Everybody goes, and time passes, not in jumps: all sessions end.
@@ -351,12 +352,12 @@ public:
             pass(Millis(100));
             sync(log_.size());
         }
-        const auto status = core_->inspect().status();
+        const auto status = driver_->core().inspect().status();
         ZABD_ASSERT(status.sessions == 0);
         ZABD_ASSERT(status.ephemerals == 0);
         ZABD_ASSERT(status.outstanding == 0);
-        ZABD_ASSERT(core_->inspect().watch_counts().connections == 0);
-        core_->check_invariants();
+        ZABD_ASSERT(driver_->core().inspect().watch_counts().connections == 0);
+        driver_->core().check_invariants();
     }
 
 private:
@@ -419,9 +420,9 @@ private:
         step(core::LogDurable{log_[synced_ - 1].zxid});
     }
     void pass(Millis time) {
-        now_.monotonic += time;
-        now_.wall = WallTime{static_cast<std::int64_t>(now_.wall) + time.count()};
-        step(core::TimeIs{now_});
+        clock_.pass(time);
+        driver_->begin_batch();
+        finish_batch();
     }
     void cut_power(bool keep_checkpoint) {
         log_.resize(synced_);
@@ -433,23 +434,27 @@ private:
     // --- the core and what it asks for ---
     void start(core::Recovered recovered) {
         recovered.hard_state = hard_state_;
-        core_.emplace(options_, std::move(recovered));
+        driver_.emplace(options_, std::move(recovered), clock_);
         const auto zxid = checkpoint_.zxid();
         for (const auto& record : log_) {
-            if (record.zxid > zxid) step(core::LogRecovered{record.zxid, record.txn});
+            if (record.zxid > zxid) driver_->restore(core::LogRecovered{record.zxid, record.txn});
         }
         pass(Millis(0));
     }
     void step(const core::Input& input) {
-        core::Outputs out;
-        core_->step(input, out);
+        driver_->step(input);
+        finish_batch();
+    }
+    void finish_batch() {
+        const auto& out = driver_->ready();
         for (const auto& item : out.items) std::visit([&](const auto& output) { execute(output, out.bytes); }, item);
+        driver_->advance();
         for (const auto id : std::exchange(sent_, {})) step(core::SentToClient{id, SIZE_MAX});
-        core_->has_work() ? step(core::RunDeferredWork{}) : check_state();
+        driver_->core().has_work() ? step(core::RunDeferredWork{}) : check_state();
     }
     /// The same history gives the same state.
     void check_state() {
-        const auto status = core_->inspect().status();
+        const auto status = driver_->core().inspect().status();
         const State state{status.digest, status.approximate_bytes, status.nodes, status.ephemerals, status.sessions};
         ZABD_ASSERT(states_.emplace(status.zxid_applied, state).first->second == state);
         ZABD_ASSERT(status.zxid_applied <= zxid_durable());
@@ -503,8 +508,8 @@ private:
     };
 
     const core::Options options_ = options_of_test();
-    std::optional<core::Core> core_;
-    Now now_{Instant(Millis(1'000'000)), WallTime{1'000'000}};
+    ManualClock clock_;
+    std::optional<core::Driver> driver_;
     std::array<std::optional<Client>, kConnectionsMax> clients_;
     std::uint64_t connection_last_ = 0;
     std::vector<wire::ConnectReply> sessions_;  // that were ever given

@@ -28,12 +28,6 @@ Result<void> CheckpointTwin::commit(const storage::CheckpointBatch& batch) {
     return write(std::move(next));
 }
 
-Result<void> CheckpointTwin::fill(Images images) {
-    stored_ = {};
-    if (auto reserved = reserve(images); !reserved) return reserved;
-    return write(std::move(images));
-}
-
 Result<void> CheckpointTwin::write(Images next) {
     if (auto written = disk_.call(DiskCall::kCommit, kPlace); !written) return written;  // pages
     committing_ = &next;

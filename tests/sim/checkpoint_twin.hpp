@@ -23,8 +23,6 @@ public:
     Result<void> commit(const storage::CheckpointBatch& batch) override;
     [[nodiscard]] std::uint64_t size_bytes() const override { return disk_.reserved; }
 
-    /// Writes a whole state into an empty checkpoint.
-    Result<void> fill(Images images);
     /// Sets the stored state without a call of the disk.
     void restore(const Images& images) { stored_ = images; }
 

@@ -72,6 +72,9 @@ void Client::greeted(std::string_view frame) {
     phase_ = Phase::kOpen;
     look_at_clock();  // by the timeout that was agreed on
     tell([&](Checker& checker) { checker.on_client_connected(id_, session_); });
+    if (options_.logs_in)
+        link_.send(
+            framed(wire::encoded(wire::RequestHeader{kXidLogin, OpCode::kSasl}) + wire::encoded(wire::SaslToken{})));
     rearm_watches();
     if (again_) ask(*std::exchange(again_, std::nullopt));
     think();
@@ -219,7 +222,7 @@ void Client::on_bytes(std::string_view bytes) {
 void Client::take(std::string_view frame) {
     const auto heard = decode_heard(frame);
     if (heard.event) return take_event(*heard.event, heard.header.zxid == kZxidUnknown);
-    take_reply(heard.header, heard.body);
+    if (heard.header.xid != kXidLogin) take_reply(heard.header, heard.body);
 }
 
 void Client::take_event(const wire::WatcherEvent& event, bool catching_up) {

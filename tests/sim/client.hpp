@@ -27,6 +27,7 @@ struct ClientOptions {
     Mix mix;
     bool pinned = false;        // stays with the server that it connected to first
     int looks_per_timeout = 6;  // how often it checks whether to ping, and whether its server is silent
+    bool logs_in = false;       // with SASL, on each connection
     Xid xid_last = 0;           // its xids go on after this one
 };
 

@@ -15,6 +15,7 @@
 
 namespace zabd::sim {
 
+inline constexpr Xid kXidLogin = -33;      // only the requests that wait behind it are judged
 inline constexpr Xid kXidSetWatches = -8;  // the same as in ZooKeeper's clients
 
 /// The content with its length prefix.

@@ -20,11 +20,26 @@ Error error_of(ErrorKind code, const Disk::Path& path) {
     return {code, path.string() + (code == ErrorKind::kNoSpace ? ": no space left on the disk" : ": the disk failed")};
 }
 
+bool is_below(const Disk::Path& path, const Disk::Path& directory) {
+    const auto& name = directory.native();
+    return path.native().size() > name.size() && path.native().starts_with(name) &&
+           (name == "/" || path.native()[name.size()] == '/');
+}
+
+/// All entries below the directory, each parent before its children.
+std::vector<Disk::Path> paths_below(const auto& files, const Disk::Path& directory) {
+    std::vector<Disk::Path> paths;
+    for (auto at = files.upper_bound(directory); at != files.end() && is_below(at->first, directory); ++at)
+        paths.push_back(at->first);
+    return paths;
+}
+
 }  // namespace
 
 std::string_view name_of(DiskCall call) {
-    constexpr std::string_view kNames[] = {"open", "read",   "list",   "create",         "allocate", "write",
-                                           "sync", "rename", "remove", "sync directory", "commit"};
+    constexpr std::string_view kNames[] = {"open",           "read",           "list",  "stat",   "create",
+                                           "allocate",       "write",          "sync",  "rename", "remove",
+                                           "make directory", "sync directory", "commit"};
     return kNames[static_cast<std::size_t>(call)];
 }
 
@@ -184,12 +199,46 @@ Result<void> Disk::remove(const Path& path) {
     return change_names(DiskCall::kRemove, {.from = path, .to = {}, .inode = nullptr});
 }
 
+Result<storage::EntryKind> Disk::kind_of(const Path& path) {
+    using enum storage::EntryKind;
+    ZABD_TRY(call(DiskCall::kStat, path));
+    const auto found = files_.find(path);
+    if (found == files_.end()) return path == "/" ? kDirectory : kMissing;
+    return found->second->directory ? kDirectory : kFile;
+}
+
+Result<void> Disk::make_directory(const Path& path) {
+    auto inode = std::make_shared<Inode>();
+    inode->number = ++inode_last_;
+    inode->directory = true;
+    return change_names(DiskCall::kMakeDirectory, {.from = {}, .to = path, .inode = inode});
+}
+
+/// As with a journal, a directory is not renamed or removed on the disk before the earlier changes in it.
+Result<void> Disk::move_directory(const Path& from, const Path& to) {
+    if (!cut_) make_names_durable(from);
+    return rename(from, to);
+}
+
+Result<void> Disk::remove_tree(const Path& path) {
+    for (const auto& below : paths_below(files_, path)) ZABD_TRY(remove(below));
+    if (!cut_) make_names_durable(path);
+    return remove(path);
+}
+
+void Disk::NameChange::apply_to(Files& files) const {
+    if (!from.empty()) files.erase(from);
+    if (!to.empty()) files[to] = inode;
+    if (from.empty() || to.empty() || !inode->directory) return;
+    for (const auto& below : paths_below(files, from))
+        files[to / below.lexically_relative(from)] = files.extract(below).mapped();
+}
+
 Result<void> Disk::change_names(DiskCall call, NameChange change) {
-    auto verdict = judge(call, change.to.empty() ? change.from : change.to);
+    auto verdict = judge(call, change.path());
     if (!verdict.error || verdict.in_flight) {
         change.order = ++order_last_;
-        if (!change.from.empty()) files_.erase(change.from);
-        if (!change.to.empty()) files_[change.to] = change.inode;
+        change.apply_to(files_);
         name_changes_.push_back(std::move(change));
     }
     if (verdict.error) return std::unexpected(std::move(*verdict.error));
@@ -199,22 +248,21 @@ Result<void> Disk::change_names(DiskCall call, NameChange change) {
 Result<void> Disk::sync_directory(const Path& directory) {
     auto verdict = judge(DiskCall::kSyncDirectory, directory);
     if (verdict.error) return std::unexpected(std::move(*verdict.error));
-    const auto within = [&](const NameChange& change) {
-        return (change.to.empty() ? change.from : change.to).parent_path() == directory;
-    };
-    for (const auto& change : name_changes_) {
-        if (!within(change)) continue;
-        if (!change.from.empty()) durable_.erase(change.from);
-        if (!change.to.empty()) durable_[change.to] = change.inode;
-    }
-    std::erase_if(name_changes_, within);
+    make_names_durable(directory);
     return {};
+}
+
+void Disk::make_names_durable(const Path& directory) {
+    const auto within = [&](const NameChange& change) { return change.path().parent_path() == directory; };
+    for (const auto& change : name_changes_)
+        if (within(change)) change.apply_to(durable_);
+    std::erase_if(name_changes_, within);
 }
 
 Result<std::vector<std::string>> Disk::list(const Path& directory) {
     if (auto listed = call(DiskCall::kList, directory); !listed) return std::unexpected(listed.error());
     std::vector<std::string> names;
-    for (const auto& [path, inode] : files_)
+    for (const auto& path : paths_below(files_, directory))
         if (path.parent_path() == directory) names.push_back(path.filename().string());
     return names;
 }
@@ -264,9 +312,11 @@ void Disk::crash(const std::vector<bool>& kept) {
             continue;
         }
         const auto& change = name_changes_[lost[n].number];
-        if (!change.from.empty() && durable_.erase(change.from) == 0) continue;  // rests on one that was lost
-        if (!change.to.empty()) durable_[change.to] = change.inode;
+        if (change.from.empty() || durable_.contains(change.from)) change.apply_to(durable_);  // else that one was lost
     }
+    for (const auto& change : name_changes_)
+        if (change.inode && change.inode->directory && !durable_.contains(change.to))
+            for (const auto& orphan : paths_below(durable_, change.to)) durable_.erase(orphan);
     files_ = durable_;
     name_changes_.clear();
     for (const auto& [path, inode] : files_) {
@@ -285,7 +335,8 @@ void Disk::restart() {
 
 std::vector<Disk::Path> Disk::paths() const {
     std::vector<Path> paths;
-    for (const auto& [path, inode] : files_) paths.push_back(path);
+    for (const auto& [path, inode] : files_)
+        if (!inode->directory) paths.push_back(path);
     return paths;
 }
 
@@ -299,12 +350,6 @@ void Disk::put(const Path& path, std::string content) {
     inode->now = std::move(content);
     inode->durable = inode->now;
     inode->dirty.clear();
-}
-
-void Disk::take_away(const Path& path) {
-    files_.erase(path);
-    durable_.erase(path);
-    std::erase_if(name_changes_, [&](const NameChange& change) { return change.to == path || change.from == path; });
 }
 
 void Disk::become(const Disk& other) {

@@ -3,6 +3,7 @@
 // Rules     File content survives once the file was synced, a name once its directory was synced. Anything else
 //           survives or not, in any combination: each sector of 512 bytes and each change of a name for itself.
 //           unsynced() lists them, and crash() is told which survive. A sector is never torn within itself.
+//           A directory whose name is lost takes its files along. Files may also be put where no directory was made.
 // Use       After cut_after(n), n more changing calls are executed, and the power goes during the next one. After that
 //           nothing works until restart().
 // Errors    `before_call` can make any call fail. After a failed sync each sector is on the disk or not, but in both
@@ -32,12 +33,14 @@ enum class DiskCall : std::uint8_t {
     kOpen,
     kRead,
     kList,
+    kStat,
     kCreate,  // this one and all below change something
     kAllocate,
     kWrite,
     kSync,
     kRename,
     kRemove,
+    kMakeDirectory,
     kSyncDirectory,
     kCommit,  // of the CheckpointTwin
 };
@@ -45,7 +48,7 @@ enum class DiskCall : std::uint8_t {
 [[nodiscard]] std::string_view name_of(DiskCall call);
 [[nodiscard]] constexpr bool changes(DiskCall call) { return call >= DiskCall::kCreate; }
 
-class Disk final : public storage::FileSystem {
+class Disk final : public storage::Volume {
 public:
     using Path = std::filesystem::path;
     static constexpr std::uint64_t kSectorBytes = 512;
@@ -54,13 +57,17 @@ public:
     /// A copy of the files with their unsynced changes, but without the hooks.
     [[nodiscard]] Disk clone() const;
 
-    // --- storage::FileSystem ---
+    // --- storage::Volume ---
     Result<std::unique_ptr<storage::File>> open(const Path& path) override;
     Result<std::unique_ptr<storage::File>> create(const Path& path, bool secret) override;
     Result<void> rename(const Path& from, const Path& to) override;
     Result<void> remove(const Path& path) override;
     Result<void> sync_directory(const Path& directory) override;
     Result<std::vector<std::string>> list(const Path& directory) override;
+    Result<storage::EntryKind> kind_of(const Path& path) override;
+    Result<void> make_directory(const Path& path) override;
+    Result<void> move_directory(const Path& from, const Path& to) override;
+    Result<void> remove_tree(const Path& path) override;
 
     // --- failures ---
     /// Called before every call. If it returns an error, the call fails with it.
@@ -99,18 +106,17 @@ public:
     void restart();
 
     // --- for a test to look at, and to corrupt ---
-    [[nodiscard]] std::vector<Path> paths() const;
+    [[nodiscard]] std::vector<Path> paths() const;  // of the files
     [[nodiscard]] std::string content(const Path& path) const { return files_.at(path)->now; }
     /// Puts a file there as if it had been written and synced.
     void put(const Path& path, std::string content);
-    /// Removes a file as if its directory had been synced afterwards.
-    void take_away(const Path& path);
     /// Takes the content of another disk. No power cut is pending then; the hooks stay.
     void become(const Disk& other);
 
 private:
     struct Inode {
         std::uint64_t number = 0;
+        bool directory = false;
         std::string now;
         std::string durable;
         std::map<std::uint64_t, std::uint64_t> dirty;  // unsynced sectors, and when they were written
@@ -131,6 +137,9 @@ private:
         Path from;       // the name that disappears; empty: none
         Path to;         // the name that appears; empty: none
         InodePtr inode;  // the file behind `to`
+
+        [[nodiscard]] const Path& path() const { return to.empty() ? from : to; }
+        void apply_to(Files& files) const;
     };
     class Handle;
 
@@ -141,6 +150,7 @@ private:
     };
     Verdict judge(DiskCall call, const Path& path);
     Result<void> change_names(DiskCall call, NameChange change);
+    void make_names_durable(const Path& directory);
     [[nodiscard]] std::map<std::uint64_t, InodePtr> inodes() const;
     [[nodiscard]] bool fits(std::uint64_t more_bytes) const;
 

@@ -33,6 +33,7 @@ enum class Fault : std::uint8_t {
     kSlowCpu,
     kAmnesia,
     kOldImage,
+    kShortMemory,
     // storage
     kLostUnsynced,
     kTornWrite,
@@ -45,6 +46,9 @@ enum class Fault : std::uint8_t {
     kHungDisk,
     kBitFlip,
     kWrongBlock,
+    kCutInNewGeneration,
+    kFailedScrub,
+    kRewrite,
     // time
     kWallStep,
     kMonotonicStall,
@@ -52,10 +56,12 @@ enum class Fault : std::uint8_t {
     kResent,
     kReconnectStorm,
     kPoison,
+    kHotRestart,
+    kKeyRotation,
     kReconfiguration,
 };
 
-inline constexpr std::size_t kFaultKinds = 37;
+inline constexpr std::size_t kFaultKinds = 43;
 static_assert(static_cast<std::size_t>(Fault::kReconfiguration) + 1 == kFaultKinds);
 
 struct FaultKind {

@@ -29,6 +29,23 @@ wire::ErrorCode error_of(const Bytes& txn) {
     return static_cast<wire::ErrorCode>(in.get_int());
 }
 
+/// nullopt: it was not refused for lack of memory.
+std::optional<Outcome> outcome_of_refused_multi(const Bytes& txn) {
+    Outcome outcome;
+    wire::Encoder out(outcome.body);
+    bool refused = false;
+    const auto multi = wire::decoded<wire::MultiTxn>(body_of(txn)).value_or(wire::MultiTxn{});
+    for (const auto& operation : multi.operations) {
+        const auto error = operation.type == OpCode::kError ? wire::ErrorCode{wire::Decoder(operation.body).get_int()}
+                                                            : wire::ErrorCode::kOk;
+        refused = refused || error == wire::ErrorCode::kSystemError;
+        wire::encode(out, wire::MultiHeader{OpCode::kError, false, error});
+        wire::encode(out, wire::ErrorReply{error});
+    }
+    wire::encode(out, wire::kMultiEnd);
+    return refused ? std::optional(outcome) : std::nullopt;
+}
+
 /// It depends on which servers the leader heard, so the model cannot know it. MembersChecker judges it.
 Outcome outcome_of_reconfig(const History::Record& record) {
     if (record.header.type == OpCode::kError) return {.error = error_of(record.txn), .body = {}, .events = {}};
@@ -57,8 +74,11 @@ History::Appended History::append(ServerId server, Zxid zxid, const Bytes& txn) 
     const auto header = wire::decoded<wire::TxnHeader>(txn.view());
     if (!header || header->zxid != zxid)
         violated("I-PREFIX", fmt::format("server {} logs {:#x} with another zxid in it", number(server), zxid.value));
-    auto& record = records_[zxid] = {
-        .header = *header, .txn = txn, .request = nullptr, .proposer = server, .refusable = room_limited[server]};
+    auto& record = records_[zxid] = {.header = *header,
+                                     .txn = txn,
+                                     .request = nullptr,
+                                     .proposer = server,
+                                     .refusable = room_limited[server] || memory_was_short};
     const auto request = requests_.find({header->session, header->xid});
     if (request != requests_.end()) record.request = &request->second;
     return {record, true};
@@ -135,6 +155,8 @@ Outcome History::execute(const Record& record, Model& model) {
         if (error == wire::ErrorCode::kSystemError && record.refusable)
             return {.error = error, .body = {}, .events = {}};
     }
+    if (header.type == OpCode::kMulti && record.refusable)
+        if (auto refused = outcome_of_refused_multi(record.txn)) return *refused;
     return model.write(record.request->op, record.request->body, place);
 }
 

@@ -40,7 +40,7 @@ public:
         Bytes txn;
         Request* request = nullptr;  // nullptr: proposed by the servers themselves
         ServerId proposer{};
-        bool refusable = false;  // may be refused, because the proposer's disk was full
+        bool refusable = false;  // may be refused, because the proposer's disk was full, or memory short
     };
     using Records = std::map<Zxid, Record>;
 
@@ -99,6 +99,10 @@ public:
 
     /// An operator mishandles data, so there is no one history, and the oracles judge nothing.
     bool may_fork = false;
+
+    // At any time so far.
+    bool key_rotated = false;
+    bool memory_was_short = false;
 
     /// How often a core was told that its disk is full, and for which servers this is true now.
     std::uint64_t room_limits = 0;

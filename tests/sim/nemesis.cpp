@@ -1,7 +1,6 @@
 #include "tests/sim/nemesis.hpp"
 
 #include "tests/sim/partitions.hpp"
-#include "tests/sim/power_cut.hpp"
 #include "tests/sim/world.hpp"
 
 #include <algorithm>
@@ -30,13 +29,16 @@ Nemesis::Nemesis(World& world, Duration course) : world_(world), stage_(world.st
     if (random.per_mille(80)) actions_.push_back(Action::kDamage);
     interval_ = course / (4 << random.below(6));
     for (auto& server : world_.servers())
-        server->disk().before_call = [this](DiskCall call, const Disk::Path& path) {
+        server->disk().before_call = [this, &owner = *server](DiskCall call, const Disk::Path& path) {
             if (changes(call)) stage_.trace.event("disk {} {}", name_of(call), path.native());
-            return judge(call);
+            return judge(owner, call);
         };
 }
 
-void Nemesis::start() { wait(); }
+void Nemesis::start() {
+    started_ = true;
+    wait();
+}
 
 void Nemesis::wait() {
     stage_.queue.after(stage_.random.between(interval_ / 8, interval_ * 2), [this] {
@@ -119,6 +121,11 @@ void Nemesis::act_on(Server& server, Action action) {
         case Action::kFailSync: ++syncs_to_fail_; return;
         case Action::kFillDisk: return fill_disks(server);
         case Action::kHangDisk: return hang_disk(server);
+        case Action::kShortMemory: return shorten_memory(server);
+        case Action::kRewrite: return server.stop([this, &server] { world_.restart(server, kDownMin); }, true);
+        case Action::kHotRestart: return server.hot_restart();
+        case Action::kOperate: return operate(server);
+        case Action::kFailScrub: return fail_scrubs(server);
         case Action::kCutFromPeers: return cut_from_peers(server);
         case Action::kCutFromClients: return cut_from_clients(server);
         case Action::kDamage: return damage(server);
@@ -126,6 +133,38 @@ void Nemesis::act_on(Server& server, Action action) {
         case Action::kOldImage: return put_old_image_back(server);
         default: return;
     }
+}
+
+void Nemesis::shorten_memory(Server& server) {
+    auto& random = stage_.random;
+    stage_.faults.add(Fault::kShortMemory);
+    world_.history().memory_was_short = true;
+    MemoryShortage shortage;
+    shortage.left.free_bytes = random.coin() ? 0 : random.below(5000);
+    shortage.left.queue_bytes = random.between(10'000, 100'000);
+    shortage.left.client_bytes = random.between(100, 4096);
+    shortage.pressure_percent = random.coin() ? 100 : static_cast<int>(random.below(100));
+    shortage.delays_reads = random.coin();
+    server.set_memory(shortage);
+    stage_.queue.after(length(seconds(1), seconds(30)), [&server] { server.set_memory({}); });
+}
+
+void Nemesis::fail_scrubs(Server& server) {
+    // The repair comes later, when an operator of the members may depend on this disk again.
+    if (world_.operator_of_members() || !may_lose_disk(server)) return;
+    stage_.faults.add(Fault::kFailedScrub);
+    server.fail_scrubs();
+}
+
+void Nemesis::operate(Server& server) {
+    auto& random = stage_.random;
+    if (random.per_mille(200)) return server.command(core::ResetStatistics{random.coin()});
+    if (random.per_mille(300)) return server.command(core::StepDown{});
+    core::RotateKey rotate;
+    for (auto& byte : rotate.random) byte = static_cast<unsigned char>(random.next());
+    if (server.core().inspect().why_cannot_rotate_key().empty()) stage_.faults.add(Fault::kKeyRotation);
+    world_.history().key_rotated = true;
+    server.command(rotate);
 }
 
 // --- the ensemble ----------------------------------------------------------------------------------------------------
@@ -393,21 +432,24 @@ void Nemesis::damage(Server& server) {
     } else {
         server.kill();
     }
-    const auto log = Store::log_directory(server.store().generation());
-    const bool corrupt = corrupt_at_rest(server.disk(), log, stage_.random, stage_.faults);
+    const bool corrupt = server.store().corrupt_log();
     corrupt_ = corrupt && !world_.ensemble();
     world_.restart(server, seconds(1));
 }
 
-std::optional<ErrorKind> Nemesis::judge(DiskCall call) {
+std::optional<ErrorKind> Nemesis::judge(Server& server, DiskCall call) {
+    // A new generation takes too little time for faults that come by themselves.
+    if (call == DiskCall::kMakeDirectory && started_ && !healed_ && !catching_up_ && stage_.random.per_mille(150)) {
+        stage_.faults.add(Fault::kCutInNewGeneration);
+        server.disk().cut_after(stage_.random.below(40));
+    }
     const bool sync = call == DiskCall::kSync || call == DiskCall::kSyncDirectory || call == DiskCall::kCommit;
     if (sync && syncs_to_fail_ > 0) {
         --syncs_to_fail_;
         stage_.faults.add(Fault::kSyncError);
         return ErrorKind::kIo;
     }
-    if (call == DiskCall::kRead && reads_to_fail_ > 0) {
-        --reads_to_fail_;
+    if (!changes(call) && failing_read_ > 0 && --failing_read_ == 0) {
         stage_.faults.add(Fault::kReadError);
         return ErrorKind::kIo;
     }
@@ -417,16 +459,17 @@ std::optional<ErrorKind> Nemesis::judge(DiskCall call) {
 void Nemesis::before_start(Server& server) {
     if (healed_ || corrupt_) return;
     auto& random = stage_.random;
-    if (random.per_mille(100)) reads_to_fail_ = 1;
+    if (random.per_mille(100)) failing_read_ = random.between(1, 20);
     if (random.per_mille(100)) server.disk().cut_after(random.below(10));
 }
 
 void Nemesis::heal() {
     healed_ = true;
-    syncs_to_fail_ = reads_to_fail_ = 0;
+    syncs_to_fail_ = failing_read_ = 0;
     for (auto& server : world_.servers()) {
         server->hold_disk(Server::DiskHold::kNone);
         server->heal();
+        server->set_memory({});
     }
     for (auto& client : world_.clients()) client->link().heal();
 }

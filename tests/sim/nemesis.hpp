@@ -49,7 +49,12 @@ private:
         kFailSync,
         kFillDisk,
         kHangDisk,
+        kShortMemory,
+        kRewrite,
+        kHotRestart,
+        kOperate,
         kEmptyDisk,
+        kFailScrub,
         kOldImage,
         kCutFromPeers,
         kCutFromClients,
@@ -88,6 +93,10 @@ private:
     void cut_from_peers(Server& server);
     void cut_from_clients(const Server& server);
     void hang_disk(Server& server);
+    void shorten_memory(Server& server);
+    void fail_scrubs(Server& server);
+    /// Sends one of the operator's commands.
+    void operate(Server& server);
     void strand_write();
     void poison();
     /// Of a fault: mostly short within these bounds, or near a timeout.
@@ -106,18 +115,19 @@ private:
     /// Its disk, or at times those of all members, which fill at the same pace.
     void fill_disks(Server& server);
     void fill(Server& server, Duration time);
-    [[nodiscard]] std::optional<ErrorKind> judge(DiskCall call);
+    [[nodiscard]] std::optional<ErrorKind> judge(Server& server, DiskCall call);
 
     World& world_;
     Stage& stage_;
     std::vector<Action> actions_;  // an action that is listed twice is twice as likely
     Duration interval_;
+    bool started_ = false;
     bool healed_ = false;
     bool corrupt_ = false;
     std::set<ServerId> disks_lost_;
     bool catching_up_ = false;
     std::uint64_t syncs_to_fail_ = 0;
-    std::uint64_t reads_to_fail_ = 0;
+    std::uint64_t failing_read_ = 0;  // counts down the calls that change nothing. 0: none fails
 };
 
 }  // namespace zabd::sim

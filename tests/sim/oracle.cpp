@@ -1,6 +1,7 @@
 #include "tests/sim/oracle.hpp"
 
 #include "base/assert.hpp"
+#include "tests/sim/client_protocol.hpp"
 
 #include <fmt/format.h>
 
@@ -52,6 +53,7 @@ void Oracle::frame_in(ConnectionId id, std::string_view frame) {
     wire::RequestHeader header;
     wire::decode(in, header);
     ZABD_ASSERT(!in.failed());
+    if (header.xid == kXidLogin) return;
     connection.asked.push_back({.xid = header.xid,
                                 .op = header.op,
                                 .body = std::string(in.rest()),
@@ -169,6 +171,7 @@ void Oracle::frame_out(ConnectionId id, std::string_view frame) {
     wire::ReplyHeader header;
     wire::decode(in, header);
     ZABD_ASSERT(!in.failed());
+    if (header.xid == kXidLogin) return;
     const bool event = header.xid == wire::kXidWatchEvent;
     if (event && (header.zxid == kZxidUnknown || sets_watches_next(connection))) {
         connection.missed.emplace_back(header.zxid, in.rest());
@@ -210,7 +213,8 @@ void Oracle::greeting_out(ConnectionId id, Connection& connection, std::string_v
         connection.session = reply->session;
         owners_[reply->session] = id;
     }
-    const Greeting greeting{server_, id, connection.asked_for, right, ended(connection.asked_for), *reply};
+    const bool superseded = history_.key_rotated && password_of(connection.asked_for) != connection.password;
+    const Greeting greeting{server_, id, connection.asked_for, right, superseded, ended(connection.asked_for), *reply};
     tell([&](Checker& checker) { checker.on_greeting(greeting, model_); });
 }
 
@@ -282,9 +286,11 @@ void Oracle::batch_end(const core::Core& core, const DiskFacts& disk, Now now, s
 
 // --- lives -----------------------------------------------------------------------------------------------------------
 
-void Oracle::went_down() {
-    connections_.clear();
-    owners_.clear();
+void Oracle::close_all() {
+    while (!connections_.empty()) closed(connections_.begin()->first);
+}
+
+void Oracle::process_ended() {
     history_.room_limited[server_] = false;
     tell([&](Checker& checker) { checker.on_down(server_); });
 }

@@ -26,6 +26,9 @@ public:
     /// The checkers for this server only.
     [[nodiscard]] Checkers& own() { return own_; }
 
+    /// The password that the server would give to the session now. Asked only after History::key_rotated.
+    std::function<wire::Password(SessionId)> password_of;
+
     void opened(ConnectionId connection) { connections_.try_emplace(connection); }
     /// A frame that the core will get next.
     void frame_in(ConnectionId connection, std::string_view frame);
@@ -44,7 +47,9 @@ public:
     /// Nothing more is sent on the connection.
     void closed(ConnectionId connection);
     void batch_end(const core::Core& core, const DiskFacts& disk, Now now, std::size_t frames);
-    void went_down();
+    /// Its connections may go on in the next one.
+    void process_ended();
+    void close_all();
     /// `log`: the records that were found in the log. `alone`: a standalone server, so the records that were not found
     /// never existed.
     void recovered(const Recovery& recovery, std::set<Zxid> log, bool alone);

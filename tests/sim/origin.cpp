@@ -85,10 +85,8 @@ void Origin::plant(const std::vector<std::unique_ptr<Server>>& servers, History&
             wishes.id = made->marks().lineage.id;
             wishes.epoch = made->marks().accepted_epoch;
         }
-        Images images;
-        begun->for_each_images([&](const StateImages& part) { images.add(part); });
         first = begun->zxid();
-        server->store().create(images, made->marks());
+        server->store().create(*begun, made->marks());
     }
     auto model = model_;
     while (!model.sessions().empty()) (void)model.close_session({first, 0, model.sessions().begin()->first});

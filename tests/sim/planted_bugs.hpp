@@ -35,6 +35,7 @@ enum class Bug : std::uint8_t {
     kEpochBeforeHistory,   // a learner's records are reported durable too early, so its epoch is saved first
     kAckBeforeDurable,     // the core is told of durable records before they are written
     kInstallNotAtomic,     // the new state is used before it is complete
+    kErrorMeansMissing,    // a directory that cannot be examined counts as lost
     kTruncIgnored,         // the log keeps the records that TRUNC removes
     kAmnesiacCounted,      // a server whose history was lost reports it as complete
     kReadSkipsRecord,      // when the log is read for a learner
@@ -112,6 +113,7 @@ inline constexpr std::array kBugs{
     BugName{Bug::kEpochBeforeHistory, "epoch-before-history"},
     BugName{Bug::kAckBeforeDurable, "ack-before-durable"},
     BugName{Bug::kInstallNotAtomic, "install-not-atomic"},
+    BugName{Bug::kErrorMeansMissing, "error-means-missing"},
     BugName{Bug::kTruncIgnored, "trunc-ignored"},
     BugName{Bug::kAmnesiacCounted, "amnesiac-counted"},
     BugName{Bug::kReadSkipsRecord, "read-skips-record"},

@@ -118,6 +118,7 @@ TEST_CASE("each planted bug of an ensemble is found", "[planted-ensemble]") {
         {Bug::kAckBeforeDurable, 5, {"I-DISK"}, "Z-02", 3},
         {Bug::kTruncIgnored, 80, {"I-DISK"}, "Z-10", 3},
         {Bug::kInstallNotAtomic, 100, {"I-DUR", "I-LIVE"}, "Z-08", 3},
+        {Bug::kErrorMeansMissing, 100, {"I-DUR"}, "S-12", 3},
         {Bug::kAmnesiacCounted, 80, {"I-DISK"}, "Z-15", 3},
         {Bug::kReadSkipsRecord, 10, {"assertion"}, "Z-22", 3},
         {Bug::kLogThreadDies, 10, {"I-LIVE", "I-SOON"}, "Z-47", 3},

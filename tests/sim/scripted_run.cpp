@@ -25,16 +25,14 @@ storage::LogOptions log_options(Disk& disk) {
     return {.directory = "/log", .segment_bytes = 32 << 10, .identity = 7, .files = &disk};
 }
 
-constexpr Now kBegin{Instant(Millis(1'000'000)), WallTime{1'700'000'000'000}};
-
-void open_session(core::Core& core, ConnectionId connection, core::Outputs& outputs) {
-    core.step(core::ClientOpened{.connection = connection, .address = "127.0.0.1", .port = 4711}, outputs);
+void open_session(core::Driver& driver, ConnectionId connection) {
+    driver.step(core::ClientOpened{.connection = connection, .address = "127.0.0.1", .port = 4711});
     wire::ConnectRequest request;
     request.timeout_ms = 40'000;
     std::string frame;
     wire::Encoder out(frame);
     wire::encode(out, request);
-    core.step(core::ClientFrame{connection, frame}, outputs);
+    driver.step(core::ClientFrame{connection, frame});
 }
 
 void add_appended(core::Outputs& outputs, storage::LogWriter& log) {
@@ -76,23 +74,23 @@ Result<RecoveredState> recover_state(Disk& disk, const Images& checkpoint) {
 Result<RecoveredState> recover_and_continue(Disk& disk, const Images& checkpoint, std::size_t sessions) {
     auto begin = restored(checkpoint);
     if (!begin) return std::unexpected(begin.error());
-    core::Core core(core_options(), std::move(*begin));
-    core::Outputs outputs;
+    ManualClock clock;
+    core::Driver driver(core_options(), std::move(*begin), clock);
     storage::LogScan scan;
     auto segments = storage::LogSegments::open(
         log_options(disk), checkpoint.summary.zxid,
-        [&](LogRecord record) { core.step(core::LogRecovered{record.zxid, std::move(record.txn)}, outputs); }, scan);
+        [&](LogRecord record) { driver.restore(core::LogRecovered{record.zxid, std::move(record.txn)}); }, scan);
     if (!segments) return std::unexpected(segments.error());
     storage::LogWriter log(std::move(*segments));
-    if (sessions > 0) core.step(core::TimeIs{kBegin}, outputs);
     for (std::size_t n = 1; n <= sessions; ++n) {
-        outputs.clear();
-        open_session(core, ConnectionId{n}, outputs);
-        add_appended(outputs, log);
-        if (auto written = write_all(log, disk, kBegin.monotonic); !written) return std::unexpected(written.error());
-        core.step(core::LogDurable{log.progress().zxid_durable}, outputs);
+        open_session(driver, ConnectionId{n});
+        add_appended(driver.ready(), log);
+        driver.advance();
+        if (auto written = write_all(log, disk, clock.now().monotonic); !written)
+            return std::unexpected(written.error());
+        driver.step(core::LogDurable{log.progress().zxid_durable});
     }
-    return RecoveredState{core.inspect().status().zxid_applied, digest_of(core)};
+    return RecoveredState{driver.core().inspect().zxid_applied(), digest_of(driver.core())};
 }
 
 ScriptedRun::ScriptedRun(Disk& disk, std::size_t operations)
@@ -108,26 +106,23 @@ Result<void> ScriptedRun::run() {
     }
     if (auto written = work_off(); !written) return written;
     if (auto written = log_->write_end(); !written) return written;
-    return checkpoint_->write(now_.monotonic);
+    return checkpoint_->write(clock_.now().monotonic);
 }
 
 Result<void> ScriptedRun::open() {
-    core_ = std::make_unique<core::Core>(core_options(), core::Recovered{});
-    states_[Zxid{}] = digest_of(*core_);
+    driver_ = std::make_unique<core::Driver>(core_options(), core::Recovered{}, clock_);
+    states_[Zxid{}] = digest_of(driver_->core());
     storage::LogScan scan;
     auto segments = storage::LogSegments::open(log_options(disk_), Zxid{}, [](LogRecord) {}, scan);
     if (!segments) return std::unexpected(segments.error());
     log_ = std::make_unique<storage::LogWriter>(std::move(*segments));
     checkpoint_ = std::make_unique<storage::CheckpointWriter>(storage::CheckpointTriggers{}, checkpoint_store_, Zxid{});
-    step(core::TimeIs{now_});
     for (std::uint64_t n = 0; n < kSessions; ++n) connect(++connection_last_);
     return work_off();
 }
 
 Result<void> ScriptedRun::operation(std::size_t number) {
-    now_.monotonic += Millis(10);
-    now_.wall = WallTime{static_cast<std::int64_t>(now_.wall) + 10};
-    step(core::TimeIs{now_});
+    clock_.pass(Millis(10));
     const auto oldest = connection_last_ - kSessions + 1;
     if (number % kOperationsPerSession == kOperationsPerSession - 1) {
         send(oldest, wire::encoded(wire::RequestHeader{++xid_last_, wire::OpCode::kCloseSession}));
@@ -141,26 +136,26 @@ Result<void> ScriptedRun::operation(std::size_t number) {
         if (auto written = work_off(); !written) return written;
     }
     if (number % kOperationsPerCheckpoint != kOperationsPerCheckpoint - 1) return {};
-    if (auto written = checkpoint_->write(now_.monotonic); !written) return written;
+    if (auto written = checkpoint_->write(clock_.now().monotonic); !written) return written;
     log_->release_through(checkpoint_->progress().zxid_durable);
-    return run_due_segment_job(*log_, disk_, now_.monotonic);
+    return run_due_segment_job(*log_, disk_, clock_.now().monotonic);
 }
 
 /// All that was proposed becomes durable and is acknowledged.
 Result<void> ScriptedRun::work_off() {
-    const auto written = write_all(*log_, disk_, now_.monotonic);
+    const auto written = write_all(*log_, disk_, clock_.now().monotonic);
     zxid_acknowledged_ = log_->progress().zxid_durable;
     if (!written) return written;
     for (const auto zxid : std::exchange(waiting_, {})) {
         step(core::LogDurable{zxid});
-        states_[zxid] = digest_of(*core_);
+        states_[zxid] = digest_of(driver_->core());
     }
     return {};
 }
 
 void ScriptedRun::connect(std::uint64_t connection) {
-    open_session(*core_, ConnectionId{connection}, outputs_);
-    take_outputs();
+    open_session(*driver_, ConnectionId{connection});
+    finish_batch();
 }
 
 void ScriptedRun::send(std::uint64_t connection, std::string_view frame) {
@@ -168,22 +163,23 @@ void ScriptedRun::send(std::uint64_t connection, std::string_view frame) {
 }
 
 void ScriptedRun::step(const core::Input& input) {
-    core_->step(input, outputs_);
-    while (core_->has_work()) core_->step(core::RunDeferredWork{}, outputs_);
-    take_outputs();
+    driver_->step(input);
+    while (driver_->core().has_work()) driver_->step(core::RunDeferredWork{});
+    finish_batch();
 }
 
-void ScriptedRun::take_outputs() {
-    auto outputs = std::exchange(outputs_, {});
+void ScriptedRun::finish_batch() {
+    auto& outputs = driver_->ready();
     for (auto& output : outputs.items) {
         if (const auto* append = std::get_if<core::AppendToLog>(&output)) {
             zxid_proposed_ = append->zxid;
             waiting_.push_back(append->zxid);
         } else if (auto* put = std::get_if<core::PutCheckpoint>(&output)) {
-            checkpoint_->add(std::move(put->images), now_.monotonic);
+            checkpoint_->add(std::move(put->images), clock_.now().monotonic);
         }
     }
     add_appended(outputs, *log_);
+    driver_->advance();
 }
 
 }  // namespace zabd::sim

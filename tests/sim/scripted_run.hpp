@@ -2,9 +2,9 @@
 // and without any delays. Every run makes the same calls to the disk, so each call can be made to fail in turn.
 #pragma once
 
-#include "core/core.hpp"
 #include "storage/checkpoint/writer.hpp"
 #include "storage/log/writer.hpp"
+#include "tests/manual_clock.hpp"
 #include "tests/sim/checkpoint_twin.hpp"
 #include "tests/sim/disk.hpp"
 #include "tests/sim/random.hpp"
@@ -59,18 +59,17 @@ private:
     void connect(std::uint64_t connection);
     void send(std::uint64_t connection, std::string_view frame);
     void step(const core::Input& input);
-    void take_outputs();
+    void finish_batch();
 
     Disk& disk_;
     std::size_t operations_;
     Random random_{300};
     Workload workload_;
     CheckpointTwin checkpoint_store_;
-    std::unique_ptr<core::Core> core_;
+    ManualClock clock_;
+    std::unique_ptr<core::Driver> driver_;
     std::unique_ptr<storage::LogWriter> log_;
     std::unique_ptr<storage::CheckpointWriter> checkpoint_;
-    core::Outputs outputs_;
-    Now now_{Instant(Millis(1'000'000)), WallTime{1'700'000'000'000}};
     std::uint64_t connection_last_ = 0;
     Xid xid_last_ = 0;
     Zxid zxid_proposed_;

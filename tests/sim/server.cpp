@@ -1,9 +1,9 @@
 #include "tests/sim/server.hpp"
 
 #include "base/assert.hpp"
+#include "server/maintenance/repairs.hpp"
 #include "tests/sim/planted_inputs.hpp"
 #include "tests/sim/power_cut.hpp"
-#include "wire/jute.hpp"
 
 #include <fmt/format.h>
 
@@ -21,17 +21,6 @@ constexpr Duration kDrainMax = seconds(10);
 
 std::int64_t in_ms(Duration time) { return time.count() / 1000; }
 
-/// The frames of `bytes`, without their prefixes.
-template <class Visit>
-void for_each_frame(std::string_view bytes, const Visit& visit) {
-    while (!bytes.empty()) {
-        wire::Decoder in(bytes);
-        const auto size = static_cast<std::size_t>(in.get_int());
-        visit(in.rest().substr(0, size));
-        bytes = in.rest().substr(size);
-    }
-}
-
 }  // namespace
 
 Server::Server(Stage& stage, const ServerOptions& options, Network& network, Mesh& mesh, History& history,
@@ -44,6 +33,7 @@ Server::Server(Stage& stage, const ServerOptions& options, Network& network, Mes
       store_(stage, options.store),
       connection_last_(number(options.core.zab.self) << 32) {
     options_.core = options_with_planted_bug(options.core, stage.planted);
+    oracle_.password_of = [this](SessionId session) { return core().inspect().password_of(session); };
     mesh_.attach(id(), *this);
 }
 
@@ -80,13 +70,9 @@ void Server::stall_clock(Duration time) {
     stalled_until_ = stalled_from_ + time;
 }
 
-void Server::step_down() {
-    input([this] { step(core::StepDown{}); });
-}
-
 Time Server::troubled_until() const {
     const auto now = stage_.queue.now();
-    if (disk_hold_ != DiskHold::kNone || sequencer_.disk_full() || !inputs_.empty()) return now;
+    if (disk_hold_ != DiskHold::kNone || sequencer_.disk_full() || (!inputs_.empty() && now > turn_until_)) return now;
     return std::max({troubled_until_, paused_until_, slow_until_, stalled_until_, slow_syncs_until_});
 }
 
@@ -96,6 +82,7 @@ void Server::heal() {
     paused_until_ = slow_until_ = slow_syncs_until_ = std::min(now, paused_until_);
     if (stalled_until_ > stalled_from_) stalled_until_ = std::clamp(now, stalled_from_, stalled_until_);
     disk_latency_ = Duration(0);
+    scrubs_fail_ = false;
     disk().do_not_cut();
     disk().capacity = std::numeric_limits<std::uint64_t>::max();
     if (up()) after(Duration(0), [this] { run_inputs(); });
@@ -127,35 +114,12 @@ void Server::after(Duration wait, std::function<void()> action) {
     });
 }
 
-/// The core's thread: one input after the other.
-void Server::input(std::function<void()> action) {
-    inputs_.push_back(std::move(action));
-    run_inputs();
-}
-
-void Server::run_inputs() {
-    const auto now = stage_.queue.now();
-    while (!inputs_.empty() && now >= free_at()) {
-        const auto action = std::move(inputs_.front());
-        inputs_.pop_front();
-        action();
-        if (!up()) return;
-        finish_batch();
-        if (now < slow_until_) busy_until_ = now + per_input_;
-    }
-    if (inputs_.empty() || std::exchange(wakes_, true)) return;
-    after(free_at() - now, [this] {
-        wakes_ = false;
-        run_inputs();
-    });
-}
-
 void Server::tick() {
     after(kTick, [this] { tick(); });
     if (stage_.planted.is(Bug::kLeaderNeverSilent)) hear_of_leader();
-    if (inputs_.empty())
+    if (inputs_.empty() || stage_.queue.now() <= turn_until_)
         input([this] {
-            begin_batch();
+            step(core::FilesChecked{scrubs_fail_});
             const bool commits = busy(Job::kCommit) || (holds(Job::kCommit) && checkpoint_due());
             sequencer_.note_checkpoint_step(commits ? commits_done_ + 1 : 0);
             sequencer_.on_tick();
@@ -165,10 +129,12 @@ void Server::tick() {
                 step(core::SendBuffersFull{buffers_full_ = !buffers_full_});
         });
     if (!up() || stage_.queue.now() < paused_until_) return;
-    if (core_->inspect().residence() == core::Residence::kAbandoned && !draining_)
+    if (core().inspect().residence() == core::Residence::kAbandoned && !draining_)
         return die({ErrorKind::kInUse, "its tree was evicted for a snapshot that broke off"});
     begin_jobs();
-    if (up() && draining_) stop_if_drained();
+    if (up()) read_held_bytes();
+    if (up() && draining_) return stop_if_drained();
+    if (up() && handing_over_) hand_over_if_drained();
 }
 
 // --- life ------------------------------------------------------------------------------------------------------------
@@ -178,7 +144,14 @@ Start Server::start() {
     busy_ = {};
     segment_job_.reset();
     inputs_.clear();
-    wakes_ = deadlocked_ = draining_ = batch_open_ = goes_on_ = buffers_full_ = false;
+    wakes_ = deadlocked_ = draining_ = handing_over_ = goes_on_ = buffers_full_ = commit_timer_runs_ = scrubs_fail_ =
+        false;
+    transitions_ = {};
+    unflushed_.clear();
+    commit_delay_ = {};
+    commit_delay_.set_fsync_time(options_.usual_fsync);
+    pressure_percent_ = 0;
+    shortage_ = {};
     busy_until_ = paused_until_ = slow_until_ = Time{0};
     images_meanwhile_.clear();
     unbatched_.clear();
@@ -192,8 +165,6 @@ Start Server::start() {
     ++storage_number_;
     if (auto recovered = recover(); !recovered) {
         reason_ = recovered.error();
-        core_.reset();
-        outputs_.clear();
         store_.close();
         stage_.trace.event("server {} does not start: {}", number(id()), Message{reason_.where});
         if (disk().cut()) sim::cut_power(disk(), stage_.random, stage_.faults);
@@ -207,22 +178,24 @@ Start Server::start() {
 }
 
 Result<void> Server::recover() {
+    const auto inherited = std::exchange(inherited_, {});
     auto opened = store_.open();
     if (!opened) return std::unexpected(opened.error());
     if (opened->quarantined) {
         stage_.trace.event("server {} puts its storage aside: {}", number(id()), Message{*opened->quarantined});
         disk_was_lost(true);
     }
-    recovered_ = opened->checkpoint;
-    const auto stands_at = recovered_.summary.zxid;
+    auto state = opened->checkpoint;
+    const auto stands_at = state.summary.zxid;
     options_.core.start = now().wall;
     draw_release(opened->begin.hard_state);
-    core_ = std::make_unique<core::Core>(options_.core, std::move(opened->begin));
+    driver_ = std::make_unique<core::Driver>(options_.core, std::move(opened->begin), static_cast<Host&>(*this));
     std::set<Zxid> log;
     for (auto& [zxid, txn] : opened->records) {
         log.insert(zxid);
-        core_->step(core::LogRecovered{zxid, std::move(txn)}, outputs_);
+        restore(core::LogRecovered{zxid, std::move(txn)});
     }
+    for (const auto& input : inherited) restore(input);
     learn_generation(stands_at);
     const auto found = store_.log().progress();
     sequencer_.start({.log_begin = found.zxid_begin, .logged = found.zxid_durable, .checkpointed = stands_at});
@@ -230,21 +203,24 @@ Result<void> Server::recover() {
     learn_disk_facts();
 
     recovering_ = true;
-    begin_batch();
-    finish_batch();
-    recovering_ = false;
-    const auto zxid = core_->inspect().status().zxid_applied;
+    open_batch();
+    for (const auto& output : driver_->outputs().items)
+        if (const auto* put = std::get_if<core::PutCheckpoint>(&output)) state.add(put->images);
+    const auto zxid = core().inspect().status().zxid_applied;
     stage_.trace.event("server {} recovers zxid {:#x} log {:#x} digest {:x} torn {}", number(id()), zxid.value,
-                       disk_facts_.log_durable.value, core_->inspect().status().digest, opened->torn_bytes);
+                       disk_facts_.log_durable.value, core().inspect().status().digest, opened->torn_bytes);
     oracle_.recovered({.server = id(),
-                       .core = *core_,
+                       .core = core(),
                        .options = options_.core,
                        .checkpoint = opened->checkpoint,
-                       .state = recovered_,
+                       .state = state,
                        .zxid = zxid,
                        .now = now(),
                        .disk = disk_facts_},
                       std::move(log), options_.core.zab.standalone());
+    observe_step();
+    execute_outputs();
+    recovering_ = false;
     return {};
 }
 
@@ -298,18 +274,28 @@ void Server::cut_power() {
     sim::cut_power(disk(), stage_.random, stage_.faults);
 }
 
-void Server::go_down(bool power) {
+void Server::end_process(bool power) {
     ++life_;
     store_.close();
-    core_.reset();
-    outputs_.clear();
-    connections_.clear();
+    driver_.reset();
+    batch_.reset();
     peers_.clear();
     barriers_.clear();
+    lookups_.clear();
     inputs_.clear();
     mesh_.server_down(id(), power);
+    oracle_.process_ended();
+}
+
+void Server::drop_clients(bool power) {
+    connections_.clear();
     network_.server_down(*this, power);
-    oracle_.went_down();
+    oracle_.close_all();
+}
+
+void Server::go_down(bool power) {
+    end_process(power);
+    drop_clients(power);
 }
 
 void Server::die(const Error& error) {
@@ -330,9 +316,10 @@ void Server::draw_settings() {
     options_.core.zab.window_bytes_max = stage_.random.pick(kWindows);
 }
 
-void Server::stop(std::function<void()> on_stopped) {
+void Server::stop(std::function<void()> on_stopped, bool rewrites) {
     stage_.trace.event("server {} is to stop", number(id()));
     draining_ = true;
+    rewrites_ = rewrites;
     on_stopped_ = std::move(on_stopped);
     after(kDrainMax, [this] {
         kill();
@@ -340,17 +327,28 @@ void Server::stop(std::function<void()> on_stopped) {
     });
 }
 
+bool Server::drained() const {
+    return std::ranges::none_of(busy_, std::identity{}) && inputs_.empty() &&
+           core().inspect().unfinished() == core::Unfinished::kNothing;
+}
+
 void Server::stop_if_drained() {
-    if (std::ranges::any_of(busy_, std::identity{}) || !inputs_.empty() ||
-        core_->inspect().unfinished() != core::Unfinished::kNothing)
-        return;
-    if (auto written = write_last_words(); !written) return die(written.error());
+    if (!drained()) return;
+    if (auto written = finish_storage(); !written) return die(written.error());
+    const bool rewrites = rewrites_ && hard_states_.empty();
+    if (const auto history = rewrites ? server::history_in_memory(core(), !member()) : std::nullopt) {
+        stage_.faults.add(Fault::kRewrite);
+        busy_ = {};
+        if (const auto done = store_.rewrite(*history); !done && done.error().code != ErrorKind::kNoSpace)
+            return die(done.error());
+    }
     stage_.trace.event("server {} has stopped", number(id()));
     go_down(false);
     on_stopped_();
 }
 
-Result<void> Server::write_last_words() {
+Result<void> Server::finish_storage() {
+    flush_log();
     fill_batch();
     auto& log = store_.log();
     while (log.has_batch()) {
@@ -361,7 +359,7 @@ Result<void> Server::write_last_words() {
     }
     sequencer_.stop_log();
     hear_of_log();
-    for (; core_->has_work(); finish_batch()) step(core::RunDeferredWork{});
+    for (; core().has_work(); finish_batch()) step(core::RunDeferredWork{});
     step(core::FlushImages{});
     finish_batch();
     return store_.checkpoint().write(now().monotonic);
@@ -369,60 +367,23 @@ Result<void> Server::write_last_words() {
 
 // --- the core --------------------------------------------------------------------------------------------------------
 
-void Server::begin_batch() {
-    if (!std::exchange(batch_open_, true)) step(core::TimeIs{now()});
+void Server::read_held_bytes() {
+    for (const auto& [id, connection] : connections_)
+        if (!connection.held.empty() && !connection.paused)
+            after(Duration(0), [this, id = id] { input([this, id] { read_client(id); }); });
 }
 
-void Server::step(const core::Input& input) {
-    begin_batch();
-    // Some time slices are slow: they take up to a whole batch of a crowded server.
-    for (auto time_slice = core_->step(input, outputs_); time_slice != core::TimeSlice::kRunning; ++time_slices_)
-        time_slice = core_->step(core::TimeSpent{Duration(time_slices_ % 7 == 0 ? time_slices_ % 23 : 0)}, outputs_);
-    if (!recovering_) oracle_.stepped(core_->inspect().zxid_applied());
-    execute_all();
-}
-
-/// At once, and not when the batch is over, as the oracle must see inputs and outputs in their order.
-void Server::execute_all() {
-    auto outputs = std::exchange(outputs_, {});
-    std::swap(outputs_.bytes, outputs.bytes);  // what the ranges mean
-    for (auto& output : outputs.items) std::visit([this](auto& one) { execute(one); }, output);
-    outputs_.clear();
-}
-
-void Server::finish_batch() {
-    if (!std::exchange(batch_open_, false) || recovering_) return;
-    learn_disk_facts();
-    oracle_.batch_end(*core_, disk_facts_, now(), std::exchange(frames_in_batch_, 0));
-    begin_jobs();
-    if (up() && core_->has_work()) schedule_deferred_work();
-}
-
-/// Now and then much happens between two slices.
-void Server::schedule_deferred_work() {
-    if (std::exchange(goes_on_, true)) return;
-    after(stage_.random.mostly_short(Duration(10), milliseconds(2)), [this] {
-        input([this] {
-            goes_on_ = false;
-            step(core::RunDeferredWork{});
-        });
-    });
-}
-
-void Server::feed(ConnectionId id, std::string_view bytes) {
+void Server::read_client(ConnectionId id) {
     const auto found = connections_.find(id);
-    if (found == connections_.end()) return;
+    if (found == connections_.end() || found->second.paused || handing_over_) return;
     auto& connection = found->second;
-    if (connection.paused) {
-        connection.held += bytes;
-        return;
-    }
+    const auto bytes = std::exchange(connection.held, {});
     connection.splitter.feed(bytes);
     while (const auto frame = connection.splitter.next()) {
         if (connection.closing || draining_) continue;
-        begin_batch();
+        open_batch();
         oracle_.frame_in(id, *frame);
-        ++frames_in_batch_;
+        ++batch_->frames;
         const auto given = frame_with_planted_bug(*frame, stage_.planted);
         step(core::ClientFrame{id, given});
         if (stage_.planted.is(Bug::kWriteTwice) && stage_.random.per_mille(20)) step(core::ClientFrame{id, given});
@@ -431,26 +392,16 @@ void Server::feed(ConnectionId id, std::string_view bytes) {
 }
 
 void Server::execute(core::SendToClient& output) {
-    const auto bytes = std::string_view(outputs_.bytes).substr(output.begin, output.size);
-    for_each_frame(bytes, [&](std::string_view frame) { oracle_.frame_out(output.connection, frame); });
-    connections_.at(output.connection).sent_bytes += bytes.size();
-    network_.send(*this, output.connection, bytes);
+    const auto found = connections_.find(output.connection);
+    if (found == connections_.end()) return;
+    found->second.sent_bytes += output.size;
+    network_.send(*this, output.connection, driver_->bytes_of(output));
 }
 
-void Server::add_read_barrier(Zxid acknowledged) {
-    input([this, acknowledged] {
-        begin_batch();
-        barriers_.push_back(acknowledged);
-        step(core::ReadBarrier{});
+void Server::execute(const core::CheckSaslToken& output) {
+    after(stage_.random.mostly_short(Duration(10), milliseconds(50)), [this, id = output.connection] {
+        command(core::SaslTokenChecked{.connection = id, .login = core::SaslTokenChecked::Login::kDone, .id = "user"});
     });
-}
-
-void Server::execute(const core::ReadBarrierEnded& output) {
-    if (output.passed && core_->inspect().zxid_applied() < barriers_.at(0))
-        violated("I-READ",
-                 fmt::format("server {} passed a read barrier without {:#x}", number(id()), barriers_.at(0).value));
-    barriers_passed_ += output.passed ? 1 : 0;
-    barriers_.pop_front();
 }
 
 void Server::execute(core::AwaitSent& output) {
@@ -461,7 +412,7 @@ void Server::execute(core::AwaitSent& output) {
         input([this, id] {
             const auto found = connections_.find(id);
             if (found == connections_.end() || found->second.closing) return;
-            begin_batch();
+            open_batch();
             oracle_.tell([&](Checker& checker) { checker.on_awaits_sent(id, false); });
             step(core::SentToClient{id, std::exchange(found->second.sent_bytes, 0)});
         });
@@ -469,7 +420,7 @@ void Server::execute(core::AwaitSent& output) {
 }
 
 void Server::execute(core::CloseClient& output) {
-    oracle_.closed(output.connection);
+    if (!connections_.contains(output.connection)) return;
     connections_.at(output.connection).closing = true;
     network_.close(*this, output.connection);
     after(milliseconds(1), [this, id = output.connection] { peer_closed(id); });
@@ -477,15 +428,15 @@ void Server::execute(core::CloseClient& output) {
 
 void Server::execute(core::PauseClient& output) {
     stage_.trace.event("connection {} is {}", number(output.connection), output.paused ? "paused" : "resumed");
+    if (!connections_.contains(output.connection)) return;
     auto& connection = connections_.at(output.connection);
     connection.paused = output.paused && !stage_.planted.is(Bug::kPauseIgnored);
     if (connection.paused || connection.held.empty()) return;
-    inputs_.push_front([this, id = output.connection, held = std::exchange(connection.held, {})] { feed(id, held); });
+    inputs_.push_front([this, id = output.connection] { read_client(id); });
 }
 
 void Server::execute(core::AppendToLog& output) {
     stage_.trace.event("server {} logs {:#x} {}", number(id()), output.zxid.value, output.txn.view().size());
-    oracle_.appended(output.zxid, output.txn);
     oracle_.tell([&](Checker& checker) {
         checker.on_appended(id(), output.zxid, store_.hard_state().timelines, disk_facts_.hard_state_asked.timelines);
     });
@@ -498,14 +449,10 @@ void Server::write(core::AppendToLog& output) {
         after(Duration(0), [this, zxid = output.zxid] {
             if (zxid > sequencer_.progress().log().zxid_durable) input([this, zxid] { step(core::LogDurable{zxid}); });
         });
-    unbatched_.push_back({output.zxid, std::move(output.txn)});
-    if (options_.sync_bytes_max == 0) fill_batch();
+    unflushed_.push_back({output.zxid, std::move(output.txn)});
 }
 
-void Server::execute(core::PutCheckpoint& output) {
-    if (recovering_) recovered_.add(output.images);
-    sequence(output);
-}
+void Server::execute(core::PutCheckpoint& output) { sequence(output); }
 
 void Server::write(core::PutCheckpoint& output) {
     if (!recovering_ && output.images.zxid > disk_facts_.log_durable)
@@ -543,19 +490,27 @@ ConnectionId Server::accept() {
     const ConnectionId id{++connection_last_};
     connections_.try_emplace(id);
     oracle_.opened(id);
-    input([this, id] { step(core::ClientOpened{.connection = id, .address = "127.0.0.1", .port = 4711}); });
+    input([this, id] {
+        step(core::ClientOpened{.connection = id, .address = "127.0.0.1", .port = 4711});
+        if (options_.certificates) step(core::ClientCertificate{id, "CN=user"});
+    });
     return id;
 }
 
 void Server::receive(ConnectionId id, std::string bytes) {
     if (!connections_.contains(id)) return;
-    input([this, id, bytes = std::move(bytes)] { feed(id, bytes); });
+    input([this, id, bytes = std::move(bytes)] {
+        const auto found = connections_.find(id);
+        if (found == connections_.end()) return;
+        found->second.held += bytes;
+        shortage_.delays_reads ? step(core::ClientUnread{id}) : read_client(id);
+    });
 }
 
 void Server::peer_closed(ConnectionId id) {
     if (!connections_.contains(id)) return;
     input([this, id] {
-        begin_batch();  // in which it may still be spoken of
+        open_batch();  // in which it may still be spoken of
         if (connections_.erase(id) == 0) return;
         oracle_.closed(id);
         step(core::ClientClosed{id});

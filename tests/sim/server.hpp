@@ -1,5 +1,6 @@
-// A simulated server. Core, log, hard state, checkpoint and the shells' decisions (server/policy) are the production
-// code; time, disk and links are simulated. It does the work of server/shells.cpp and of the storage threads.
+// A simulated server. The core with its driver, the storage without its threads, and the shells' decisions
+// (server/policy) are the production code; time, disk and links are simulated. It stands in for the event loop and the
+// storage's threads.
 //
 // Order     The work of a storage thread takes virtual time, and is executed when that time is over. If a crash comes
 //           first, the work is executed only up to some call in its middle.
@@ -10,9 +11,11 @@
 //           clock.
 #pragma once
 
-#include "core/core.hpp"
+#include "core/driver.hpp"
 #include "server/policy/leader_throttle.hpp"
 #include "server/policy/storage_sequencer.hpp"
+#include "storage/log/commit_delay.hpp"
+#include "tests/sim/checkers/transitions.hpp"
 #include "tests/sim/mesh.hpp"
 #include "tests/sim/oracle.hpp"
 #include "tests/sim/packet_tap.hpp"
@@ -57,11 +60,21 @@ struct ServerOptions {
     std::uint64_t backlog_bytes_max = UINT64_MAX;  // see server::LeaderThrottle
     bool slow_readers = false;  // clients take their output late, and the send buffers are full now and then
     std::uint64_t old_starts_per_mille = 0;  // run a release that keeps no timelines
+    Duration turn_max{0};       // inputs that come up to so long after a batch share the next one. 0: each has its own
+    Duration usual_fsync{0};    // see storage::CommitDelay
+    bool certificates = false;  // each client presents one
+};
+
+/// The defaults: there is none.
+struct MemoryShortage {
+    core::MemoryLeft left{};
+    int pressure_percent = 0;
+    bool delays_reads = false;  // requests stay in their sockets until the next tick
 };
 
 enum class Start { kServing, kDied, kRefused };
 
-class Server final : private MeshEnd {
+class Server final : private MeshEnd, private core::Driver::Host {
 public:
     Server(Stage& stage, const ServerOptions& options, Network& network, Mesh& mesh, History& history,
            Checkers& checkers);
@@ -73,7 +86,10 @@ public:
     void kill();
     void cut_power();
     /// Accepts no more requests, answers those that it has, then ends and calls `on_stopped`.
-    void stop(std::function<void()> on_stopped);
+    /// `rewrites`: it first writes its state anew from memory, as after its lock file was removed.
+    void stop(std::function<void()> on_stopped, bool rewrites = false);
+    /// A new process inherits the clients, unless the requests in flight take too long.
+    void hot_restart();
     /// Chooses new values for the settings that an operator may change between two starts.
     void draw_settings();
     /// The members that zoo.cfg names at the next start.
@@ -81,7 +97,7 @@ public:
     /// For the next start.
     void set_options(const core::Options& options) { options_.core = options; }
     [[nodiscard]] bool standalone() const { return options_.core.zab.config_text.empty(); }
-    [[nodiscard]] bool up() const { return core_ != nullptr; }
+    [[nodiscard]] bool up() const { return driver_ != nullptr; }
     [[nodiscard]] bool accepts() const { return up() && !draining_; }
     [[nodiscard]] ServerId id() const { return options_.core.zab.self; }
     [[nodiscard]] bool votes() const { return options_.core.zab.membership.votes(id()); }
@@ -117,10 +133,15 @@ public:
     void stall_clock(Duration time);
     /// Ends all of these faults.
     void heal();
-    /// As when an operator asks for it.
-    void step_down();
+    /// The input must own all its data.
+    void command(core::Input command);
+    void set_memory(const MemoryShortage& shortage);
+    /// The scrubber reports corruption from now on, until the next start or heal().
+    void fail_scrubs() { scrubs_fail_ = set_back_ = true; }
     void set_wall_clock(std::int64_t by_ms) { wall_offset_ms_ += by_ms; }
 
+    /// Watches and reads the node, as an HTTP request does that waits for it.
+    void look_up(std::string_view path);
     /// Once the barrier has passed, this server must have applied `acknowledged`.
     void add_read_barrier(Zxid acknowledged);
     [[nodiscard]] std::size_t barriers_passed() const { return barriers_passed_; }
@@ -133,9 +154,9 @@ public:
     [[nodiscard]] const Oracle& oracle() const { return oracle_; }
     /// The checkers for this server only.
     [[nodiscard]] Checkers& own_checkers() { return oracle_.own(); }
-    [[nodiscard]] core::Status status() const { return core_->inspect().status(); }
-    void check_invariants() const { core_->check_invariants(); }
-    [[nodiscard]] const core::Core& core() const { return *core_; }
+    [[nodiscard]] core::Status status() const { return core().inspect().status(); }
+    void check_invariants() const { core().check_invariants(); }
+    [[nodiscard]] const core::Core& core() const { return driver_->core(); }
     [[nodiscard]] const HardState& hard_state() const { return disk_facts_.hard_state; }
 
 private:
@@ -143,19 +164,23 @@ private:
         wire::FrameSplitter splitter{1 << 20};
         bool paused = false;
         bool closing = false;
-        std::string held;            // received while paused
+        std::string held;            // received, but not read yet
         std::size_t sent_bytes = 0;  // that the core has not been told of
     };
     struct Peer {
         ServerId server{};
         PacketTap tap;
         bool streaming = false;
-        std::string behind;  // sent after the snapshot
+        std::string unsent;  // until the next flush, and the end of a snapshot
         std::optional<Images> view;
         bool held = false;
         std::string unread;  // received while held
     };
-    enum class Job : std::uint8_t { kBatch, kSegmentJob, kCommit, kHardState, kInstall };
+    struct Batch {
+        std::size_t frames;
+        std::size_t outputs_seen;  // by the oracle
+    };
+    enum class Job : std::uint8_t { kBatch, kSegmentJob, kCommit, kHardState, kDraft, kInstall };
     static constexpr std::size_t kJobs = static_cast<std::size_t>(Job::kInstall) + 1;
 
     // MeshEnd
@@ -169,6 +194,11 @@ private:
     void on_election(ServerId from, std::string payload) override;
     void on_election_link(ServerId peer, bool up) override;
 
+    // core::Driver::Host
+    Now begin_batch() override { return now(); }
+    std::chrono::nanoseconds end_time_slice() override;
+    [[nodiscard]] core::SendBufferUse send_buffers() const override { return {}; }
+
     [[nodiscard]] Now now();
     void input(std::function<void()> action);
     void run_inputs();
@@ -176,12 +206,29 @@ private:
 
     Result<void> recover();
     void draw_release(HardState& found);
-    void begin_batch();
+    void restore(const core::Input& input);
+    void open_batch();
     void step(const core::Input& input);
-    void execute_all();
+    void report_pressure();
+    void execute_outputs();
     void finish_batch();
+    void flush();
+    [[nodiscard]] bool delay_flush();
     void schedule_deferred_work();
-    void feed(ConnectionId id, std::string_view bytes);
+    void read_client(ConnectionId id);
+    void read_held_bytes();
+
+    void observe_step();
+    void observe_frames(const core::SendToClient& output, std::size_t from);
+    void observe(const core::SendToClient& output) { observe_frames(output, 0); }
+    void observe(const core::CloseClient& output) { oracle_.closed(output.connection); }
+    void observe(const core::AppendToLog& output) { oracle_.appended(output.zxid, output.txn); }
+    void observe(const core::TruncateLog& output) { oracle_.truncated(output.up_to); }
+    void observe(const core::FinishInstall& output) { oracle_.replaced(output.zxid); }
+    void observe(const core::ReadBarrierEnded& output);
+    void observe(const core::LookupAnswered& output);
+    void observe(const auto&) {}
+
     void execute(core::SendToClient& output);
     void execute(core::CloseClient& output);
     void execute(core::PauseClient& output);
@@ -206,12 +253,12 @@ private:
     void execute(core::Event& output);
     void execute(const core::MembersChanged&);
     void execute(const core::CheckLine& output);
-    void execute(const core::CheckSaslToken&) {}  // simulated servers have no SASL
-    void execute(const core::LookupAnswered&) {}  // nor HTTP
+    void execute(const core::CheckSaslToken& output);
+    void execute(const core::LookupAnswered&) {}
     void execute(const core::SharedWatchFired&) {}
-    void execute(const core::ReadBarrierEnded& output);
+    void execute(const core::ReadBarrierEnded&) {}
 
-    void send_to_peer(LinkId link, std::string bytes);
+    void flush_link(LinkId link, Peer& peer);
     void stream_slice(LinkId link, std::string rest);
     void open_waiting_snapshots();
     void read_link(LinkId link);
@@ -226,8 +273,9 @@ private:
     void write(core::TruncateLog& output);
     void write(core::SaveHardState& output);
 
+    void flush_log();
     void fill_batch(std::uint64_t bytes_max = UINT64_MAX);
-    void begin_jobs();
+    void begin_jobs(bool may_fsync_inline = false);
     void begin(Job job);
     void finish(Job job, std::uint64_t storage);
     Result<void> execute(Job job);
@@ -247,7 +295,7 @@ private:
     }
     [[nodiscard]] bool tells_durable_early() const {
         return answers_before_sync() ||
-               (stage_.planted.is(Bug::kEpochBeforeHistory) && !core_->inspect().status().serving);
+               (stage_.planted.is(Bug::kEpochBeforeHistory) && !core().inspect().status().serving);
     }
     /// Planted bug: pretends that the leader has sent something.
     void hear_of_leader();
@@ -255,13 +303,17 @@ private:
     void discard_log();
     void write_in_place();
 
+    void end_process(bool power);
+    void drop_clients(bool power);
     void go_down(bool power);
     void die(const Error& error);
+    [[nodiscard]] bool drained() const;
     void stop_if_drained();
-    Result<void> write_last_words();
+    void hand_over_if_drained();
+    Result<void> finish_storage();
     /// Runs the action only if the process is still running then.
     void after(Duration wait, std::function<void()> action);
-    [[nodiscard]] Time free_at() const { return std::max(busy_until_, paused_until_); }
+    [[nodiscard]] Time free_at() const { return std::max({busy_until_, paused_until_, turn_until_}); }
 
     Stage& stage_;
     ServerOptions options_;
@@ -290,13 +342,21 @@ private:
 
     // The process.
     std::uint64_t life_ = 0;
-    std::unique_ptr<core::Core> core_;
-    core::Outputs outputs_;
-    bool batch_open_ = false;
-    bool goes_on_ = false;  // a RunDeferredWork is on its way
+    std::unique_ptr<core::Driver> driver_;
+    TransitionsChecker transitions_;
+    std::optional<Batch> batch_;        // that is open
+    std::size_t reply_bytes_seen_ = 0;  // of the last SendToClient, by the oracle
+    std::vector<LogRecord> unflushed_;
+    storage::CommitDelay commit_delay_;
+    bool commit_timer_runs_ = false;
+    Zxid zxid_flushed_;         // applied at the last flush()
+    int pressure_percent_ = 0;  // as the core was last told
+    MemoryShortage shortage_;
+    bool scrubs_fail_ = false;
+    std::map<ConnectionId, std::string> lookups_;  // their paths
+    bool goes_on_ = false;                         // a RunDeferredWork is on its way
     bool buffers_full_ = false;
     std::uint64_t time_slices_ = 0;
-    std::size_t frames_in_batch_ = 0;
     std::map<ConnectionId, Connection> connections_;
     std::uint64_t connection_last_ = 0;
     std::map<LinkId, Peer> peers_;
@@ -316,11 +376,14 @@ private:
     std::deque<std::function<void()>> inputs_;   // wait for the process to be free
     bool wakes_ = false;
     Time busy_until_{0};    // because the processor is slow
+    Time turn_until_{0};    // see ServerOptions::turn_max
     Time paused_until_{0};  // applies to all threads
     Time slow_until_{0};
     Duration per_input_{0};
     bool recovering_ = false;
-    Images recovered_;  // while recovering: the state so far
+    bool rewrites_ = false;  // when it has drained
+    bool handing_over_ = false;
+    std::vector<core::Input> inherited_;  // for the next start
     bool draining_ = false;
     bool deadlocked_ = false;  // planted bug: no more votes are sent
     std::function<void()> on_stopped_;

@@ -88,7 +88,7 @@ void Server::on_election_link(ServerId peer, bool up) {
 }
 
 void Server::hear_of_leader() {
-    const auto status = core_->inspect().status();
+    const auto status = core().inspect().status();
     if (!status.serving || status.state == core::ServerState::kLeading) return;
     const auto found =
         std::ranges::find_if(peers_, [&](const auto& one) { return one.second.server == status.leader; });
@@ -106,7 +106,7 @@ void Server::execute(core::SendToPeer& output) {
     const auto found = peers_.find(output.link);
     if (found == peers_.end()) return;
     const auto to = found->second.server;
-    const auto bytes = std::string_view(outputs_.bytes).substr(output.begin, output.size);
+    const auto bytes = driver_->bytes_of(output);
     learn_disk_facts();
     auto passed = found->second.tap.pass(bytes, stage_.planted, stage_.random, [&](const wire::QuorumPacket& packet) {
         stage_.trace.event("server {} sends {} packet {} {:#x}", number(id()), number(found->second.server),
@@ -114,31 +114,26 @@ void Server::execute(core::SendToPeer& output) {
         if (is_poison(packet)) note_trouble(Duration(0));
         oracle_.tell([&](Checker& checker) { checker.on_packet_sent(id(), to, packet, disk_facts_); });
     });
-    send_to_peer(output.link, std::move(passed.sent));
+    found->second.unsent += passed.sent;
     if (passed.heard.empty()) return;
     after(Duration(0), [this, link = output.link, heard = std::move(passed.heard)] {
         if (peers_.contains(link)) on_peer_bytes(link, heard);
     });
 }
 
-void Server::send_to_peer(LinkId link, std::string bytes) {
-    auto& peer = peers_.at(link);
-    if (peer.streaming) {
-        peer.behind += bytes;
-    } else {
-        mesh_.send(link, bytes);
-    }
+void Server::flush_link(LinkId link, Peer& peer) {
+    if (!peer.streaming && !peer.unsent.empty()) mesh_.send(link, std::exchange(peer.unsent, {}));
 }
 
 void Server::execute(core::CloseLink& output) {
     stage_.trace.event("server {} closes link {}: {}", number(id()), number(output.link), Message{output.reason});
     throttle_.on_closed(output.link);
-    peers_.erase(output.link);
+    if (auto closed = peers_.extract(output.link)) flush_link(output.link, closed.mapped());
     mesh_.close(output.link);
 }
 
 void Server::execute(const core::MembersChanged&) {
-    const auto& members = core_->inspect().members();
+    const auto& members = core().inspect().members();
     stage_.trace.event("server {} has the members {:#x}, latest {}", number(id()), members.committed().version().value,
                        fmt::format("{}", fmt::join(wire::list_items(members.latest().text), " ")));
     if (stage_.planted.is(Bug::kDeadlockOnChange) && members.committed().version().counter() != 0 && !recovering_)
@@ -154,7 +149,7 @@ void Server::execute(const core::CheckLine& output) {
 
 void Server::execute(core::SendElection& output) {
     if (deadlocked_) return;
-    auto payload = outputs_.bytes.substr(output.begin, output.size);
+    std::string payload(driver_->bytes_of(output));
     if (output.if_idle && stage_.planted.is(Bug::kTouchesDropped)) return;  // a heartbeat repeats them
     if (output.if_idle) return mesh_.offer_election(id(), output.to, std::move(payload));
     payload = vote_with_planted_bug(std::move(payload), id(), stage_.planted);
@@ -170,6 +165,7 @@ void Server::execute(core::SendElection& output) {
 void Server::execute(core::StreamSnapshot& output) {
     const auto found = peers_.find(output.link);
     if (found == peers_.end()) return;
+    flush_link(output.link, found->second);
     found->second.streaming = true;
     const auto view = streamed_with_planted_bug(*std::exchange(found->second.view, std::nullopt), stage_.planted);
     stream_slice(output.link, Store::stream_of(view));
@@ -190,7 +186,7 @@ void Server::stream_slice(LinkId link, std::string rest) {
         mesh_.send(link, std::string_view(rest).substr(0, size));
         if (size < rest.size()) return stream_slice(link, rest.substr(size));
         found->second.streaming = false;
-        mesh_.send(link, std::exchange(found->second.behind, {}));
+        flush_link(link, found->second);
         input([this, link] {
             if (peers_.contains(link)) step(core::SnapshotStreamed{link});
         });

@@ -19,7 +19,7 @@ constexpr Duration kReadMax = milliseconds(20);
 void Server::execute(core::TruncateLog& output) {
     stage_.trace.event("server {} cuts its log to {:#x}", number(id()), output.up_to.value);
     ZABD_ASSERT(!install_);
-    oracle_.truncated(output.up_to);
+    oracle_.tell([&](Checker& checker) { checker.on_truncated(id(), output.up_to); });
     sequence(output);
 }
 
@@ -30,6 +30,7 @@ void Server::write(core::TruncateLog& output) {
               [this, up_to = output.up_to] { input([this, up_to] { step(core::LogTruncated{up_to}); }); });
         return;
     }
+    flush_log();
     fill_batch();
     store_.log().truncate(output.up_to);
 }
@@ -59,17 +60,17 @@ void Server::write(core::SaveHardState& output) {
         after(Duration(0), [this] { input([this] { step(core::HardStateSaved{}); }); });
 }
 
-void Server::execute(core::PutInstall& output) { store_.put_install(std::move(output.images), output.begins); }
+void Server::execute(core::PutInstall& output) { store_.installer().put(std::move(output.images), output.begins); }
 
 void Server::execute(core::FinishInstall& output) {
     stage_.trace.event("server {} installs a state of {:#x}", number(id()), output.zxid.value);
     sequencer_.begin_install();
+    flush_log();
     fill_batch();
-    oracle_.replaced(output.zxid);
     install_ = replacing_ = output.zxid;
 }
 
-void Server::execute(core::DropInstall&) { store_.drop_install(); }
+void Server::execute(core::DropInstall&) { store_.installer().drop(); }
 
 // --- jobs ------------------------------------------------------------------------------------------------------------
 
@@ -83,7 +84,7 @@ bool Server::holds(Job job) const {
         case DiskHold::kNone: return false;
         case DiskHold::kHardState: return job >= Job::kHardState;
         case DiskHold::kDataDirectory: return job >= Job::kCommit;
-        case DiskHold::kLog: return job < Job::kCommit || job == Job::kInstall;
+        case DiskHold::kLog: return job < Job::kCommit || job >= Job::kDraft;
         case DiskHold::kAll: break;
     }
     return true;
@@ -94,6 +95,11 @@ bool Server::checkpoint_due() {
     return due && *due <= now().monotonic;
 }
 
+void Server::flush_log() {
+    for (auto& record : std::exchange(unflushed_, {})) unbatched_.push_back(std::move(record));
+    if (options_.sync_bytes_max == 0) fill_batch();
+}
+
 void Server::fill_batch(std::uint64_t bytes_max) {
     for (std::uint64_t bytes = 0; !unbatched_.empty() && bytes < bytes_max; unbatched_.pop_front()) {
         bytes += unbatched_.front().txn.view().size();
@@ -101,19 +107,20 @@ void Server::fill_batch(std::uint64_t bytes_max) {
     }
 }
 
-void Server::begin_jobs() {
+void Server::begin_jobs(bool may_fsync_inline) {
     if (!busy(Job::kHardState) && !busy(Job::kInstall) && !holds(Job::kHardState)) {
         if (!hard_states_.empty()) {
             begin(Job::kHardState);
-        } else if (install_ && !holds(Job::kInstall)) {
+        } else if (install_ && !busy(Job::kDraft) && !holds(Job::kInstall)) {
             begin(Job::kInstall);
         }
     }
     if (sequencer_.installing()) return;  // what the old ones say does not count any more
+    if (!busy(Job::kDraft) && !holds(Job::kDraft) && store_.installer().has_work()) begin(Job::kDraft);
     if (!busy(Job::kCommit) && !holds(Job::kCommit) && checkpoint_due()) begin(Job::kCommit);
     if (holds(Job::kBatch)) return;
     if (store_.log().empty()) fill_batch(options_.sync_bytes_max);
-    if (core_->inspect().wants_log_segment() && sequencer_.admit_segment_request()) store_.log().request_next_segment();
+    if (core().inspect().wants_log_segment() && sequencer_.admit_segment_request()) store_.log().request_next_segment();
     if (!busy(Job::kSegmentJob)) {
         segment_job_ = store_.log().next_segment_job(now().monotonic);
         if (segment_job_) begin(Job::kSegmentJob);
@@ -122,7 +129,8 @@ void Server::begin_jobs() {
             after(Duration(0), [this] { input([this] { hear_of_log(); }); });
     }
     if (busy(Job::kBatch) || !store_.log().has_batch()) return;
-    if (!draining_ && !member() && stage_.random.per_mille(kWrittenInPlace)) return write_in_place();
+    if (may_fsync_inline && !sequencer_.log_stopped() && stage_.random.per_mille(kWrittenInPlace))
+        return write_in_place();
     begin(Job::kBatch);
 }
 
@@ -135,8 +143,7 @@ void Server::write_in_place() {
 void Server::begin(Job job) {
     busy_[static_cast<std::size_t>(job)] = true;
     const bool short_one = job == Job::kBatch || job == Job::kHardState;
-    auto time = sync_time() * (short_one ? 1 : 3);
-    if (job == Job::kInstall && stage_.planted.is(Bug::kInstallNotAtomic)) time *= 1000;  // for a crash in its midst
+    const auto time = sync_time() * (short_one ? 1 : 3);
     after(time, [this, job, storage = storage_number_] { finish(job, storage); });
 }
 
@@ -146,10 +153,10 @@ void Server::finish(Job job, std::uint64_t storage) {
         return after(paused_until_ - now, [this, job, storage] { finish(job, storage); });
     if (stage_.planted.is(Bug::kLogThreadDies) && job == Job::kBatch && stage_.random.per_mille(3)) return;
     auto done = execute(job);
-    if (job == Job::kInstall || job == Job::kHardState) {
+    if (job >= Job::kHardState) {
         const bool waits = !done && done.error().code == ErrorKind::kNoSpace;
         using Part = server::StorageSequencer::Part;
-        if (sequencer_.set_waits_for_space(job == Job::kInstall ? Part::kInstall : Part::kHardState, waits))
+        if (sequencer_.set_waits_for_space(job >= Job::kDraft ? Part::kInstall : Part::kHardState, waits))
             stage_.trace.event("server {} waits for space", number(id()));
         if (waits) return after(storage::LogWriter::kRetrySpace, [this, job, storage] { finish(job, storage); });
     }
@@ -168,6 +175,7 @@ void Server::finish(Job job, std::uint64_t storage) {
             after(hops, [this, state = hard_states_.front()] { input([this, state] { hear_of_hard_state(state); }); });
             hard_states_.pop_front();
             break;
+        case Job::kDraft: break;
         case Job::kInstall: {
             const auto zxid = *std::exchange(install_, std::nullopt);
             busy_ = {};
@@ -188,6 +196,7 @@ Result<void> Server::execute(Job job) {
         case Job::kBatch: return store_.log().write_batch();
         case Job::kCommit: return store_.checkpoint().write(now().monotonic);
         case Job::kHardState: return store_.save(hard_states_.front());
+        case Job::kDraft: return store_.installer().work();
         case Job::kInstall: return store_.install(*install_);
         case Job::kSegmentJob: break;
     }
@@ -203,7 +212,7 @@ void Server::interrupt_jobs() {
     for (std::size_t n = 0; n < busy_.size(); ++n) {
         const auto job = static_cast<Job>((first + n) % busy_.size());
         if (!busy(job) || (job == Job::kSegmentJob && !segment_job_)) continue;
-        disk().cut_after(stage_.random.below(8));
+        disk().cut_after(stage_.random.below(job >= Job::kDraft ? 30 : 8));
         (void)execute(job);
         disk().restart();
         if (job == Job::kInstall) return;  // the others worked on what is gone
@@ -227,7 +236,7 @@ void Server::hear_of_checkpoint() {
 }
 
 void Server::discard_log() {
-    if (const auto zxid = sequencer_.advance_discard({.learners = core_->inspect().log_needed()}))
+    if (const auto zxid = sequencer_.advance_discard({.learners = core().inspect().log_needed()}))
         store_.log().release_through(*zxid);
 }
 
@@ -268,7 +277,7 @@ void Server::open_waiting_snapshots() {
             if (peer == peers_.end()) return;
             peer->second.view = store_.twin().stored();
             auto zxid = peer->second.view->summary.zxid;
-            if (stage_.planted.is(Bug::kSnapshotOlder)) zxid = core_->inspect().status().zxid_applied;
+            if (stage_.planted.is(Bug::kSnapshotOlder)) zxid = core().inspect().status().zxid_applied;
             input([this, link, zxid] {
                 if (peers_.contains(link)) step(core::SnapshotOpened{link, zxid});
             });

@@ -1,12 +1,14 @@
 // What all parts of a simulated world share.
 #pragma once
 
+#include "core/inputs.hpp"
 #include "tests/sim/events.hpp"
 #include "tests/sim/faults.hpp"
 #include "tests/sim/planted_bugs.hpp"
 #include "tests/sim/random.hpp"
 #include "tests/sim/trace.hpp"
 
+#include <bitset>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -26,6 +28,7 @@ struct Stage {
     Trace trace;
     FaultCounts faults;
     Planted planted;
+    std::bitset<std::variant_size_v<core::Input>> inputs_sent;  // by their index
 };
 
 /// An id as a plain number, for printing.

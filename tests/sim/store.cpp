@@ -1,9 +1,11 @@
 #include "tests/sim/store.hpp"
 
 #include "base/assert.hpp"
+#include "server/data/restore.hpp"
+#include "storage/recovery.hpp"
 #include "tests/sim/planted_state.hpp"
+#include "tests/sim/power_cut.hpp"
 #include "wire/snapshot_stream.hpp"
-#include "zab/repair.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -13,8 +15,23 @@ namespace zabd::sim {
 
 namespace {
 
-const Disk::Path kHardStatePath = "/hard-state";
 constexpr std::uint64_t kIdentity = 0x7a6162642d73696d;
+
+/// A twin belongs to the machine, and outlives the process that has opened it.
+struct OpenTwin final : storage::CheckpointStore {
+    explicit OpenTwin(CheckpointTwin& opened) : twin(opened) {}
+    Result<void> commit(const storage::CheckpointBatch& batch) override { return twin.commit(batch); }
+    [[nodiscard]] std::uint64_t size_bytes() const override { return twin.size_bytes(); }
+
+    CheckpointTwin& twin;
+};
+
+void plant_bugs(HardState& found, Planted planted) {
+    if (planted.is(Bug::kMembersNotSaved)) found.members.clear();
+    if (planted.is(Bug::kAmnesiacCounted)) found.has_history = true;
+    if (auto& chain = found.timelines; planted.is(Bug::kTimelineDropped) && chain.size() > 2)
+        chain.erase(chain.end() - 2);
+}
 
 }  // namespace
 
@@ -23,31 +40,61 @@ Store::Store(Stage& stage, const StoreOptions& options)
     disk_.coin = [this] { return stage_.random.coin(); };
 }
 
-Disk::Path Store::log_directory(std::uint64_t generation) {
-    return generation == 0 ? "/log" : "/log." + std::to_string(generation);
+storage::Generations Store::generations(std::uint64_t identity) {
+    return {files_,
+            options_.layout,
+            identity,
+            {.log = {.segment_bytes = options_.segment_bytes, .retain_bytes = options_.retain_bytes},
+             .report = [this](const std::string& line) { stage_.trace.event("storage: {}", Message{line}); },
+             .open_checkpoint = std::bind_front(&Store::open_twin, this)}};
 }
 
-storage::LogOptions Store::log_options(std::uint64_t generation) {
-    return {.directory = log_directory(generation),
-            .segment_bytes = options_.segment_bytes,
-            .identity = kIdentity + generation,
-            .retain_bytes = options_.retain_bytes,
-            .files = &files_};
+Result<storage::Generations> Store::format_if_unused() {
+    const auto identity =
+        ZABD_TRY(storage::format_if_unused(files_, options_.layout, {kIdentity, {{.secret = options_.secret}}}));
+    return generations(identity);
 }
 
-CheckpointTwin& Store::twin_of(std::uint64_t generation) {
-    auto& twin = twins_[generation];
-    if (!twin) twin = std::make_unique<CheckpointTwin>(disk_, stage_.planted);
-    return *twin;
+Result<std::unique_ptr<storage::CheckpointStore>> Store::open_twin(const storage::CheckpointOptions& options,
+                                                                   const storage::CheckpointVisitor& visitor,
+                                                                   storage::CheckpointSummary& summary) {
+    const auto path = options.directory / "data.mdb";
+    const bool there = ZABD_TRY(disk_.exists(path));
+    if (!there) {
+        twins_.emplace_back(disk_, stage_.planted);
+        ZABD_TRY(storage::replace_file(disk_, path, std::to_string(twins_.size() - 1)));
+    }
+    ZABD_TRY(disk_.sync_directory(options.directory));  // as each commit in LMDB does
+    auto& twin = twins_.at(std::stoul(disk_.content(path)));
+    const auto found = with_planted_bug(twin.stored(), stage_.planted);
+    ZABD_TRY(found.tell(visitor));
+    summary = found.summary;
+    return std::make_unique<OpenTwin>(twin);
+}
+
+void Store::use(storage::OpenGeneration opened) {
+    generation_ = opened.number;
+    twin_ = &dynamic_cast<OpenTwin&>(*opened.checkpoint).twin;
+    log_ = std::make_unique<storage::LogWriter>(std::move(opened.log));
+    checkpoint_ =
+        std::make_unique<storage::CheckpointWriter>(options_.checkpoint, *twin_, twin_->stored().summary.zxid);
 }
 
 // --- the machine -----------------------------------------------------------------------------------------------------
 
-void Store::create(const Images& state, const storage::ImportedEpochs& marks) {
-    const storage::StoredHardState stored{marks.applied_to({.secret = options_.secret}), 1};
-    const bool written = storage::HardStateFile::open(files_, kHardStatePath, stored) && twin_of(1).fill(state) &&
-                         storage::LogSegments::create(log_options(1), state.summary.zxid);
-    ZABD_ASSERT(written);
+void Store::create(const core::ImportedState& state, const storage::ImportedEpochs& marks) {
+    storage::Draft draft(format_if_unused().value(), 1);
+    state.for_each_images([&](StateImages images) { draft.put(std::move(images)); });
+    const auto committed = draft.commit(state.zxid(), {}, [&](storage::Generation generation) {
+        return storage::write_hard_state(files_, options_.layout.hard_state(),
+                                         {marks.applied_to({.secret = options_.secret}), generation});
+    });
+    ZABD_ASSERT(committed.has_value());
+}
+
+bool Store::corrupt_log() {
+    damaged_ = true;
+    return corrupt_at_rest(disk_, log_directory(), stage_.random, stage_.faults);
 }
 
 void Store::wipe() {
@@ -58,14 +105,14 @@ void Store::wipe() {
 
 Store::Image Store::image() const {
     Image image{.disk = disk_.clone(), .twins = {}};
-    for (const auto& [generation, twin] : twins_) image.twins[generation] = twin->stored();
+    for (const auto& twin : twins_) image.twins.push_back(twin.stored());
     return image;
 }
 
 void Store::become(const Image& image) {
     disk_.become(image.disk);
     twins_.clear();
-    for (const auto& [generation, images] : image.twins) twin_of(generation).restore(images);
+    for (const auto& images : image.twins) twins_.emplace_back(disk_, stage_.planted).restore(images);
 }
 
 void Store::put_image_back() {
@@ -76,76 +123,60 @@ void Store::put_image_back() {
 
 // --- a start ---------------------------------------------------------------------------------------------------------
 
+/// As Runtime::open() does.
 Result<Store::Opened> Store::open() {
-    install_ = {};
-    // A start that was cut may have left no more than the beginning of the hard state.
-    const bool fresh = std::ranges::none_of(
-        disk_.paths(), [](const auto& path) { return path.native() != kHardStatePath.native() + ".tmp"; });
-    const bool counted = !options_.member || stage_.planted.is(Bug::kAmnesiacCounted);
-    storage::StoredHardState initial;
-    initial.has_history = counted;
-    initial.secret = options_.secret;
-    auto file = storage::HardStateFile::open(files_, kHardStatePath, fresh ? std::optional(initial) : std::nullopt);
-    if (!file) return std::unexpected(file.error());
-    hard_state_ = std::move(*file);
-    generation_ = hard_state_->current().generation;
-    if (auto removed = remove_other_generations(); !removed) return std::unexpected(removed.error());
-    const zab::Findings found{.fault = distrusted_ ? zab::Fault::kDistrusted : zab::Fault::kCorrupt,
-                              .votes_alone = !options_.member};
-    auto opened = std::exchange(distrusted_, false) ? failure(ErrorKind::kCorrupt, "distrusted") : open_generation();
-    if (!opened && opened.error().code == ErrorKind::kCorrupt && zab::repair_for(found) == zab::Repair::kRefetch) {
-        const auto why = opened.error().where;
-        if (auto aside = quarantine(); !aside) return std::unexpected(aside.error());
-        quarantined_ = why;
-        opened = open_generation();
+    if (std::exchange(distrusted_, false)) ZABD_TRY(repair(zab::Fault::kDistrusted, "distrusted"));
+    auto opened = recover();
+    if (!opened && opened.error().code == ErrorKind::kCorrupt) {
+        if (!damaged_) violated("I-DUR", "nothing has damaged the disk, but: " + opened.error().where);
+        ZABD_TRY(repair(zab::Fault::kCorrupt, opened.error().where));
+        opened = recover();
     }
-    if (opened) opened->quarantined = std::exchange(quarantined_, std::nullopt);
+    if (!opened) return opened;
+    if (quarantine_ && generation_ > quarantine_->generation) opened->quarantined = quarantine_->why;
+    quarantine_.reset();
     return opened;
 }
 
-Result<Store::Opened> Store::open_generation() {
-    if (stage_.planted.is(Bug::kTornTailAccepted)) accept_torn_tail(disk_, log_directory(generation_));
-    auto& twin = twin_of(generation_);
-    Opened opened{.checkpoint = twin.stored()};
-    auto begin = restored(with_planted_bug(opened.checkpoint, stage_.planted));
-    if (!begin) return std::unexpected(begin.error());
-    opened.begin = std::move(*begin);
-    const auto zxid = opened.checkpoint.summary.zxid;
-    storage::LogScan scan;
-    auto segments = storage::LogSegments::open(
-        log_options(generation_), zxid, [&](LogRecord record) { opened.records.push_back(std::move(record)); }, scan);
-    if (!segments) return std::unexpected(segments.error());
-    log_ = std::make_unique<storage::LogWriter>(std::move(*segments));
-    checkpoint_ = std::make_unique<storage::CheckpointWriter>(options_.checkpoint, twin, zxid);
-    opened.torn_bytes = scan.torn_bytes;
-    opened.begin.hard_state = hard_state();
-    if (stage_.planted.is(Bug::kMembersNotSaved)) opened.begin.hard_state.members.clear();
-    if (auto& chain = opened.begin.hard_state.timelines; stage_.planted.is(Bug::kTimelineDropped) && chain.size() > 2)
-        chain.erase(chain.end() - 2);
-    opened.begin.log_begin = scan.zxid_begin;
-    for (const auto end : scan.epoch_ends)
-        if (end <= zxid) opened.begin.epoch_ends.push_back(end);
+Result<Store::Opened> Store::recover() {
+    if (stage_.planted.is(Bug::kTornTailAccepted)) accept_torn_tail(disk_, log_directory());
+    const auto all = ZABD_TRY(format_if_unused());
+    Opened opened;
+    server::Restorer restorer;
+    storage::OpenGeneration valid;
+    const auto on_state = [&](const storage::RecoveredState& found, auto checkpoint) -> Result<void> {
+        valid.number = found.hard_state.generation;
+        valid.checkpoint = std::move(checkpoint);
+        opened.begin = ZABD_TRY(restorer.finish(found.checkpoint));
+        opened.begin.hard_state = found.hard_state;
+        opened.begin.log_begin = found.log_begin;
+        opened.begin.epoch_ends = found.epoch_ends;
+        return {};
+    };
+    const auto on_record = [&](LogRecord record) { opened.records.push_back(std::move(record)); };
+    auto found = ZABD_TRY(storage::recover(all, options_.member, {restorer.visitor(), on_state, on_record}));
+    hard_state_ = std::move(found.hard_state);
+    valid.log = std::move(found.log);
+    use(std::move(valid));
+    installer_ = std::make_unique<storage::Installer>(all, generation_);
+    opened.checkpoint = twin_->stored();
+    opened.torn_bytes = found.scan.torn_bytes;
+    plant_bugs(opened.begin.hard_state, stage_.planted);
     return opened;
 }
 
-Result<void> Store::quarantine() {
-    auto state = hard_state_->current();
-    state.has_history = stage_.planted.is(Bug::kAmnesiacCounted);
-    if (auto saved = hard_state_->save(state); !saved) return saved;
-    for (const auto& path : disk_.paths())
-        if (path.parent_path() == log_directory(generation_)) disk_.take_away(path);
-    twins_.erase(generation_);
+Result<void> Store::repair(zab::Fault fault, const std::string& why) {
+    const auto found = ZABD_TRY(storage::read_metadata(files_, options_.layout));
+    if (!found) return {};  // the disk was emptied since
+    if (zab::repair_for({.fault = fault, .votes_alone = !options_.member}) != zab::Repair::kRefetch)
+        return failure(ErrorKind::kCorrupt, why);
+    quarantine_ = Quarantine{why, found->hard_state.generation};
+    ZABD_TRY(storage::replace_generation(generations(found->identity), found->hard_state, std::nullopt));
     return {};
 }
 
-Result<void> Store::remove_other_generations() {
-    for (const auto& path : disk_.paths()) {
-        const auto directory = path.parent_path();
-        if (directory == kHardStatePath.parent_path() || directory == log_directory(generation_)) continue;
-        if (auto removed = files_.remove(path); !removed) return removed;
-        if (auto synced = files_.sync_directory(directory); !synced) return synced;
-    }
-    std::erase_if(twins_, [&](const auto& one) { return one.first != generation_; });
+Result<void> Store::rewrite(const storage::IntactHistory& history) {
+    ZABD_TRY(storage::replace_generation(generations(kIdentity), current(), history));
     return {};
 }
 
@@ -154,8 +185,7 @@ void Store::close() {
     checkpoint_.reset();
     hard_state_.reset();
     pretended_.reset();
-    installed_log_.reset();
-    install_ = {};
+    installer_.reset();
 }
 
 // --- hard state and install ------------------------------------------------------------------------------------------
@@ -172,36 +202,13 @@ Result<void> Store::save(const HardState& state) {
     return save_stored(stored);
 }
 
-void Store::put_install(StateImages images, bool begins) {
-    if (begins) install_ = {};
-    install_.add(images);
-}
-
 Result<void> Store::install(Zxid zxid) {
-    ZABD_ASSERT(install_.summary.zxid == zxid);
-    const auto generation = generation_ + 1;
-    auto state = current();
-    state.generation = generation;
-    const bool switches_first = stage_.planted.is(Bug::kInstallNotAtomic);
-    if (switches_first) {
-        if (auto saved = save_stored(state); !saved) return saved;
-    }
-    auto& twin = twin_of(generation);
-    if (!installed_log_) {  // else only the switch is repeated, which may have reached the disk already
-        if (auto filled = twin.fill(install_); !filled) return filled;
-        if (auto cleared = storage::drop_new_log(files_, log_directory(generation)); !cleared) return cleared;
-        auto segments = storage::LogSegments::create(log_options(generation), zxid);
-        if (!segments) return std::unexpected(segments.error());
-        installed_log_ = std::move(*segments);
-    }
-    if (!switches_first) {
-        if (auto saved = save_stored(state); !saved) return saved;
-    }
-    generation_ = generation;
-    log_ = std::make_unique<storage::LogWriter>(std::move(installed_log_));
-    checkpoint_ = std::make_unique<storage::CheckpointWriter>(options_.checkpoint, twin, zxid);
-    install_ = {};
-    return remove_other_generations();
+    const auto switch_to = [this](storage::Generation generation) { return save_stored({hard_state(), generation}); };
+    if (stage_.planted.is(Bug::kInstallNotAtomic)) ZABD_TRY(switch_to(generation_ + 1));
+    auto opened = ZABD_TRY(installer_->finish(zxid, switch_to));
+    use(std::move(opened));
+    installer_->drop();
+    return {};
 }
 
 // --- out -------------------------------------------------------------------------------------------------------------

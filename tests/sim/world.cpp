@@ -70,6 +70,11 @@ ServerOptions drawn_server(Random& random) {
     core.write_window_bytes = core.client_queue_bytes_max < 1000 ? 300 : core.write_window_bytes;
     core.zab.window_bytes_max = static_cast<std::size_t>(drawn(random, {500, 20'000, 32 << 20}));
     if (random.per_mille(250)) set_default_times(core);
+    if (random.coin()) store.layout = storage::Layout("/data", "/log");
+    options.turn_max = Duration(drawn(random, {0, 100, 2000}));
+    options.usual_fsync = Duration(drawn(random, {0, 250}));
+    options.certificates = random.coin();
+    core.authentication.sasl = true;
     return options;
 }
 
@@ -102,6 +107,7 @@ ClientOptions drawn_client(Random& random, Duration course) {
     options.mix.writes = static_cast<std::uint64_t>(drawn(random, {5, 30, 100}));
     options.mix.data_bytes_max = static_cast<std::uint64_t>(drawn(random, {50, 200, 3000}));
     options.mix.locks = static_cast<std::uint64_t>(drawn(random, {0, 100, 500}));
+    options.logs_in = random.per_mille(200);
     return options;
 }
 
@@ -182,6 +188,7 @@ void World::make_servers(std::size_t voters) {
 void World::run_course() {
     for (auto& client : clients_) client->start();
     look_now_and_then();
+    call_over_http();
     if (options_.changes) return Administrator(*this, *options_.changes).run();
     // A member that was restored apart, and has missed the first write, does not help to form a quorum.
     if (ensemble() && !operator_ && !began(Origin::Way::kRestoredApart)) liveness_.start();
@@ -265,6 +272,15 @@ void World::look_now_and_then() {
         if (server->up()) server->check_invariants();
 }
 
+void World::call_over_http() {
+    auto& random = stage_.random;
+    if (virtual_time() < course_)
+        stage_.queue.after(random.between(Duration(0), course_ / 20), [this] { call_over_http(); });
+    auto& server = *random.pick(std::span(servers_));
+    if (!server.accepts()) return;
+    random.coin() ? server.look_up(random.pick(kTops)) : server.add_read_barrier(history_.zxid_acknowledged());
+}
+
 void World::start(Server& server) {
     nemesis_->before_start(server);
     const auto started = server.start();
@@ -275,7 +291,7 @@ void World::start(Server& server) {
     if (started == Start::kDied) return restart(server, stage_.random.mostly_short(milliseconds(20), seconds(10)));
     const auto& reason = server.reason().where;
     if (!nemesis_->corrupt()) violated("I-DUR", "the server refuses to start: " + reason);
-    if (!reason.starts_with(Store::log_directory(server.store().generation()).string()))
+    if (!reason.starts_with(server.store().log_directory().string()))
         violated("I-DUR", "corruption is not told where: " + reason);
     corrupt_ = true;
 }
@@ -380,6 +396,10 @@ void World::demand_quiet() {
 
 /// Of digests the history sees to it, at every zxid.
 void World::demand_equal_states() {
+    const auto key_of = [](const auto& server) { return server->core().inspect().zab().hard_state().secret; };
+    for (const auto& server : servers_)
+        if (key_of(server) != key_of(servers_.front()))
+            violated("I-SESS", "all is healed, but the members' keys differ");
     const auto zxid = history_.zxid_committed();
     for (const auto& server : servers_)
         if (server->oracle().zxid() != zxid)

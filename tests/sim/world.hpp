@@ -69,6 +69,7 @@ public:
     [[nodiscard]] std::size_t reconfigs() const { return history_.reconfigs(); }
 
     // --- for the nemesis and the administrator ---
+    [[nodiscard]] History& history() { return history_; }
     [[nodiscard]] Stage& stage() { return stage_; }
     [[nodiscard]] std::vector<std::unique_ptr<Server>>& servers() { return servers_; }
     [[nodiscard]] std::vector<std::unique_ptr<Client>>& clients() { return clients_; }
@@ -99,6 +100,7 @@ private:
     void begin();
     void run_course();
     void look_now_and_then();
+    void call_over_http();
     void heal();
     void make_servers(std::size_t voters);
     void demand_convergence();

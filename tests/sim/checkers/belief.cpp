@@ -64,9 +64,6 @@ void BeliefChecker::on_batch_end(const BatchEnd& end, const Model&) {
     }
 }
 
-void BeliefChecker::on_down(ServerId server) {
-    unserved_since_.erase(server);
-    std::erase_if(connections_, [&](const auto& entry) { return entry.second.server == server; });
-}
+void BeliefChecker::on_down(ServerId server) { unserved_since_.erase(server); }
 
 }  // namespace zabd::sim

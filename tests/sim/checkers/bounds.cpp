@@ -33,6 +33,4 @@ void BoundsChecker::on_batch_end(const BatchEnd& end, const Model&) {
     }
 }
 
-void BoundsChecker::on_down(ServerId) { waiting_.clear(); }
-
 }  // namespace zabd::sim

@@ -16,7 +16,6 @@ public:
     void on_reply(const Reply& reply, const Model& model) override;
     void on_closed(ConnectionId connection) override { waiting_.erase(connection); }
     void on_batch_end(const BatchEnd& end, const Model& model) override;
-    void on_down(ServerId server) override;
 
 private:
     struct Waiting {

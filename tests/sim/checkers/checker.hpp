@@ -57,6 +57,7 @@ struct Greeting {
     ConnectionId connection;
     SessionId asked_for;  // kNone: a new session
     bool right_password;  // of the session asked for
+    bool superseded;      // the key was rotated since that password was given
     /// The session asked for has ended in the state that the server has applied, even if the model is not there yet.
     bool over;
     wire::ConnectReply reply;
@@ -133,6 +134,7 @@ public:
     virtual void on_batch_end(const BatchEnd&, const Model&) {}
     /// The process stands still for a while. Its next batch ends after that.
     virtual void on_paused(ServerId) {}
+    /// The process has ended. After a hot restart some of its connections go on.
     virtual void on_down(ServerId) {}
     virtual void on_recovery(const Recovery&, const Model&) {}
     /// A server other than zabd leads an established epoch.
@@ -144,6 +146,7 @@ public:
     virtual void on_notification_sent(ServerId, const wire::Notification&) {}
     /// The record goes to the log. The timelines are those on the disk, and those that the core last asked to save.
     virtual void on_appended(ServerId, Zxid, const Timelines& /*stored*/, const Timelines& /*asked*/) {}
+    /// When the core asks for it, and again in order with the packets that are sent.
     virtual void on_truncated(ServerId, Zxid) {}
     /// Another state has replaced the server's own.
     virtual void on_replaced(ServerId, Zxid) {}

@@ -1,5 +1,7 @@
 #include "tests/sim/checkers/determinism.hpp"
 
+#include "tests/manual_clock.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -50,16 +52,16 @@ Images DeterminismChecker::replayed(const Images& from, const Recovery& recovery
     options.zab.standalone_enabled = true;
     options.zab.window_bytes_max = std::size_t{1} << 30;  // of which nothing is read again
     begin->hard_state = recovery.disk.hard_state;
-    core::Core core(options, std::move(*begin));
-    core::Outputs outputs;
+    ManualClock clock(recovery.now);
+    core::Driver driver(options, std::move(*begin), clock);
     auto record = std::ranges::upper_bound(history_, from.summary.zxid, {}, &Record::zxid);
     for (; record != history_.end() && record->zxid <= recovery.zxid; ++record) {
-        core.step(core::LogRecovered{record->zxid, record->txn}, outputs);
-        fold(images, outputs);
+        driver.restore(core::LogRecovered{record->zxid, record->txn});
+        fold(images, driver.outputs());
     }
-    core.step(core::TimeIs{recovery.now}, outputs);
-    fold(images, outputs);
-    core.check_invariants();
+    driver.begin_batch();
+    fold(images, driver.outputs());
+    driver.core().check_invariants();
     return images;
 }
 

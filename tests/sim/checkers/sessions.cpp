@@ -87,7 +87,7 @@ void SessionsChecker::on_greeting(const Greeting& greeting, const Model& model) 
         const auto asked_for = sessions_.find(greeting.asked_for);
         const bool open = model.sessions().contains(greeting.asked_for) && !greeting.over &&
                           asked_for != sessions_.end() && asked_for->second.closing == Zxid{};
-        if (open && greeting.right_password)
+        if (open && greeting.right_password && !greeting.superseded)
             violated("I-SESS",
                      fmt::format("session {:#x} is open, but its owner is refused", number(greeting.asked_for)));
         return;
@@ -137,7 +137,6 @@ void SessionsChecker::on_batch_end(const BatchEnd& end, const Model& model) {
 }
 
 void SessionsChecker::on_down(ServerId server) {
-    std::erase_if(served_, [&](const auto& one) { return one.second.server == server; });
     closed_now_.clear();
     leads_since_.erase(server);
 }

@@ -31,7 +31,6 @@ public:
     }
     void on_closed(ConnectionId connection) override { connections_.erase(connection); }
     void on_batch_end(const BatchEnd& end, const Model& model) override;
-    void on_down(ServerId) override { connections_.clear(); }
     void on_recovery(const Recovery& recovery, const Model&) override {
         events_after_ = recovery.checkpoint.summary.zxid;
         applied_ = recovery.zxid;

@@ -205,7 +205,7 @@ void stumble(Scene& scene, Words& words) {
 
 void step(Scene& scene, Words& words) {
     words.expect("down");
-    server_in(scene, words).step_down();
+    server_in(scene, words).command(core::StepDown{});
 }
 
 void heal(Scene& scene, Words&) {

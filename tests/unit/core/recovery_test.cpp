@@ -1,4 +1,5 @@
 #include "tests/catch.hpp"
+#include "tests/manual_clock.hpp"
 #include "tests/unit/core/server.hpp"
 #include "wire/txns.hpp"
 
@@ -65,10 +66,11 @@ TEST_CASE("the images put to the checkpoint are the state at their zxid, and the
         auto recovered = checkpoint.recovered();
         CHECK(recovered.state.tree.digest() == images[count - 1].digest);
         const auto zxid = recovered.zxid;
-        core::Core core(default_options(), std::move(recovered));
-        core::Outputs out;
+        ManualClock clock;
+        core::Driver driver(default_options(), std::move(recovered), clock);
+        const auto& core = driver.core();
         for (const auto& record : before.log())
-            if (record.zxid > zxid) core.step(core::LogRecovered{record.zxid, record.txn}, out);
+            if (record.zxid > zxid) driver.restore(core::LogRecovered{record.zxid, record.txn});
         CHECK(core.inspect().status().digest == before.core().inspect().status().digest);
         CHECK(core.inspect().status().sessions == before.core().inspect().status().sessions);
         core.check_invariants();

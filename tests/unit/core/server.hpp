@@ -1,8 +1,9 @@
 // A server without shells: the core, a disk that syncs when told to, clients that speak bytes, and virtual time.
+// A batch lasts until time passes, but the outputs of each step are executed at once.
 #pragma once
 
 #include "base/assert.hpp"
-#include "core/core.hpp"
+#include "core/driver.hpp"
 #include "tests/unit/core/checkpoint_model.hpp"
 #include "wire/connect.hpp"
 #include "wire/frame.hpp"
@@ -45,10 +46,10 @@ inline Options default_options() {
     return options;
 }
 
-class Server {
+class Server final : private Driver::Host {
 public:
-    explicit Server(Options options = default_options()) : options_(std::move(options)), core_(options_, {}) {
-        advance(Millis(0));
+    explicit Server(Options options = default_options()) : options_(std::move(options)), driver_(options_, {}, *this) {
+        begin();
     }
     /// A member of an ensemble: `elsewhere` is given what it asks of peers, `stepped` is called behind every step.
     struct Hooks {
@@ -56,24 +57,24 @@ public:
         std::function<void()> stepped;
     };
     Server(Options options, Now now, Hooks hooks)
-        : options_(std::move(options)), hooks_(std::move(hooks)), core_(options_, {}), now_(now) {
-        advance(Millis(0));
+        : options_(std::move(options)), hooks_(std::move(hooks)), driver_(options_, {}, *this), now_(now) {
+        begin();
     }
 
     /// The same directory after a power cut: what was synced is recovered, from the first record on.
     [[nodiscard]] static Server recovered_from(const Server& other) { return Server(other, other.now_, {}); }
     /// Later, with its checkpoint, and with clients that are still connected.
     Server(const Server& other, Now now, Hooks hooks, const std::vector<ClientInherited>& taken = {})
-        : options_(other.options_), hooks_(std::move(hooks)), core_(options_, other.recovered()), now_(now) {
+        : options_(other.options_), hooks_(std::move(hooks)), driver_(options_, other.recovered(), *this), now_(now) {
         log_ = other.log_durable();
         synced_ = log_.size();
         hard_state_ = other.hard_state_;
         checkpoint_ = hooks_.stepped ? other.checkpoint_ : CheckpointModel();
         log_begin_ = other.log_begin_;
         for (const auto& record : log_)
-            if (record.zxid > checkpoint_.zxid()) step(LogRecovered{record.zxid, record.txn});
-        for (const auto& client : taken) step(client);
-        advance(Millis(0));
+            if (record.zxid > checkpoint_.zxid()) driver_.restore(LogRecovered{record.zxid, record.txn});
+        for (const auto& client : taken) driver_.restore(client);
+        begin();
     }
     Server(const Server&) = delete;
     Server& operator=(const Server&) = delete;
@@ -89,7 +90,10 @@ public:
     void pause(Millis by) {
         now_.monotonic += by;
         now_.wall = WallTime{static_cast<std::int64_t>(now_.wall) + by.count()};
-        step(TimeIs{now_, send_buffers_});
+        const bool executed = driver_.ready().items.empty();
+        ZABD_ASSERT(executed);
+        driver_.advance();
+        begin();
     }
     /// Everything that was asked of the disk so far is done.
     void sync_disk() {
@@ -230,30 +234,15 @@ public:
         return std::string(reply.as<wire::DataReply>().data.value_or(""));
     }
 
-    [[nodiscard]] Core& core() { return core_; }
+    [[nodiscard]] Driver& driver() { return driver_; }
+    [[nodiscard]] const Core& core() const { return driver_.core(); }
     [[nodiscard]] Now now() const { return now_; }
     [[nodiscard]] const CheckpointModel& checkpoint() const { return checkpoint_; }
     void step(const Input& input) {
-        auto out = std::exchange(spare_outputs_, {});
-        std::size_t measured = 0;
-        for (auto time_slice = core_.step(input, out); time_slice != TimeSlice::kRunning;) {
-            const auto bytes = bytes_for(slow_, out);
-            time_slice =
-                core_.step(TimeSpent{time_per_byte_ * static_cast<int>(bytes - std::exchange(measured, bytes))}, out);
-        }
-        for (auto& item : out.items) std::visit([&](auto& output) { execute(output, out.bytes); }, item);
-        audited_.insert(audited_.end(), out.audited.begin(), out.audited.end());
-        out.clear();
-        spare_outputs_ = std::move(out);
-        if (disk_syncs_ && !owed_.empty()) sync_disk();
-        if (hooks_.stepped) hooks_.stepped();
-        if (std::exchange(catching_up_, true)) return;
-        for (bool more = true; more;) {
-            more = report_sent();
-            if (runs_deferred_ && core_.has_work()) run_deferred(), more = true;
-        }
-        catching_up_ = false;
+        driver_.step(input);
+        execute_outputs();
     }
+
     /// Each byte of the client's answers takes so long. Nothing else takes any time.
     void make_slow(const Session& session, std::chrono::nanoseconds per_byte) {
         slow_ = session.connection;
@@ -293,6 +282,33 @@ public:
     [[nodiscard]] const std::string& transcript() const { return transcript_; }
 
 private:
+    Now begin_batch() override { return now_; }
+    std::chrono::nanoseconds end_time_slice() override {
+        const auto bytes = slow_bytes_sent_ + bytes_for(slow_, driver_.outputs());
+        return time_per_byte_ * static_cast<int>(bytes - std::exchange(slow_bytes_measured_, bytes));
+    }
+    [[nodiscard]] SendBufferUse send_buffers() const override { return send_buffers_; }
+
+    void begin() {
+        driver_.begin_batch();
+        execute_outputs();
+    }
+    void execute_outputs() {
+        auto out = std::exchange(driver_.outputs(), std::exchange(spare_outputs_, {}));
+        slow_bytes_sent_ += bytes_for(slow_, out);
+        for (auto& item : out.items) std::visit([&](auto& output) { execute(output, out.bytes); }, item);
+        audited_.insert(audited_.end(), out.audited.begin(), out.audited.end());
+        out.clear();
+        spare_outputs_ = std::move(out);
+        if (disk_syncs_ && !owed_.empty()) sync_disk();
+        if (hooks_.stepped) hooks_.stepped();
+        if (std::exchange(catching_up_, true)) return;
+        for (bool more = true; more;) {
+            more = report_sent();
+            if (runs_deferred_ && core().has_work()) run_deferred(), more = true;
+        }
+        catching_up_ = false;
+    }
     [[nodiscard]] std::vector<AppendToLog> log_durable() const {
         return {log_.begin(), log_.begin() + static_cast<std::ptrdiff_t>(synced_)};
     }
@@ -387,13 +403,15 @@ private:
     Outputs spare_outputs_;  // its memory is used again, as by the shell
     Options options_;
     Hooks hooks_;
-    Core core_;
+    Driver driver_;
     Now now_{Instant(Millis(1'000'000)), WallTime{1'700'000'000'000}};
     bool disk_syncs_ = true;
     bool runs_deferred_ = true;
     bool catching_up_ = false;
     ConnectionId slow_ = ConnectionId::kNone;
     std::chrono::nanoseconds time_per_byte_{};
+    std::size_t slow_bytes_sent_ = 0;
+    std::size_t slow_bytes_measured_ = 0;
     SendBufferUse send_buffers_;
     std::set<ConnectionId> awaited_;
     std::set<ConnectionId> not_reading_;

@@ -280,7 +280,6 @@ TEST_CASE("replies to a client leave together", "[core][order]") {
     server.create(session, "/a", {}, std::string(bytes, 'x'));
     const auto frame =
         wire::encoded(wire::RequestHeader{7, wire::OpCode::kGetData}) + wire::encoded(wire::ReadRequest{"/a", false});
-    core::Outputs out;
-    for (int i = 0; i < 3; ++i) server.core().step(core::ClientFrame{session.connection, frame}, out);
-    CHECK(out.items.size() == 1);
+    for (int i = 0; i < 3; ++i) server.driver().step(core::ClientFrame{session.connection, frame});
+    CHECK(server.driver().ready().items.size() == 1);
 }

@@ -31,7 +31,7 @@ std::vector<std::string> identities(const std::vector<NodeView>& nodes) {
 }
 
 std::set<std::string> all_below(const Server& server, std::string_view below, bool deep) {
-    auto& core = const_cast<Server&>(server).core();
+    const auto& core = server.core();
     const auto whole =
         core.inspect().walk({.below = std::string(below), .deep = deep, .nodes_max = 1'000'000}, kAnybody);
     REQUIRE(whole.error == ErrorCode::kOk);
