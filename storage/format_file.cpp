@@ -94,6 +94,14 @@ Result<void> check_unused(Volume& files, const Layout& layout) {
                                               ", which is empty: check dataDir and dataLogDir");
 }
 
+/// An earlier start may have created these directories, and ended before it synced them.
+Result<void> sync_ancestors(Volume& files, const Layout& side) {
+    // Those above the root may be closed to us, or on a file system that cannot sync. Then we have created nothing there.
+    for (auto path = side.root(); path.has_relative_path(); path = path.parent_path())
+        (void)files.sync_directory(path.has_parent_path() ? path.parent_path() : ".");
+    return files.sync_directory(side.root());
+}
+
 }  // namespace
 
 Result<std::uint64_t> format_if_unused(Volume& files, const Layout& layout, const Metadata& initial) {
@@ -107,7 +115,8 @@ Result<std::uint64_t> format_if_unused(Volume& files, const Layout& layout, cons
 }
 
 Result<void> write_formats(Volume& files, const Layout& layout, std::uint64_t identity) {
-    const auto write = [&](const Layout& side, std::string_view holds) {
+    const auto write = [&](const Layout& side, std::string_view holds) -> Result<void> {
+        ZABD_TRY(sync_ancestors(files, side));
         return replace_file(files, side.format(), written({std::string(holds), identity}));
     };
     if (!layout.is_split()) return write(layout, kHoldsAll);

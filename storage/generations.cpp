@@ -116,6 +116,7 @@ Result<std::filesystem::path> Generations::quarantine(Generation generation) con
     }
     // Everything that needs space comes first, so that a full disk does not separate the log from its checkpoint.
     for (const auto& move : moves) ZABD_TRY(files_->make_directories(move.to.parent_path()));
+    ZABD_TRY(sync_names());
     for (const auto& [from, to] : moves) {
         ZABD_TRY(files_->move_directory(from, to));
         report("moved " + from.string() + " to " + to.string());

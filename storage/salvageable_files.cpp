@@ -36,7 +36,7 @@ Result<std::optional<SalvageableFiles>> find_salvageable_files(const Layout& pla
     if (present.empty()) return std::nullopt;
     ZABD_TRY(check_unlocked(layout));
     const auto identity = read_identity(files, layout);
-    if (!identity && !is_damage(identity.error())) return std::unexpected(identity.error());
+    if (!identity && identity.error().code != ErrorKind::kCorrupt) return std::unexpected(identity.error());
     const auto newest = ZABD_TRY(newest_with_log(files, layout));
     const auto state = salvage_hard_state(layout, newest);
     if (!state && !is_damage(state.error())) return std::unexpected(state.error());

@@ -78,7 +78,8 @@ Result<void> Repairs::from_files(const Config& config) {
     const auto metadata = ZABD_TRY(unless_corrupt(read_closed_metadata(config.layout())));
     const bool alone = votes_alone(config, metadata ? metadata->hard_state.members : "");
     StoredState stored;
-    if (alone) stored = ZABD_TRY(unless_corrupt(read_stored_state(config.layout())));  // it takes long
+    if (alone) stored = ZABD_TRY(unless_corrupt(read_stored_state(config.layout())));       // it takes long
+    if (!stored.hard_state && metadata) return std::unexpected(stored.hard_state.error());  // the disk fails at times
     const bool intact = stored.has_history() && stored.fits_format && stored.losses.empty();
     return act_on(
         {.copy = intact ? zab::IntactCopy::kInFiles : zab::IntactCopy::kNone,

@@ -110,7 +110,8 @@ Result<StoredState> read_stored_state(const storage::Layout& place) {
     const auto read = checkpoint->read(remains.checkpoint);
     if (!read && read.error().code != ErrorKind::kCorrupt) return std::unexpected(read.error());
     const auto stated = checkpoint->meta() ? std::optional(checkpoint->meta()->identity) : std::nullopt;
-    const auto log = ZABD_TRY(storage::SalvagedLog::read(storage::real_file_system(), remains.log, stated));
+    const auto names = ZABD_TRY(storage::real_file_system().list_if_present(remains.log));
+    const auto log = ZABD_TRY(storage::SalvagedLog::read(storage::real_file_system(), remains.log, names, stated));
 
     if (!read || !checkpoint->intact()) {
         const auto from_zero = log.intact_until({});

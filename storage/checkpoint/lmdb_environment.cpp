@@ -62,9 +62,9 @@ OpenDirectories& open_directories() {
     return directories;
 }
 
-struct stat status_of(const fs::path& path) {
+Result<struct stat> status_of(const fs::path& path) {
     struct stat status{};
-    (void)::stat(path.c_str(), &status);
+    if (::stat(path.c_str(), &status) != 0) return std::unexpected(system_error(errno, path, "access"));
     return status;
 }
 
@@ -102,10 +102,8 @@ int make_databases(MDB_env* env) {
 
 /// Returns an error number. XFS wants as much free space as a range is long, even where its blocks exist. So those that
 /// do are left out, and a copied file, which may lack some, is filled in slices.
-int allocate_up_to(int descriptor, off_t bytes) {
+int allocate_up_to(int descriptor, const struct stat& status, off_t bytes) {
     constexpr off_t kSlice = 1 << 20, kStatBlockBytes = 512;
-    struct stat status{};
-    if (::fstat(descriptor, &status) != 0) return errno;
     const auto size = status.st_size;
     for (off_t at = 0; at < size && status.st_blocks * kStatBlockBytes < size; at += kSlice)
         if (const int error = ::posix_fallocate(descriptor, at, std::min(kSlice, size - at)); error != 0) return error;
@@ -126,7 +124,8 @@ bool nobody_locks(const fs::path& path) {
 /// continue with the last transaction that is noted there.
 Result<void> prepare_lock_file(const fs::path& path) {
     if (std::error_code ignored; !nobody_locks(path)) fs::remove(path, ignored);
-    if (const auto status = status_of(path); status.st_size >= kLockFileBytes && status.st_blocks != 0) return {};
+    if (const auto status = status_of(path); status && status->st_size >= kLockFileBytes && status->st_blocks != 0)
+        return {};
     const Descriptor descriptor(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, kMode));
     if (!descriptor.valid()) return std::unexpected(system_error(errno, path, "open"));
     const int error = ::posix_fallocate(descriptor.get(), 0, kLockFileBytes);
@@ -149,7 +148,8 @@ void LmdbCloser::operator()(MDB_cursor* cursor) const { mdb_cursor_close(cursor)
 Result<std::unique_ptr<LmdbEnvironment>> LmdbEnvironment::open(const fs::path& directory, std::uint64_t bytes_min) {
     std::unique_ptr<LmdbEnvironment> environment(new LmdbEnvironment(directory));
     ZABD_TRY(environment->claim());
-    if (!fs::exists(environment->file())) ZABD_TRY(environment->make_file());
+    const bool there = ZABD_TRY(real_file_system().exists(environment->file()));
+    if (!there) ZABD_TRY(environment->make_file());
     ZABD_TRY(environment->restore());
     const auto mapped = info_of(environment->env_).me_mapsize;
     const auto extended = environment->extend(std::max<std::uint64_t>(bytes_min, mapped));
@@ -206,7 +206,7 @@ void LmdbEnvironment::close() {
 }
 
 Result<void> LmdbEnvironment::claim() {
-    const auto status = status_of(directory_);
+    const auto status = ZABD_TRY(status_of(directory_));
     const OpenDirectories::Id id{status.st_dev, status.st_ino};
     if (!open_directories().add(id))
         return failure(ErrorKind::kInUse, directory_.string() + ": this process has already opened this checkpoint");
@@ -218,11 +218,11 @@ Result<void> LmdbEnvironment::claim() {
 /// Creates the file under a temporary name, because an unfinished one would look corrupt after a crash.
 Result<void> LmdbEnvironment::make_file() const {
     const auto unfinished = directory_ / "data.mdb.tmp";
-    std::error_code ignored;
-    if (fs::exists(head_of(file()), ignored) && !fs::exists(unfinished, ignored))
-        return std::unexpected(checkpoint_corruption(directory_, "the file is missing"));
-    fs::remove(head_of(file()), ignored);
-    fs::remove(unfinished, ignored);
+    const bool has_head = ZABD_TRY(real_file_system().exists(head_of(file())));
+    const bool begun = ZABD_TRY(real_file_system().exists(unfinished));
+    if (has_head && !begun) return std::unexpected(checkpoint_corruption(directory_, "the file is missing"));
+    if (has_head) ZABD_TRY(real_file_system().remove(head_of(file())));
+    if (begun) ZABD_TRY(real_file_system().remove(unfinished));
     MDB_env* env = nullptr;
     ZABD_TRY(checked(mdb_env_create(&env), "create an environment"));
     (void)mdb_env_set_maxdbs(env, kDatabaseNames.size());
@@ -241,15 +241,16 @@ Result<void> LmdbEnvironment::open_file() {
     (void)mdb_env_set_maxreaders(env_, kReadersMax);
     guard_environment(env_);
     const auto system_page = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
-    const auto bytes =
-        (static_cast<std::uint64_t>(status_of(file()).st_size) + system_page - 1) / system_page * system_page;
+    const auto status = ZABD_TRY(status_of(file()));
+    const auto size = static_cast<std::uint64_t>(status.st_size);
+    const auto bytes = (size + system_page - 1) / system_page * system_page;
     ZABD_TRY(checked(mdb_env_set_mapsize(env_, bytes), "set the map's size"));
     ZABD_TRY(checked(mdb_env_open(env_, directory_.c_str(), MDB_NOTLS | MDB_NOSYNC, kMode), "open"));
     (void)::fcntl(descriptor_of(env_), F_SETFD, FD_CLOEXEC);  // LMDB does not do this for all of its descriptors
     const auto bytes_used = (info_of(env_).me_last_pgno + 1) * page_bytes_of(env_);
-    if (file_bytes() < bytes_used) {
-        return std::unexpected(checkpoint_corruption(directory_, "it ends at byte " + std::to_string(file_bytes()) +
-                                                                     ", not at byte " + std::to_string(bytes_used)));
+    if (size < bytes_used) {
+        return std::unexpected(checkpoint_corruption(
+            directory_, "it ends at byte " + std::to_string(size) + ", not at byte " + std::to_string(bytes_used)));
     }
     find_map();
     int dead = 0;
@@ -318,15 +319,15 @@ Result<void> LmdbEnvironment::extend(std::uint64_t bytes) {
 
 Result<void> LmdbEnvironment::allocate(std::uint64_t bytes) const {
     const int descriptor = descriptor_of(env_);
-    const auto before = file_bytes();
-    const int error = allocate_up_to(descriptor, static_cast<off_t>(bytes));
+    struct stat before{};
+    if (::fstat(descriptor, &before) != 0) return std::unexpected(system_error(errno, file(), "fstat"));
+    const int error = allocate_up_to(descriptor, before, static_cast<off_t>(bytes));
     if (error == 0 && ::fsync(descriptor) == 0) return {};
     auto failed =
         error == 0 ? sync_error() : system_error(error, file(), "extend to " + std::to_string(bytes) + " bytes");
     // Frees the blocks that it got: others need them, and the next attempt must allocate and sync them again. The pages
     // of the published state were synced before, so a failed fsync cannot have lost any.
-    if (::ftruncate(descriptor, static_cast<off_t>(before)) != 0)
-        return std::unexpected(system_error(errno, file(), "shorten"));
+    if (::ftruncate(descriptor, before.st_size) != 0) return std::unexpected(system_error(errno, file(), "shorten"));
     return std::unexpected(std::move(failed));
 }
 

@@ -96,7 +96,7 @@ public:
     Result<std::optional<std::uint64_t>> oldest_reader_lag();
 
     [[nodiscard]] std::string_view map() const { return map_; }
-    [[nodiscard]] std::uint64_t file_bytes() const;
+    [[nodiscard]] std::uint64_t file_bytes() const;  // 0: unknown
     [[nodiscard]] unsigned handle(Database database) const { return handles_[static_cast<std::size_t>(database)]; }
     [[nodiscard]] const std::filesystem::path& directory() const { return directory_; }
 

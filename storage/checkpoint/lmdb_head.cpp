@@ -29,9 +29,9 @@ Result<std::string> read_head(const fs::path& data) {
     const auto corrupt = [&](std::string_view what) {
         return std::unexpected(checkpoint_corruption(data.parent_path(), "its file head " + std::string(what)));
     };
-    if (!fs::exists(path)) return corrupt("is missing");
-    const auto file = ZABD_TRY(real_file_system().open_to_read(path));
-    const auto content = ZABD_TRY(read_contents(*file));
+    const bool there = ZABD_TRY(real_file_system().exists(path));
+    if (!there) return corrupt("is missing");
+    const auto content = ZABD_TRY(read_file(real_file_system(), path));
     if (!content.starts_with(kHeadMagic)) return corrupt("has no valid header");
     wire::Decoder in(std::string_view(content).substr(kHeadMagic.size()));
     const auto crc = static_cast<std::uint32_t>(in.get_int());
@@ -43,10 +43,13 @@ Result<std::string> read_head(const fs::path& data) {
 
 fs::path head_of(const fs::path& data) { return data.parent_path() / "head"; }
 
-bool differs_from_head(const fs::path& data) {
+Result<bool> differs_from_head(const fs::path& data) {
     const auto pages = read_head(data);
-    const auto file = real_file_system().open_to_read(data);
-    return pages && file && first_bytes(**file, pages->size()).value_or("") != *pages;
+    if (!pages && is_damage(pages.error())) return false;
+    if (!pages) return std::unexpected(pages.error());
+    const auto file = ZABD_TRY(real_file_system().open_to_read(data));
+    const auto there = ZABD_TRY(first_bytes(*file, pages->size()));
+    return there != *pages;
 }
 
 Result<void> save_head(const fs::path& data, std::uint64_t page_bytes) {

@@ -26,7 +26,7 @@ Result<void> save_head(const std::filesystem::path& data, std::uint64_t page_byt
 /// Writes the saved pages back to the file, which nobody may have open.
 Result<void> restore_head(const std::filesystem::path& data);
 /// Would restore_head() change the file? False also if `head` is corrupt.
-[[nodiscard]] bool differs_from_head(const std::filesystem::path& data);
+Result<bool> differs_from_head(const std::filesystem::path& data);
 [[nodiscard]] std::filesystem::path head_of(const std::filesystem::path& data);
 
 }  // namespace zabd::storage

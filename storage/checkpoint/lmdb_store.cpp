@@ -229,7 +229,7 @@ Result<std::unique_ptr<LmdbStore>> LmdbStore::open(const LmdbStoreOptions& optio
     if (loaded) store->meta_ = *loaded;
     store->published_ = loaded;
     store->present_ = loaded.has_value();
-    store->exchange_unsynced_ = has_spare(options.directory);
+    store->exchange_unsynced_ = ZABD_TRY(real_file_system().exists(spare_of(options.directory)));
     summary = loaded ? summary_of(*loaded) : CheckpointSummary{};
     return store;
 }

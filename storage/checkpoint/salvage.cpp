@@ -152,7 +152,8 @@ private:
 Result<SalvagedCheckpoint> salvage_in_place(const fs::path& directory, const CheckpointVisitor& visitor) {
     std::error_code error;
     const auto bytes = fs::file_size(directory / "data.mdb", error);
-    if (error || bytes == 0) return std::unexpected(checkpoint_corruption(directory, "the file is missing or empty"));
+    if (error) return std::unexpected(system_error(error.value(), directory / "data.mdb", "access"));
+    if (bytes == 0) return std::unexpected(checkpoint_corruption(directory, "the file is empty"));
     const auto environment = ZABD_TRY(LmdbEnvironment::open_to_read(directory, bytes));
     return CheckpointSalvage(*environment, visitor).run();
 }
@@ -175,9 +176,13 @@ Result<SalvagedCheckpoint> salvage_copy(const fs::path& data, const fs::path& sc
 
 Result<SalvagedCheckpoint> salvage_checkpoint(const fs::path& directory, const CheckpointVisitor& visitor) {
     const auto data = directory / "data.mdb";
+    const bool has_data = ZABD_TRY(real_file_system().exists(data));
+    const bool has_head = ZABD_TRY(real_file_system().exists(head_of(data)));
+    if (!has_data && !has_head) return SalvagedCheckpoint{};
+    if (!has_data) return std::unexpected(checkpoint_corruption(directory, "the file is missing"));
+    const bool differs = ZABD_TRY(differs_from_head(data));
+    if (!differs) return salvage_in_place(directory, visitor);
     std::error_code error;
-    if (!fs::exists(data, error) && !fs::exists(head_of(data), error) && !error) return SalvagedCheckpoint{};
-    if (!differs_from_head(data)) return salvage_in_place(directory, visitor);
     auto scratch = (fs::temp_directory_path(error) / "zabd-checkpoint-XXXXXX").string();
     if (::mkdtemp(scratch.data()) == nullptr) return std::unexpected(system_error(errno, scratch, "create"));
     auto salvaged = salvage_copy(data, scratch, visitor);

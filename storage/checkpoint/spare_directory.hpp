@@ -18,6 +18,7 @@ namespace zabd::storage {
 inline constexpr std::string_view kSpareSuffix = ".tmp";
 
 [[nodiscard]] std::filesystem::path spare_of(const std::filesystem::path& checkpoint);
+/// Whether there is certainly one to remove.
 [[nodiscard]] bool has_spare(const std::filesystem::path& checkpoint);
 
 /// Creates it empty, with the permissions of `checkpoint`. Refuses if `checkpoint` is a symbolic link, because the

@@ -7,20 +7,22 @@
 namespace zabd::storage {
 
 Result<SalvagedLog> SalvagedLog::read(FileSystem& files, const std::filesystem::path& directory,
-                                      std::optional<std::uint64_t> identity) {
+                                      const std::vector<std::string>& names, std::optional<std::uint64_t> identity) {
     SalvagedLog log(files, directory);
     log.identity_ = identity;
-    const auto names = files.list(directory);
-    if (std::error_code error; !names && (std::filesystem::exists(directory, error) || error))
-        return std::unexpected(names.error());
     std::uint64_t former = 0;
-    for (const auto& name : names.value_or(std::vector<std::string>())) {
+    std::optional<std::pair<std::uint64_t, std::uint64_t>> bad_block;  // the last one: its segment and offset
+    for (const auto& name : names) {
         const auto number = segment_number(name);
         if (!number) continue;
         const auto content = ZABD_TRY(log.content_of(*number));
-        log.add_segment(*number, content, *number == former + 1);
+        log.add_segment(*number, content.bytes, *number == former + 1);
+        if (content.last_bad_block) bad_block = std::pair(*number, *content.last_bad_block);
         former = *number;
     }
+    // Unless a later batch follows, it may hide acknowledged records, and would look like a torn tail.
+    const auto last_batch = log.batches_.empty() ? BatchHeader{} : log.batches_.back().header;
+    if (bad_block >= std::pair(last_batch.segment.number, last_batch.offset)) log.has_intact_end_ = false;
     if (!log.batches_.empty() && !log.batches_.back().intact && log.has_intact_end_) {
         auto& torn = log.batches_.back();
         torn.last = torn.header.before.zxid;  // which it proves to be durable
@@ -29,13 +31,16 @@ Result<SalvagedLog> SalvagedLog::read(FileSystem& files, const std::filesystem::
     return log;
 }
 
-Result<std::string> SalvagedLog::content_of(std::uint64_t segment) const {
+Result<SalvagedLog::Content> SalvagedLog::content_of(std::uint64_t segment) const {
     const auto file = ZABD_TRY(files_->open_to_read(directory_ / segment_name(segment)));
-    if (auto whole = read_contents(*file)) return whole;
+    if (auto whole = read_contents(*file)) return Content{std::move(*whole)};
     const auto size = ZABD_TRY(file->size());
-    std::string content(size, '\xff');
-    for (std::uint64_t at = 0; at < size; at += kBlockBytes)
-        (void)file->read_at(at, std::span(content).subspan(at, std::min(kBlockBytes, size - at)));
+    Content content{std::string(size, '\xff')};
+    for (std::uint64_t at = 0; at < size; at += kBlockBytes) {
+        const auto read = file->read_at(at, std::span(content.bytes).subspan(at, std::min(kBlockBytes, size - at)));
+        if (!read && !is_damage(read.error())) return std::unexpected(read.error());
+        if (!read) content.last_bad_block = at;
+    }
     return content;
 }
 
@@ -81,7 +86,7 @@ Zxid SalvagedLog::intact_until(Zxid after) const {
 
 Result<void> SalvagedLog::replay(Zxid after, const std::function<Result<void>(const RecordView&)>& visit) const {
     const auto end = intact_until(after);
-    Result<std::string> content;
+    Result<Content> content;
     std::uint64_t segment = 0;
     std::vector<RecordView> records;
     for (const auto& [header, last, intact] : batches_) {
@@ -89,8 +94,8 @@ Result<void> SalvagedLog::replay(Zxid after, const std::function<Result<void>(co
         if (std::exchange(segment, header.segment.number) != header.segment.number) content = content_of(segment);
         if (!content) return std::unexpected(content.error());
         std::optional<std::uint64_t> broken_at;
-        if (decode_batch_header(*content, header.segment, header.offset))
-            decode_batch_body(*content, header, records, broken_at);
+        if (decode_batch_header(content->bytes, header.segment, header.offset))
+            decode_batch_body(content->bytes, header, records, broken_at);
         for (const auto& record : records) {
             if (record.zxid > last || !follows(after, record.zxid)) continue;
             ZABD_TRY(visit(record));

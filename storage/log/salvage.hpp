@@ -20,15 +20,15 @@ namespace zabd::storage {
 
 class SalvagedLog {
 public:
-    /// `identity`: of the data directory. nullopt: that of the first segment with a valid header. A directory that is
-    /// missing counts as one without segments. `files` must outlive the object.
+    /// `identity`: of the data directory. nullopt: that of the first segment with a valid header.
+    /// `names`: the entries of the directory, in order. `files` must outlive the object.
     static Result<SalvagedLog> read(FileSystem& files, const std::filesystem::path& directory,
-                                    std::optional<std::uint64_t> identity);
+                                    const std::vector<std::string>& names, std::optional<std::uint64_t> identity);
 
     [[nodiscard]] std::optional<std::uint64_t> identity() const { return identity_; }
     /// The highest zxid that the log is known to have had.
     [[nodiscard]] Zxid last() const { return last_; }
-    /// No file is missing or cut off where later records would be.
+    /// No file is missing, cut off or unreadable where later records would be.
     [[nodiscard]] bool has_intact_end() const { return has_intact_end_; }
     /// The last zxid that intact records reach from `after` without a gap.
     [[nodiscard]] Zxid intact_until(Zxid after) const;
@@ -41,10 +41,14 @@ private:
         Zxid last;  // of its intact records that no later batch has truncated
         bool intact = true;
     };
+    struct Content {
+        std::string bytes;
+        std::optional<std::uint64_t> last_bad_block{};  // its offset
+    };
 
     SalvagedLog(FileSystem& files, std::filesystem::path directory)
         : files_(&files), directory_(std::move(directory)) {}
-    [[nodiscard]] Result<std::string> content_of(std::uint64_t segment) const;
+    [[nodiscard]] Result<Content> content_of(std::uint64_t segment) const;
     void add_segment(std::uint64_t number, std::string_view content, bool follows_former);
     void apply_truncations();
 

@@ -20,8 +20,8 @@ constexpr std::size_t kSmallFileBytesMax = 64;
 /// The content of a small file without blanks at its end; nullopt if it does not exist. Longer files are cut off: they
 /// are not valid anyway.
 Result<std::optional<std::string>> read_small_file(const fs::path& path) {
-    std::error_code error;
-    if (!fs::exists(path, error)) return std::nullopt;
+    const bool there = ZABD_TRY(real_file_system().exists(path));
+    if (!there) return std::nullopt;
     const auto file = ZABD_TRY(InputFile::open(path));
     std::array<char, kSmallFileBytesMax> content{};
     const auto read = ZABD_TRY(file->read(content));
@@ -74,9 +74,9 @@ std::vector<ZookeeperFile> ZookeeperDirectory::logs_after(Zxid zxid) const {
 Result<ZookeeperDirectory> list_zookeeper_directory(const fs::path& root, const fs::path& log_root) {
     const auto files = root / kZookeeperVersion;
     const auto log_files = (log_root.empty() ? root : log_root) / kZookeeperVersion;
-    std::error_code error;
     for (const auto& directory : {files, log_files}) {
-        if (fs::is_directory(directory, error)) continue;
+        const auto kind = ZABD_TRY(real_file_system().kind_of(directory));
+        if (kind == EntryKind::kDirectory) continue;
         return failure(
             ErrorKind::kBadConfig,
             directory.string() + ": does not exist, so its parent is not a dataDir or dataLogDir of ZooKeeper");
@@ -87,9 +87,9 @@ Result<ZookeeperDirectory> list_zookeeper_directory(const fs::path& root, const 
     found.logs = ZABD_TRY(list_kind(log_files, kLogKind));
     found.accepted_epoch = ZABD_TRY(read_epoch(files / kAcceptedEpoch));
     found.current_epoch = ZABD_TRY(read_epoch(files / kCurrentEpoch));
-    if (const auto unfinished = read_epoch(files / (std::string(kCurrentEpoch) + ".tmp"))) {
-        found.current_epoch_unfinished = *unfinished;  // an invalid one was being written when the server stopped
-    }
+    const auto unfinished = read_epoch(files / (std::string(kCurrentEpoch) + ".tmp"));
+    if (!unfinished && unfinished.error().code != ErrorKind::kCorrupt) return std::unexpected(unfinished.error());
+    if (unfinished) found.current_epoch_unfinished = *unfinished;  // an invalid one was being written at a stop
     found.server_number = ZABD_TRY(read_small_file(root / kServerNumber));
     return found;
 }

@@ -97,7 +97,8 @@ void put_checksums(Disk& disk) {
 
 /// Before the log is opened, which repairs it.
 void check_salvage(const Disk& disk, bool changed) {
-    const auto remains = SalvagedLog::read(*disk.options.files, disk.options.directory, disk.options.identity);
+    const auto names = disk.options.files->list(disk.options.directory).value();
+    const auto remains = SalvagedLog::read(*disk.options.files, disk.options.directory, names, disk.options.identity);
     ZABD_ASSERT(remains.has_value());
     std::vector<Entry> seen;
     const auto replayed = remains->replay({}, [&](const RecordView& record) -> Result<void> {

@@ -36,7 +36,7 @@ struct StoreOptions {
     storage::CheckpointTriggers checkpoint;
     ClusterSecret secret{};  // of a new disk
     bool member = false;     // of an ensemble
-    storage::Layout layout{"/data"};
+    storage::Layout layout{"/"};
 };
 
 class Store {

@@ -70,7 +70,7 @@ ServerOptions drawn_server(Random& random) {
     core.write_window_bytes = core.client_queue_bytes_max < 1000 ? 300 : core.write_window_bytes;
     core.zab.window_bytes_max = static_cast<std::size_t>(drawn(random, {500, 20'000, 32 << 20}));
     if (random.per_mille(250)) set_default_times(core);
-    if (random.coin()) store.layout = storage::Layout("/data", "/log");
+    if (random.coin()) store.layout = storage::Layout("/", "/log");
     options.turn_max = Duration(drawn(random, {0, 100, 2000}));
     options.usual_fsync = Duration(drawn(random, {0, 250}));
     options.certificates = random.coin();

@@ -36,6 +36,14 @@ zabd_unit_test(storage-checkpoint zabd_unit_storage "[checkpoint],[snapshot]")
 zabd_unit_test(storage zabd_unit_storage "~[checkpoint]~[snapshot]~[.]~[sweep]")
 set_tests_properties(unit/storage unit/storage-checkpoint PROPERTIES COST 100)     # ctest begins with these
 
+if(NOT ZABD_SANITIZE)       # they replace the same functions of the C library
+    zabd_catch_program(zabd_unit_disk_errors disk_errors/failing_calls.cpp disk_errors/sweep_test.cpp LINK zabd_server)
+    set_target_properties(zabd_unit_disk_errors PROPERTIES ENABLE_EXPORTS ON)
+    set_source_files_properties(disk_errors/failing_calls.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+    zabd_unit_test(disk-errors zabd_unit_disk_errors)
+    set_tests_properties(unit/disk-errors PROPERTIES LABELS unit-full)
+endif()
+
 if(NOT zabd_sanitizes_briefly AND NOT ZABD_SANITIZE STREQUAL thread)
     foreach(folder storage zab)
         zabd_unit_test(${folder}-sweeps zabd_unit_${folder} [sweep])
