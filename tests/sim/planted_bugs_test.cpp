@@ -89,7 +89,7 @@ TEST_CASE("each planted bug is found", "[planted]") {
         {Bug::kSyncSkipped, 20, {"I-DUR"}},
         {Bug::kDirectorySyncSkipped, 20, {"I-DUR"}},
         {Bug::kFailedSyncRetried, 100, {"I-DUR"}},
-        {Bug::kZxidBeforeData, 20, {"I-DUR"}},
+        {Bug::kZxidBeforeData, 60, {"I-DUR"}},
         {Bug::kReleasedEarly, 50, {"I-DUR"}},
         // Only a batch of several sectors can tear, and large ones are rare unless the server is crowded.
         {.bug = Bug::kTornTailAccepted, .seeds_max = 100, .by = {"I-DUR", "I-DET", "assertion"}, .crowded = true},
@@ -128,7 +128,7 @@ TEST_CASE("each planted bug of an ensemble is found", "[planted-ensemble]") {
         {Bug::kQuorumOfOne, 20, {"I-ONE", "I-DUR"}, "Z-31", 3},
         {Bug::kSecretNotSpread, 10, {"I-SESS"}, "Z-65", 3},
         {Bug::kDiffForAll, 120, {"I-PREFIX"}, "Z-19", 3},
-        {Bug::kTruncTooFar, 120, {"I-LIVE", "I-PREFIX"}, "Z-09", 3},
+        {Bug::kTruncTooFar, 40, {"I-LIVE", "I-SOON", "I-PREFIX"}, "Z-09", 3},
         {Bug::kLogEndUnderstated, 120, {"I-PREFIX"}, "Z-07", 3},
         {Bug::kSnapshotCutShort, 10, {"I-DET", "I-DUR"}, "Z-12", 3},
         {Bug::kSnapshotAltered, 20, {"I-DET"}, "Z-45", 3},

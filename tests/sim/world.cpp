@@ -115,6 +115,7 @@ ClientOptions drawn_client(Random& random, Duration course) {
 
 World::World(const WorldOptions& options)
     : stage_(options.seed, options.planted, options.trace), options_(options), mesh_(stage_) {
+    if (options.crowded) mesh_.set_congested_bytes(4 << 10);
     auto& random = stage_.random;
     make_servers(options.voters != 0 ? options.voters : drawn_voters(random, options));
     if (options.origin) options.origin->plant(servers_, history_, random);
