@@ -107,8 +107,23 @@ Result<Layout> check_places(const Layout& given) {
 Result<void> check_access(const fs::path& directory) {
     const auto existing = ZABD_TRY(nearest_existing(directory));
     const auto kind = ZABD_TRY(real_file_system().kind_of(existing));
+    if (kind == EntryKind::kBrokenLink)
+        return failure(ErrorKind::kIo, existing.string() + ": is a link that leads nowhere. Is its disk mounted?");
     if (kind != EntryKind::kDirectory) return std::unexpected(system_error(ENOTDIR, existing, "create the directory"));
     if (::access(existing.c_str(), W_OK | X_OK) != 0) return std::unexpected(system_error(errno, existing, "write"));
+    return {};
+}
+
+/// A directory that we may not write can be the mount point of a missing disk, so its content proves nothing. Nor could
+/// it be quarantined once it is replaced.
+Result<void> check_generations_writable(const Layout& layout) {
+    const auto generations = ZABD_TRY(generations_in(real_file_system(), layout));
+    for (const auto generation : generations) {
+        for (const auto& directory : {layout.log(generation), layout.checkpoint(generation)}) {
+            const auto kind = ZABD_TRY(real_file_system().kind_of(directory));
+            if (kind == EntryKind::kDirectory || kind == EntryKind::kBrokenLink) ZABD_TRY(check_access(directory));
+        }
+    }
     return {};
 }
 
@@ -151,6 +166,7 @@ Result<std::unique_ptr<DataDir>> DataDir::open(const Layout& given) {
     // Before anything is created, because a directory may be the mount point of a disk that comes later.
     const auto layout = ZABD_TRY(check_places(given));
     ZABD_TRY(check_formats(real_file_system(), layout));
+    ZABD_TRY(check_generations_writable(layout));
     Metadata initial;
     ZABD_TRY(fill_random({reinterpret_cast<unsigned char*>(&initial.identity), sizeof initial.identity}));
     ZABD_TRY(fill_random(initial.hard_state.secret));
@@ -201,6 +217,7 @@ Result<Layout> check_data_dir(const Layout& given) {
     auto layout = ZABD_TRY(check_places(given));
     for (const auto& side : layout.sides()) ZABD_TRY(check_access(side.home()));
     ZABD_TRY(check_formats(real_file_system(), layout));
+    ZABD_TRY(check_generations_writable(layout));
     // The locks come last, so that a check beside a running server finds everything else.
     for (const auto& side : layout.sides()) ZABD_TRY(check_unlocked(side));
     return layout;

@@ -123,7 +123,9 @@ Result<std::filesystem::path> Generations::quarantine(Generation generation) con
         ZABD_TRY(files_->sync_directory(to.parent_path()));
         ZABD_TRY(files_->sync_directory(from.parent_path()));
     }
-    (void)files_->remove(layout_.quarantine_mark(generation));  // if it stays, it finds nothing to move
+    // A missing log may come back with its disk. Then the mark keeps it from being removed.
+    const auto segments = ZABD_TRY(count_segments(*files_, target.log(generation)));
+    if (segments != 0) (void)files_->remove(layout_.quarantine_mark(generation));  // if it stays, it moves nothing
     return target.home();
 }
 

@@ -113,7 +113,7 @@ Result<void> Repairs::act_on(zab::Findings found, const Config& config, storage:
                                                     repair == kRewrite ? std::optional(history) : std::nullopt);
     if (!former)
         return failure(former.error().code == ErrorKind::kCorrupt ? ErrorKind::kIo : former.error().code,
-                       former.error().where);
+                       why_ + " The repair has failed: " + former.error().where);
     if (found.fault != zab::Fault::kCorrupt) ++count_;
     if (repair == kRefetch) {
         log_error("{}{} Moved log and checkpoint to {}; the leader will send new ones",

@@ -89,7 +89,8 @@ std::string loss_of_log(const storage::SalvagedLog& log, Zxid reached) {
         return fmt::format("the writes after zxid={} are lost: the log is corrupt there, and continues to zxid={}",
                            hex(reached), hex(log.last()));
     if (log.last() == reached && log.has_intact_end()) return {};
-    return "the end of the log is missing: if there were writes after zxid=" + hex(reached) + ", they are lost";
+    return "the end of the log is missing: if there were writes after zxid=" + hex(reached) +
+           ", they are lost. Is its disk mounted, and is dataLogDir given?";
 }
 
 }  // namespace

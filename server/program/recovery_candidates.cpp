@@ -54,7 +54,9 @@ Result<RecoveryCandidates> RecoveryCandidates::find(const std::vector<std::strin
     }
     if (!candidates.best_.state)
         return failure(ErrorKind::kBadConfig,
-                       "none of these directories has a history, so restore a backup instead\n" + candidates.findings_);
+                       "none of these directories has a history that can be read. If they are all mounted and "
+                       "accessible, restore a backup instead\n" +
+                           candidates.findings_);
     for (const auto& target : more_targets) {
         const auto place = ZABD_TRY(place_of(target));
         const bool has_data = ZABD_TRY(storage::real_file_system().exists(place.home()));

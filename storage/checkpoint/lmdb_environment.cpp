@@ -16,10 +16,10 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
-#include <fstream>
 #include <functional>
 #include <mutex>
 #include <set>
+#include <sstream>
 #include <utility>
 
 namespace zabd::storage {
@@ -110,6 +110,19 @@ int allocate_up_to(int descriptor, const struct stat& status, off_t bytes) {
     return bytes > size ? ::posix_fallocate(descriptor, size, bytes - size) : 0;
 }
 
+Result<std::string> read_memory_maps() {
+    constexpr auto kPath = "/proc/self/maps";
+    const Descriptor descriptor(::open(kPath, O_RDONLY | O_CLOEXEC));
+    if (!descriptor.valid()) return std::unexpected(system_error(errno, kPath, "open"));
+    std::string text;
+    std::array<char, 4096> piece{};
+    while (const auto size = ::read(descriptor.get(), piece.data(), piece.size())) {
+        if (size < 0) return std::unexpected(system_error(errno, kPath, "read"));
+        text.append(piece.data(), static_cast<std::size_t>(size));
+    }
+    return text;
+}
+
 /// False also if that cannot be found out.
 bool nobody_locks(const fs::path& path) {
     const Descriptor descriptor(::open(path.c_str(), O_RDWR | O_CLOEXEC));
@@ -183,7 +196,7 @@ Result<std::unique_ptr<LmdbEnvironment>> LmdbEnvironment::open_to_read(const fs:
     const int code = guarded([&] { return mdb_env_open(view->env_, directory.c_str(), kFlags, kMode); });
     ZABD_TRY(view->checked(code, "open"));
     (void)::fcntl(descriptor_of(view->env_), F_SETFD, FD_CLOEXEC);
-    view->find_map();
+    ZABD_TRY(view->find_map());
     ZABD_TRY(view->open_handles());
     return view;
 }
@@ -252,7 +265,7 @@ Result<void> LmdbEnvironment::open_file() {
         return std::unexpected(checkpoint_corruption(
             directory_, "it ends at byte " + std::to_string(size) + ", not at byte " + std::to_string(bytes_used)));
     }
-    find_map();
+    ZABD_TRY(find_map());
     int dead = 0;
     (void)mdb_reader_check(env_, &dead);
     return open_handles();
@@ -313,8 +326,7 @@ Result<void> LmdbEnvironment::extend(std::uint64_t bytes) {
     ZABD_TRY(allocate(bytes));
     if (info_of(env_).me_mapsize >= bytes) return {};
     ZABD_TRY(checked(mdb_env_set_mapsize(env_, bytes), "extend the map"));
-    find_map();
-    return {};
+    return find_map();
 }
 
 Result<void> LmdbEnvironment::allocate(std::uint64_t bytes) const {
@@ -394,11 +406,12 @@ const void* LmdbEnvironment::any_byte() const {
     return code == MDB_SUCCESS ? key.mv_data : nullptr;
 }
 
-void LmdbEnvironment::find_map() {
+Result<void> LmdbEnvironment::find_map() {
     // LMDB does not say where it mapped the file, and the file may be mapped more than once.
     map_ = {};
     const auto* inside = static_cast<const char*>(any_byte());
-    std::ifstream lines("/proc/self/maps");
+    const auto maps = ZABD_TRY(read_memory_maps());
+    std::istringstream lines(maps);
     for (std::string line; inside != nullptr && std::getline(lines, line);) {
         void* begin = nullptr;
         void* end = nullptr;
@@ -407,8 +420,9 @@ void LmdbEnvironment::find_map() {
         const auto* last = static_cast<const char*>(end);
         if (std::less<>()(inside, first) || !std::less<>()(inside, last)) continue;
         map_ = {first, static_cast<std::size_t>(last - first)};
-        return;
+        break;
     }
+    return {};
 }
 
 void LmdbEnvironment::release_pages() const {

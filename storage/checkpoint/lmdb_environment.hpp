@@ -113,7 +113,7 @@ private:
     Result<void> open_handles();
     Result<void> allocate(std::uint64_t bytes) const;
     [[nodiscard]] Error sync_error() const;
-    void find_map();
+    Result<void> find_map();
     [[nodiscard]] const void* any_byte() const;
     void close();
     [[nodiscard]] std::filesystem::path file() const { return directory_ / "data.mdb"; }

@@ -188,3 +188,36 @@ def test_root_gives_away_nothing_that_a_link_points_to(public: pathlib.Path) -> 
     (data / "zabd/hard").hardlink_to(other / "myid~")
     zabd("recover", "--yes", "--members", data)
     assert owners(other) == {0}
+
+
+def test_a_mount_point_in_place_of_the_log_starts_no_repair(public: pathlib.Path) -> None:
+    command = ["setpriv", f"--reuid={SERVICE}", f"--regid={SERVICE}", "--clear-groups", harness.zabd_binary()]
+    server = harness.Server(public, command, {"admin.enableServer": "false"})
+    server.config_file.chmod(0o644)
+    with server:
+        create(server, "/kept")
+    log = server.data_dir / "zabd/log"
+    disk = log.rename(public / "disk")
+    log.mkdir(0o755)
+    for arguments, code in (([], 3), (["--check"], 3), (["recover", "--yes", "--members"], 2)):
+        assert f"{log}: cannot write" in run(*command, *arguments, server.config_file, code=code).stderr
+    disk.rename(log)
+    with server:
+        assert "/kept" in tree_of(server)
+    assert not any(public.rglob("quarantine-*"))
+
+
+def test_a_log_that_returns_after_a_repair_is_kept(tmp_path: pathlib.Path) -> None:
+    with Ensemble(tmp_path) as ensemble:
+        create(ensemble[1], "/kept")
+        ensemble.stop(1)
+        log, = (ensemble[1].data_dir / "zabd").glob("log*")
+        disk = log.rename(tmp_path / "disk")
+        segments = {path.name for path in disk.iterdir()}
+        ensemble.launch(1)
+        ensemble.await_all_in()
+        ensemble.stop(1)
+        disk.rename(log)
+        ensemble.launch(1)
+        ensemble.await_all_in()
+    assert {path.name for path in log.parent.glob(f"quarantine-*/{log.name}/*")} == segments
