@@ -184,6 +184,7 @@ Result<SalvagedCheckpoint> salvage_checkpoint(const fs::path& directory, const C
     if (!differs) return salvage_in_place(directory, visitor);
     std::error_code error;
     auto scratch = (fs::temp_directory_path(error) / "zabd-checkpoint-XXXXXX").string();
+    if (error) return std::unexpected(system_error(error.value(), "the temporary directory", "access"));
     if (::mkdtemp(scratch.data()) == nullptr) return std::unexpected(system_error(errno, scratch, "create"));
     auto salvaged = salvage_copy(data, scratch, visitor);
     fs::remove_all(scratch, error);
