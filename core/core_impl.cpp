@@ -233,6 +233,7 @@ void CoreImpl::change_role(const zab::RoleChanged& changed, Outputs& out) {
     const auto seen = role_.begin_serving();
     if (!pipeline_.standalone()) pipeline_.set_config(now_.wall);
     upkeep_.begin_serving(seen, out);
+    clients_.lock_delay().begin_serving(out);
     clients_.handshakes().leader_found(seen, out);
 }
 

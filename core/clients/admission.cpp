@@ -45,6 +45,7 @@ void Admission::release(Client& client) {
     set_held_bytes(client.held, 0);
     frames_held_ -= client.held.size();
     client.held = {};
+    lock_delay_.forget(client.id);
     paused_.erase(client.id);
 }
 
@@ -64,7 +65,8 @@ bool Admission::may_execute(Client& client, std::string_view frame, Outputs& out
     if (!request) return true;
     ReadSize size;
     if (is_write(request->header.op)) {
-        if (!may_write(client, request->header.op, frame.size())) return false;
+        if (lock_delay_.holds(client.id, *request) || !may_write(client, request->header.op, frame.size()))
+            return false;
     } else if (!client.pending.empty() || replies_.buffers().are_short() || tenants_.any()) {
         size = size_of(*request, core_, client);
         if (!may_answer(client, *request, size)) return false;

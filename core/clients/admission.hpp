@@ -14,6 +14,7 @@
 
 #include "core/clients/availability.hpp"
 #include "core/clients/client_state.hpp"
+#include "core/clients/lock_delay.hpp"
 #include "core/clients/reads.hpp"
 #include "core/clients/replies.hpp"
 #include "core/clients/request_order.hpp"
@@ -35,14 +36,15 @@ class Admission {
 public:
     /// The references outlive this.
     Admission(const CoreContext& core, PipelineThrottle throttle, const MemberRole& role, const RequestRouter& router,
-              Availability& availability, Tenants& tenants, const RequestOrder& order, Replies& replies,
-              Scheduler& scheduler)
+              Availability& availability, Tenants& tenants, LockDelay& lock_delay, const RequestOrder& order,
+              Replies& replies, Scheduler& scheduler)
         : core_(core),
           throttle_(throttle),
           role_(role),
           router_(router),
           availability_(availability),
           tenants_(tenants),
+          lock_delay_(lock_delay),
           order_(order),
           replies_(replies),
           scheduler_(scheduler) {}
@@ -94,6 +96,7 @@ private:
     const RequestRouter& router_;
     Availability& availability_;
     Tenants& tenants_;
+    LockDelay& lock_delay_;
     const RequestOrder& order_;
     Replies& replies_;
     Scheduler& scheduler_;

@@ -29,7 +29,8 @@ Clients::Clients(const CoreContext& core, PipelineThrottle throttle, const Membe
       order_(core, role, router, connections_, availability_, tenants_, reader_, replies_, scheduler_),
       handshakes_(core, role, router, connections_, availability_, tenants_, order_, replies_),
       dispatcher_(core, role, availability_, authentication_, handshakes_, tenants_, loads_, order_, replies_),
-      admission_(core, throttle, role, router, availability_, tenants_, order_, replies_, scheduler_),
+      lock_delay_(core),
+      admission_(core, throttle, role, router, availability_, tenants_, lock_delay_, order_, replies_, scheduler_),
       sharing_(core, connections_, scheduler_, admission_) {}
 
 // --- the path of a frame ---------------------------------------------------------------------------------------------
@@ -299,6 +300,7 @@ void Clients::time_passed(Outputs& out) {
     handshakes_.time_passed(out);
     tenants_.reload_rules(out);
     while (const auto connection = tenants_.next_woken()) scheduler_.wake(*connection);
+    while (const auto connection = lock_delay_.next_woken()) scheduler_.wake(*connection);
     keep_paused_alive(out);
     // What is committed must be applied, so when memory is short, a client is disconnected. It may find another member.
     if (auto* client = watches_.eviction_candidate(connections_.all())) {

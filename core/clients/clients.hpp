@@ -102,6 +102,8 @@ public:
     /// nullopt: it has a request in flight, or its session is just being opened or closed.
     [[nodiscard]] std::optional<ClientImage> image_of(ConnectionId connection) const;
     [[nodiscard]] const znode::Watches& watch_table() const { return watch_table_; }
+    [[nodiscard]] LockDelay& lock_delay() { return lock_delay_; }
+    [[nodiscard]] const LockDelay& lock_delay() const { return lock_delay_; }
     [[nodiscard]] const znode::LimitRules& limit_rules() const { return tenants_.rules(); }
     /// Requests that are not answered yet.
     [[nodiscard]] std::size_t outstanding() const { return admission_.frames_held() + order_.pending(); }
@@ -142,6 +144,7 @@ private:
     RequestOrder order_;
     Handshakes handshakes_;
     Dispatcher dispatcher_;
+    LockDelay lock_delay_;
     Admission admission_;
     TimeSharing sharing_;
 

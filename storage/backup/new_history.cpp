@@ -20,31 +20,23 @@ HistoryId id_for(std::uint64_t ensemble, std::uint64_t random) {
 /// The epoch of the state itself, which must not depend on when the command runs. A recently restored history gets only
 /// the next epoch: a full step would lift it above the floor, and a later restore of an older backup would be below it.
 Epoch epoch_of_state(const core::ImportedState& state, const NewHistoryOptions& options) {
-    constexpr Epoch kFloorsFrom = 100'000'000;  // no ensemble has had so many elections
     const auto known = std::max(state.zxid().epoch(), options.epoch_replaced);
-    if (known < kFloorsFrom || known >= kNewEpochMax || options.replaced_differs) return raised_epoch(known);
+    if (known < zab::kFloorsFrom || known >= kNewEpochMax || options.replaced_differs) return raised_epoch(known);
     std::int64_t written_ms = 0;
     const auto& tree = state.state().tree;
     tree.for_each_in_subtree(*tree.find("/"),
                              [&](const znode::Node& node) { written_ms = std::max(written_ms, node.mtime_ms()); });
-    return raised_epoch(known) <= epoch_floor(WallTime{written_ms}) ? raised_epoch(known) : known + 1;
+    return raised_epoch(known) <= zab::epoch_floor(WallTime{written_ms}) ? raised_epoch(known) : known + 1;
 }
 
 /// The result rises with the clock even for a recently restored history, whose epoch is above the floor.
 Epoch epoch_above_all(Epoch state_epoch, const NewHistoryOptions& options) {
-    const auto floor = epoch_floor(options.now), then = epoch_floor(options.state_time);
+    const auto floor = zab::epoch_floor(options.now), then = zab::epoch_floor(options.state_time);
     const auto age = then != 0 && floor > then ? floor - then : 0;
     return std::max({floor, state_epoch + age, std::min(options.epoch_known, kNewEpochMax) + 1});
 }
 
 }  // namespace
-
-Epoch epoch_floor(WallTime time) {
-    constexpr std::int64_t k2020 = 1'577'836'800, k2080 = 3'471'292'800;
-    static_assert(k2080 - k2020 < kNewEpochMax);
-    const auto seconds = static_cast<std::int64_t>(time) / 1000;
-    return seconds > k2020 && seconds < k2080 ? static_cast<Epoch>(seconds - k2020) : 0;
-}
 
 std::uint64_t ensemble_of(const core::ImportedState& state, Epoch epoch) {
     constexpr std::uint64_t kOdd = 0x9e3779b97f4a7c15;  // so a change of any one part changes the result
@@ -95,11 +87,11 @@ void NewHistory::await_floor() const {
     const auto is_near = [this](Epoch floor) {
         return floor <= marks_.accepted_epoch && marks_.accepted_epoch - floor < kSecondsMax;
     };
-    while (is_near(epoch_floor(wall_clock()))) std::this_thread::sleep_for(Millis(20));
+    while (is_near(zab::epoch_floor(wall_clock()))) std::this_thread::sleep_for(Millis(20));
 }
 
 std::string NewHistory::warning() const {
-    const auto floor = epoch_floor(wall_clock());
+    const auto floor = zab::epoch_floor(wall_clock());
     if (floor == 0) return "this machine's clock is wrong, so zxids of a former history may be reused";
     if (floor >= marks_.accepted_epoch) return {};
     return fmt::format(

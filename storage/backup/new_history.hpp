@@ -13,20 +13,19 @@
 #include "core/imported_state.hpp"
 #include "storage/new_directory.hpp"
 #include "zab/ensemble_id.hpp"
+#include "zab/epoch_floor.hpp"
 
 namespace zabd::backup {
 
 inline constexpr Epoch kEpochStep = 1000;
 static_assert(kEpochStep >= 2 * zab::kRestoreEpochGap, "the ensemble has had elections since its backup");
 inline constexpr Epoch kNewEpochMax = 0x7f000000;  // leaves room for elections below 2^31
+static_assert(zab::kFloorsUntil < kNewEpochMax);
 
 /// A multiple of kEpochStep that is more than one step above `known`.
 [[nodiscard]] constexpr Epoch raised_epoch(Epoch known) {
     return (std::min(known, kNewEpochMax) / kEpochStep + 2) * kEpochStep;
 }
-/// The seconds since 2020. 0 before, and from 2080 on: a wrong clock must not use up the epochs.
-[[nodiscard]] Epoch epoch_floor(WallTime time);
-
 /// The id of the ensemble that begins with this state in this epoch.
 [[nodiscard]] std::uint64_t ensemble_of(const core::ImportedState& state, Epoch epoch);
 
@@ -49,7 +48,8 @@ class NewHistory {
 public:
     /// A line for the operator. All sessions end, but their clients cannot know that.
     static constexpr const char* kLockAdvice =
-        "clients may rely on their locks for maxSessionTimeout after the old servers stop: start no server before\n";
+        "clients may rely on their locks for maxSessionTimeout after the old servers stop: the new ones grant none for "
+        "that long from now\n";
 
     /// Changes `state`, which must outlive the object. ErrorKind::kBadConfig: the epoch is out of range, or the id is
     /// that of another state.

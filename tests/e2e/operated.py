@@ -15,7 +15,6 @@ import pathlib
 import re
 import signal
 import subprocess
-import time
 from collections.abc import Iterable, Mapping
 
 import harness
@@ -31,7 +30,7 @@ from wire import Op
 DOWN = 2            # the member that is down, if one is
 SUPER_USER = "root:root_passwd"
 STATUS = r"zabctl status|zabd --status \S+"
-OWN_STEP = re.compile(rf"^(systemctl .*|sleep 60|{STATUS})(?: +#.*)?\n", re.MULTILINE)
+OWN_STEP = re.compile(rf"^(systemctl .*|{STATUS})(?: +#.*)?\n", re.MULTILINE)
 NEEDS_SERVICE = re.compile(r"^zabctl (?!--config)|/api/|/commands/snapshot", re.MULTILINE)
 NEEDS_ROOT = re.compile(r"runuser -u zabd -- | --owner=zabd|mountpoint \S+ && ")
 
@@ -57,7 +56,7 @@ class Site(Ensemble):
         self.steps = 0
         self.typed: set[str] = set()
         self.printed = ""
-        self._keys, self._timeout_ms, self._refusal = keys, timeout_ms, refusal
+        self._keys, self._refusal = keys, refusal
         self._fault = Fault()
         self._postponed: list[tuple[str, str]] | None = None        # for the member that is down
         self._returns_running = False
@@ -141,12 +140,15 @@ class Site(Ensemble):
         self.eventually(lambda: all(self.modes().values()), "not all serve")
 
     def give_up_later_writes(self) -> None:
-        """Every running member gets the ledger. Further entries may be lost, until the operator waits for locks."""
+        """Every running member gets the ledger. Further entries may be lost, until keep_later_writes()."""
         self._given_up = slice(len(self.ledger.entries), 0)
         self.await_service()
         for number in self.awake():
             with session(self[number]) as link:
                 link.result(Op.SYNC, wire.sync("/"))
+
+    def keep_later_writes(self) -> None:
+        self._given_up = slice(self._given_up.start, len(self.ledger.entries))
 
     def finish(self, members: Iterable[int]) -> dict[str, object]:
         """Checks that these members are one ensemble with the whole ledger. Returns its tree."""
@@ -167,9 +169,6 @@ class Site(Ensemble):
     def _do(self, number: int, step: str, answer: str) -> None:
         if step.startswith("systemctl"):
             self._systemctl(number, step.removeprefix("systemctl ").removesuffix(" zabd"))
-        elif step == "sleep 60":
-            time.sleep(self._timeout_ms / 1000)
-            self._given_up = slice(self._given_up.start, len(self.ledger.entries))
         elif re.fullmatch(STATUS, step):
             self._await_status(number, step)
         else:

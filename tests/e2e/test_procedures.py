@@ -201,14 +201,14 @@ def now():
 
 
 def restore(site, source, target):
-    stop, move_aside, first, others, wait, start = blocks(RESTORE)
+    stop, move_aside, first, others, start = blocks(RESTORE)
     create(site[1], "/mistake")
     site.each(THREE, stop)
     site.each(THREE, move_aside)
     printed = site.type(1, first, {"/mnt/archive/zk": source, "--at 2026-11-23T14:55": target})
     (options,) = re.findall(r"--zxid .* --history \w+", printed)
     site.each((2, 3), others, {"/mnt/archive/zk": source, "OPTIONS": options})
-    site.type(1, wait)
+    site.keep_later_writes()
     site.each(THREE, start)
 
 
@@ -286,7 +286,7 @@ def restore_a_snapshot(site, take, send):
     site.type(1, take)
     site.type(1, "zabctl create /mistake")
     site.ledger.stop()
-    site.type(1, "sleep 60\n")      # our stopped clients still rely on their locks
+    site.keep_later_writes()
     site.each(THREE, send, {"@snapshot": "@../server1/snapshot"})
     site.ledger.start()
 
@@ -302,11 +302,11 @@ def replace_a_lost_disk(site, commands):
 
 
 def recover_from(site, survivor):
-    stop, recover, wait, start, start_empty = blocks(RECOVER)
+    stop, recover, start, start_empty = blocks(RECOVER)
     site.each(THREE, stop)
     assert "nothing was changed" in site.type(survivor, recover, answer="no")
     site.type(survivor, recover, answer="yes")
-    site.type(survivor, wait)
+    site.keep_later_writes()
     site.type(survivor, start)
     site.each(site.others(survivor, 4), start_empty)
 
@@ -341,6 +341,7 @@ def salvage_corrupt_files(site, commands):
         if b"these bytes rot" in file.read_bytes():
             flip(file, b"these bytes rot")
     assert "zabd recover" in zabd(site[1].config_file, code=3).stderr
+    site.keep_later_writes()
     site.type(1, commands, answer="yes")
 
 
@@ -421,7 +422,8 @@ def words(text):
 
 def run(one: Procedure, fault: Fault, directory: pathlib.Path) -> int:
     """Returns the number of steps."""
-    site = Site(directory, one.keys, 4000 if one.ends_sessions else 1000 * SECONDS, one.refusal)
+    keys = {**one.keys, "maxSessionTimeout": 4000} if one.ends_sessions else one.keys
+    site = Site(directory, keys, 4000 if one.ends_sessions else 1000 * SECONDS, one.refusal)
     try:
         if one.before:
             one.before(site)
@@ -467,12 +469,3 @@ def test_every_procedure_has_a_test():
     written = {link for page in PAGES for link, text in sections(page).items()
                if re.search(r"^ *(```|1\. )", text, re.MULTILINE)}
     assert written and written <= {one.link for one in PROCEDURES.values()}
-
-
-@pytest.mark.usefixtures("only_zabd")
-def test_the_wait_for_lock_holders_outlasts_the_default_session_timeout(tmp_path):
-    """The runs above shorten that wait, together with their sessions."""
-    waits = [int(seconds) for page in PAGES for text in sections(page).values()
-             for seconds in re.findall(r"^ *sleep (\d+)", text, re.MULTILINE)]
-    with harness.zabd(tmp_path, {"tickTime": None, "4lw.commands.whitelist": "conf"}) as server:
-        assert min(waits) * 1000 >= int(re.search(r"maxSessionTimeout=(\d+)", server.word("conf"))[1])

@@ -69,7 +69,7 @@ std::unique_ptr<core::ImportedState> Origin::state() const {
 }
 
 void Origin::plant(const std::vector<std::unique_ptr<Server>>& servers, History& history, Random& random) const {
-    constexpr std::int64_t kFirstRestoreMs = 1'700'000'000'000;
+    constexpr std::int64_t kFirstRestoreMs = 1'690'000'000'000;  // long before the servers' clocks: locks need not wait
     auto now_ms = kFirstRestoreMs + waited_.count() / 1000;
     backup::NewHistoryOptions wishes{.epoch_replaced = epoch_accepted_};
     Zxid first;

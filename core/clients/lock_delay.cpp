@@ -1,0 +1,44 @@
+#include "core/clients/lock_delay.hpp"
+
+#include "zab/epoch_floor.hpp"
+#include "znode/write_requests.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+namespace zabd::core {
+
+Millis lock_delay_left(Epoch accepted, WallTime now, Millis timeout_max, bool first_start) {
+    // The floor is rounded down, and elections since the restore only make it seem more recent.
+    const std::chrono::seconds age(std::int64_t{zab::epoch_floor(now)} - accepted - 1);
+    const bool fits_clock = accepted >= zab::kFloorsFrom && age >= -std::chrono::minutes(1);
+    if (!fits_clock) return first_start ? timeout_max : Millis(0);
+    return std::clamp<Millis>(timeout_max - age, Millis(0), timeout_max);
+}
+
+LockDelay::LockDelay(const CoreContext& core)
+    : core_(core),
+      first_start_(!core.zab().hard_state().has_history ||
+                   core.zab().hard_state().lineage.unused(core.zxid_applied())) {}
+
+void LockDelay::begin_serving(Outputs& out) {
+    const auto& state = core_.zab().hard_state();
+    if (std::exchange(begun_, true) || !state.lineage.restored()) return;
+    until_ = core_.now.monotonic +
+             lock_delay_left(state.accepted_epoch, core_.now.wall, core_.options.sessions.timeout_max, first_start_);
+    if (active()) core_.log(Event::Kind::kPeer, text(), out);
+}
+
+bool LockDelay::hold_if_ephemeral(ConnectionId connection, const Request& request) {
+    if (znode::requested_ephemerals(request.header.op, request.body).empty()) return false;
+    waiting_.insert(connection);
+    return true;
+}
+
+std::string LockDelay::text() const {
+    const auto left = std::chrono::ceil<std::chrono::seconds>(until_ - core_.now.monotonic);
+    return "locks and other ephemerals wait for " + std::to_string(left.count()) +
+           " s more, until every session from before the restore or recovery has timed out";
+}
+
+}  // namespace zabd::core
