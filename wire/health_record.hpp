@@ -38,11 +38,13 @@ enum class WarningKind : std::uint8_t {
     kRestart,
     kPort,
     kKeeperFlags,
+    kMembers,
+    kHistory,
     kOther,
 };
-inline constexpr std::array<std::string_view, 11> kWarningNames{"disk_full",  "disk_space",  "memory",      "sequence",
-                                                                "child_list", "certificate", "archive",     "damage",
-                                                                "restart",    "port",        "keeper_flags"};
+inline constexpr std::array<std::string_view, 13> kWarningNames{
+    "disk_full", "disk_space", "memory", "sequence",     "child_list", "certificate", "archive",
+    "damage",    "restart",    "port",   "keeper_flags", "members",    "history"};
 static_assert(kWarningNames.size() == static_cast<std::size_t>(WarningKind::kOther));
 
 [[nodiscard]] std::string_view kind_name(RefusalKind kind);

@@ -21,6 +21,7 @@ constexpr std::int32_t kFlagRecorded = 512;
 constexpr std::int32_t kFlagMultiAddress = 1024;
 constexpr std::int32_t kFlagTimelines = 2048;
 constexpr std::int32_t kFlagChecksLines = 4096;
+constexpr std::int32_t kFlagFormerLists = 8192;
 constexpr std::int32_t kProtocolOldest = 1;
 constexpr std::int32_t kLearnerInfoBytes = 20;  // server, protocol, version of the members
 
@@ -81,13 +82,13 @@ Bytes encoded_info(const LearnerInfo& info) {
     encoder.put_int(info.protocol);
     encoder.put_long(info.config_version);
     if (info.zabd) {
-        put_extension(encoder, kFlagZabd | (info.no_history ? kFlagNoHistory : 0) |
-                                   (info.provisional ? kFlagProvisional : 0) | (info.mixed ? kFlagMixed : 0) |
-                                   (info.intact ? kFlagIntact : 0) | (info.knows_alive ? kFlagKnowsAlive : 0) |
-                                   (info.reconfigures ? kFlagReconfigures : 0) | (info.recorded ? kFlagRecorded : 0) |
-                                   (info.multi_address ? kFlagMultiAddress : 0) |
-                                   (info.checks_lines ? kFlagChecksLines : 0) |
-                                   (info.keeps_timelines ? kFlagTimelines : 0) | info.priority << kPriorityShift);
+        put_extension(
+            encoder, kFlagZabd | (info.no_history ? kFlagNoHistory : 0) | (info.provisional ? kFlagProvisional : 0) |
+                         (info.mixed ? kFlagMixed : 0) | (info.intact ? kFlagIntact : 0) |
+                         (info.knows_alive ? kFlagKnowsAlive : 0) | (info.reconfigures ? kFlagReconfigures : 0) |
+                         (info.recorded ? kFlagRecorded : 0) | (info.multi_address ? kFlagMultiAddress : 0) |
+                         (info.checks_lines ? kFlagChecksLines : 0) | (info.keeps_former_lists ? kFlagFormerLists : 0) |
+                         (info.keeps_timelines ? kFlagTimelines : 0) | info.priority << kPriorityShift);
         if (info.ensemble != 0 || info.recorded) encoder.put_long(static_cast<std::int64_t>(info.ensemble));
         if (info.recorded) encode(out, *info.recorded);
         if (info.recorded && (info.history != HistoryId::kNone || info.leader)) encode(encoder, info.history);
@@ -131,6 +132,7 @@ std::optional<LearnerInfo> decode_learner_info(std::string_view data) {
     info.multi_address = (flags & kFlagMultiAddress) != 0;
     info.keeps_timelines = (flags & kFlagTimelines) != 0;
     info.checks_lines = (flags & kFlagChecksLines) != 0;
+    info.keeps_former_lists = (flags & kFlagFormerLists) != 0;
     info.priority = static_cast<std::uint8_t>(flags >> kPriorityShift);
     if (info.zabd && in.rest().size() >= sizeof info.ensemble)
         info.ensemble = static_cast<std::uint64_t>(in.get_long());

@@ -100,6 +100,7 @@ struct LearnerInfo {
     HistoryId history{};  // sent only with `recorded`. None: it takes its leader's
     bool keeps_timelines = false;
     bool checks_lines = false;         // it answers CHECKLINE, and reads lines with secure ports
+    bool keeps_former_lists = false;   // NEWLEADER may begin with them: see zab/member_lists.hpp
     std::optional<ServerId> leader{};  // whom it has dialled; sent only with `recorded`
 };
 /// LEADERINFO.

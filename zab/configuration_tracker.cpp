@@ -28,10 +28,13 @@ ConfigurationTracker::ConfigurationTracker(const Options& options, std::string_v
       fixed_(!options.reconfigurable()),
       committed_(fixed_ ? Configuration{{}, options.membership, options.config_text} : trusted(options.config_text)),
       joint_(committed_.membership) {
-    if (fixed_ || stored.empty()) return;
+    if (stored.empty()) return;
     const auto end = stored.find(kBeforeAnnounced);
-    if (auto committed = committed_in(stored); committed && committed->version() >= committed_.version())
+    if (auto committed = fixed_ ? std::nullopt : committed_in(stored);
+        committed && committed->version() >= committed_.version())
         committed_ = std::move(*committed);
+    follow_lists(stored.substr(0, end));
+    if (fixed_) return;
     propose(std::nullopt, false);
     if (end != stored.npos) announce(trusted(stored.substr(end)));
 }
@@ -60,10 +63,27 @@ std::string ConfigurationTracker::stored_change(const Configuration& members) {
 }
 
 std::string ConfigurationTracker::stored() const {
-    if (proposed_ && !logged_) return committed_.text + stored_change(*proposed_);
-    const auto& text = committed_.text;
+    auto text = committed_.text;
     // A dynamic file has a version even without reconfiguration. It must not make these lines overrule later files.
-    return fixed_ && !text.empty() ? text.substr(0, text.rfind("version=")) + "version=0" : text;
+    if (fixed_ && !text.empty()) text = text.substr(0, text.rfind("version=")) + "version=0";
+    if (const auto* leaders = lists_.overruling(committed_.membership)) text = config_text_of(leaders->lines);
+    return lists_.former_text() + text + (proposed_ && !logged_ ? stored_change(*proposed_) : "");
+}
+
+Membership ConfigurationTracker::establishing() const {
+    auto all = joint_;
+    if (all.voters().size() == 1) return all;
+    for (const auto& list : lists_.all())
+        if (!list.membership.has_quorums_of(committed_.membership)) all = Membership::joint(all, list.membership);
+    return all;
+}
+
+void ConfigurationTracker::propose_file() {
+    if (from_file()) lists_.propose(latest().text);
+}
+
+void ConfigurationTracker::follow_lists(std::string_view text) {
+    if (from_file()) lists_ = MemberLists(text);
 }
 
 Configuration ConfigurationTracker::first_version(Zxid version) const {
@@ -110,6 +130,7 @@ void ConfigurationTracker::announce(Configuration members) {
 }
 
 void ConfigurationTracker::commit_announced() {
+    if (lists_.commit()) ++revision_;
     if (proposed_ && !logged_) learn(*proposed_);
 }
 
@@ -121,6 +142,7 @@ void ConfigurationTracker::learn(Configuration members) {
                           members.membership.has_quorums_of(committed_.membership);
     if (members.version() == committed_.version() && !names_us) return;
     committed_ = std::move(members);
+    lists_ = MemberLists();
     propose(latest().version() > committed_.version() ? proposed_ : std::nullopt, logged_);
 }
 

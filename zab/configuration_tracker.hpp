@@ -8,7 +8,8 @@
 //   committed.
 // - A server's file may give its own address as 0.0.0.0, which no peer can dial. The peers' files have its real
 //   addresses.
-// - Without reconfiguration the members are those of the options, and every change is ignored.
+// - Without reconfiguration the members are those of the options, and every reconfig is ignored.
+// - Members from a file need the consent of those that the ensemble has used before (member_lists.hpp).
 //
 // Source    Shraer, Reed, Malkhi, Junqueira: Dynamic Reconfiguration of Primary/Backup Clusters (2012);
 //           docs/internals/zab.md.
@@ -16,6 +17,7 @@
 
 #include "wire/server_lines.hpp"
 #include "zab/configuration.hpp"
+#include "zab/member_lists.hpp"
 #include "zab/membership.hpp"
 
 #include <cstdint>
@@ -43,6 +45,10 @@ public:
     [[nodiscard]] const Configuration& latest() const { return proposed_ ? *proposed_ : committed_; }
     /// The joint configuration: during a reconfiguration, a quorum needs a quorum of both the old and the new members.
     [[nodiscard]] const Membership& joint() const { return joint_; }
+    /// Whose quorum we need to establish an epoch: joint(), and every list that may be in force. For a sole voter,
+    /// members_conflict() decides instead.
+    [[nodiscard]] Membership establishing() const;
+    [[nodiscard]] const MemberLists& lists() const { return lists_; }
     /// Grows with every change of committed() or proposed().
     [[nodiscard]] std::uint64_t revision() const { return revision_; }
     /// For the hard state: all that a start cannot find in the log. Fixed members have version 0.
@@ -65,6 +71,10 @@ public:
     /// The log is cut after `up_to`.
     void truncate(Zxid up_to);
     void commit(Zxid up_to);
+    /// We lead, and a quorum of establishing() has promised to follow.
+    void propose_file();
+    /// Takes the lists from the data of NEWLEADER.
+    void follow_lists(std::string_view text);
     /// NEWLEADER has these members.
     void announce(Configuration members);
     /// The epoch of that NEWLEADER is established.
@@ -73,6 +83,7 @@ public:
     void learn(Configuration members);
 
 private:
+    [[nodiscard]] bool from_file() const { return fixed_ ? !committed_.text.empty() : committed_.version() == Zxid{}; }
     void propose(std::optional<Configuration> members, bool logged);
 
     ServerId self_;
@@ -82,6 +93,7 @@ private:
     std::optional<Configuration> proposed_;
     bool logged_ = false;  // `proposed_` is a transaction in our log
     Membership joint_;
+    MemberLists lists_;  // empty unless from_file()
     std::uint64_t revision_ = 0;
 };
 

@@ -47,7 +47,7 @@ std::optional<std::string> FailureDetector::check(Instant now, const Leader& lea
     if (leader.epoch().established() || !poll_support(leader.learners().absent(), out)) return std::nullopt;
     auto supporters = support_.supporters(replica_.uptime());
     supporters.merge(leader.learners().voters_connected(now));
-    if (replica_.members().joint().has_quorum(supporters)) return std::nullopt;
+    if (replica_.members().establishing().has_quorum(supporters)) return std::nullopt;
     return "this server was elected, but no quorum follows it";
 }
 

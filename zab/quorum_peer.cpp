@@ -352,9 +352,15 @@ void QuorumPeer::Impl::on(const Tick&, Outputs& out) {
 
 std::string QuorumPeer::Impl::why_not_serving() const {
     ZABD_ASSERT(!serving);
-    if (leader) return leader->why_not_serving();
-    if (learner) return learner->why_not_serving();
-    return consistency_check.claim().empty() ? voter.why_no_leader(now) : consistency_check.claim();
+    if (!leader && !learner && !consistency_check.claim().empty()) return consistency_check.claim();
+    auto why = leader ? leader->why_not_serving() : learner ? learner->why_not_serving() : voter.why_no_leader(now);
+    for (const auto& list : replica.members().lists().all())
+        if (!list.membership.has_quorums_of(replica.members().committed().membership))
+            why += " The server lines have changed, so a leader also needs a quorum of " +
+                   voters_text(list.membership) +
+                   ". Restart more of them with the new lines, or undo the edit. If that quorum is gone for good, use "
+                   "zabd recover.";
+    return why;
 }
 
 /// Changes of role that an input has brought about.
@@ -474,6 +480,9 @@ bool QuorumPeer::diverged() const {
 }
 
 bool QuorumPeer::partitioned() const { return impl_->partitioned(); }
+std::optional<ServerId> QuorumPeer::serves_replaced_history() const {
+    return impl_->consistency_check.serves_replaced_history();
+}
 std::set<ServerId> QuorumPeer::unheard() const { return impl_->failure_detector.unheard(); }
 bool QuorumPeer::could_not_lead(ServerId server) const { return impl_->replica.unreachable().contains(server); }
 

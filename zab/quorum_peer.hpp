@@ -59,6 +59,8 @@ public:
     [[nodiscard]] bool partitioned() const;
     /// Voters that do not answer on the election port, while we serve.
     [[nodiscard]] std::set<ServerId> unheard() const;
+    /// See ConsistencyCheck.
+    [[nodiscard]] std::optional<ServerId> serves_replaced_history() const;
     /// See UnreachableWinners.
     [[nodiscard]] bool could_not_lead(ServerId server) const;
     /// See Replica::uptime().

@@ -197,7 +197,8 @@ void Replica::save_members(Outputs& out) {
     // A file may be wrong. So its membership is saved only with the current epoch, once a quorum has used it.
     const bool only_of_file = !state.members.empty() && wire::version_in(state.members) == Zxid{} &&
                               wire::version_in(hard_state_.members) == Zxid{};
-    if (only_of_file || state.members == hard_state_.members) return;
+    const bool drops_former = state.members == MemberLists::without_former(hard_state_.members);
+    if ((only_of_file && !drops_former) || state.members == hard_state_.members) return;
     save(state, out);
     disk_.mark_members();
 }

@@ -78,6 +78,16 @@ void add_members(HealthRecord& record, const zab::QuorumPeer& zab) {
     }
     for (const auto& [server, zxid] : zab.peer_reports().differing()) record.differing.insert(server);
     record.unheard = zab.unheard();
+    if (const auto* in_force = zab.members().lists().overruling(membership); in_force != nullptr && zab.serving())
+        record.warnings.push_back(
+            {wire::WarningKind::kMembers, "this server's lines are not in force, because its leader has the voters " +
+                                              zab::voters_text(in_force->membership) +
+                                              ". Restart each member with the same server lines"});
+    if (const auto server = zab.serves_replaced_history())
+        record.warnings.push_back(
+            {wire::WarningKind::kHistory, "split brain: " + zab::server_name(*server) +
+                                              " still serves the history that a restore or recovery has replaced. Stop "
+                                              "all servers of that ensemble"});
     for (const auto voter : membership.voters()) {
         if (!zab.could_not_lead(voter)) continue;
         record.warnings.push_back({wire::WarningKind::kPort,
@@ -119,6 +129,8 @@ HealthRecord Inspector::health(bool admits_anonymous) const {
     if (!zab.hard_state().mixed()) record.history = zab::lineage_of(zab.hard_state(), zab.zxid_proposed()).id;
     if (!pipeline.standalone()) add_members(record, zab);
 
+    if (const auto& delay = core_.clients_.lock_delay(); delay.active())
+        record.warnings.push_back({wire::WarningKind::kHistory, delay.text()});
     if (zab.disk_full()) record.warnings.push_back({wire::WarningKind::kDiskFull, kFullDiskText});
     if (auto text = pipeline.proposer().memory_budget().shortage(pipeline.machine().memory_bytes()); !text.empty())
         record.warnings.push_back({wire::WarningKind::kMemory, std::move(text)});

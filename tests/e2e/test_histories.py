@@ -304,22 +304,6 @@ def test_a_migrated_member_does_not_join_an_ensemble_that_formed_without_it(orig
         assert ensemble.mode(1) is None and not any(tmp_path.rglob("quarantine-*"))
 
 
-def test_a_single_copy_that_all_go_on_from_is_reported(tmp_path):
-    with Ensemble(tmp_path) as ensemble:
-        ensemble.kill(2)  # so that nothing commits before it is in the log of server 1
-        ensemble.await_all_in()
-        create(ensemble[1], "/old")
-        zxid = zxid_of(ensemble[1])
-        ensemble.kill_all()
-        ensemble.wipe(2)
-        ensemble.wipe(3)
-        ensemble.launch(1)
-        ensemble[1].await_in_log("(?s)listens on.*listens on")  # or the others may form a new ensemble without it
-        ensemble.launch(2, 3)
-        ensemble.await_all_in()
-        ensemble[1].await_in_log(f"error.*most voters have no data: server=2 server=3.*zxid={zxid:#x}.*are lost")
-
-
 @pytest.mark.parametrize("release", releases.since("0.2.0"))
 def test_two_releases_share_a_restored_history_and_its_archive(release, tmp_path):
     old, archive = releases.program_of(release), tmp_path / "archive"

@@ -1,5 +1,6 @@
 #include "tests/sim/administrator.hpp"
 
+#include "tests/sim/partitions.hpp"
 #include "tests/sim/world.hpp"
 
 #include <algorithm>
@@ -13,6 +14,13 @@ constexpr Duration kHangNoticed = seconds(11);    // a checkpoint is due, and th
 constexpr Duration kHysteresis = seconds(4);      // a follower whose own disk has just hung is trusted later (lag.hpp)
 constexpr Duration kFoundingTime = seconds(7);    // by then empty servers have given up on a silent one
 constexpr Duration kPriorityTaken = seconds(12);  // by then a leader has tried to transfer its leadership
+
+void list_members(const std::vector<Server*>& servers, core::Options& options) {
+    wire::EnsembleLines lines;
+    for (const auto* server : servers) lines.servers[server->id()] = line_of(server->id(), false);
+    options.zab.membership = zab::Membership(lines.voters());
+    options.zab.config_text = config_text_of(lines);
+}
 
 }  // namespace
 
@@ -33,6 +41,7 @@ void Administrator::run() {
         if (change == "address") pass_address_on();
         if (change == "port") close_port();
         if (change == "disk") hang_disk();
+        if (change == "slips" && world_.servers().size() > 3) slip();
         await(members_, "the change");
     }
     while (!spares_.empty()) add_voter();
@@ -59,7 +68,7 @@ void Administrator::begin_with_three() {
 void Administrator::grow_from_one() {
     auto& first = move_any(spares_, members_);
     auto options = first.options();
-    list_members(options);
+    list_members(members_, options);
     options.zab.standalone_enabled = stage_.random.coin();
     if (options.zab.standalone_enabled) options.zab.config_text.clear();
     first.set_options(options);
@@ -103,7 +112,7 @@ void Administrator::add_voter() {
     stage_.trace.event("administrator: adds server {}", number(added.id()));
     start_as_member(added);
     await(running(), "the start of a new voter");
-    restart_in_turn([this](core::Options& options) { list_members(options); });
+    restart_in_turn([this](core::Options& options) { list_members(members_, options); });
     if (down) start_as_member(*down);
     await(members_, "a voter was added");
 }
@@ -112,7 +121,7 @@ void Administrator::remove_voter() {
     auto& removed = move_any(members_, spares_);
     stage_.trace.event("administrator: removes server {}", number(removed.id()));
     stop(removed);
-    restart_in_turn([this](core::Options& options) { list_members(options); });
+    restart_in_turn([this](core::Options& options) { list_members(members_, options); });
 }
 
 /// As with containers: one is stopped, and another one restarts and gets its address.
@@ -172,6 +181,37 @@ void Administrator::hang_disk() {
     lag_forgotten_at_ = world_.virtual_time() + minutes(1);
 }
 
+/// A list has two voters at least: the shell's check at the start guards against a sole voter.
+void Administrator::slip() {
+    auto& random = stage_.random;
+    while (!spares_.empty()) add_voter();
+    stage_.faults.add(Fault::kReconfiguration);
+    auto listed = members_;
+    for (Servers unlisted; random.per_mille(850);) {
+        for (auto edits = random.between(1, 2); edits > 0; --edits) {
+            const bool removes = unlisted.empty() || (listed.size() > 2 && random.per_mille(700));
+            removes ? move_any(listed, unlisted) : move_any(unlisted, listed);
+        }
+        if (random.per_mille(300)) partition();
+        for (auto* server : listed) {
+            if (random.per_mille(300)) continue;
+            stop(*server);
+            auto options = server->options();
+            list_members(listed, options);
+            stage_.trace.event("administrator: server {} gets {}", number(server->id()), options.zab.config_text);
+            server->set_options(options);
+            start(*server);
+            work_for(random.mostly_short(Duration(0), seconds(4)));
+        }
+    }
+    stage_.trace.event("administrator: corrects all files");
+    world_.mesh().heal();
+    for (auto* server : members_) {
+        stop(*server);
+        start_as_member(*server);
+    }
+}
+
 // --- steps -----------------------------------------------------------------------------------------------------------
 
 void Administrator::restart_in_turn(const std::function<void(core::Options&)>& edit) {
@@ -189,20 +229,13 @@ void Administrator::restart_in_turn(const std::function<void(core::Options&)>& e
     }
 }
 
-void Administrator::list_members(core::Options& options) const {
-    wire::EnsembleLines lines;
-    for (const auto* server : members_) lines.servers[server->id()] = line_of(server->id(), false);
-    options.zab.membership = zab::Membership(lines.voters());
-    options.zab.config_text = config_text_of(lines);
-}
-
 void Administrator::start(Server& server) {
     if (server.start() != Start::kServing) violated("I-STOP", "a server does not start: " + server.reason().where);
 }
 
 void Administrator::start_as_member(Server& server) {
     auto options = server.options();
-    list_members(options);
+    list_members(members_, options);
     server.set_options(options);
     start(server);
 }
@@ -231,6 +264,16 @@ void Administrator::disturb() {
     world_.mesh().heal();
     if (!victim.up()) start(victim);
     await(running(), "a failure between two steps");
+}
+
+void Administrator::partition() {
+    std::vector<ServerId> ids;
+    for (const auto* server : members_) ids.push_back(server->id());
+    const auto shape = static_cast<Shape>(stage_.random.below(kShapes));
+    stage_.faults.add(fault_of(shape));
+    world_.mesh().heal();
+    for (const auto& [from, to] : cuts_of(shape, ids, any_of(members_).id(), stage_.random))
+        world_.mesh().cut(from, to);
 }
 
 /// Sessions that open and close are writes, whatever the clients do.

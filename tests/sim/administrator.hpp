@@ -3,6 +3,8 @@
 //
 // - The ensemble begins with one server or three. At the end, all servers of the world are voters.
 // - The changes are those of kChanges. The trace's lines with "administrator:" show them.
+// - With "slips" he ignores the manual: any member gets any server lines, amid partitions. The world's checkers must
+//   still hold, and all must serve once every file is right again.
 // - I-LIVE: after each step the members serve under one leader, except for the one that was made unable to.
 // - I-SPLIT: new servers serve nothing beside the server that has the data.
 //
@@ -22,8 +24,8 @@ class World;
 class Administrator {
 public:
     static constexpr Millis kTickMax{6000};
-    static constexpr std::array<std::string_view, 6> kChanges{"growth",  "settings", "voters",
-                                                              "address", "port",     "disk"};
+    static constexpr std::array<std::string_view, 7> kChanges{"growth", "settings", "voters", "address",
+                                                              "port",   "disk",     "slips"};
 
     /// `only`: one of kChanges, or empty for all of them.
     Administrator(World& world, std::string_view only);
@@ -41,14 +43,15 @@ private:
     void pass_address_on();
     void close_port();
     void hang_disk();
+    void slip();
 
     /// Restarts the members that are up, each with what `edit` makes of its options.
     void restart_in_turn(const std::function<void(core::Options&)>& edit);
-    void list_members(core::Options& options) const;
     void start(Server& server);
     void start_as_member(Server& server);
     void stop(Server& server);
     void disturb();
+    void partition();
     void work_for(Duration time);
 
     /// The server under which all of `servers` serve that can; nullptr: there is none.

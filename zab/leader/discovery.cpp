@@ -3,6 +3,7 @@
 #include "base/assert.hpp"
 #include "base/text.hpp"
 #include "wire/jute.hpp"
+#include "zab/branches.hpp"
 #include "zab/ensemble_id.hpp"
 #include "zab/membership.hpp"
 #include "zab/options.hpp"
@@ -43,8 +44,30 @@ std::optional<Rejection> Discovery::begin(Outputs& out) {
 }
 
 bool Discovery::enough(const Voters& voters) const {
-    const auto& membership = replica_.members().joint();
-    return membership.has_quorum(voters.with_history) || voters.all == membership.voters();
+    const auto membership = replica_.members().establishing();
+    return membership.has_quorum(voters.with_history) ||
+           (voters.all == membership.voters() && !quorum_lost_data(voters));
+}
+
+/// They are new instead if we have no record from a leadership that had other voters: after a recovery or an import, and
+/// when a single server grows into an ensemble.
+bool Discovery::quorum_lost_data(const Voters& voters) const {
+    const auto& state = replica_.hard_state();
+    const auto writer =
+        std::ranges::find(state.timelines, writer_of(state.timelines, epoch_.history_initial()), &Timeline::id);
+    const auto recorded = recorded_members(state.members);
+    if (writer == state.timelines.end() || (writer->sole_voter && recorded.version.counter() == 0)) return false;
+    const auto membership = quorums_of(recorded);
+    auto empty = voters.all;
+    std::erase_if(empty, [&](ServerId voter) { return voters.with_history.contains(voter); });
+    return membership && membership->has_quorum(empty);
+}
+
+std::string Discovery::why_blocked() const {
+    if (!quorum_lost_data(infos_)) return {};
+    return "a quorum of the voters has lost its data, and may have committed writes after this server's zxid=" +
+           hex(epoch_.history_initial()) +
+           ". Put their disks back. If those are gone for good, stop this server and run zabd recover on it.";
 }
 
 // --- admission -------------------------------------------------------------------------------------------------------
@@ -55,12 +78,13 @@ std::optional<Rejection> Discovery::admit(Instant now, LearnerHandler& learner, 
     if (auto rejection = examine(learner)) return rejection;
     const auto& members = replica_.members();
     // With reconfiguration enabled, any learner may become a member.
-    const bool member = learner.votes() || members.joint().observers().contains(learner.server()) || !members.fixed();
+    const bool member =
+        learner.establishes() || members.joint().observers().contains(learner.server()) || !members.fixed();
     if (member && (!learner.info().zabd || learner.info().mixed)) note_zookeeper(now, out);
     if (epoch_.phase() == LeaderPhase::kCollecting) {
         if (member) accepted_max_ = std::max(accepted_max_, accepted);
         // A voter that lost its disk no longer knows what it promised.
-        if (learner.votes()) infos_.add(learner.server(), !learner.no_history());
+        if (learner.establishes()) infos_.add(learner.server(), !learner.no_history());
         return choose_epoch(out);
     }
     // If the learner accepted a later epoch, from a leader that did not succeed, it will never follow us in ours. The
@@ -176,14 +200,17 @@ std::optional<Rejection> Discovery::handle_ack_epoch(Instant now, LearnerHandler
         learners_.begin_sync(now, learner, out);
         return std::nullopt;
     }
-    if (current == -1 || !learner.votes()) return std::nullopt;
+    if (current == -1 || !learner.establishes()) return std::nullopt;
     const bool has_history = packet.zxid != kZxidUnknown && !learner.no_history();
     const auto theirs = static_cast<Epoch>(current);
     const auto ours = replica_.epoch_in_votes();
     const auto initial = epoch_.history_initial();
     // If a server votes only in the proposed membership, its records beyond our history are uncommitted. It saves that
     // membership as committed before it acknowledges anything under it alone, and then we would have refused it.
-    const bool elects = replica_.members().committed().membership.may_lead(learner.server());
+    const bool elects = replica_.members().committed().membership.may_lead(learner.server()) ||
+                        std::ranges::any_of(replica_.members().lists().all(), [&](const auto& list) {
+                            return list.membership.may_lead(learner.server());
+                        });
     if (elects && has_history && std::tuple(theirs, packet.zxid) > std::tuple(ours, initial)) {
         if (initial == Zxid{} && packet.zxid != Zxid{})
             return against_leader(learner.name() + " has a history, and we have none");
@@ -200,6 +227,7 @@ void Discovery::begin_sync(Instant now, Outputs& out) {
     ZABD_ASSERT(promises_.with_history.contains(replica_.options().self));
     if (!enough(promises_)) return;
     epoch_.begin_sync(now);
+    replica_.members().propose_file();
     announce_first_version(out);
     const auto initial = epoch_.history_initial();
     const bool continues = initial != Zxid{} && !replica_.hard_state().lineage.unused(initial);

@@ -4,7 +4,8 @@
 //   in it, and its synchronisation begins. Later learners are synchronised as soon as they have promised.
 // - A promise counts only if it is the voter's first one for this epoch, and only for the leader that got it.
 // - A learner without a history may have lost an earlier promise, and transactions that it acknowledged. It counts only
-//   if all voters are present and none knows that it lost its log.
+//   if all voters are present and none knows that it lost its log. If such learners are a quorum, they may have
+//   granted locks that we know nothing of, so only a recovery may continue our history.
 // - The epoch begins with our history. So no voter counts whose history is newer, and no learner is admitted whose
 //   history is of another ensemble.
 //
@@ -53,6 +54,9 @@ public:
     /// Admits ZooKeeper servers that have waited long enough. The ensemble serves without them, so they can wait.
     void tick(Instant now, Outputs& out);
 
+    /// Empty unless the operator has to decide.
+    [[nodiscard, gnu::cold]] std::string why_blocked() const;
+
 private:
     struct Voters {
         std::set<ServerId> with_history;
@@ -64,6 +68,8 @@ private:
     };
 
     [[nodiscard]] bool enough(const Voters& voters) const;
+    /// Those without a history are a quorum of the stored members.
+    [[nodiscard]] bool quorum_lost_data(const Voters& voters) const;
     [[nodiscard, gnu::cold]] std::optional<Rejection> examine(const LearnerHandler& learner) const;
     void note_zookeeper(Instant now, Outputs& out);
     [[nodiscard, gnu::cold]] std::optional<Rejection> choose_epoch(Outputs& out);

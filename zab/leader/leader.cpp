@@ -192,7 +192,7 @@ void Leader::handle_newleader_ack(Instant now, LearnerHandler& learner, Zxid zxi
         return;  // the ACK of UPTODATE, for example
     learner.acknowledge_newleader();
     epoch_.note_progress(now);
-    if (learner.votes()) epoch_.count_newleader_ack(learner.server());
+    if (learner.establishes()) epoch_.count_newleader_ack(learner.server());
     if (!epoch_.established()) return establish(now, out);
     broadcast_.add(now, learner, out);
     commit(now, out);
@@ -307,6 +307,7 @@ std::string Leader::why_not_serving() const {
     if (replica_.stalled() > Lag::kSlow)
         return "elected as leader, but our disk has not finished a write for " + seconds_text(replica_.stalled()) + ".";
     if (epoch_.established()) return "leading, and still applying what was committed before.";
+    if (auto why = discovery_.why_blocked(); !why.empty()) return why;
     return "elected as leader, but no quorum follows yet." + learners_.waiting_for();
 }
 

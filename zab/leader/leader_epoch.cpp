@@ -54,7 +54,7 @@ bool LeaderEpoch::establish() {
     ZABD_ASSERT(replica_.hard_state().current_epoch == number_);
     ZABD_ASSERT(replica_.history().last() == history_initial_);  // nothing is proposed before
     newleader_acks_.insert(replica_.options().self);
-    if (!replica_.members().joint().has_quorum(newleader_acks_)) return false;
+    if (!replica_.members().establishing().has_quorum(newleader_acks_)) return false;
     phase_ = Phase::kServing;
     return true;
 }

@@ -24,6 +24,7 @@ void LearnerFeed::introduce(const wire::LearnerInfo& info, bool observes) {
     ZABD_ASSERT(stage_ == Stage::kIdle);
     zabd_ = info.zabd;
     reconfigures_ = info.reconfigures;
+    keeps_former_lists_ = info.keeps_former_lists;
     observes_ = observes;
 }
 
@@ -96,7 +97,8 @@ void LearnerFeed::send_newleader(Outputs& out) {
     const auto& members = replica_.members().latest();
     members_sent_ = members.version();
     send_members(out);
-    send(PacketType::kNewLeader, start_of(epoch_.number()), Bytes::copy_of(members.text), out);
+    const auto text = (keeps_former_lists_ ? replica_.members().lists().former_text() : "") + members.text;
+    send(PacketType::kNewLeader, start_of(epoch_.number()), Bytes::copy_of(text), out);
 }
 
 void LearnerFeed::send_record(const LogRecord& record, Outputs& out) {

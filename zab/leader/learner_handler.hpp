@@ -97,6 +97,10 @@ public:
     /// See LinkOpened.
     [[nodiscard]] bool exposed() const { return exposed_; }
     [[nodiscard]] bool votes() const { return votes_; }
+    /// It counts for establishing the epoch, if only as a voter of a former list.
+    [[nodiscard]] bool establishes() const {
+        return phase() != Phase::kNew && !feed_.observes() && replica_.members().establishing().votes(server());
+    }
     /// The learner may have lost an earlier promise, and transactions that it acknowledged.
     [[nodiscard]] bool no_history() const;
     /// The learner had promised our epoch already, perhaps to another leader. Such a promise does not count.

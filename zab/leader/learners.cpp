@@ -118,7 +118,7 @@ std::set<ServerId> Learners::voters_connected(Instant now) const {
     const bool needs_promises = epoch_.phase() < LeaderEpoch::Phase::kSyncing;
     std::set<ServerId> connected{self()};
     for (const auto& [link, learner] : by_link_)
-        if (learner.votes() && !(learner.promised_before() && needs_promises) &&
+        if (learner.establishes() && !(learner.promised_before() && needs_promises) &&
             learner.liveness().heard_within(now, Millis::max()))
             connected.insert(learner.server());
     return connected;

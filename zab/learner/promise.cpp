@@ -37,6 +37,7 @@ void Promise::send_info(bool observes, Outputs& out) {
         .history = identity.unused ? HistoryId::kNone : identity.history,
         .keeps_timelines = replica_.options().timeline_seed != 0,
         .checks_lines = replica_.options().reconfigurable(),
+        .keeps_former_lists = true,
         .leader = link_.leader()};
     link_.send(observes ? PacketType::kObserverInfo : PacketType::kFollowerInfo,
                start_of(replica_.hard_state().accepted_epoch), encoded_info(info), out);

@@ -166,7 +166,7 @@ void ReplicationReceiver::handle_activation(const wire::QuorumPacket& packet, Ou
 void ReplicationReceiver::handle_members(const wire::QuorumPacket& packet, Outputs& out) {
     if (replica_.members().fixed()) return;
     if (promise_.phase() != Promise::Phase::kGiven) return link_.reject("MEMBERS");
-    auto members = Configuration::parse(packet.data.view());
+    auto members = Configuration::parse(MemberLists::without_former(packet.data.view()));
     if (!members) return link_.fail_by_leader("has members that we cannot use: " + members.error().where);
     if (replica_.members().supersedes(members->text))
         return link_.fail_by_leader("uses an older membership: it needs reconfigEnabled=true");
@@ -183,6 +183,7 @@ void ReplicationReceiver::handle_members(const wire::QuorumPacket& packet, Outpu
 
 void ReplicationReceiver::handle_newleader(const wire::QuorumPacket& packet, Outputs& out) {
     if (phase_ != Phase::kSyncing || packet.zxid != start_of(promise_.epoch())) return link_.reject("NEWLEADER");
+    replica_.members().follow_lists(packet.data.view());
     handle_members(packet, out);
     if (link_.failure()) return;
     phase_ = Phase::kFlushing;

@@ -85,5 +85,26 @@ TEST_CASE("fixed members are recorded without a version, and overrule no file", 
     CHECK(later.committed().membership.voters().size() == 4);
 }
 
+TEST_CASE("a file needs a quorum of each list that may be in force", "[zab][members]") {
+    const auto start = [](const char* roles, const std::string& stored) {
+        const auto file = Configuration::parse(lines_by_role(roles)).value();
+        return ConfigurationTracker({.membership = file.membership, .config_text = file.text}, stored);
+    };
+    const std::set two{ServerId{1}, ServerId{2}};
+    auto leader = start("ppp", start("ppppp", "").stored());
+    CHECK(leader.joint().has_quorum(two));
+    CHECK_FALSE(leader.establishing().has_quorum(two));
+
+    leader.propose_file();
+    CHECK(recorded_members(leader.stored()).voters().size() == 3);
+    CHECK_FALSE(start("ppp", leader.stored()).establishing().has_quorum(two));
+    auto stale = start("ppppp", "");
+    stale.follow_lists(leader.stored());
+    CHECK_FALSE(start("ppppp", stale.stored()).establishing().has_quorum({ServerId{3}, ServerId{4}, ServerId{5}}));
+
+    leader.commit_announced();
+    CHECK(start("ppp", leader.stored()).establishing().has_quorum(two));
+}
+
 }  // namespace
 }  // namespace zabd::zab
