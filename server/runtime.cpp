@@ -1,5 +1,6 @@
 #include "server/runtime.hpp"
 
+#include "server/config/listeners.hpp"
 #include "server/config/stored_members.hpp"
 #include "server/hot_restart/receiver.hpp"
 #include "server/hot_restart/shell.hpp"
@@ -142,10 +143,17 @@ Result<void> Runtime::Impl::listen(hot_restart::IncomingHandover taken) {
 }
 
 Result<void> Runtime::Impl::run() {
-    role_listener_ = answer_role_queries(io_, config_.data_dir, process_.problems, [this] {
+    const auto role = [this] {
         const auto status = shells_.driver()->inspect().status();
         return status.serving && !receiver_ ? std::string(state_name(status.state)) : std::string();
-    });
+    };
+    const auto ports = [this] {
+        PortNumbers numbers{process_.admin_port};  // another program may have the configured one
+        for (const auto& listener : listeners_of(config_))
+            if (listener.kind != Listener::Kind::kAdmin && listener.why_closed.empty()) numbers.insert(listener.port);
+        return numbers;
+    };
+    role_listener_ = answer_role_queries(io_, config_.data_dir, process_.problems, role, ports);
     if (!receiver_) on_ready();
     service_manager_.status(!config_.ensemble      ? "standalone"
                             : votes_alone(config_) ? "leading"

@@ -60,7 +60,9 @@ void warn(const std::vector<std::string>& warnings) {
 int print_check(const server::Config& config) {
     warn(config.warnings);
     if (const auto mounted = check_mounts(config); !mounted) return fail(mounted.error(), kExitUnexpected);
-    const auto check = check_start(config);
+    const auto running = server::ask_ports(config.data_dir);
+    if (!running.empty()) server::log_info("a server runs in this data directory, so this checks its restart");
+    const auto check = check_start(config, false, running);
     for (const auto& obstacle : check.obstacles) server::log_warning("a start now would report: {}", obstacle);
     warn(check.problems);
     if (!check.data) return fail(check.data.error(), kExitNoData);

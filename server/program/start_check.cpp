@@ -24,11 +24,12 @@
 namespace zabd::program {
 namespace {
 
-Result<void> check_addresses(const server::Config& config, bool is_hot_restart, StartCheck& check) {
+Result<void> check_addresses(const server::Config& config, bool is_hot_restart, const server::PortNumbers& running,
+                             StartCheck& check) {
     for (const auto& listener : listeners_of(config)) {
         if (!listener.why_closed.empty()) continue;
         const auto possible = net::check_listening(listener.address, listener.port);
-        if (possible.error.empty()) continue;
+        if (possible.error.empty() || (possible.in_use && running.contains(listener.port))) continue;
         const auto text = std::string(listener.prefix) + possible.error;
         if (!listener.required || possible.in_use ||
             (possible.name_fails && listener.waits_for_name && !is_hot_restart)) {
@@ -56,16 +57,17 @@ Result<void> check_audit_file(const server::AuditConfig& audit) {
     return {};
 }
 
-Result<void> check_listening(const server::Config& config, bool is_hot_restart, StartCheck& check) {
+Result<void> check_listening(const server::Config& config, bool is_hot_restart, const server::PortNumbers& running,
+                             StartCheck& check) {
     const auto problems = ZABD_TRY(check_ports(config));
     for (const auto& problem : problems) check.problems.push_back(problem.text);
     check.isolated = std::ranges::any_of(problems, &server::PortProblem::isolates);
     if (const auto problem = is_hot_restart ? server::first_new_problem(config.data_dir, problems) : std::nullopt)
         return failure(ErrorKind::kBadConfig, "the running server goes on: " + problem->text);
-    return check_addresses(config, is_hot_restart, check);
+    return check_addresses(config, is_hot_restart, running, check);
 }
 
-Result<void> check_data(const server::Config& config, std::vector<std::string>& obstacles) {
+Result<void> check_data(const server::Config& config, bool is_running, std::vector<std::string>& obstacles) {
     ZABD_TRY(server::check_directories(config));
     const auto migration = server::check_migration({config.data_dir, config.log_dir, !server::votes_alone(config)});
     if (migration == server::Migration::kDue) {
@@ -75,7 +77,7 @@ Result<void> check_data(const server::Config& config, std::vector<std::string>& 
     }
     auto usable = migration ? storage::check_data_dir(config.layout()) : std::unexpected(migration.error());
     if (!usable && usable.error().code != ErrorKind::kInUse) return std::unexpected(usable.error());
-    if (!usable) obstacles.push_back(std::move(usable.error().where));
+    if (!usable && !is_running) obstacles.push_back(std::move(usable.error().where));
     const auto members = ZABD_TRY(storage::read_stored_members(storage::real_file_system(), config.layout()));
     return server::check_stored_members(config, members);
 }
@@ -123,10 +125,10 @@ std::string summary_text(const server::Config& config) {
     return text;
 }
 
-StartCheck check_start(const server::Config& config, bool is_hot_restart) {
+StartCheck check_start(const server::Config& config, bool is_hot_restart, const server::PortNumbers& running) {
     StartCheck check;
-    check.data = check_data(config, check.obstacles);
-    check.listening = check_listening(current_config(config), is_hot_restart, check);
+    check.data = check_data(config, !running.empty(), check.obstacles);
+    check.listening = check_listening(current_config(config), is_hot_restart, running, check);
     if (check.listening && !is_hot_restart) check.listening = check_audit_file(config.audit);
     return check;
 }

@@ -6,6 +6,7 @@
 
 #include "base/result.hpp"
 #include "server/config/config.hpp"
+#include "server/system/role_query.hpp"
 
 #include <string>
 #include <vector>
@@ -21,7 +22,9 @@ struct StartCheck {
 };
 /// `is_hot_restart`: clients are waiting, so the server cannot wait for its host name to resolve. Port problems that
 /// the running server has not started with are errors then.
-[[nodiscard]] StartCheck check_start(const server::Config& config, bool is_hot_restart = false);
+/// `running`: the ports of the server that runs in the data directory. A restart frees them, and the directory.
+[[nodiscard]] StartCheck check_start(const server::Config& config, bool is_hot_restart = false,
+                                     const server::PortNumbers& running = {});
 /// The part of check_start() that covers the listeners, their certificates and the SASL credentials.
 Result<std::vector<server::PortProblem>> check_ports(const server::Config& config);
 /// `config` with the membership stored in the data directory, if that is newer.

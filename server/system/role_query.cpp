@@ -1,5 +1,6 @@
 #include "server/system/role_query.hpp"
 
+#include "base/number.hpp"
 #include "base/text.hpp"
 #include "server/system/server_log.hpp"
 
@@ -17,12 +18,16 @@ constexpr std::chrono::seconds kRoleWaitMax{5};
 
 std::unique_ptr<LocalListener> answer_role_queries(boost::asio::io_context& io, const std::filesystem::path& data_dir,
                                                    const std::vector<PortProblem>& problems,
-                                                   std::function<std::string()> role) {
+                                                   std::function<std::string()> role,
+                                                   std::function<PortNumbers()> ports) {
     std::string ids;
     for (const auto& problem : problems) ids += problem.id + "\n";
-    auto listener = LocalListener::open(io, kRoleSocket, data_dir, [role = std::move(role), ids](LocalLink link) {
-        if (link.send_text(role())) (void)link.send_text(ids);
-    });
+    auto answer = [role = std::move(role), ports = std::move(ports), ids](LocalLink link) {
+        std::string numbers;
+        for (const auto port : ports()) numbers += std::to_string(port) + "\n";
+        if (link.send_text(role()) && link.send_text(ids)) (void)link.send_text(numbers);
+    };
+    auto listener = LocalListener::open(io, kRoleSocket, data_dir, std::move(answer));
     if (listener) return std::move(*listener);
     log_warning("zabd --status cannot ask this server: {}", listener.error().where);
     return nullptr;
@@ -40,6 +45,19 @@ Result<std::string> ask_role(const std::filesystem::path& data_dir) {
     if (!role) return none("its server does not answer");
     if (role->empty()) return none("its server runs, but does not serve clients now");
     return printable(*role);
+}
+
+PortNumbers ask_ports(const std::filesystem::path& data_dir) {
+    auto link = LocalLink::connect(kRoleSocket, data_dir);
+    if (!link) return {};
+    link->set_timeout(kRoleWaitMax);
+    if (!link->receive_text()) return {};  // the role
+    if (!link->receive_text()) return {};  // the problems
+    const auto numbers = link->receive_text().value_or("");
+    PortNumbers ports;
+    for (const auto number : wire::list_items(numbers))
+        if (const auto port = parse_number<std::uint16_t>(number)) ports.insert(*port);
+    return ports;
 }
 
 std::optional<PortProblem> first_new_problem(const std::filesystem::path& data_dir,

@@ -3,29 +3,37 @@
 //
 // Format    The server sends one text to whoever connects (local_socket.hpp): the role as srvr names it, or nothing. A
 //           second text has the ids of the port problems with which it has started, a line each. 0.3.0 sends none.
+//           A third has the numbers of its ports, a line each. 0.5.0 sends none.
 #pragma once
 
 #include "base/result.hpp"
 #include "server/config/config.hpp"
 #include "server/system/local_socket.hpp"
 
+#include <cstdint>
 #include <filesystem>
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 namespace zabd::server {
 
+using PortNumbers = std::set<std::uint16_t>;
+
 /// `role` returns an empty text while the server does not serve. nullptr: there is no socket, and a warning says so.
 [[nodiscard]] std::unique_ptr<LocalListener> answer_role_queries(boost::asio::io_context& io,
                                                                  const std::filesystem::path& data_dir,
                                                                  const std::vector<PortProblem>& problems,
-                                                                 std::function<std::string()> role);
+                                                                 std::function<std::string()> role,
+                                                                 std::function<PortNumbers()> ports);
 
 /// An error says why there is no role.
 Result<std::string> ask_role(const std::filesystem::path& data_dir);
+/// The ports of the running server. Empty: none runs, or it does not say.
+[[nodiscard]] PortNumbers ask_ports(const std::filesystem::path& data_dir);
 /// For a hot restart: the first of `problems` that the running server has not started with. nullopt also if it does not
 /// say.
 [[nodiscard]] std::optional<PortProblem> first_new_problem(const std::filesystem::path& data_dir,

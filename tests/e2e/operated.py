@@ -29,7 +29,7 @@ from wire import Op
 
 DOWN = 2            # the member that is down, if one is
 SUPER_USER = "root:root_passwd"
-STATUS = r"zabctl status|zabd --status \S+"
+STATUS = r"zabctl status(?: --wait)?|zabd --status \S+"
 OWN_STEP = re.compile(rf"^(systemctl .*|{STATUS})(?: +#.*)?\n", re.MULTILINE)
 NEEDS_SERVICE = re.compile(r"^zabctl (?!--config)|/api/|/commands/snapshot", re.MULTILINE)
 NEEDS_ROOT = re.compile(r"runuser -u zabd -- | --owner=zabd|mountpoint \S+ && ")
@@ -225,7 +225,7 @@ class Site(Ensemble):
         """While a member is down, `zabctl status` fails, and the operator is content if all others serve."""
         def content() -> bool:
             self._heed_refusal("".join(self[n].log_text()[self._log_read.get(n, 0):] for n in self.awake()))
-            if self._postponed is not None and command == "zabctl status":
+            if self._postponed is not None and command.startswith("zabctl status"):
                 return all(self.modes().values())
             return bool(self.mode(number)) and self._shell(number, command)[0] == 0
 

@@ -4,6 +4,7 @@ import http.client
 import json
 import pathlib
 import re
+import socket
 import subprocess
 
 import pytest
@@ -12,7 +13,7 @@ import harness
 import wire
 from ensemble import Ensemble
 from mixed import needs_java
-from waiting import SECONDS
+from waiting import SECONDS, eventually
 from wire import Mode, Op
 
 READER = pathlib.Path(__file__).with_name("ReadConfigurations.java")
@@ -142,9 +143,14 @@ def test_a_check_has_the_warnings_of_a_start(tmp_path: pathlib.Path) -> None:
     with Started(file) as server:
         beside = check(file)
         assert beside.returncode == 0
-        assert [line for line in messages(beside.stderr) if "a start now would report" not in line] == warnings
-        assert re.search("now would report: .*in use by process", beside.stderr)
-        assert re.search("now would report: cannot listen on .*in use", beside.stderr)
+        eventually(lambda: "a server runs in this data directory" in check(file).stderr)
+        assert messages(check(file).stderr) == warnings
+        other = tmp_path / "other.cfg"
+        other.write_text(f"{file.read_text()}\ndataDir={tmp_path}/other\n")
+        assert re.search("now would report: cannot listen on .*in use", check(other).stderr)
+        with socket.create_server((harness.HOST, port := harness.free_port())):
+            other.write_text(f"{file.read_text()}\nclientPort={port}\n")
+            assert re.search(f"now would report: cannot listen on .*:{port}: .*in use", check(other).stderr)
     assert messages(server.log())[:3] == warnings
 
 

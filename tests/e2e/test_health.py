@@ -3,6 +3,7 @@
 import json
 import pathlib
 import types
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import pytest
@@ -81,6 +82,20 @@ def test_hung_disks_and_a_lost_quorum_are_red_while_they_last(tmp_path: pathlib.
         judge(servers[:1], green=False)
         eventually(lambda: "there is no leader yet: not heard: server=2" in status(servers).stdout)
         assert "another ensemble" not in status(servers).stdout
+
+
+def test_status_waits_until_all_serve(tmp_path: pathlib.Path) -> None:
+    with Ensemble(tmp_path) as ensemble, ThreadPoolExecutor() as pool:
+        servers = list(ensemble.members.values())
+        ensemble.kill_all()
+        waiting = pool.submit(status, servers, "--wait", "--json")
+        assert status(servers, "--wait", "1").returncode == 3
+        ensemble.launch(1, 2)
+        ensemble.await_all_in()
+        assert status(servers, "--wait", "600ms").returncode == 1 and not waiting.done()
+        ensemble.launch(3)
+        assert waiting.result().returncode == 0
+        assert [server["serves"] for server in json.loads(waiting.result().stdout)] == [True] * 3
 
 
 class WithoutClientPorts(Ensemble):

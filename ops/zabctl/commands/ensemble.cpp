@@ -7,9 +7,12 @@
 #include "wire/server_lines.hpp"
 #include "zab/configuration.hpp"
 
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/use_awaitable.hpp>
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
 #include <sstream>
 
 namespace zabd::zabctl {
@@ -49,13 +52,40 @@ StatusTexts texts_of(const ServerStatus& server) {
 class Status : public Command {
     bool named_only_ = false;
     bool wide_ = prints_to_terminal();
+    double wait_seconds_ = 0;
+
+    struct Report {
+        std::vector<ServerStatus> servers;
+        std::string summary;
+        bool healthy = false;
+        bool serving = false;
+    };
 
     void declare(CLI::App& app) override {
         app.add_flag("--named", named_only_, "Query only the servers in --server, not all members of the ensemble");
         app.add_flag("--wide", wide_, "Also show each member's id, and round the latencies; the default on a terminal");
+        app.add_option("--wait", wait_seconds_, "Wait until the status is good, at most this long: 90s, 1h, or seconds")
+            ->expected(0, 1)
+            ->default_str("300")
+            ->transform(time_in_seconds())
+            ->type_name(kTimeType);
     }
 
     asio::awaitable<void> run(Context& context) override {
+        constexpr client::Millis kPause{500};
+        const auto end = std::chrono::steady_clock::now() + std::chrono::duration<double>(wait_seconds_);
+        asio::steady_timer timer(context.executor());
+        auto report = co_await examine(context);
+        while (!report.healthy && std::chrono::steady_clock::now() < end) {
+            timer.expires_after(kPause);
+            co_await timer.async_wait(asio::use_awaitable);
+            report = co_await examine(context);
+        }
+        show(report.servers, report.summary, context.output);
+        if (!report.healthy) context.exit_code = report.serving ? kFailed : kCannotConnect;
+    }
+
+    asio::awaitable<Report> examine(Context& context) const {
         auto servers = co_await probe_named(context);
         const bool serving = std::ranges::any_of(servers, &ServerStatus::serves);
         wire::EnsembleLines lines;
@@ -71,8 +101,8 @@ class Status : public Command {
         std::string summary;
         for (const auto& warning : survey.warnings()) summary += "\nwarning: " + warning;
         const auto verdict = serving ? survey.verdict(members).text : "none of these servers serves";
-        show(servers, verdict.empty() ? summary : summary + "\n" + verdict, context.output);
-        if (!survey.is_healthy(members)) context.exit_code = serving ? kFailed : kCannotConnect;
+        if (!verdict.empty()) summary += "\n" + verdict;
+        co_return Report{std::move(servers), std::move(summary), survey.is_healthy(members), serving};
     }
 
     /// Reading the configuration needs a session. Opening one would block on a stalled disk, or use up the reserved
