@@ -54,7 +54,7 @@ public:
     void set_observer(RuntimeObserver& observer) override { shells_.set_observer(observer); }
     void set_process_context(ProcessContext process) override {
         process_ = std::move(process);
-        shells_.describe_process(process_.admin_port, process_.check_restart);
+        shells_.describe_process(process_.admin_port, process_.check_restart, process_.reread);
     }
     Result<void> run() override;
     Result<void> save_only_copy() override;

@@ -15,6 +15,7 @@
 
 #include "base/result.hpp"
 #include "server/config/config.hpp"
+#include "server/config/config_file.hpp"
 #include "server/data/state_loader.hpp"
 #include "server/feed/queries.hpp"
 #include "server/feed/runtime_observer.hpp"
@@ -56,7 +57,7 @@ public:
     /// Call it before run(). `observer` must outlive the runtime.
     virtual void set_observer(RuntimeObserver& observer) = 0;
 
-    /// What the runtime needs of the process around it. All but check_restart are called on the core thread.
+    /// What the runtime needs of the process around it. All but check_restart and reread run on the core thread.
     struct ProcessContext {
         ServiceManager service_manager{};
         std::uint16_t admin_port = 0;         // of the HTTP endpoint; 0: there is none
@@ -67,6 +68,7 @@ public:
         std::function<Result<void>()> check_reopening = [] { return Result<void>(); };
         /// The same for a new process, which reads the configuration anew. See HealthShell::RestartCheck.
         std::function<Result<void>()> check_restart{};
+        Reread reread{};
         /// Called on SIGUSR2. Spawns the new process of a hot restart, and returns its id.
         std::function<Result<pid_t>()> on_restart = [] {
             return failure(ErrorKind::kUnsupported, "this server cannot start a new process");

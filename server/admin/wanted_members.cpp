@@ -15,7 +15,6 @@
 #include <boost/asio/detached.hpp>
 #include <boost/asio/io_context.hpp>
 
-#include <filesystem>
 #include <memory>
 #include <utility>
 
@@ -35,14 +34,6 @@ Caller server_itself(const server::Config& config) {
     caller.identities = {{"ip", caller.address}, {"super", kName}};
     for (const auto& scheme : config.core.authentication.enforced_schemes) caller.identities.push_back({scheme, kName});
     return caller;
-}
-
-/// No servers: the file is missing.
-Result<wire::EnsembleLines> read_wanted_members(const std::filesystem::path& file) {
-    if (std::error_code error; !exists(file, error) && !error) return {};
-    auto lines = ZABD_TRY(server::read_dynamic_file(file));
-    if (!lines.voters().empty() && lines.groups.empty() && lines.weights.empty()) return lines;
-    return failure(ErrorKind::kBadConfig, file.string() + ": must have a participant, and no groups or weights");
 }
 
 }  // namespace
@@ -79,7 +70,7 @@ asio::awaitable<std::optional<wire::EnsembleLines>> WantedMembers::read() {
 
     const auto lines = std::make_shared<Result<wire::EnsembleLines>>();
     auto reading = client::run_in_background(
-        [lines, file = services_.config.wanted_members_file] { *lines = read_wanted_members(file); },
+        [lines, file = services_.config.wanted_members_file] { *lines = server::read_wanted_members(file); },
         [this] { return stopped_; });
     const bool finished = co_await std::move(reading);
     if (!finished) co_return std::nullopt;

@@ -105,6 +105,13 @@ Result<EnsembleLines> read_dynamic_file(const fs::path& file) {
     return lines;
 }
 
+Result<EnsembleLines> read_wanted_members(const fs::path& file) {
+    if (std::error_code error; !exists(file, error) && !error) return {};
+    auto lines = ZABD_TRY(read_dynamic_file(file));
+    if (!lines.voters().empty() && lines.groups.empty() && lines.weights.empty()) return lines;
+    return failure(ErrorKind::kBadConfig, file.string() + ": must have a participant, and no groups or weights");
+}
+
 Result<fs::path> write_dynamic_file(const fs::path& static_file, const EnsembleLines& lines) {
     std::error_code ignored;
     fs::path file = fs::absolute(static_file, ignored).string() + ".dynamic." +

@@ -18,6 +18,9 @@ Result<std::string> config_file_text(const std::filesystem::path& file);
 /// The version is the end of the file's name; 0 if that is no number.
 Result<EnsembleLines> read_dynamic_file(const std::filesystem::path& file);
 
+/// Reads zabd.wantedMembersFile. No servers: the file is missing.
+Result<EnsembleLines> read_wanted_members(const std::filesystem::path& file);
+
 /// Writes `static_file`.dynamic.VERSION, for version 0 `static_file`.dynamic.joining. Returns its path.
 Result<std::filesystem::path> write_dynamic_file(const std::filesystem::path& static_file, const EnsembleLines& lines);
 

@@ -53,6 +53,19 @@ Config with_stored_members(Config config, std::string_view stored) {
     return config;
 }
 
+Result<void> check_plain_port_stays_closed(const Config& files, const Config& current) {
+    if (files.has_plain_port || !current.has_plain_port) return {};
+    auto closed = current.ensemble->own();
+    closed.client.reset();
+    closed.secure_client =
+        Endpoint{current.secure_address.empty() ? "0.0.0.0" : current.secure_address, current.secure_port.value_or(0)};
+    return failure(
+        ErrorKind::kBadConfig,
+        fmt::format("{}: has no plaintext client port, but the stored members would open port {}. Put it back "
+                    "into this server's line, and start the server. To close it, first run zabctl reconfig --add '{}'",
+                    files.file.string(), current.client_port, wire::server_line(current.ensemble->self, closed)));
+}
+
 std::string members_at_start(const Config& config, const HardState& found, const znode::Tree& tree) {
     const bool versioned = wire::version_in(found.members) != Zxid{};
     if (versioned || !found.provisional || !config.ensemble || !config.core.zab.reconfig_enabled) return found.members;

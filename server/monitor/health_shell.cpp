@@ -1,10 +1,13 @@
 #include "server/monitor/health_shell.hpp"
 
+#include "server/config/dynamic_files.hpp"
+#include "server/config/member_warnings.hpp"
 #include "server/system/server_log.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <exception>
 #include <filesystem>
 #include <system_error>
 #include <utility>
@@ -66,6 +69,26 @@ void warn_of_port(HealthWarnings& warnings, const std::string& port) {
                         port + " is not listening. See this server's log: free the port, or correct the line"});
 }
 
+void warn_of_members(HealthWarnings& warnings, std::string text) {
+    if (!text.empty()) warnings.push_back({wire::WarningKind::kMembers, std::move(text)});
+}
+
+/// With a wanted file, the lines of zoo.cfg only lead a new server to the ensemble, so they may differ.
+void warn_of_member_files(HealthWarnings& warnings, const Config& running, const Reread& reread) try {
+    if (!running.ensemble || !running.core.zab.reconfig_enabled) return;
+    const auto members = wire::readable_server_lines(running.ensemble->config_text);
+    if (members.version == Zxid{} || !members.servers.contains(running.ensemble->self)) return;
+    if (const auto& file = running.wanted_members_file; !file.empty())
+        return warn_of_members(warnings, wanted_file_warning(members, read_wanted_members(file)));
+    if (!reread) return;
+    const auto config = reread();
+    if (!config || !config->ensemble) return;  // the check of a restart reports that
+    const auto lines = wire::readable_server_lines(config->ensemble->config_text);
+    if (lines.version <= members.version) warn_of_members(warnings, overruled_lines_warning(members, lines));
+} catch (const std::exception& exception) {
+    log_debug("cannot compare the server lines: {}", exception.what());
+}
+
 }  // namespace
 
 void HealthShell::complete(wire::HealthRecord& record, const ServerStats& stats, ClosedPorts closed, Millis age_max) {
@@ -81,14 +104,17 @@ void HealthShell::complete(wire::HealthRecord& record, const ServerStats& stats,
     if (stats.checks.corrupt)
         warnings.push_back({wire::WarningKind::kCorruption, "its files are corrupt. See its log before you stop it"});
     if (files_) warnings.insert(warnings.end(), files_->warnings.begin(), files_->warnings.end());
+    if (const auto& ensemble = config_.ensemble; ensemble && config_.serves_only_tls())
+        warn_of_members(warnings, plaintext_members_warning(wire::readable_server_lines(ensemble->config_text)));
     if (closed.for_clients) warn_of_port(warnings, "a client port");
     if (closed.for_members) warn_of_port(warnings, "its quorum or election port");
 }
 
 /// A rewrite of the checkpoint needs its size once more, and the log allocates a segment ahead.
 void HealthShell::begin_check(const ServerStats& stats) {
-    const auto check = [could_restart = restart_check_, data = config_.data_dir, log = config_.log_dir,
+    const auto check = [could_restart = restart_check_, reread = reread_, config = config_,
                         data_bytes = stats.checkpoint.size_bytes, log_bytes = 2 * config_.log.segment_bytes] {
+        const auto &data = config.data_dir, &log = config.log_dir;
         Files files;
         warn_of_space(files.warnings, "dataDir", data, data_bytes + (data == log ? log_bytes : 0));
         if (data != log) warn_of_space(files.warnings, "dataLogDir", log, log_bytes);
@@ -97,6 +123,7 @@ void HealthShell::begin_check(const ServerStats& stats) {
             files.warnings.push_back({wire::WarningKind::kRestart,
                                       "it would not start, or not work, after a restart. Run zabd --check there"});
         }
+        warn_of_member_files(files.warnings, config, reread);
         files.checked_at = std::chrono::steady_clock::now();
         return files;
     };

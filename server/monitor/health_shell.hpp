@@ -1,5 +1,5 @@
 // Completes the core's health record with the warnings that need files, sockets or a date: certificates, the archive,
-// free disk space, closed ports, and whether the server could restart now.
+// free disk space, closed ports, server lines that are not in force, and whether the server could restart now.
 //
 // Files are checked on a thread of their own, and only when somebody asks for the record. The answer does not wait: it
 // has the last results, and says that a check is running.
@@ -9,6 +9,7 @@
 
 #include "base/result.hpp"
 #include "server/config/config.hpp"
+#include "server/config/config_file.hpp"
 #include "server/feed/server_stats.hpp"
 #include "wire/health_record.hpp"
 
@@ -35,6 +36,7 @@ public:
     explicit HealthShell(const Config& config) : config_(config) {}
 
     void set_restart_check(RestartCheck check) { restart_check_ = std::move(check); }
+    void set_reread(Reread reread) { reread_ = std::move(reread); }
     /// Begins a check of the files if the last one is older than `age_max`.
     void complete(wire::HealthRecord& record, const ServerStats& stats, ClosedPorts closed, Millis age_max);
     /// Call it before the data directory is closed, because a check probes its lock. Waits only briefly for a check
@@ -53,6 +55,7 @@ private:
 
     const Config& config_;
     RestartCheck restart_check_;
+    Reread reread_;
     std::optional<Files> files_;
     std::future<Files> running_;
 };

@@ -1,4 +1,5 @@
 #include "server/config/config.hpp"
+#include "server/config/dynamic_files.hpp"
 #include "server/convert/export.hpp"
 #include "server/convert/import.hpp"
 #include "server/hot_restart/processes.hpp"
@@ -65,6 +66,8 @@ int print_check(const server::Config& config) {
     const auto check = check_start(config, false, running);
     for (const auto& obstacle : check.obstacles) server::log_warning("a start now would report: {}", obstacle);
     warn(check.problems);
+    if (const auto wanted = server::read_wanted_members(config.wanted_members_file); !wanted)
+        server::log_warning("wanted members: {}", wanted.error().where);
     if (!check.data) return fail(check.data.error(), kExitNoData);
     if (!check.listening) return fail(check.listening.error(), kExitUnexpected);
     if (check.isolated)

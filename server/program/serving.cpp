@@ -119,7 +119,10 @@ int ServerProcess::run_until_exit() {
 
 ServerProcess::End ServerProcess::check_config() {
     for (const auto& warning : config_.warnings) server::log_warning("{}", warning);
-    auto problems = check_ports(current_config(config_));
+    const auto current = current_config(config_);
+    if (const auto closed = check_plain_port_stays_closed(config_, current); !closed)
+        return fail(closed.error(), kExitBadConfig);
+    auto problems = check_ports(current);
     if (!problems) return fail(problems.error(), kExitUnexpected);
     problems_ = std::move(*problems);
     for (const auto& problem : problems_) server::log_warning("{}", problem.text);
@@ -195,6 +198,7 @@ ServerProcess::End ServerProcess::run(server::Runtime& runtime, admin::Admin& ad
              },
          .check_reopening = [this] { return check_reopening(); },
          .check_restart = std::bind_front(check_restart, config_, options_.reread),
+         .reread = options_.reread,
          .on_restart = [this] { return server::hot_restart::spawn_successor(options_.arguments); }});
     admin.start(runtime.port());
     const auto ran = runtime.run();

@@ -79,6 +79,7 @@ Result<void> check_data(const server::Config& config, bool is_running, std::vect
     if (!usable && usable.error().code != ErrorKind::kInUse) return std::unexpected(usable.error());
     if (!usable && !is_running) obstacles.push_back(std::move(usable.error().where));
     const auto members = ZABD_TRY(storage::read_stored_members(storage::real_file_system(), config.layout()));
+    ZABD_TRY(check_plain_port_stays_closed(config, with_stored_members(config, members)));
     return server::check_stored_members(config, members);
 }
 

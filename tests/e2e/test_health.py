@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import subprocess
 import types
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
@@ -14,11 +15,13 @@ from admin import admin_server
 from admin_ensemble import AdminEnsemble
 from bad_disks import BadDiskEnsemble
 from bulk import in_multis
+from changing import ChangingEnsemble, new_line
 from ensemble import WORDS, Ensemble
-from secured import Certificates, secure_settings
+from mixed import ZABD
+from secured import Certificates, secure_settings, zabctl
 from small_disk import SmallDisk
 from status_judge import judge, status
-from waiting import eventually
+from waiting import SECONDS, eventually
 from wire import Err, Mode, Op
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
@@ -186,3 +189,42 @@ def test_certificate_archive_and_next_start_warn_and_stay_green(certificates: Ce
             server.await_answer("/api/v1/ensemble", lambda seen: "zabd --check" in "".join(seen["warnings"]))
             file.write_text(before)
         server.await_in_log("a restart now would report: .*tickTime")
+
+
+def test_a_wanted_file_warns_until_it_is_in_force(tmp_path: pathlib.Path) -> None:
+    file = tmp_path / "wanted"
+    with ChangingEnsemble(tmp_path, {1: ZABD}, config={"zabd.wantedMembersFile": file}) as ensemble:
+        line = ensemble.lines()[1]
+        for text, reason in (("server.1=typo", "invalid"), (new_line(1), "use zabctl reconfig"),
+                             (f"{line}\n{new_line(2)}", "server.2 is not a member")):
+            file.write_text(text)
+            assert reason in await_warning(ensemble[1], "members")
+            file.write_text(line)
+            await_no_warning(ensemble[1], "members")
+
+
+def test_a_plaintext_port_does_not_stay_open_unnoticed(certificates: Certificates, tmp_path: pathlib.Path) -> None:
+    settings = secure_settings(certificates)
+    with ChangingEnsemble(tmp_path, {1: ZABD}, config=settings) as ensemble:
+        server, port = ensemble[1], settings["secureClientPort"]
+        ensemble.await_files(1)
+        assert "members" not in warnings_of(server)
+        closed = f"{ensemble.lines()[1].partition(';')[0]};;{port}"
+        edited = server.config_file.read_text().partition("dynamicConfigFile")[0] + closed
+        server.config_file.write_text(edited)
+        assert "server.1 still has a plaintext client port" in await_warning(server, "members")
+        for options in map(str.split, ("", "--check")):
+            refused = subprocess.run([harness.zabd_binary(), *options, server.config_file], capture_output=True,
+                                     text=True, timeout=SECONDS)
+            assert refused.returncode == 2 and f"would open port {server.port}" in refused.stderr
+        tls = "--tls-ca", certificates.authority.certificate, "--tls-cert", certificates.app.pem
+        secure = f"{harness.HOST}:{port}"
+        ensemble.zabctl(*tls, "reconfig", "--add", refused.stderr.split("'")[-2], at=secure)
+        ensemble.stop(1)
+        server.config_file.write_text(edited)
+        ensemble.launch(1)
+        code, printed = zabctl(secure, *tls, "status", "--wait")
+        assert code == 0 and "warning" not in printed and not harness.listens(server.pid, server.port)
+        weaker = f"{new_line(2, 'observer').partition(';')[0]};{harness.free_port()}"
+        ensemble.zabctl(*tls, "reconfig", "--add", weaker, at=secure)
+        assert "in plaintext to server.2" in zabctl(secure, *tls, "status")[1]

@@ -1,0 +1,25 @@
+// Compares the members in force with what the files ask for, and with each other.
+//
+// Effects   none.
+// Rules     The warnings are for the health record, so they name servers by id, and no address or path. An empty text
+//           means that there is nothing to warn of.
+#pragma once
+
+#include "base/result.hpp"
+#include "wire/server_lines.hpp"
+
+#include <string>
+
+namespace zabd::server {
+
+/// `file`: the lines of zoo.cfg or its dynamic file.
+[[nodiscard]] std::string overruled_lines_warning(const wire::EnsembleLines& members, const wire::EnsembleLines& file);
+
+/// `wanted`: the result of read_wanted_members().
+[[nodiscard]] std::string wanted_file_warning(const wire::EnsembleLines& members,
+                                              const Result<wire::EnsembleLines>& wanted);
+
+/// For a server that accepts only TLS: names the members whose lines offer plaintext to other machines.
+[[nodiscard]] std::string plaintext_members_warning(const wire::EnsembleLines& members);
+
+}  // namespace zabd::server
