@@ -201,8 +201,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "A certificate of {{ $labels.instance }}, or one of its CAs, expires soon"
-          description: zabctl status names the port. Renew the certificate.
+          summary: "A certificate of {{ $labels.instance }}, or one of its CAs, expires soon or is refused"
+          description: zabctl status names the port or member. Renew the certificate, or correct the trust store.
           runbook_url: docs/security.md#certificate-rotation-and-expiry
       - alert: ZabdCannotRestart
         expr: zabd_warnings{kind="restart"} > 0

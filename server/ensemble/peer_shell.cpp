@@ -67,7 +67,8 @@ PeerShell::PeerShell(boost::asio::io_context& io, const Ensemble& ensemble, cons
           std::move(deliver),
           [this, ticket_keys](ServerId peer) {
               return links_ && links_->is_verified_member(peer) ? ticket_keys : nullptr;
-          }) {
+          }),
+      certificate_probes_(io, security.tls, [this](ServerId peer) { return messages_.takes_messages(peer); }) {
     links_.emplace(io, links_options(ensemble, security), *this);
     track_members(ensemble);
 }
@@ -82,10 +83,12 @@ void PeerShell::set_members(const Ensemble& ensemble, const std::optional<zab::C
 void PeerShell::track_members(const Ensemble& ensemble) {
     std::erase_if(heard_, [&](const auto& entry) { return !ensemble.servers.contains(entry.first); });
     for (const auto& [member, line] : ensemble.servers) heard_.try_emplace(member);
+    certificate_probes_.set_members(addresses_of(ensemble, {}));
 }
 
 void PeerShell::stop() {
     links_.reset();
+    certificate_probes_.stop();
     while (!snapshots_.empty()) drop_snapshot(snapshots_.begin()->first);
 }
 

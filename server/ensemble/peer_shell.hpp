@@ -7,6 +7,7 @@
 #include "net/peer_links.hpp"
 #include "server/config/config.hpp"
 #include "server/data/storage_shell.hpp"
+#include "server/ensemble/certificate_probes.hpp"
 #include "server/ensemble/member_messages.hpp"
 #include "server/ensemble/snapshot_reader.hpp"
 #include "server/feed/core_feed.hpp"
@@ -51,6 +52,7 @@ public:
     /// Recent errors in reaching other members, formatted as " (error; error)". Empty: there were none.
     [[nodiscard]] std::string obstacles() const;
     void add_stats(ServerStats& stats) const { stats.members_heard = heard_; }
+    void add_warnings(wire::HealthRecord& record) const { certificate_probes_.add_warnings(record); }
     void execute(const core::WrongPeer& output);
     void execute(const core::DialLeader& output);
     void execute(const core::CloseLink& output);
@@ -92,6 +94,7 @@ private:
     RateLimitedLog& log_;
     std::optional<net::PeerLinks> links_;  // empty after stop()
     MemberMessages messages_;
+    CertificateProbes certificate_probes_;
     MembersHeard heard_;  // has an entry for each member, and for no guest
     std::map<LinkId, Snapshot> snapshots_;
     LeaderThrottle throttle_;

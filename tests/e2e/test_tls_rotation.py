@@ -13,6 +13,7 @@ from admin import admin_server
 from certificates import Authority
 from ensemble import Ensemble
 from secured import context, secure_port, secure_session, secure_settings
+from status_judge import status
 from waiting import SECONDS, eventually
 
 HOSTS = ["localhost", harness.HOST]
@@ -88,6 +89,23 @@ def test_rotations_are_not_refused(certificates, tmp_path):
         for member in members:
             put(member.keys, renewed.pem)
         eventually(lambda: all(shows(member.for_members, renewed) for member in members))
+
+
+def test_status_names_a_member_that_missed_the_new_authority(certificates, tmp_path):
+    old, new = certificates.authority, Authority(tmp_path, "new")
+    ensemble = Ensemble(tmp_path, voters=2, sslQuorum="true")
+    for number, trusted in {1: [old.certificate, new.certificate], 2: [old.certificate]}.items():
+        ensemble[number].write_config(**{
+            "ssl.quorum.keyStore.location": put(tmp_path / f"keys{number}", certificates.server.pem),
+            "ssl.quorum.trustStore.location": put(tmp_path / f"trusted{number}", *trusted)})
+    with ensemble:
+        elections = ensemble[1].log_text().count("looking")
+        put(tmp_path / "keys1", new.issue("renewed", HOSTS).pem)
+        eventually(lambda: "server=2 refuses its quorum certificate" in status([ensemble[1]]).stdout, ensemble.logs)
+        eventually(lambda: "it refuses the quorum certificate of server=1" in ensemble[2].word("hlth"), ensemble.logs)
+        put(tmp_path / "trusted2", old.certificate, new.certificate)
+        eventually(lambda: "certificate" not in status([ensemble[1]]).stdout, ensemble.logs)
+        assert ensemble[1].log_text().count("looking") == elections
 
 
 def test_stores_with_which_no_client_gets_in_are_refused(certificates, tmp_path):
