@@ -56,7 +56,7 @@ struct PeerElection::Impl {
     class Incoming;
 
     Impl(asio::io_context& io_context, const PeerLinksOptions& mesh_options, KnownAddresses& known_addresses,
-         PeerEvents& mesh_events, std::function<void()> ask_for_turn, std::function<bool()> is_reachable);
+         PeerEvents& mesh_events, std::function<void()> ask_for_turn, Reachable is_reachable);
     ~Impl();
 
     void apply_options();
@@ -75,7 +75,7 @@ struct PeerElection::Impl {
     KnownAddresses& known;
     PeerEvents& events;
     const std::function<void()> schedule_turn;
-    const std::function<bool()> reachable;
+    const Reachable reachable;
     std::string hello;
     std::map<std::int64_t, std::unique_ptr<Peer>> peers;  // by server id; without this server
     std::map<std::int64_t, std::unique_ptr<Peer>> strangers;
@@ -228,7 +228,7 @@ void PeerElection::Impl::Incoming::on_bytes(std::string_view bytes) {
 void PeerElection::Impl::Peer::connect() {
     if (link_ || dial_ || pause_timer_.running() || (!next_message_ && !call_back_due_)) return;
     if (guest() && !std::exchange(call_back_due_, false)) return next_message_.reset();
-    if (!mesh_.reachable()) return connect_later();
+    if (!mesh_.reachable(call_back_due_)) return connect_later();
     dial_ = std::make_unique<PeerDial>(mesh_.io, mesh_.known, address_.election, mesh_.options.election_dial_timeout,
                                        mesh_.options.tls, [this](const DialOutcome& outcome) { on_dialled(outcome); });
     if (mesh_.logs_in()) dial_->log_in(mesh_.options, mesh_.hello);
@@ -384,7 +384,7 @@ void PeerElection::Impl::Peer::flush() {
 
 PeerElection::Impl::Impl(asio::io_context& io_context, const PeerLinksOptions& mesh_options,
                          KnownAddresses& known_addresses, PeerEvents& mesh_events, std::function<void()> ask_for_turn,
-                         std::function<bool()> is_reachable)
+                         Reachable is_reachable)
     : io(io_context),
       options(mesh_options),
       known(known_addresses),
@@ -490,7 +490,7 @@ void PeerElection::Impl::on_hello(Incoming& one, const wire::Hello& received, co
 }
 
 PeerElection::PeerElection(asio::io_context& io, const PeerLinksOptions& options, KnownAddresses& known,
-                           PeerEvents& events, std::function<void()> schedule_turn, std::function<bool()> reachable)
+                           PeerEvents& events, std::function<void()> schedule_turn, Reachable reachable)
     : impl_(std::make_unique<Impl>(io, options, known, events, std::move(schedule_turn), std::move(reachable))) {}
 
 PeerElection::~PeerElection() = default;

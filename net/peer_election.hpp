@@ -13,10 +13,13 @@ namespace zabd::net {
 
 class PeerElection {
 public:
+    /// `asked`: the peer has dialled this server, and waits to be dialled back.
+    using Reachable = std::function<bool(bool asked)>;
+
     /// `schedule_turn` requests a call to flush() soon. No peer is dialled until `reachable` returns true. All
     /// references must outlive this object.
     PeerElection(boost::asio::io_context& io, const PeerLinksOptions& options, KnownAddresses& known,
-                 PeerEvents& events, std::function<void()> schedule_turn, std::function<bool()> reachable);
+                 PeerEvents& events, std::function<void()> schedule_turn, Reachable reachable);
     ~PeerElection();
 
     /// Handles a connection that was accepted on the election port.

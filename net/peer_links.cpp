@@ -41,7 +41,8 @@ struct PeerLinks::Impl : std::enable_shared_from_this<Impl> {
           options(std::move(peer_options)),
           events(peer_events),
           election(
-              io, options, known, events, [this] { schedule_turn(); }, [this] { return listeners.reachable(); }),
+              io, options, known, events, [this] { schedule_turn(); },
+              [this](bool asked) { return listeners.reachable() || (asked && listeners.listens_at_former_address()); }),
           quorum(
               io, options, known, events, [this] { schedule_turn(); },
               [this] {

@@ -4,7 +4,9 @@
 #include "base/host_port.hpp"
 
 #include <algorithm>
+#include <cerrno>
 #include <set>
+#include <system_error>
 
 namespace zabd::net {
 namespace {
@@ -33,6 +35,9 @@ PeerListeners::PeerListeners(boost::asio::io_context& io, const PeerLinksOptions
 
 Result<void> PeerListeners::apply_options() {
     const auto bindings = bindings_in(options_);
+    for (const auto& [binding, socket] : sockets_)
+        if (binding.first == PeerPort::kElection && socket.listens()) former_ = binding.second;
+    former_listener_.reset();
     std::erase_if(sockets_, [&](const auto& entry) { return !bindings.contains(entry.first); });
     for (const auto& binding : bindings) sockets_.try_emplace(binding);
     open_missing();
@@ -56,11 +61,27 @@ void PeerListeners::open_missing() {
             socket.error = std::move(opened.error().where);
         }
     }
+    update_former_listener();
     if (std::ranges::all_of(sockets_, [](const auto& entry) { return entry.second.listens(); })) return;
     retry_.start(options_.redial_max, [this] {
         open_missing();
         warn_of_missing();
     });
+}
+
+void PeerListeners::update_former_listener() {
+    if (!former_) return;
+    const auto in_use = std::system_category().message(EADDRINUSE);  // perhaps by the former listener itself
+    for (const auto& [binding, socket] : sockets_) {
+        const auto& error = socket.listen_error();
+        if (binding.first == PeerPort::kElection && (socket.listens() || error.empty() || error.ends_with(in_use)))
+            return former_listener_.reset();
+    }
+    if (former_listener_) return;
+    auto opened = Listener::open_when_resolved(io_, former_->host, former_->port, -1, [this](const Accepted& accepted) {
+        on_accept_(PeerPort::kElection, accepted);
+    });
+    if (opened) former_listener_ = std::move(*opened);
 }
 
 void PeerListeners::warn_of_missing() {

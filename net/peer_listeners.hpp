@@ -3,6 +3,8 @@
 // - If there can be other servers, the election port and the quorum port must each be open on at least one address. Any
 //   other socket that cannot be opened, as when one network is down, only causes a warning.
 // - A failed bind is retried every PeerLinksOptions::redial_max.
+// - If a reconfiguration gives this server the host of another machine, the election port stays open at its former
+//   address. A server that replaces a dead one learns the dead one's line, and must be able to hear of its correction.
 //
 // Threads   Everything runs on the thread of the io_context.
 #pragma once
@@ -16,6 +18,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -35,6 +38,7 @@ public:
     Result<void> apply_options();
     /// Whether the required ports are open.
     [[nodiscard]] bool reachable() const { return !lacks(PeerPort::kElection) && !lacks(PeerPort::kQuorum); }
+    [[nodiscard]] bool listens_at_former_address() const { return former_listener_ != nullptr; }
     /// Why a required port is not open. Empty if all are open or being opened.
     [[nodiscard]] std::string listen_error() const;
 
@@ -49,6 +53,7 @@ private:
     };
 
     void open_missing();
+    void update_former_listener();
     void warn_of_missing();
     [[nodiscard]] bool lacks(PeerPort port) const;
 
@@ -57,6 +62,8 @@ private:
     PeerEvents& events_;
     OnAccept on_accept_;
     std::map<Binding, Socket> sockets_;
+    std::optional<wire::Endpoint> former_;  // where the election port was last open before a change
+    std::unique_ptr<Listener> former_listener_;
     Timer retry_;
 };
 

@@ -55,3 +55,11 @@ class NamedEnsemble(ChangingEnsemble):
     @staticmethod
     def host(number: int) -> str:
         return f"10.99.0.{number}"
+
+
+class OwnAddresses(ChangingEnsemble):
+    """As NamedEnsemble, but all members have the same lines."""
+
+    def _server_line(self, number: int, quorum_port: int, election_port: int, client_port: int) -> str:
+        ip("address", "replace", f"{NamedEnsemble.host(number)}/32", "dev", "lo")
+        return f"{NamedEnsemble.host(number)}:{quorum_port}:{election_port};{harness.HOST}:{client_port}"

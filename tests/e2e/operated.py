@@ -105,6 +105,10 @@ class Site(Ensemble):
         for number in numbers:
             self.type(number, block, values)
 
+    def change_address(self, number: int) -> None:
+        """Server lines that are written from now on have other ports for this member."""
+        self._ports[number].update({port: harness.free_port() for port in (2888, 3888)})
+
     def leader_last(self, *numbers: int) -> list[int]:
         leader = self.leader()
         return sorted(numbers, key=lambda number: number == leader)

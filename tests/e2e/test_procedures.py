@@ -144,6 +144,16 @@ def replace_a_server(site, replace):
     site.type(2, blocks(REMOVE)[-1])
 
 
+@procedure("operations.md#replace-a-dead-machine-under-its-id", keys=RECONFIG)
+def replace_a_dead_machine(site, reconfig, start):
+    site.type(2, "systemctl stop zabd\n")
+    site.await_all_in()
+    site.change_address(2)
+    site.type(1, reconfig, {"zk4": "zk2"})
+    prepare(site, 2)
+    site.type(2, start)
+
+
 @procedure(REMOVE, keys=RECONFIG, after=(1, 2), refusal="no quorum after.*not server.2. Start")
 def remove_a_server(site, remove, stop):
     site.type(1, remove)

@@ -8,7 +8,7 @@ import wire
 from changing import ChangingEnsemble, new_line
 from ensemble import FAST_DETECTION, Ensemble
 from mixed import ZABD
-from networks import NamedEnsemble, TwoNetworks, own_network
+from networks import NamedEnsemble, OwnAddresses, TwoNetworks, own_network
 from wire import Err, Mode, Op
 from writers import Writer, lost
 
@@ -77,6 +77,24 @@ def test_the_first_members_have_names_although_each_file_has_a_wildcard(tmp_path
         ensemble.launch(2)
         ensemble.await_converged()
         assert ensemble.config(2) == ensemble.config(3)
+
+
+@pytest.mark.parametrize("number", [1, 3])      # the larger id dials
+def test_a_member_with_the_address_of_another_machine_hears_of_the_correction(number, tmp_path):
+    with own_network(), OwnAddresses(tmp_path, THREE) as ensemble:
+        line = ensemble.lines()[number]
+        ensemble.await_files(number)
+        ensemble.kill(number)
+        ensemble.await_all_in()
+        ensemble.zabctl("reconfig", "--add", line.replace(NamedEnsemble.host(number), "10.99.0.9"))
+        ensemble.launch(number)
+        ensemble[number].await_in_log("cannot listen on 10.99.0.9")
+        ensemble.kill(*ensemble.others(number))
+        ensemble.launch(*ensemble.others(number))
+        ensemble.await_leader()
+        assert ensemble.mode(number) is None
+        ensemble.zabctl("reconfig", "--add", line)
+        ensemble.await_all_in()
 
 
 def test_files_that_are_overruled_give_a_warning(tmp_path):
