@@ -124,7 +124,7 @@ Result<std::filesystem::path> Generations::quarantine(Generation generation) con
         ZABD_TRY(files_->sync_directory(from.parent_path()));
     }
     // A missing log may come back with its disk. Then the mark keeps it from being removed.
-    const auto segments = ZABD_TRY(count_segments(*files_, target.log(generation)));
+    const auto segments = count_segments(*files_, target.log(generation)).value_or(0);
     if (segments != 0) (void)files_->remove(layout_.quarantine_mark(generation));  // if it stays, it moves nothing
     return target.home();
 }
