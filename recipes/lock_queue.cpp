@@ -153,7 +153,9 @@ asio::awaitable<void> contend_until_granted(Handle client, std::function<asio::a
             requeues = requeues || failure.code() == LockErrc::kContenderGone ||
                        failure.code() == Errc::kSessionExpired ||
                        (first_session != SessionId::kNone && client.session_id() != first_session);
-            if (!requeues || !is_retryable(failure.code())) throw;
+            // After a restore, a server answers pings, but holds creates of ephemerals for a while.
+            const bool held = failure.code() == Errc::kOperationTimeout && client.state() == State::kConnected;
+            if ((!requeues && !held) || !is_retryable(failure.code())) throw;
         }
         co_await pause_for(backoff.next());
         const auto [error] = co_await client.connected({}, as_value);

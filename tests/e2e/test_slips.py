@@ -1,5 +1,6 @@
 """An operator's slips give neither two leaders nor two holders of a lock."""
 
+import os
 import shutil
 
 import pytest
@@ -35,14 +36,14 @@ def test_five_voters_become_three_only_with_a_quorum_of_the_five(tmp_path):
         first, second, third, removed = ensemble.others(leader)
         for number in (first, second):
             restart_without(ensemble, number, leader, removed)
-        eventually(lambda: any("no quorum follows it" in ensemble[n].log_file.read_text() for n in (first, second)),
-                   ensemble.logs)
-        await_in_status(ensemble[first], "also needs a quorum of server.1 server.2 server.3 server.4 server.5")
+        ensemble[first].await_in_log("elected.*also needs a quorum of server.1 server.2 server.3 server.4 server.5")
+        await_in_status(ensemble[first], "If that quorum is gone for good, use zabd recover")
         create(ensemble[leader], "/paid")
         assert ensemble.mode(first) is None and ensemble.mode(second) is None
 
         restart_without(ensemble, third, leader, removed)
         ensemble.kill(leader, removed)
+        ensemble.voters = [first, second, third]
         ensemble.await_all_in()
         ensemble.kill(ensemble.await_leader())      # two of the three are enough from now on
         assert "/paid" in ensemble.tree(ensemble.await_leader())
@@ -95,10 +96,11 @@ def test_only_ephemerals_wait_after_a_recovery_even_across_a_restart(tmp_path):
             assert "/lock" not in tree_of(server)
             await_in_status(server, "locks and other ephemerals wait for 3")
     server.write_config(maxSessionTimeout=4000)
-    with server, wire.open_session(server) as link:
-        link.send(Op.CREATE, lock)
-        eventually(lambda: link.send(Op.PING, xid=-2) and link.receive_reply().xid != -2, lambda: "the create waits")
-        assert "/lock" in tree_of(server)
+    zabd("recover", "--yes", "--members", server.config_file)
+    with server:
+        job = run(os.environ["ZABCTL_BINARY"], "--server", server.address, "--timeout", "2s",
+                  "lock", "/lock", "--", "echo", "granted")
+        assert job.stdout == "granted\n"
 
 
 def test_a_standby_site_reports_that_the_first_site_has_returned(tmp_path):
