@@ -51,7 +51,7 @@ void Scene::set_up(const Setup& setup) {
     core.prepare.extended_types = true;
     core.log_overhead_bytes_max = storage::kRecordOverheadBytesMax;
     for (std::size_t n = 1; n <= setup.voters; ++n)
-        core.zab.config_text += fmt::format("server.{}=127.0.0.1:{}\n", n, 2888 + n);
+        core.zab.config_text += fmt::format("server.{}=127.0.0.1:{}:{}\n", n, 2888 + n, 3888 + n);
     core.zab.config_text += "version=0";
     options.store.member = true;
     if (setup.applies_late) core.zab.window_bytes_max = 0;
