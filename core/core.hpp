@@ -39,7 +39,7 @@ public:
     [[nodiscard]] bool has_work() const;
     [[nodiscard]] Inspector inspect() const { return Inspector(*impl_); }
 
-    /// An optional hint for the CPU cache: these frames with their length prefixes, or these records, will be the next inputs.
+    /// An optional hint for the CPU cache: these frames with their length prefixes, or these records, come next.
     void prefetch(std::string_view frames, std::span<const ConnectionId> senders = {}) const;
     void prefetch(std::span<const LogRecovered> records) const;
     /// O(n), for tests and the simulator.

@@ -79,7 +79,7 @@ public:
         if (outputs_.bytes.capacity() > kBytesReservedMax) outputs_.bytes.shrink_to_fit();
     }
 
-    /// Those of the batch so far; the next step may extend the last one. A caller that executes some early removes them.
+    /// Those of the batch so far; the next step may extend the last. A caller that executes some early removes them.
     [[nodiscard]] Outputs& outputs() { return outputs_; }
     /// What an output sends. Valid until the next input or advance().
     [[nodiscard]] std::string_view bytes_of(const auto& output) const {

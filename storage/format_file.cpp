@@ -96,7 +96,7 @@ Result<void> check_unused(Volume& files, const Layout& layout) {
 
 /// An earlier start may have created these directories, and ended before it synced them.
 Result<void> sync_ancestors(Volume& files, const Layout& side) {
-    // Those above the root may be closed to us, or on a file system that cannot sync. Then we have created nothing there.
+    // Those above the root may be closed to us, or on a file system that cannot sync. We created nothing there.
     for (auto path = side.root(); path.has_relative_path(); path = path.parent_path())
         (void)files.sync_directory(path.has_parent_path() ? path.parent_path() : ".");
     return files.sync_directory(side.root());

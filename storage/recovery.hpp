@@ -1,7 +1,7 @@
 // Reads the valid generation at a start, without threads: the state of the checkpoint, then the records of the log
 // after it. Then it removes the other generations.
 //
-// Rules     Everything is checked before a torn tail is cut. After an error the caller discards all that the visitor got.
+// Rules     Everything is checked before a torn tail is cut. After an error, discard all that the visitor got.
 // Invariant On success, the log's begin <= the checkpoint's zxid <= the log's end. Only later records are replayed.
 // Errors    ErrorKind::kCorrupt only with proof: the disk has answered, and what it holds is damaged or incomplete. The
 //           files are left as they are (repair.hpp). After any other error, the directory is as after a crash.

@@ -87,7 +87,7 @@ void add_members(HealthRecord& record, const zab::QuorumPeer& zab) {
         record.warnings.push_back(
             {wire::WarningKind::kHistory, "split brain: " + zab::server_name(*server) +
                                               " still serves the history that a restore or recovery has replaced. Stop "
-                                              "all servers of that ensemble"});
+                                              "the side that clients must not use"});
     for (const auto voter : membership.voters()) {
         if (!zab.could_not_lead(voter)) continue;
         record.warnings.push_back({wire::WarningKind::kPort,

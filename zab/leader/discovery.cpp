@@ -49,8 +49,8 @@ bool Discovery::enough(const Voters& voters) const {
            (voters.all == membership.voters() && !quorum_lost_data(voters));
 }
 
-/// They are new instead if we have no record from a leadership that had other voters: after a recovery or an import, and
-/// when a single server grows into an ensemble.
+/// Empty voters are taken for new ones unless our last record is from a leader that had other voters. That lets them
+/// join after a recovery or an import, and when a single server grows into an ensemble.
 bool Discovery::quorum_lost_data(const Voters& voters) const {
     const auto& state = replica_.hard_state();
     const auto writer =

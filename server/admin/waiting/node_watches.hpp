@@ -1,7 +1,7 @@
 // Passes the events of the core's shared watches (core/clients/shared_watches.hpp) to the requests that wait for them.
 //
 // Order     Subscribe, and then read the node with a query: every later change is reported. Earlier ones may be too.
-// Bounds    A node has one watch, however many requests subscribe. Events come from the core thread in batches, in which
+// Bounds    A node has one watch, however many subscribe. Events come from the core thread in batches, in which
 //           repeats coalesce. Beyond kBatchBytesMax, or kNodeEventsMax for one watch, they are reported as missed.
 // Threads   receive() is for the core thread, everything else for the admin thread.
 #pragma once
