@@ -267,8 +267,8 @@ class Kubernetes:
                                    "state": {"running": {}}, **container}]})
 
     def _published_names(self) -> dict[str, list[str]]:
-        names = {f"{one['metadata']['name']}.{one['metadata']['namespace']}.svc.cluster.local": [pods.CLUSTER_IP]
-                 for one in self.get("/api/v1/services")["items"] if one["spec"]["clusterIP"] != "None"}
+        names = {f"{one['metadata']['name']}.{one['metadata']['namespace']}.svc.cluster.local": pods.records_of(one)
+                 for one in self.get("/api/v1/services")["items"] if one["spec"].get("clusterIP") != "None"}
         for one in self.get("/apis/discovery.k8s.io/v1/endpointslices")["items"]:
             labels = one["metadata"]["labels"]
             service = f"{labels['kubernetes.io/service-name']}.{one['metadata']['namespace']}.svc.cluster.local"

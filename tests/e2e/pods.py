@@ -103,8 +103,15 @@ def mount_secret(folder: pathlib.Path, files: Mapping[str, bytes], mode: int, gr
     return folder
 
 
+def records_of(service: dict[str, Any]) -> list[str]:
+    """Of a Service that is not headless."""
+    spec = service["spec"]
+    return [f"{spec['externalName']}." if spec.get("type") == "ExternalName" else CLUSTER_IP]
+
+
 class Names:
-    """A name server for A records. Answers, also that there is no such name, are kept for `cache_seconds`."""
+    """A name server for A and CNAME records. Answers, also that there is no such name, are kept for `cache_seconds`.
+    A record that ends with a dot is an alias for a name without an address."""
 
     def __init__(self, cache_seconds: float) -> None:
         self.records: dict[str, list[str]] = {}
@@ -133,12 +140,15 @@ class Names:
             labels.append(question[at + 1:at + 1 + length].decode())
             at += 1 + length
         kind = struct.unpack_from(">H", question, at + 1)[0]
-        addresses = self._look_up(".".join(labels).lower())
-        wanted = addresses if kind == 1 else []
-        flags = 0x8580 if addresses else 0x8583       # 3: no such name
+        records = self._look_up(".".join(labels).lower())
+        aliases = [b"".join(bytes([len(label)]) + label.encode() for label in record.split("."))
+                   for record in records if record.endswith(".")]
+        addresses = [socket.inet_aton(record) for record in records if not record.endswith(".")]
+        wanted = {1: addresses, 5: aliases}.get(kind, [])
+        flags = 0x8580 if addresses or wanted else 0x8583       # 3: no such name
         answer = question[:2] + struct.pack(">HHHHH", flags, 1, len(wanted), 0, 0) + question[12:at + 5]
-        for address in wanted:
-            answer += struct.pack(">HHHIH", 0xc00c, 1, 1, int(self._cache_seconds), 4) + socket.inet_aton(address)
+        for data in wanted:
+            answer += struct.pack(">HHHIH", 0xc00c, kind, 1, int(self._cache_seconds), len(data)) + data
         return answer
 
     def _look_up(self, name: str) -> list[str]:

@@ -30,7 +30,7 @@ class StatefulSet:
         self.members = [self._member(number) for number in self.numbers]
         for (kind, service), manifest in self._manifests.items():
             if kind == "Service" and "clusterIP" not in manifest["spec"]:
-                network.names[f"{service}.{namespace}.svc.cluster.local"] = [pods.CLUSTER_IP]
+                network.names[f"{service}.{namespace}.svc.cluster.local"] = pods.records_of(manifest)
 
     def _member(self, number: int) -> Member:
         return Member(lambda: self.pods[number])
