@@ -97,20 +97,20 @@ spec:
       port: 7000
     - name: admin
       port: 8080
+
 ---
-# Source: zabd/templates/services.yaml
-# Its name tells the members how many voters are wanted. Nothing connects to it.
+# Source: zabd/templates/size.yaml
+# Tells the members through DNS how many voters are wanted. Nothing connects to it.
 apiVersion: v1
 kind: Service
 metadata:
-  name: zabd-size-3
+  name: zabd-size
   labels:
     app.kubernetes.io/name: zabd
     app.kubernetes.io/instance: "zabd"
 spec:
-  ports:
-    - name: discard
-      port: 9
+  type: ExternalName
+  externalName: 3.voters.invalid
 
 ---
 # Source: zabd/templates/statefulset.yaml
@@ -227,7 +227,44 @@ spec:
                   return 1
               }
               needed_of() { echo $(($1 > 2 ? $1 / 2 + 1 : $1 - 1)); }
+              query_alias() {
+                  local label query
+                  printf -v query '\\x%02x' $((RANDOM % 256)) $((RANDOM % 256)) 1 0 0 1 0 0 0 0 0 0
+                  for label in ${2//./ }; do printf -v query '%s\\x%02x%s' "$query" ${#label} "$label"; done
+                  {
+                      printf %b "$query\x00\x00\x05\x00\x01" | dd bs=512 iflag=fullblock >&3
+                      timeout 2 dd bs=512 count=1 <&3 | od -An -v -tx1 -w512
+                  } 3<>"/dev/udp/$1/53"
+              } 2>/dev/null
+              read_published_size() {
+                  local key server response ttl
+                  local found=' 00 05 00 01 (.. .. .. ..) .. .. 0[12] 3(.)( 3(.))? 06 76 6f 74 65 72 73' no_such_name='^( ..){3} .3'
+                  published=
+                  while read -r key server _; do
+                      [[ $key == nameserver ]] || continue
+                      response=$(query_alias "$server" "$RELEASE-size.$POD_NAMESPACE.svc${cluster_domain:-.cluster.local}")
+                      if [[ $response =~ $no_such_name ]]; then return 0; fi
+                      [[ $response =~ $found ]] || continue
+                      published=${BASH_REMATCH[2]}${BASH_REMATCH[4]} ttl=$((16#${BASH_REMATCH[1]// /}))
+                      cache_seconds=$((ttl > cache_seconds ? ttl : cache_seconds))
+                      return 0
+                  done </etc/resolv.conf
+                  return 1
+              }
+              earlier_sizes() {
+                  local count kind
+                  for count in {1..15}; do
+                      for kind; do
+                          if resolves "$RELEASE-$kind-$count.$POD_NAMESPACE.svc"; then echo "$count" && break; fi
+                      done
+                  done
+              }
+              read_size() {
+                  read_published_size && size=${published:-$(earlier_sizes size voters)} && [[ $size =~ ^[1-9][0-9]?$ ]]
+              }
+              fixed_size() { read_published_size && [[ -z $published ]] && earlier_sizes voters | tail -n 1; }
               readonly wanted_file=/data/wanted-members record=/data/zabd/members inherited=/data/inherited-members
+              readonly undeleted_port=2890
               is_observer() { ((FIRST_ID > 1)); }
               has_lines() { grep -qs '^server\.' "$@"; }
               server_lines() {
@@ -237,32 +274,45 @@ spec:
                       echo "server.$((number + 101))=$(observer $number):2888:3888:observer;2181"
                   done
               }
-              sizes() {
-                  local count kind
-                  resolves kubernetes.default.svc || return 0
-                  for count in {1..15}; do
-                      for kind; do
-                          if resolves "$RELEASE-$kind-$count.$POD_NAMESPACE.svc"; then echo "$count" && break; fi
-                      done
-                  done
+              announces() {
+                  timeout 2 bash -c 'exec 3<>"/dev/tcp/$0/$1" && { read -rt 0.1 <&3; (($? > 128)); }' "$@" 2>/dev/null
               }
-              wanted_sizes() { sizes size voters; }
+              announce_undeleted() {
+                  nc -dlk "$POD_NAME" $undeleted_port &>/dev/null &
+                  undeleted_announcer=$!
+              }
+              with_undeleted() {
+                  local other
+                  for other in $(recorded_voters | sort -rn); do
+                      if ((other >= $1)) && announces "$(voter "$other")" $undeleted_port; then echo $((other + 1)) && return; fi
+                  done
+                  echo "$1"
+              }
               wanted_members_key() { echo "zabd.wantedMembersFile=$wanted_file"; }
+              comparable() { sed -nE '/^$/q; s/(:participant)?;.*//p' | sort; }
+              propose() {
+                  local lines
+                  lines=$(server_lines $(seq 0 $(($1 - 1))))
+                  if [[ -e $record && $(comparable <<<"$lines") == "$(comparable <$record)" ]]; then
+                      rm -f $wanted_file
+                  else
+                      echo "$lines" >$wanted_file.new && mv $wanted_file.new $wanted_file
+                  fi
+              }
               write_wanted_members() {
-                  local size='' doubts=0
+                  local size voters before=0 doubts=0 cache_seconds=0 grown=$SECONDS shrunk=$SECONDS asked opposite
                   while sleep 1; do
-                      if [[ -n $size ]] && resolves "$RELEASE-size-$size.$POD_NAMESPACE.svc"; then continue; fi
-                      size=$(wanted_sizes)
-                      if [[ $size =~ ^[0-9]+$ ]] && server_lines $(seq 0 $((size - 1))) >$wanted_file.new; then
-                          mv $wanted_file.new $wanted_file
-                          doubts=0
-                      else
-                          if ((++doubts == 60)); then
-                              log warning "cannot scale: exactly one Service $RELEASE-size-N or $RELEASE-voters-N must be in DNS"
-                          fi
+                      voters=$(recorded_voters | wc -l) asked=$SECONDS
+                      if ((voters > before)); then grown=$SECONDS; elif ((voters < before)); then shrunk=$SECONDS; fi
+                      before=$voters
+                      if ! read_size; then
+                          if ((++doubts == 60)); then log warning "cannot scale: DNS has no size for the Service $RELEASE-size"; fi
                           rm -f $wanted_file
-                          size=
+                          continue
                       fi
+                      if ((size < voters)); then size=$(with_undeleted "$size"); fi
+                      doubts=0 opposite=$((size < voters ? grown : shrunk))
+                      if ((size == voters || asked > opposite + cache_seconds + 1)); then propose "$size"; else rm -f $wanted_file; fi
                   done
               }
               prepare_members() {
@@ -291,11 +341,11 @@ spec:
                   get "$host" 7000 /metrics | sed -n 's/^quorum_size //p' | grep -x '[1-9][0-9]*'
               }
               first_voters() {
-                  local count
+                  local count size
                   if has_joined; then recorded_voters && return; fi
                   if ! count=$(serving_size) || ((FIRST_ID + ORDINAL == 1 && count == 1)); then
-                      count=$(wanted_sizes | tail -n 1)
-                      [[ -n $count ]] || return
+                      read_size || return
+                      count=$size
                       while resolves "$(voter "$count")"; do ((++count)); done
                   fi
                   seq 0 $((count - 1))
@@ -317,20 +367,21 @@ spec:
                   if awaits_old_pods; then echo clientPortAddress=127.0.0.1; fi
               }
               readonly leaving_port=2889 dns_cache_seconds_max=60 observer_patience_seconds=45
-              must_stop() {
+              is_uninstalled() {
                   local members=$RELEASE-members.$POD_NAMESPACE.svc
-                  [[ -e /data/stop-now ]] || { ! resolves "$members" && resolves kubernetes.default.svc && ! resolves "$members"; }
+                  ! resolves "$members" && resolves kubernetes.default.svc && ! resolves "$members"
               }
+              is_paused() {
+                  local published
+                  read_published_size && [[ $published == 0 && $(with_undeleted 0) == 0 ]]
+              }
+              must_stop() { [[ -e /data/stop-now ]] || is_uninstalled || is_paused; }
               is_surplus() {
                   local size
-                  size=$(wanted_sizes | head -n 1)
-                  ! is_observer && [[ -n $size ]] && ((ORDINAL >= size))
+                  ! is_observer && read_size && ((ORDINAL >= size)) && ((ORDINAL >= $(with_undeleted "$size")))
               }
               is_irreplaceable() { has_joined && is_surplus && ! serving_voter >/dev/null; }
-              leaves() {
-                  timeout 2 bash -c 'exec 3<>"/dev/tcp/$0/$1" && { read -rt 0.1 <&3; (($? > 128)); }' "$1" "$leaving_port" \
-                      2>/dev/null
-              }
+              leaves() { announces "$1" $leaving_port; }
               stays() { ! leaves "$1" && serves "$1"; }
               others() {
                   local other host found=0
@@ -354,7 +405,7 @@ spec:
               voter_may_leave() {
                   local voters fixed
                   mapfile -t voters < <(recorded_voters)
-                  fixed=$(sizes voters | tail -n 1)
+                  fixed=$(fixed_size)
                   if is_surplus; then
                       awaited=" its removal from the ensemble"
                   elif [[ -n $fixed && ${voters[*]} != "$(seq -s ' ' 0 $((fixed - 1)))" ]]; then
@@ -432,12 +483,13 @@ spec:
                   stop_server
                   start_server
               }
-              deleted=
+              deleted='' undeleted_announcer=
               trap deleted=true TERM
               await "another pod to release the volume" volume_is_free
               rm -f /data/stop-now
               prepare_members
-              await "the Service $RELEASE-size-N to appear in DNS" read_lines
+              await "the Service $RELEASE-size to appear in DNS" read_lines
+              if [[ -z ${RETIRES:-} ]]; then announce_undeleted; fi
               write_wanted_members &
               start_server
               for ((round = 1; ; round++)); do
@@ -447,6 +499,7 @@ spec:
                   if ((round % 5 == 0)); then restart_if_lines_are_outdated; fi
                   pause
               done
+              kill "$undeleted_announcer" 2>/dev/null
               while await_turn "$server"; stop_server; must_return; do start_server; done
               [[ -n $deleted ]] || exit 0
               exit "$exit_code"
@@ -562,13 +615,18 @@ spec:
                       ((ORDINAL > 0)) && [[ ${addresses[ORDINAL - 1]:--} != - ]] && serves "${addresses[ORDINAL - 1]}"
                   }
                   awaits_revival() { [[ -n $REVIVED ]] && ! grep -qsx "$REVIVED" $served_file; }
-                  was_removed() {
-                      [[ -s /data/zabd/members ]] && ! grep -q "^server\.$((ORDINAL + 1))=.*:participant" /data/zabd/members
+                  lacks_vote() {
+                      grep -qs '^server\.' /data/zabd/members &&
+                          ! sed '/^$/q' /data/zabd/members | grep -q "^server\.$((ORDINAL + 1))=.*:participant"
                   }
                   if awaits_revival && has_had_leader "$POD_NAME"; then echo "$REVIVED" >$served_file; fi
                   if serves "$POD_NAME"; then
+                      if lacks_vote && ! awaits_old_pods; then
+                          echo "this member serves, but has no vote"
+                          exit 1
+                      fi
                       ! unguarded_is_next || (($(serving_others) >= $(needed_of "$VOTERS")))
-                  elif ((ORDINAL > 0)) && { awaits_revival || was_removed; }; then
+                  elif ((ORDINAL > 0)) && { awaits_revival || lacks_vote; }; then
                       ! serving_voter || awaits_old_pods
                   else
                       awaits_old_pods

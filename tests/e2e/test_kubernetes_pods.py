@@ -103,3 +103,21 @@ def test_copied_volumes_form_their_own_ensemble_in_another_namespace(network: Ne
         ensemble.await_ready(*ensemble.numbers)
         assert ensemble.pods[0].execute("zabctl", "create", "/before/own").returncode == 0, ensemble.logs()
     assert copy.pods[0].execute("zabctl", "config").stdout.count(".copy.svc") == 3
+
+
+def test_an_outdated_size_does_not_undo_a_newer_one(network: Network, tmp_path: pathlib.Path) -> None:
+    """A larger size waits until the DNS caches have expired. A smaller one waits for the deletion of the pods."""
+    def voters() -> int:
+        return ensemble.pods[0].execute("cat", "/data/zabd/members").stdout.split("\n\n")[0].count(":participant")
+    need("helm")
+    ensemble = StatefulSet(network, tmp_path, manifests=pods.manifests(render({"config": {"skipACL": "yes"}})))
+    ensemble.create(*ensemble.numbers)
+    ensemble.await_ready(*ensemble.numbers)
+    # As by a leader that has seen replicas=2 before all other pods.
+    removal = ensemble.pods[0].execute("zabctl", "members", "remove", "3")
+    assert removal.returncode == 0, removal
+    eventually(lambda: voters() == 2, ensemble.logs)
+    throughout(STALE_SECONDS - 2, lambda: voters() == 2, ensemble.logs)
+    eventually(lambda: voters() == 3, ensemble.logs)        # a fresh answer has confirmed it
+    network.names["zabd-size.default.svc.cluster.local"] = ["1.voters.invalid."]
+    throughout(STALE_SECONDS + 8, lambda: voters() == 3, ensemble.logs)

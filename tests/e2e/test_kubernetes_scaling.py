@@ -8,7 +8,8 @@ import pytest
 import harness
 import releases
 from chart_release import NEW, REPLICAS_MAX, WAITS, Release, earlier_chart, new_release
-from control_plane import Kubernetes, control_plane
+from control_plane import Kubernetes, control_plane, render
+from waiting import throughout
 
 pytestmark = [pytest.mark.full, pytest.mark.usefixtures("only_zabd")]
 
@@ -27,6 +28,11 @@ def release(cluster: Kubernetes) -> Iterator[Release]:
 @pytest.fixture(scope="module")
 def old_chart(cluster: Kubernetes, tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
     return earlier_chart(cluster, "0.4.0", tmp_path_factory.mktemp("0.4.0"), releases.program_of("0.4.0"))
+
+
+@pytest.fixture(scope="module")
+def chart_0_5_0(cluster: Kubernetes, tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
+    return earlier_chart(cluster, "0.5.0", tmp_path_factory.mktemp("0.5.0"), releases.program_of("0.5.0"))
 
 
 def first_members(release: Release) -> str:
@@ -164,6 +170,93 @@ def test_observers_come_and_go(release: Release) -> None:
         release.await_rollout()
         release.cluster.await_rollout(f"{release.name}-observer")
         release.await_that(lambda: release[0].execute("zabctl", "config").stdout.count(":observer") == count)
+
+
+def test_a_pod_without_a_vote_is_not_ready(release: Release) -> None:
+    release.start("replicas=1")
+    release.cluster.run("kubectl", "scale", "statefulset", release.name, "--replicas=2")
+    release.await_that(lambda: len(release.running()) == 2 and release[1].serves())
+    throughout(5, lambda: not release[1].ready, release.cluster.logs)       # two probes
+    release.scale(2)
+
+
+def test_a_pause_stops_all_members_and_keeps_their_data(release: Release) -> None:
+    old = release.start()
+    assert old[0].execute("zabctl", "create", "/kept", "yes").returncode == 0
+    release.upgrade("paused=true")
+    release.await_that(lambda: all(pod.gone for pod in old))
+    with pytest.raises(AssertionError, match="a paused release cannot restore"):
+        release.upgrade("paused=false,restore.command=fetch")
+    release.upgrade("paused=false")
+    release.await_size(3)
+    assert release[2].execute("zabctl", "get", "/kept").stdout == "yes\n"
+
+
+# --- failed upgrades ---
+
+
+def test_an_upgrade_that_timed_out_is_taken_back(release: Release) -> None:
+    release.start()
+    with release.nothing_lost():
+        for size in (1, 5):
+            with pytest.raises(AssertionError, match="UPGRADE FAILED"):
+                release.upgrade(f"replicas={size}", "--no-hooks", "--wait", "--timeout", "500ms")
+            release.await_size(size)
+            release.scale(3)
+
+
+def test_a_refused_upgrade_removes_no_voter(release: Release) -> None:
+    release.start()
+    before = first_members(release)
+    with pytest.raises(AssertionError, match="updates to statefulset spec"):
+        release.upgrade("replicas=1,storage.size=1Gi")
+    throughout(10, lambda: first_members(release) == before, release.cluster.logs)
+    release.cluster.run("kubectl", "delete", "pod", release[1].name)
+    release.await_size(3)
+    release.upgrade(NEW)
+    release.await_size(3)
+
+
+# --- from 0.5.0 ---
+
+
+def test_applied_manifests_scale_without_pruning(release: Release, chart_0_5_0: pathlib.Path,
+                                                 tmp_path: pathlib.Path) -> None:
+    def apply(text: str) -> None:
+        (tmp_path / "zabd.yaml").write_text(text)
+        release.cluster.run("kubectl", "apply", "--filename", tmp_path / "zabd.yaml")
+    apply(release.cluster.run("helm", "template", release.name, chart_0_5_0, "--set", "replicas=1,minReadySeconds=1"))
+    release.await_size(1)
+    apply(render({}, "--is-upgrade", "--show-only", "templates/check.yaml", release=release.name))
+    release.cluster.run("kubectl", "wait", f"pod/{release.name}-check", "--for=jsonpath={.status.phase}=Succeeded")
+    with release.nothing_lost():
+        for size in (1, 3, 2):
+            apply(render({"replicas": size, "minReadySeconds": 1}, release=release.name))
+            release.await_size(size)
+
+
+def test_a_release_of_0_5_0_shrinks_with_its_upgrade_and_rolls_back(release: Release,
+                                                                    chart_0_5_0: pathlib.Path) -> None:
+    release.start(chart=chart_0_5_0)
+    with pytest.raises(AssertionError, match="pods of an earlier chart cannot pause"):
+        release.upgrade("paused=true")
+    with release.nothing_lost():
+        release.scale(1)
+        release.cluster.run("helm", "rollback", release.name)
+        release.await_size(3)
+
+
+def test_an_upgrade_mends_what_a_failed_one_of_0_5_0_has_left(release: Release, chart_0_5_0: pathlib.Path) -> None:
+    release.start(chart=chart_0_5_0)
+    upgrade = ("helm", "upgrade", release.name, chart_0_5_0, "--reuse-values", "--no-hooks", "--set")
+    with pytest.raises(AssertionError, match="UPGRADE FAILED"):
+        release.cluster.run(*upgrade, "replicas=1", "--wait", "--timeout", "500ms")
+    release.await_size(1)
+    release.cluster.run(*upgrade, "replicas=3")
+    with release.nothing_lost():
+        release.scale(3)
+    release.scale(3)
+    assert "-size-" not in release.cluster.run("kubectl", "get", "services")
 
 
 # --- from 0.4.0 ---

@@ -191,7 +191,6 @@ def test_a_single_member_grows_although_clients_and_members_must_log_in(producti
     small.create(0)
     await_service(small)
     restoring(production, "growing", {"replicas": 2, "sasl": VALUES["sasl"]}).create(1)
-    del production.network.names["zabd-size-1.growing.svc.cluster.local"]
     small.pods[0].await_log("wanted members: added server.2")
 
 

@@ -1,6 +1,9 @@
 # Number of voting members: usually 3 or 5, at most 15. `helm upgrade` can change it to any other.
 replicas: 3
 
+# Stops all members, and keeps their volumes and membership. Resume with the same `replicas`.
+paused: false
+
 # Number of observers: additional members that serve clients but do not vote. Their ids begin at 101, and they have
 # the voters' resources, storage and secrets. A change restarts the voters one by one.
 observers: 0

@@ -6,27 +6,29 @@
 
 readonly leaving_port=2889 dns_cache_seconds_max=60 observer_patience_seconds=45
 
-must_stop() {
+is_uninstalled() {
     local members=$RELEASE-members.$POD_NAMESPACE.svc
-    [[ -e /data/stop-now ]] || { ! resolves "$members" && resolves kubernetes.default.svc && ! resolves "$members"; }
+    ! resolves "$members" && resolves kubernetes.default.svc && ! resolves "$members"
 }
+
+is_paused() {
+    local published
+    read_published_size && [[ $published == 0 && $(with_undeleted 0) == 0 ]]
+}
+
+must_stop() { [[ -e /data/stop-now ]] || is_uninstalled || is_paused; }
 
 # Whether no pod will replace this one.
 is_surplus() {
     local size
-    size=$(wanted_sizes | head -n 1)
-    ! is_observer && [[ -n $size ]] && ((ORDINAL >= size))
+    ! is_observer && read_size && ((ORDINAL >= size)) && ((ORDINAL >= $(with_undeleted "$size")))
 }
 
 # Such a pod may have the vote that the others lack, even if it has not learned of that vote yet.
 is_irreplaceable() { has_joined && is_surplus && ! serving_voter >/dev/null; }
 
-# Whether the member on this host has announced that it leaves. A proxy that accepts every connection closes it again.
-leaves() {
-    # shellcheck disable=SC2016  # the inner shell expands it
-    timeout 2 bash -c 'exec 3<>"/dev/tcp/$0/$1" && { read -rt 0.1 <&3; (($? > 128)); }' "$1" "$leaving_port" \
-        2>/dev/null
-}
+# Whether the member on this host has announced that it leaves.
+leaves() { announces "$1" $leaving_port; }
 
 stays() { ! leaves "$1" && serves "$1"; }
 
@@ -58,7 +60,7 @@ take_turn() {
 voter_may_leave() {
     local voters fixed
     mapfile -t voters < <(recorded_voters)
-    fixed=$(sizes voters | tail -n 1)
+    fixed=$(fixed_size)
     if is_surplus; then
         awaited=" its removal from the ensemble"
     elif [[ -n $fixed && ${voters[*]} != "$(seq -s ' ' 0 $((fixed - 1)))" ]]; then

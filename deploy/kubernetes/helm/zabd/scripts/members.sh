@@ -1,13 +1,17 @@
 #!/bin/bash
 # Which members the release wants, and which ones the ensemble has. Voters are given by their ordinals, one per line.
 #
-# `replicas` is not part of the pods' manifests, so scaling restarts nobody. It is in the name of a Service, because DNS
-# is the only source that needs no access to the API, and is still updated in a pod that is terminating. Each pod writes
-# the wanted lines into a file, and the leader's server changes the membership to match (zabd.wantedMembersFile).
+# Each pod writes the wanted lines into a file, and the leader's server changes the membership to match
+# (zabd.wantedMembersFile). A size has no version: `helm template` knows no revision, and a rollback brings back an old
+# one. So two rules keep an outdated size from undoing a newer one:
+#
+# - A running voter is removed only after Kubernetes has deleted its pod.
+# - A change is reversed only after all DNS answers from before it have expired.
 #
 # Variables: OBSERVERS, how many the release has. FIRST_ID, the id of the pod with ordinal 0.
 
 readonly wanted_file=/data/wanted-members record=/data/zabd/members inherited=/data/inherited-members
+readonly undeleted_port=2890
 
 is_observer() { ((FIRST_ID > 1)); }
 
@@ -23,39 +27,61 @@ server_lines() {
     done
 }
 
-# sizes KIND...: prints each N for which the Service RELEASE-KIND-N exists. Charts up to 0.4.0 have the kind `voters`.
-sizes() {
-    local count kind
-    resolves kubernetes.default.svc || return 0
-    for count in {1..15}; do
-        for kind; do
-            if resolves "$RELEASE-$kind-$count.$POD_NAMESPACE.svc"; then echo "$count" && break; fi
-        done
-    done
+# announces HOST PORT: whether the pod listens there. A proxy that accepts every connection closes it again.
+announces() {
+    # shellcheck disable=SC2016  # the inner shell expands it
+    timeout 2 bash -c 'exec 3<>"/dev/tcp/$0/$1" && { read -rt 0.1 <&3; (($? > 128)); }' "$@" 2>/dev/null
 }
 
-# Usually one number. While Helm replaces the Service, and until DNS has caught up, there may be two or none.
-wanted_sizes() { sizes size voters; }
+# Sets `undeleted_announcer` to the process that must end when this pod is deleted.
+announce_undeleted() {
+    nc -dlk "$POD_NAME" $undeleted_port &>/dev/null &
+    # shellcheck disable=SC2034  # for serve.sh
+    undeleted_announcer=$!
+}
+
+# with_undeleted SIZE: prints the size, raised to include each voter whose pod runs and is not deleted. An upgrade may
+# have changed the Service, and then failed to change the StatefulSet.
+with_undeleted() {
+    local other
+    for other in $(recorded_voters | sort -rn); do
+        if ((other >= $1)) && announces "$(voter "$other")" $undeleted_port; then echo $((other + 1)) && return; fi
+    done
+    echo "$1"
+}
 
 wanted_members_key() { echo "zabd.wantedMembersFile=$wanted_file"; }
 
+# Filters the first list of server lines down to ids, addresses and roles.
+comparable() { sed -nE '/^$/q; s/(:participant)?;.*//p' | sort; }
+
+# propose SIZE. Lines that are in force are withdrawn, so a new leader does not find them after a later change.
+propose() {
+    local lines
+    # shellcheck disable=SC2046  # splits on purpose
+    lines=$(server_lines $(seq 0 $(($1 - 1))))
+    if [[ -e $record && $(comparable <<<"$lines") == "$(comparable <$record)" ]]; then
+        rm -f $wanted_file
+    else
+        echo "$lines" >$wanted_file.new && mv $wanted_file.new $wanted_file
+    fi
+}
+
 # Keeps the file up to date, for ever. In doubt there is none, and so no change.
 write_wanted_members() {
-    local size='' doubts=0
+    local size voters before=0 doubts=0 cache_seconds=0 grown=$SECONDS shrunk=$SECONDS asked opposite
     while sleep 1; do
-        if [[ -n $size ]] && resolves "$RELEASE-size-$size.$POD_NAMESPACE.svc"; then continue; fi
-        size=$(wanted_sizes)
-        # shellcheck disable=SC2046  # splits on purpose
-        if [[ $size =~ ^[0-9]+$ ]] && server_lines $(seq 0 $((size - 1))) >$wanted_file.new; then
-            mv $wanted_file.new $wanted_file
-            doubts=0
-        else
-            if ((++doubts == 60)); then
-                log warning "cannot scale: exactly one Service $RELEASE-size-N or $RELEASE-voters-N must be in DNS"
-            fi
+        voters=$(recorded_voters | wc -l) asked=$SECONDS
+        if ((voters > before)); then grown=$SECONDS; elif ((voters < before)); then shrunk=$SECONDS; fi
+        before=$voters
+        if ! read_size; then
+            if ((++doubts == 60)); then log warning "cannot scale: DNS has no size for the Service $RELEASE-size"; fi
             rm -f $wanted_file
-            size=
+            continue
         fi
+        if ((size < voters)); then size=$(with_undeleted "$size"); fi
+        doubts=0 opposite=$((size < voters ? grown : shrunk))
+        if ((size == voters || asked > opposite + cache_seconds + 1)); then propose "$size"; else rm -f $wanted_file; fi
     done
 }
 
@@ -97,11 +123,11 @@ serving_size() {
 # The voters with which the server starts. If it is empty and finds no ensemble, they are all pods that exist or are
 # wanted. It founds a new ensemble only when each of them has reported that it is empty too.
 first_voters() {
-    local count
+    local count size
     if has_joined; then recorded_voters && return; fi
     if ! count=$(serving_size) || ((FIRST_ID + ORDINAL == 1 && count == 1)); then
-        count=$(wanted_sizes | tail -n 1)
-        [[ -n $count ]] || return
+        read_size || return
+        count=$size
         while resolves "$(voter "$count")"; do ((++count)); done
     fi
     seq 0 $((count - 1))

@@ -1,6 +1,6 @@
 #!/bin/bash
-# The voters' readiness probe. Usually it is just /readyz. But the controller replaces the next pod only while all pods
-# with higher ordinals are ready, so the probe must hold some rollouts back, and let others proceed.
+# The voters' readiness probe. Usually it asks for /readyz and a vote. But the controller replaces the next pod only
+# while all pods with higher ordinals are ready, so the probe must hold some rollouts back, and let others proceed.
 #
 # Variables: UNGUARDED, the addresses of the pods that stop at once when they are deleted, by ordinal, or "-".
 #            REVIVED, the release's revision if it found no quorum. VOTERS, the value of `replicas`.
@@ -25,17 +25,23 @@ unguarded_is_next() {
 
 awaits_revival() { [[ -n $REVIVED ]] && ! grep -qsx "$REVIVED" $served_file; }
 
-# A rollback may bring such a pod back, when the remaining voters cannot start with their values.
-was_removed() {
-    [[ -s /data/zabd/members ]] && ! grep -q "^server\.$((ORDINAL + 1))=.*:participant" /data/zabd/members
+# Whether the committed members, which end at an empty line, do not have this one as a voter.
+lacks_vote() {
+    grep -qs '^server\.' /data/zabd/members &&
+        ! sed '/^$/q' /data/zabd/members | grep -q "^server\.$((ORDINAL + 1))=.*:participant"
 }
 
 if awaits_revival && has_had_leader "$POD_NAME"; then echo "$REVIVED" >$served_file; fi
 if serves "$POD_NAME"; then
+    if lacks_vote && ! awaits_old_pods; then
+        echo "this member serves, but has no vote"
+        exit 1
+    fi
     # This member would stay and the next one would go, so the count is the same.
     ! unguarded_is_next || (($(serving_others) >= $(needed_of "$VOTERS")))
-elif ((ORDINAL > 0)) && { awaits_revival || was_removed; }; then
+elif ((ORDINAL > 0)) && { awaits_revival || lacks_vote; }; then
     # Too few pods are replaced yet to form a quorum. Without this, the controller would wait for them for ever.
+    # A rollback may bring back a removed member, when the remaining voters cannot start with their values.
     ! serving_voter || awaits_old_pods
 else
     awaits_old_pods

@@ -56,12 +56,13 @@ restart_if_lines_are_outdated() {
     start_server
 }
 
-deleted=
+deleted='' undeleted_announcer=
 trap deleted=true TERM
 await "another pod to release the volume" volume_is_free
 rm -f /data/stop-now
 prepare_members
-await "the Service $RELEASE-size-N to appear in DNS" read_lines
+await "the Service $RELEASE-size to appear in DNS" read_lines
+if [[ -z ${RETIRES:-} ]]; then announce_undeleted; fi
 write_wanted_members &
 start_server
 
@@ -73,6 +74,7 @@ for ((round = 1; ; round++)); do
     pause
 done
 
+kill "$undeleted_announcer" 2>/dev/null
 while await_turn "$server"; stop_server; must_return; do start_server; done
 [[ -n $deleted ]] || exit 0
 exit "$exit_code"

@@ -4,17 +4,22 @@
   revived    whether none of them serves
   fixed      how many voters the pods of a chart up to 0.4.0 list; 0 if there is no such pod
   unguarded  by ordinal, the address of each pod of chart 0.2.0, or "-"; empty if there is no such pod
+  readsNames whether there is a pod of chart 0.5.0, which reads the size from the name of a Service
+  paused     whether the release has the value `paused`
   restores   whether the StatefulSet has the value `restore`
 */}}
 {{- define "zabd.found" -}}
 {{- $set := dict }}
+{{- $size := dict }}
 {{- if .Release.IsUpgrade }}
 {{- $set = lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- $size = lookup "v1" "Service" .Release.Namespace (print .Release.Name "-size") }}
 {{- end }}
 {{- $voters := dig "spec" "replicas" 0 $set | int }}
 {{- $missing := list }}
 {{- $revived := gt $voters 0 }}
 {{- $fixed := 0 }}
+{{- $readsNames := false }}
 {{- $addresses := list }}
 {{- /* Also the pods beyond `replicas` that are still terminating. */}}
 {{- range $ordinal := until (empty $set | ternary 0 15) }}
@@ -22,6 +27,7 @@
 {{- $pod := lookup "v1" "Pod" $.Release.Namespace $name }}
 {{- $variables := dict }}
 {{- range dig "spec" "containers" list $pod }}
+{{- if contains "wanted_sizes()" (toString .command) }}{{ $readsNames = true }}{{ end }}
 {{- if eq .name "zabd" }}{{ range .env }}{{ $_ := set $variables .name .value }}{{ end }}{{ end }}
 {{- end }}
 {{- $fixed = max $fixed (regexFindAll ":3888;" (get $variables "ZOO_SERVERS") -1 | len) }}
@@ -39,5 +45,6 @@
 {{- if eq .name "restore" }}{{ $restores = true }}{{ end }}
 {{- end }}
 {{- dict "voters" $voters "missing" $missing "revived" $revived "fixed" $fixed "restores" $restores
+  "readsNames" $readsNames "paused" (dig "spec" "externalName" "" $size | hasPrefix "0.")
   "unguarded" (without $addresses "-" | empty | ternary "" (join " " $addresses)) | toJson }}
 {{- end }}

@@ -80,7 +80,7 @@ spec:
   containers:
     - name: zabd
       {{- include "zabd.image" . | nindent 6 }}
-      {{- include "zabd.command" (list . "members" "leaving" "serve") | nindent 6 }}
+      {{- include "zabd.command" (list . "size" "members" "leaving" "serve") | nindent 6 }}
       {{- include "zabd.serverVariables" . | nindent 6 }}
       {{- if $steers }}
         - name: UNGUARDED

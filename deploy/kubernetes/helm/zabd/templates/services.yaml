@@ -55,15 +55,3 @@ spec:
       port: 8080
 {{- end }}
 {{- end }}
----
-# Its name tells the members how many voters are wanted. Nothing connects to it.
-apiVersion: v1
-kind: Service
-metadata:
-  name: {{ .Release.Name }}-size-{{ .Values.replicas }}
-  labels:
-    {{- include "zabd.labels" . | nindent 4 }}
-spec:
-  ports:
-    - name: discard
-      port: 9

@@ -9,6 +9,12 @@
 {{- if and $found.unguarded (not $found.revived) (ne (int .Values.replicas) (int $found.voters)) }}
 {{- fail "replicas cannot change while pods of chart 0.2.0 run: upgrade with the same number first" }}
 {{- end }}
+{{- if and (include "zabd.restores" .) (or .Values.paused $found.paused) }}
+{{- fail "a paused release cannot restore: also set restore.done=true" }}
+{{- end }}
+{{- if and .Values.paused (or $found.readsNames $found.fixed $found.unguarded) }}
+{{- fail "pods of an earlier chart cannot pause: upgrade without paused=true first" }}
+{{- end }}
 {{- range $voter := .Values.observers | empty | ternary (list true) (list true false) }}
 {{- with $ }}
 {{- $labels := include ($voter | ternary "zabd.labels" "zabd.observerLabels") . }}
@@ -20,7 +26,7 @@ metadata:
   labels:
     {{- $labels | nindent 4 }}
 spec:
-  replicas: {{ $voter | ternary .Values.replicas .Values.observers }}
+  replicas: {{ if .Values.paused }}0{{ else }}{{ $voter | ternary .Values.replicas .Values.observers }}{{ end }}
   serviceName: {{ .Release.Name }}-{{ $voter | ternary "members" "observers" }}
   # Start all pods at once: a member is ready only when a quorum runs.
   podManagementPolicy: Parallel
