@@ -61,8 +61,16 @@ asio::awaitable<std::optional<OwnNode>> create_in_queue(Handle client, std::stri
         auto created = co_await create();
         own = owned(client, std::move(created));
     };
-    co_await enter_queue(client, std::move(parent), std::move(options), deadline, create_owned, await_deletion);
-    co_return own;
+    for (;;) {
+        try {
+            co_await enter_queue(client, parent, options, deadline, create_owned, await_deletion);
+            co_return own;
+        } catch (const system_error& failure) {
+            // After a restore, a server answers pings, but holds creates of ephemerals for a while.
+            const bool held = failure.code() == Errc::kOperationTimeout && client.state() == State::kConnected;
+            if (!held || Deadline::clock::now() >= deadline) throw;
+        }
+    }
 }
 
 }  // namespace
@@ -153,9 +161,7 @@ asio::awaitable<void> contend_until_granted(Handle client, std::function<asio::a
             requeues = requeues || failure.code() == LockErrc::kContenderGone ||
                        failure.code() == Errc::kSessionExpired ||
                        (first_session != SessionId::kNone && client.session_id() != first_session);
-            // After a restore, a server answers pings, but holds creates of ephemerals for a while.
-            const bool held = failure.code() == Errc::kOperationTimeout && client.state() == State::kConnected;
-            if ((!requeues && !held) || !is_retryable(failure.code())) throw;
+            if (!requeues || !is_retryable(failure.code())) throw;
         }
         co_await pause_for(backoff.next());
         const auto [error] = co_await client.connected({}, as_value);

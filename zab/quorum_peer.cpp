@@ -358,7 +358,7 @@ std::string QuorumPeer::Impl::why_not_serving() const {
         if (!list.membership.has_quorums_of(replica.members().committed().membership))
             why += " The server lines have changed, so a leader also needs a quorum of " +
                    voters_text(list.membership) +
-                   ". Restart more of them with the new lines, or undo the edit. If that quorum is gone for good, use "
+                   ". Undo the edit, or give the new lines to such a quorum. If that quorum is gone for good, use "
                    "zabd recover.";
     return why;
 }

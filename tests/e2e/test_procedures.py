@@ -432,7 +432,7 @@ def words(text):
 
 def run(one: Procedure, fault: Fault, directory: pathlib.Path) -> int:
     """Returns the number of steps."""
-    keys = {**one.keys, "maxSessionTimeout": 4000} if one.ends_sessions else one.keys
+    keys = dict(one.keys, maxSessionTimeout=4000) if one.ends_sessions else one.keys
     site = Site(directory, keys, 4000 if one.ends_sessions else 1000 * SECONDS, one.refusal)
     try:
         if one.before:

@@ -95,11 +95,16 @@ def test_only_ephemerals_wait_after_a_recovery_even_across_a_restart(tmp_path):
             create(server, path)
             assert "/lock" not in tree_of(server)
             await_in_status(server, "locks and other ephemerals wait for 3")
-    server.write_config(maxSessionTimeout=4000)
+
+
+@pytest.mark.parametrize("limit", [(), ("--wait", "5m")])
+def test_a_job_gets_its_lock_after_the_wait(tmp_path, limit):
+    with harness.zabd(tmp_path, maxSessionTimeout=5000) as server:
+        create(server, "/kept")
     zabd("recover", "--yes", "--members", server.config_file)
     with server:
         job = run(os.environ["ZABCTL_BINARY"], "--server", server.address, "--timeout", "2s",
-                  "lock", "/lock", "--", "echo", "granted")
+                  "lock", "/lock", *limit, "--", "echo", "granted")
         assert job.stdout == "granted\n"
 
 

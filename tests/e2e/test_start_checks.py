@@ -199,8 +199,8 @@ def test_a_mount_point_in_place_of_the_log_starts_no_repair(public: pathlib.Path
     log = server.data_dir / "zabd/log"
     disk = log.rename(public / "disk")
     log.mkdir(0o755)
-    for arguments, code in (([], 3), (["--check"], 3), (["recover", "--yes", "--members"], 2)):
-        assert f"{log}: cannot write" in run(*command, *arguments, server.config_file, code=code).stderr
+    for words, code in (("", 3), ("--check", 3), ("recover --yes --members", 2)):
+        assert f"{log}: cannot write" in run(*command, *words.split(), server.config_file, code=code).stderr
     disk.rename(log)
     with server:
         assert "/kept" in tree_of(server)

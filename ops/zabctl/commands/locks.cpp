@@ -219,7 +219,10 @@ class RunUnderLock : public Command {
         if (!wait_seconds_) co_return co_await recipe.acquire();
         const auto limit = client::Millis(static_cast<std::int64_t>(*wait_seconds_ * 1000));
         auto grant = co_await recipe.acquire_within(limit);
-        if (!grant) throw Failure(kTimeout, fmt::format("{} is held by another client; --wait expired", path_));
+        if (!grant)
+            throw Failure(
+                kTimeout,
+                fmt::format("{} is held by another client, or no server grants it yet; --wait expired", path_));
         co_return *std::move(grant);
     }
 
