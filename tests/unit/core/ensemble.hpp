@@ -30,7 +30,11 @@ public:
         std::set<ServerId> ids;
         for (Number n = 1; n <= voters; ++n) ids.insert(id_of(n));
         options.zab.membership = zab::Membership(ids);
-        options.zab.config_text = "server.1=one:2:3:participant\nversion=0";
+        options.zab.config_text.clear();
+        for (Number n = 1; n <= voters; ++n)
+            options.zab.config_text +=
+                "server." + std::to_string(n) + "=host" + std::to_string(n) + ":2:3:participant\n";
+        options.zab.config_text += "version=0";
         options.prepare.extended_types = true;
         for (Number n = 1; n <= voters; ++n) {
             options.zab.self = id_of(n);

@@ -246,7 +246,9 @@ TEST_CASE("every server tells the same configuration, outside of the digest", "[
     REQUIRE(ensemble.elect());
     for (const auto n : {1, 2, 3}) {
         const auto session = ensemble[n].connect();
-        CHECK(ensemble[n].data_of(session, "/zookeeper/config") == "server.1=one:2:3:participant\nversion=0");
+        CHECK(ensemble[n].data_of(session, "/zookeeper/config") ==
+              "server.1=host1:2:3:participant\nserver.2=host2:2:3:participant\nserver.3=host3:2:3:participant\nversion="
+              "0");
     }
     CHECK(ensemble.same_state());
 }
