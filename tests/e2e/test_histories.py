@@ -229,8 +229,11 @@ def test_a_restored_server_looks_back_along_its_own_line(tmp_path):
 
 
 def token_at(server):
+    """A token is a czxid. An ephemeral would wait after a restore, and give the clock time to raise the next epoch."""
     with session(server) as link:
-        return link.result(wire.Op.CREATE2, wire.create("/lock-", flags=wire.Mode.EPHEMERAL_SEQUENTIAL))[1].czxid
+        token = link.result(wire.Op.CREATE2, wire.create("/token"))[1].czxid
+        link.result(wire.Op.DELETE, wire.path_and_version("/token"))
+        return token
 
 
 @pytest.mark.parametrize("passed", ["", r"--zxid \S+ --epoch \d+", r"--zxid .* --history \w+"],

@@ -9,6 +9,7 @@ import pytest
 import harness
 import timings
 import wire
+from backups import zabd
 from ensemble import Ensemble
 from waiting import throughout
 from wire import Op
@@ -114,6 +115,7 @@ def test_a_member_with_a_history_that_comes_late_keeps_it_and_stays_out(make_ens
     ensemble.kill_all()
     ensemble.wipe(1)
     ensemble.wipe(2)
+    zabd("recover", "--yes", "--members", ensemble[3].config_file)
     ensemble.launch(3)
     ensemble.eventually(lambda: harness.listens(ensemble[3].pid, ensemble[3].port), "3 does not start")
     ensemble.launch(1, 2)
