@@ -61,13 +61,14 @@ asio::awaitable<std::optional<OwnNode>> create_in_queue(Handle client, std::stri
         auto created = co_await create();
         own = owned(client, std::move(created));
     };
-    for (;;) {
+    for (bool held = false;;) {
         try {
             co_await enter_queue(client, parent, options, deadline, create_owned, await_deletion);
             co_return own;
         } catch (const system_error& failure) {
-            // After a restore, a server answers pings, but holds creates of ephemerals for a while.
-            const bool held = failure.code() == Errc::kOperationTimeout && client.state() == State::kConnected;
+            // After a restore, a server answers pings, but holds creates of ephemerals for a while. A client that
+            // keeps sending does not ping, so it may be reconnecting at a later timeout.
+            held = failure.code() == Errc::kOperationTimeout && (held || client.state() == State::kConnected);
             if (!held || Deadline::clock::now() >= deadline) throw;
         }
     }
