@@ -30,9 +30,7 @@ std::string conflict_text(zab::MembersConflict conflict, const EnsembleLines& re
     if (conflict == zab::MembersConflict::kReconfigIgnored)
         return "the members have changed, and this configuration would go by others. Set reconfigEnabled=true and "
                "standaloneEnabled=false, and check myid";
-    std::string voters;
-    for (const auto voter : recorded.voters()) voters += " " + wire::server_key(voter);
-    return "these data belong to an ensemble with the voters" + voters +
+    return "these data belong to an ensemble with the voters " + zab::voters_text(zab::Membership(recorded.voters())) +
            ", and this configuration leaves out a quorum of them, so the history could fork. Put the server lines "
            "back: this file has them. Remove voters one at a time, or use zabd recover if they are lost";
 }

@@ -131,8 +131,8 @@ Result<void> HistoryChain::follow(const Reader& reader) const {
             outcome = opened ? reader.read(log, branch) : std::unexpected(opened.error());
             // Transactions before a corrupt frame have passed their checksums, so another file can continue from there.
             // An error at the end of a file is final, because the tree is then wrong.
-            const auto kind = outcome ? ErrorKind::kIo : outcome.error().code;
-            const bool passable = kind == ErrorKind::kIo || kind == ErrorKind::kBadBlock || kind == ErrorKind::kCorrupt;
+            const bool passable =
+                outcome || outcome.error().code == ErrorKind::kIo || storage::is_damage(outcome.error());
             if (!outcome && (!passable || reader.zxid() == log.zxid)) return outcome;
             server = log.server;
             if (reader.zxid() != at || reader.done()) break;
