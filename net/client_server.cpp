@@ -302,7 +302,7 @@ bool ClientServer::listens() const {
 
 std::string ClientServer::listen_error() const {
     for (const auto* listener : {connections_->listener.get(), connections_->secure_listener.get()})
-        if (listener != nullptr && !listener->listen_error().empty()) return listener->listen_error();
+        if (listener != nullptr && !listener->listen_error().where.empty()) return listener->listen_error().where;
     return {};
 }
 

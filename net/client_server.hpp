@@ -172,7 +172,7 @@ public:
     ~ClientServer();
 
     /// Binds and listens. `port` 0 selects a free port. An empty address means all interfaces, IPv4 and IPv6; a host
-    /// name is resolved. ErrorKind::kIo names the address and the cause.
+    /// name is resolved. An error names the address and the cause.
     Result<void> listen(const std::string& address, std::uint16_t port);
     /// The plain port, or else the secure one. 0: neither is open.
     [[nodiscard]] std::uint16_t port() const;

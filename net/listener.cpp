@@ -99,7 +99,7 @@ struct Listener::Impl : std::enable_shared_from_this<Impl> {
     void look_up() {
         lookup.start({address, kLookupTimeout}, [this](const dns::Answer& answer) {
             auto listening = listen_on(address, answer, port, backlog);
-            listen_error = listening ? std::string() : listening.error().where;
+            listen_error = listening ? Error() : listening.error();
             if (listening) return accept_from(std::move(*listening));
             retry.start(kLookupRetryDelay, [this] { look_up(); });
         });
@@ -156,7 +156,7 @@ struct Listener::Impl : std::enable_shared_from_this<Impl> {
     std::string address;
     std::uint16_t port = 0;
     int backlog = -1;
-    std::string listen_error;
+    Error listen_error;
     Descriptor spare = open_spare();
 };
 
@@ -206,7 +206,7 @@ ListeningSockets Listener::duplicate() const {
 
 bool Listener::listens() const { return !impl_->sockets.empty(); }
 
-const std::string& Listener::listen_error() const { return impl_->listen_error; }
+const Error& Listener::listen_error() const { return impl_->listen_error; }
 
 std::uint16_t Listener::port() const { return impl_->port; }
 

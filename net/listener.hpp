@@ -68,8 +68,8 @@ public:
     ~Listener();
 
     [[nodiscard]] bool listens() const;
-    /// Why the port is not open yet, with address and port. Empty if it is open or being opened.
-    [[nodiscard]] const std::string& listen_error() const;
+    /// Why the port is not open yet, with address and port. Its text is empty if the port is open or being opened.
+    [[nodiscard]] const Error& listen_error() const;
     [[nodiscard]] std::uint16_t port() const;
     /// Duplicates the descriptors. They keep the port open, and new connections wait in the backlog. Empty if no
     /// descriptor is left.

@@ -95,7 +95,7 @@ Result<ListeningSockets> listen_on(const std::string& host, std::uint16_t port, 
 Result<ListeningSockets> listen_on(const std::string& host, const dns::Answer& answer, std::uint16_t port,
                                    int backlog) {
     auto sockets = bind_host(host, answer, port);
-    if (!sockets) return failure(ErrorKind::kIo, sockets.error().error);
+    if (!sockets) return failure(sockets.error().in_use ? ErrorKind::kInUse : ErrorKind::kIo, sockets.error().error);
     for (const auto& socket : *sockets)
         if (!start_listening(socket, backlog))
             return failure(ErrorKind::kIo, cannot_listen(host, port, std::system_category().message(errno)));

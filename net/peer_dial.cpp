@@ -160,7 +160,9 @@ struct PeerDial::Impl : std::enable_shared_from_this<Impl> {
         if (done && made.tls) return log_in(made);
         ::close(made.descriptor);
         const auto why = handshake.error.empty() ? "the connection was closed" : printable(handshake.error);
-        finish({.socket = {}, .error = host_port_text(made.address, made.port) + ": TLS: " + why});
+        finish({.socket = {},
+                .error = host_port_text(made.address, made.port) + ": TLS: " + why,
+                .refused_certificate = handshake.refused_certificate});
     }
 
     void log_in(const Accepted& made) {

@@ -12,6 +12,7 @@
 
 #include "net/listener.hpp"
 #include "net/peer_links.hpp"
+#include "net/tls/refused_certificate.hpp"
 
 #include <chrono>
 #include <functional>
@@ -26,6 +27,7 @@ struct DialOutcome {
     Accepted socket;       // descriptor -1: no connection; otherwise the receiver owns the descriptor
     bool refused = false;  // connection refused: the host is up, but its server does not listen yet
     std::string error{};   // why there is no connection: names the address or the host name
+    tls::RefusedCertificate refused_certificate{};
 };
 
 /// The warning to report for an outcome without a connection.

@@ -161,7 +161,7 @@ public:
     PeerLinks(boost::asio::io_context& io, PeerLinksOptions options, PeerEvents& events);
     ~PeerLinks();
 
-    /// Opens the ports. ErrorKind::kIo names the address and the cause. It is no error if this server's host name does
+    /// Opens the ports. An error names the address and the cause. It is no error if this server's host name does
     /// not resolve to this machine yet. The server then listens as soon as it does, and dials no peer until then,
     /// because an unreachable server must not take part in an election.
     Result<void> listen();

@@ -4,9 +4,7 @@
 #include "base/host_port.hpp"
 
 #include <algorithm>
-#include <cerrno>
 #include <set>
-#include <system_error>
 
 namespace zabd::net {
 namespace {
@@ -44,7 +42,7 @@ Result<void> PeerListeners::apply_options() {
     for (const auto port : {PeerPort::kElection, PeerPort::kQuorum}) {
         const auto has_listener = [&](const auto& entry) { return entry.first.first == port && entry.second.listener; };
         if (lacks(port) && std::ranges::none_of(sockets_, has_listener))
-            return failure(ErrorKind::kIo, sockets_.lower_bound({port, {}})->second.error);
+            return std::unexpected(sockets_.lower_bound({port, {}})->second.error);
     }
     return {};
 }
@@ -58,7 +56,7 @@ void PeerListeners::open_missing() {
         if (opened) {
             socket.listener = std::move(*opened);
         } else {
-            socket.error = std::move(opened.error().where);
+            socket.error = std::move(opened.error());
         }
     }
     update_former_listener();
@@ -71,10 +69,10 @@ void PeerListeners::open_missing() {
 
 void PeerListeners::update_former_listener() {
     if (!former_) return;
-    const auto in_use = std::system_category().message(EADDRINUSE);  // perhaps by the former listener itself
     for (const auto& [binding, socket] : sockets_) {
         const auto& error = socket.listen_error();
-        if (binding.first == PeerPort::kElection && (socket.listens() || error.empty() || error.ends_with(in_use)))
+        const bool in_use = error.code == ErrorKind::kInUse;  // perhaps by the former listener itself
+        if (binding.first == PeerPort::kElection && (socket.listens() || error.where.empty() || in_use))
             return former_listener_.reset();
     }
     if (former_listener_) return;
@@ -86,12 +84,12 @@ void PeerListeners::update_former_listener() {
 
 void PeerListeners::warn_of_missing() {
     for (const auto& [binding, socket] : sockets_) {
-        if (socket.listen_error().empty() || !reachable()) continue;
+        if (socket.listen_error().where.empty() || !reachable()) continue;
         const auto* what = binding.first == PeerPort::kObservers ? "observerMasterPort: " : "";
         events_.on_peer_warning(
             {.kind = PeerWarning::Kind::kCannotListen,
              .about = host_port_text(binding.second.host, binding.second.port),
-             .text = what + socket.listen_error() + ". Continuing without this port, and retrying"});
+             .text = what + socket.listen_error().where + ". Continuing without this port, and retrying"});
     }
 }
 
@@ -103,7 +101,7 @@ bool PeerListeners::lacks(PeerPort port) const {
 
 std::string PeerListeners::listen_error() const {
     for (const auto& [binding, socket] : sockets_)
-        if (lacks(binding.first) && !socket.listen_error().empty()) return socket.listen_error();
+        if (lacks(binding.first) && !socket.listen_error().where.empty()) return socket.listen_error().where;
     return {};
 }
 

@@ -46,10 +46,10 @@ private:
     using Binding = std::pair<PeerPort, wire::Endpoint>;
     struct Socket {
         std::unique_ptr<Listener> listener;  // null: see `error`
-        std::string error;
+        Error error;
 
         [[nodiscard]] bool listens() const { return listener && listener->listens(); }
-        [[nodiscard]] const std::string& listen_error() const { return listener ? listener->listen_error() : error; }
+        [[nodiscard]] const Error& listen_error() const { return listener ? listener->listen_error() : error; }
     };
 
     void open_missing();

@@ -67,10 +67,9 @@ private:
         const auto directory = layout_.log(state().generation);
         const auto segments = ZABD_TRY(count_segments(files_, directory));
         if (segments != 0) return {};
-        return failure(
-            ErrorKind::kCorrupt,
-            directory.string() +
-                ": the log is lost: this server has a history, but there is no segment. Is its disk mounted?");
+        return failure(ErrorKind::kCorrupt, directory.string() +
+                                                ": the log is lost: this server has a history, but there is no "
+                                                "segment. Check that its disk is mounted");
     }
 
     /// These fields decide how records are applied. The generation is a part of the checkpoint's identity.

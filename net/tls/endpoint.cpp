@@ -113,7 +113,8 @@ void AsyncHandshake::advance() {
     using enum Stream::Progress;
     if (!done_) return;
     const auto progress = stream_->handshake();
-    if (progress == kFailed) return finish({.error = stream_->failure()});
+    if (progress == kFailed)
+        return finish({.error = stream_->failure(), .refused_certificate = stream_->refused_certificate()});
     if (progress == kDone) {
         stream_->use_descriptor(original_);
         return finish({.stream = std::move(stream_)});

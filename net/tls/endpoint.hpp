@@ -12,6 +12,7 @@
 
 #include "base/result.hpp"
 #include "net/tls/options.hpp"
+#include "net/tls/refused_certificate.hpp"
 #include "net/tls/self_test.hpp"
 
 #include <chrono>
@@ -30,6 +31,7 @@ struct Handshake {
     std::shared_ptr<Stream> stream{};  // null: it failed, or there was none
     std::string error{};               // why; empty also if the peer just closed the connection, as probes do
     bool plain = false;                // the peer does not use TLS, and may continue in plaintext
+    RefusedCertificate refused_certificate{};
 };
 
 struct HandshakeOptions {

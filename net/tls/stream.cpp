@@ -15,6 +15,19 @@
 namespace zabd::tls {
 namespace {
 
+bool is_certificate_alert(int alert) {
+    return alert >= SSL_AD_BAD_CERTIFICATE && alert <= SSL_AD_UNKNOWN_CA && alert != SSL_AD_ILLEGAL_PARAMETER;
+}
+
+/// By the error of this thread's last OpenSSL call.
+RefusedCertificate refusal_on(const SSL* connection) {
+    if (::SSL_get_verify_result(connection) != X509_V_OK) return RefusedCertificate::kTheirs;
+    const int alert = ERR_GET_REASON(::ERR_peek_error()) - SSL_AD_REASON_OFFSET;
+    // OpenSSL sends "decrypt error" if it trusts another CA of the same name.
+    return is_certificate_alert(alert) || alert == SSL_AD_DECRYPT_ERROR ? RefusedCertificate::kOurs
+                                                                        : RefusedCertificate::kNone;
+}
+
 /// The error of this thread's last OpenSSL call; empty if only the socket failed.
 std::string protocol_failure() {
     const auto code = ::ERR_peek_error();
@@ -23,7 +36,7 @@ std::string protocol_failure() {
     if (reason == SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE) return "the client presented no certificate";
     if (reason == SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED) return "the server requires a client certificate";
     const int alert = reason - SSL_AD_REASON_OFFSET;
-    if (alert >= SSL_AD_BAD_CERTIFICATE && alert <= SSL_AD_UNKNOWN_CA && alert != SSL_AD_ILLEGAL_PARAMETER)
+    if (is_certificate_alert(alert))
         return std::string("the other side refuses our certificate: ") + ::SSL_alert_desc_string_long(alert);
     return openssl_error();
 }
@@ -87,7 +100,9 @@ Stream::Progress Stream::check_peer() {
     }
     peer_subject_ = spellings_of_subject(certificate);
     failure_ = host_mismatch(std::exchange(hosts_, {}));
-    return failure_.empty() ? Progress::kDone : Progress::kFailed;
+    if (failure_.empty()) return Progress::kDone;
+    refused_certificate_ = RefusedCertificate::kTheirs;
+    return Progress::kFailed;
 }
 
 bool Stream::checks_host() const {
@@ -109,6 +124,7 @@ boost::system::error_code Stream::last_error() {
         case SSL_ERROR_ZERO_RETURN: return boost::asio::error::eof;
         default: break;
     }
+    if (refused_certificate_ == RefusedCertificate::kNone) refused_certificate_ = refusal_on(connection_.get());
     if (failure_.empty()) failure_ = protocol_failure();
     return boost::asio::error::connection_reset;
 }

@@ -3,6 +3,8 @@
 // Threads   Not thread-safe, but a stream may move between threads.
 #pragma once
 
+#include "net/tls/refused_certificate.hpp"
+
 #include <boost/system/error_code.hpp>
 
 #include <chrono>
@@ -36,6 +38,7 @@ public:
     void use_descriptor(int socket);
     /// Why the handshake or the last call failed. Empty: the peer just closed the connection.
     [[nodiscard]] const std::string& failure() const { return failure_; }
+    [[nodiscard]] RefusedCertificate refused_certificate() const { return refused_certificate_; }
 
     /// Reads until the buffer is full or no input is left. Errors are those of a socket: would_block, eof.
     std::size_t read_some(std::span<char> buffer, boost::system::error_code& error);
@@ -66,6 +69,7 @@ private:
     std::unique_ptr<ssl_st, Free> connection_;
     std::vector<std::string> hosts_;  // empty: no hostname verification
     std::string failure_;
+    RefusedCertificate refused_certificate_ = RefusedCertificate::kNone;
     std::vector<std::string> peer_subject_;
     std::chrono::steady_clock::time_point ticket_due_ = std::chrono::steady_clock::time_point::max();
     bool more_ = true;  // the handshake may have read beyond its own end

@@ -20,13 +20,12 @@ constexpr std::chrono::seconds kCertificateProbeTimeout{5};
 
 }  // namespace
 
-std::string certificate_probe_warning(ServerId peer, std::string_view error) {
+std::string certificate_probe_warning(ServerId peer, tls::RefusedCertificate refused) {
     const auto name = zab::server_name(peer);
-    if (error.contains("TLS: the certificate "))
+    if (refused == tls::RefusedCertificate::kTheirs)
         return "it refuses the quorum certificate of " + name +
                ", so the next election may fail. See its log, and correct its trust store or that certificate";
-    // OpenSSL sends the second alert if it trusts another CA of the same name.
-    if (error.contains("refuses our certificate") || error.contains("alert decrypt error"))
+    if (refused == tls::RefusedCertificate::kOurs)
         return name + " refuses its quorum certificate, so the next election may fail. Check the trust store of " +
                name;
     return {};
@@ -42,7 +41,7 @@ public:
 
 private:
     void on_dialled(const net::DialOutcome& outcome) {
-        if (outcome.socket.descriptor < 0) return owner_.on_result(peer_, outcome.error);
+        if (outcome.socket.descriptor < 0) return owner_.on_result(peer_, outcome.refused_certificate, outcome.error);
         stream_ = outcome.socket.tls;
         ::shutdown(outcome.socket.descriptor, SHUT_WR);
         socket_.emplace(owner_.io_, outcome.socket, *this);
@@ -50,7 +49,7 @@ private:
     void on_bytes(std::string_view) override {}
     void on_writable() override {}
     void on_lost() override {
-        owner_.on_result(peer_, printable(stream_->failure()));
+        owner_.on_result(peer_, stream_->refused_certificate(), printable(stream_->failure()));
         socket_.reset();
     }
 
@@ -89,8 +88,8 @@ void CertificateProbes::begin_round() {
     timer_.start(kCertificateProbeInterval, [this] { begin_round(); });
 }
 
-void CertificateProbes::on_result(ServerId peer, const std::string& error) {
-    const auto warning = certificate_probe_warning(peer, error);
+void CertificateProbes::on_result(ServerId peer, tls::RefusedCertificate refused, const std::string& error) {
+    const auto warning = certificate_probe_warning(peer, refused);
     if (std::exchange(warnings_[peer], warning) != warning && !warning.empty())
         log_warning("a new connection to {} would fail: {}", zab::server_name(peer), error);
 }

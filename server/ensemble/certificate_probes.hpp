@@ -15,13 +15,12 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <string_view>
 #include <vector>
 
 namespace zabd::server {
 
-/// The health warning for a probe that ended with `error`. Empty: the error is not about certificates.
-[[nodiscard]] std::string certificate_probe_warning(ServerId peer, std::string_view error);
+/// The health warning for the outcome of a probe. Empty: no certificate was refused.
+[[nodiscard]] std::string certificate_probe_warning(ServerId peer, tls::RefusedCertificate refused);
 
 class CertificateProbes {
 public:
@@ -40,7 +39,7 @@ private:
     class Probe;
 
     void begin_round();
-    void on_result(ServerId peer, const std::string& error);
+    void on_result(ServerId peer, tls::RefusedCertificate refused, const std::string& error);
 
     boost::asio::io_context& io_;
     const net::PeerTls tls_;

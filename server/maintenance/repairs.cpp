@@ -51,8 +51,7 @@ std::optional<storage::IntactHistory> history_in_memory(const core::Core& core, 
 void Repairs::note(zab::Fault fault, std::string why) {
     if (fault_) return;
     fault_ = fault;
-    why_ = std::move(why);
-    if (!why_.ends_with('?')) why_ += '.';
+    why_ = std::move(why) + '.';
 }
 
 void Repairs::note(const core::DistrustData& verdict, bool fits_twice) {

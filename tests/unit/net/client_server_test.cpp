@@ -465,7 +465,7 @@ TEST_CASE("an address that cannot be listened on is told", "[net]") {
     ClientServer second{loop.io, {}, loop.recorder};
     const auto taken = second.listen("127.0.0.1", loop.server.port());
     REQUIRE_FALSE(taken);
-    CHECK(taken.error().code == ErrorKind::kIo);
+    CHECK(taken.error().code == ErrorKind::kInUse);
     CHECK(taken.error().where ==
           "cannot listen on 127.0.0.1:" + std::to_string(loop.server.port()) + ": Address already in use");
     CHECK_FALSE(second.listen(std::string(70, 'x'), 0));  // too long for a name server to be asked

@@ -65,14 +65,14 @@ TEST_CASE("a name that does not resolve is an error, or is waited for", "[net][l
     CHECK_THAT(refused.error().where, Catch::Matchers::StartsWith("cannot listen on " + name + ":2181: "));
     const auto waits = Listener::open_when_resolved(io, name, 2181, 16, [](const Accepted&) {});
     REQUIRE(waits);
-    REQUIRE(run_until(io, [&] { return !(*waits)->listen_error().empty(); }));
-    CHECK((*waits)->listen_error() == refused.error().where);
+    REQUIRE(run_until(io, [&] { return !(*waits)->listen_error().where.empty(); }));
+    CHECK((*waits)->listen_error().where == refused.error().where);
     CHECK_FALSE((*waits)->listens());
     CHECK((*waits)->port() == 2181);
     const auto listens = Listener::open_when_resolved(io, "localhost", 0, 16, [](const Accepted&) {});
     REQUIRE(listens);
     REQUIRE(run_until(io, [&] { return (*listens)->listens(); }));
-    CHECK((*listens)->listen_error().empty());
+    CHECK((*listens)->listen_error().where.empty());
     CHECK((*listens)->port() != 0);
 }
 

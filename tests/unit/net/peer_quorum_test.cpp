@@ -319,5 +319,5 @@ TEST_CASE("a port in use is told", "[net][peers]") {
     PeerLinks links{mesh.io, options, heard};
     const auto outcome = links.listen();
     REQUIRE_FALSE(outcome);
-    CHECK(outcome.error().code == ErrorKind::kIo);
+    CHECK(outcome.error().code == ErrorKind::kInUse);
 }
