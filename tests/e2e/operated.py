@@ -3,10 +3,12 @@
 A machine is a directory. In each command, the manual's paths, hosts and ports become those of the machine. This file
 plays systemd, and bash runs all other commands. tests/install/test_production.py has real systemd, but no faults.
 
-A *step* is a call of systemctl, a wait, or the commands between two of these.
+A *step* is a call of systemctl, a wait, or the commands between two of these. An omission is finer: it leaves out
+one *command*, a file, or an instruction in the prose.
 """
 
 import base64
+import collections
 import contextlib
 import dataclasses
 import hashlib
@@ -15,6 +17,7 @@ import pathlib
 import re
 import signal
 import subprocess
+import textwrap
 from collections.abc import Iterable, Mapping
 
 import harness
@@ -31,6 +34,7 @@ DOWN = 2            # the member that is down, if one is
 SUPER_USER = "root:root_passwd"
 STATUS = r"zabctl status(?: --wait)?|zabd --status \S+"
 OWN_STEP = re.compile(rf"^(systemctl .*|{STATUS})(?: +#.*)?\n", re.MULTILINE)
+COMMAND = re.compile(r"if (?s:.*?)\nfi|.*<<'END'(?s:.*?)\nEND|(?:.*\\\n)*.+")
 NEEDS_SERVICE = re.compile(r"^zabctl (?!--config)|/api/|/commands/snapshot", re.MULTILINE)
 NEEDS_ROOT = re.compile(r"runuser -u zabd -- | --owner=zabd|mountpoint \S+ && ")
 
@@ -39,11 +43,13 @@ NEEDS_ROOT = re.compile(r"runuser -u zabd -- | --owner=zabd|mountpoint \S+ && ")
 class Fault:
     """down    member DOWN is down from the start. The operator carries on, and does its steps once it is back
     kills   "own" (the server on the step's machine), "leader" or "all". Each starts again, as under systemd
-    step    the only step after which they are killed; None: after every step
+    omits   the command that the operator leaves out, as in Site.commands. omissions.py judges the outcome
+    step    the only step after which they are killed, or the only use of the command that is left out; None: every one
     """
 
     down: bool = False
     kills: str = ""
+    omits: str = ""
     step: int | None = None
 
 
@@ -54,6 +60,8 @@ class Site(Ensemble):
         super().__init__(directory, voters=4, config=MEDIUM_SILENCE)
         self.ledger = Ledger(list(self.members.values()), timeout_ms)
         self.steps = 0
+        self.commands: collections.Counter[str] = collections.Counter()     # how often each was due
+        self.omitted = False
         self.typed: set[str] = set()
         self.printed = ""
         self._keys, self._refusal = keys, refusal
@@ -88,13 +96,15 @@ class Site(Ensemble):
     def type(self, number: int, block: str, values: Mapping[str, str] | None = None, answer: str = "") -> str:
         """Returns what the commands print. They must succeed, unless the answer to their question is no."""
         self.typed.add(block)
-        block = filled(block, values or {})
+        block = filled(COMMAND.sub(self._unless_omitted, block), values or {})
         if number == DOWN and self._postponed is not None:
             self._postponed.append((block, answer))
             return ""
         before = len(self.printed)
         for step in filter(None, OWN_STEP.split(block)):
             print(f"zk{number}# {step.strip()}")
+            if all(line.startswith("#") for line in step.splitlines()):
+                continue
             self._do(number, step, answer)
             self.steps += 1
             if self._fault.kills and self._fault.step in (None, self.steps):
@@ -104,6 +114,17 @@ class Site(Ensemble):
     def each(self, numbers: Iterable[int], block: str, values: Mapping[str, str] | None = None) -> None:
         for number in numbers:
             self.type(number, block, values)
+
+    def does(self, command: str) -> bool:
+        """False if the operator leaves the command out this time."""
+        self.commands[command] += 1
+        omits = command == self._fault.omits and self._fault.step in (None, self.commands[command])
+        self.omitted |= omits
+        return not omits
+
+    def expect(self, condition: object, what: str = "") -> None:
+        """Asserts a result that depends on earlier commands."""
+        assert condition, what
 
     def change_address(self, number: int) -> None:
         """Server lines that are written from now on have other ports for this member."""
@@ -130,6 +151,7 @@ class Site(Ensemble):
     def begin(self, fault: Fault) -> None:
         """The preparations are over."""
         self._fault, self.steps = fault, 0
+        self.commands.clear()
         self._skip_logs(*self.members)
         self.ledger.start()
         if self.awake():
@@ -152,7 +174,8 @@ class Site(Ensemble):
                 link.result(Op.SYNC, wire.sync("/"))
 
     def keep_later_writes(self) -> None:
-        self._given_up = slice(self._given_up.start, len(self.ledger.entries))
+        """Only the first call counts."""
+        self._given_up = slice(self._given_up.start, self._given_up.stop or len(self.ledger.entries))
 
     def finish(self, members: Iterable[int]) -> dict[str, object]:
         """Checks that these members are one ensemble with the whole ledger. Returns its tree."""
@@ -170,6 +193,10 @@ class Site(Ensemble):
 
     # --- inside ---
 
+    def _unless_omitted(self, command: re.Match[str]) -> str:
+        name = re.split(r" +#| \\|\n", command[0])[0]
+        return command[0] if self.does(name) else textwrap.indent(command[0], "# left out: ")
+
     def _do(self, number: int, step: str, answer: str) -> None:
         if step.startswith("systemctl"):
             self._systemctl(number, step.removeprefix("systemctl ").removesuffix(" zabd"))
@@ -182,7 +209,7 @@ class Site(Ensemble):
             if code != 0 and self._heed_refusal(printed):
                 self.await_service()
                 code, printed = self._shell(number, step, answer)
-            assert code == (1 if answer == "no" else 0), printed
+            self.expect(code == (1 if answer == "no" else 0), printed)
 
     def _systemctl(self, number: int, verb: str) -> None:
         stops, starts = verb in ("stop", "restart", "disable --now"), verb in ("start", "restart", "enable --now")
@@ -199,8 +226,9 @@ class Site(Ensemble):
     def _start(self, *numbers: int) -> None:
         self._skip_logs(*numbers)
         self.launch(*numbers)
-        self.eventually(lambda: all(n in self.awake() and harness.listens(self[n].pid, self._ports[n][8080])
+        self.eventually(lambda: all(n not in self.awake() or harness.listens(self[n].pid, self._ports[n][8080])
                                     for n in numbers), "not started")
+        self.expect(set(numbers) <= set(self.awake()), "systemctl start fails")
 
     def _shell(self, number: int, commands: str, answer: str = "") -> tuple[int, str]:
         """On a terminal, because some commands ask only there."""
@@ -234,7 +262,7 @@ class Site(Ensemble):
             return bool(self.mode(number)) and self._shell(number, command)[0] == 0
 
         self.eventually(content, f"{command} fails on {number}")
-        self.ledger.await_progress()
+        self.eventually(self.ledger.progress(), "the ledger does not grow")
 
     def _skip_logs(self, *numbers: int) -> None:
         self._log_read.update({n: len(self[n].log_text()) for n in numbers})

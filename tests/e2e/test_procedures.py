@@ -2,9 +2,11 @@
 
 Meanwhile clients hold locks and write a ledger. Every run must end with one ensemble, no lost write, and never two
 holders. A procedure may refuse while a member is down, if it names the remedy, and must then succeed after it.
+Each procedure also runs with each of its commands left out, and must then be safe (omissions.py).
 By default a sample runs. `--stride 1` runs all cases.
 """
 
+import contextlib
 import dataclasses
 import os
 import pathlib
@@ -19,6 +21,7 @@ import harness
 import status_judge
 from backups import create, flip, zabd
 from manual import block, blocks, sections
+from omissions import CarelessSite, Stopped, unknowable
 from operated import Fault, Site
 from waiting import SECONDS
 
@@ -41,10 +44,14 @@ NAMES_THE_MEMBER = r"no leader yet: not heard: server=2.*Start the voters"
 
 # --- Where a procedure begins -----------------------------------------------------------------------------------------
 
+def standalone_cfg(site, number):
+    return f"dataDir=/var/lib/zabd\nclientPortAddress={site[number].host}\nclientPort={site[number].port}\n"
+
+
 def prepare(site, number):
     give_id, zoo_cfg, _ = blocks(BOOTSTRAP)
     site.type(number, give_id, {"echo 1": f"echo {number}"})
-    site.configure(number, zoo_cfg)
+    site.configure(number, zoo_cfg if site.does("replace zoo.cfg") else standalone_cfg(site, number))
 
 
 def three_members(site, numbers=THREE):
@@ -59,7 +66,7 @@ def sole_voter(site):
 
 
 def standalone(site):
-    site.configure(1, f"dataDir=/var/lib/zabd\nclientPortAddress={site[1].host}\nclientPort={site[1].port}\n")
+    site.configure(1, standalone_cfg(site, 1))
     site.type(1, "systemctl start zabd\n")
 
 
@@ -101,12 +108,12 @@ def bootstrap(site, *_):
 def change_a_setting(site, commands):
     site.each(site.leader_last(*THREE), commands)
     site.await_service()
-    assert all("maxSessionTimeout=120000" in site[number].word("conf") for number in site.awake())
+    site.expect(all("maxSessionTimeout=120000" in site[number].word("conf") for number in site.awake()))
 
 
 @procedure("operations.md#logging-and-the-log-level")
 def change_the_log_level(site, commands):
-    assert "debug" in site.type(1, commands)
+    site.expect("debug" in site.type(1, commands))
 
 
 @procedure("operations.md#rolling-restart")
@@ -120,7 +127,7 @@ def rolling_restart(site, restart, step_down):
 @procedure("operations.md#hot-restart")
 def hot_restart(site, commands):
     site.each(THREE, commands)
-    site[1].await_in_log("took over")
+    site.eventually(lambda: "took over" in site[1].log_text(), "no hot restart")
 
 
 @procedure(ADD, keys=RECONFIG, after=FOUR)
@@ -177,7 +184,7 @@ def remove_a_voter(site, stop, restart):
 def grow_to_three(site, add_own_line, add_other_lines):
     site.type(1, add_own_line)
     three_members(site, (2,))
-    if 2 in site.awake():
+    if 2 in site.awake() and site.does("wait until zk2 has heard zk1"):
         site.eventually(lambda: "there are data at server=1" in status_judge.status([site[2]]).stdout, "not heard")
     three_members(site, (3,))
     time.sleep(6)       # a slow operator: longer than empty servers wait for a silent one
@@ -186,8 +193,9 @@ def grow_to_three(site, add_own_line, add_other_lines):
 
 @procedure("operations.md#change-several-voters-at-once", keys=ENSEMBLE_OF_ONE, after=(1,))
 def change_several_voters(site, compare, stop, start):
-    site.ledger.stop()
-    site.await_converged(node_by_node=False)
+    if site.does("stop the clients"):
+        site.ledger.stop()
+        site.await_converged(node_by_node=False)
     site.type(1, compare)
     site.each(THREE, stop)
     site.type(1, start)
@@ -197,7 +205,7 @@ def change_several_voters(site, compare, stop, start):
 @procedure("operations.md#move-the-transaction-log-to-a-dedicated-disk", refusal=NAMES_THE_MEMBER)
 def move_the_log(site, commands):
     site.each(THREE, commands)
-    assert list(site[1].directory.glob("mnt/log/zk/zabd/log*"))
+    site.expect(list(site[1].directory.glob("mnt/log/zk/zabd/log*")))
 
 
 # --- backup.md --------------------------------------------------------------------------------------------------------
@@ -216,6 +224,7 @@ def restore(site, source, target):
     site.each(THREE, stop)
     site.each(THREE, move_aside)
     printed = site.type(1, first, {"/mnt/archive/zk": source, "--at 2026-11-23T14:55": target})
+    site.expect("--zxid" in printed, "no options for the other members")
     (options,) = re.findall(r"--zxid .* --history \w+", printed)
     site.each((2, 3), others, {"/mnt/archive/zk": source, "OPTIONS": options})
     site.keep_later_writes()
@@ -227,6 +236,7 @@ def back_up_and_restore(site, with_zabctl, with_curl):
     site.give_up_later_writes()
     site.type(1, with_zabctl)
     site.type(3, with_curl)
+    site.expect(list(site[3].directory.glob("*.base")) and (site[1].directory / "backups").exists(), "no backup")
     zabd("verify", *site[3].directory.glob("*.base"))
     (site[1].directory / "backups").rename(site[1].directory / "../fetched")
     site.await_service()
@@ -240,9 +250,10 @@ def schedule_backups(site, commands):
     for name, days in (("expired.base", 14.1), ("kept.base", 13.9)):
         (backups / name).touch()
         os.utime(backups / name, (0, time.time() - days * 24 * 3600))
-    site.type(1, commands, {"$(cat /etc/zabd/operator-token)": "wrong", "\nEND\n": "\nEND\n! "})
+    site.type(1, commands.replace("\nEND\n", "\nEND\n! "), {"$(cat /etc/zabd/operator-token)": "wrong"})
     assert (backups / "expired.base").exists()
     site.type(1, commands)
+    site.expect(not (backups / "expired.base").exists(), "the job has not run")
     new, kept = sorted(backups.iterdir())
     assert kept.name == "kept.base"
     zabd("verify", new)
@@ -254,7 +265,7 @@ def turn_the_archive_on(site, key, archive_now):
     change = block("operations.md#change-a-setting", {"maxSessionTimeout=120000": key.strip()})
     site.each(site.leader_last(*THREE), change)
     site.await_service()
-    assert "archived up to" in site.type(1, archive_now)
+    site.expect("archived up to" in site.type(1, archive_now))
 
 
 @procedure("backup.md#verify", keys=ARCHIVE)
@@ -268,9 +279,11 @@ def verify(site, commands):
 @procedure("backup.md#restore-drill", keys=ARCHIVE)
 def drill(site, commands):
     site.type(1, block("backup.md#archive", having="archive now"))
-    assert "entry-" in site.type(3, commands)
+    site.expect("entry-" in site.type(3, commands))
     assert "listens on" not in site.type(3, commands, {"drill=": "set +e; drill=", "/mnt/archive/zk": "missing"})
-    assert len(set(re.findall(r"history=\w+", site.type(3, block("backup.md#verify"))))) == 1
+    verified = site.type(3, block("backup.md#verify"))
+    site.expect(verified)
+    assert len(set(re.findall(r"history=\w+", verified))) == 1
 
 
 @procedure(RESTORE, keys=ARCHIVE, ends_sessions=True)
@@ -295,9 +308,12 @@ def restore_a_snapshot(site, take, send):
     site.give_up_later_writes()
     site.type(1, take)
     site.type(1, "zabctl create /mistake")
-    site.ledger.stop()
-    site.keep_later_writes()
-    site.each(THREE, send, {"@snapshot": "@../server1/snapshot"})
+    if site.does("stop the clients"):
+        site.ledger.stop()
+    values = {"@snapshot": "@../server1/snapshot"}
+    site.each((1, 2), send, values)
+    site.keep_later_writes()        # the old ensemble has lost its quorum
+    site.type(3, send, values)
     site.ledger.start()
 
 
@@ -314,7 +330,8 @@ def replace_a_lost_disk(site, commands):
 def recover_from(site, survivor):
     stop, recover, start, start_empty = blocks(RECOVER)
     site.each(THREE, stop)
-    assert "nothing was changed" in site.type(survivor, recover, answer="no")
+    printed = site.type(survivor, recover, answer="no")
+    assert "nothing was changed" in printed or site.omitted
     site.type(survivor, recover, answer="yes")
     site.keep_later_writes()
     site.type(survivor, start)
@@ -338,7 +355,7 @@ def rewrite_corrupt_files(site, commands):
     flip(next(site[1].data_dir.glob("zabd/checkpoint*/data.mdb")), b"these bytes rot")
     site[1].await_in_log("the scrubber found corruption")
     site.type(1, commands)
-    assert "these bytes rot" in site.type(1, "zabctl get /rotten")
+    site.expect("these bytes rot" in site.type(1, "zabctl get /rotten"))
 
 
 @procedure("recovery.md#the-server-refuses-to-start", before=sole_voter, after=(1,), keys=ENSEMBLE_OF_ONE,
@@ -383,13 +400,13 @@ def forked_member(site):
 
 def return_forked(site):
     site.type(3, "systemctl start zabd\n")
-    site[3].await_in_log("the history has forked")
+    site.eventually(lambda: "the history has forked" in site[3].log_text(), "the fork is not noticed")
 
 
 @procedure(SPLIT_BRAIN, before=forked_member, refusal=NAMES_THE_MEMBER)
 def keep_the_majoritys_data(site):
     return_forked(site)
-    assert " forked" in site.type(3, block(ALONE))
+    site.expect(" forked" in site.type(3, block(ALONE)))
     site.type(3, block(EMPTY))
     site.type(3, "zabctl get /not-forked")
 
@@ -404,7 +421,7 @@ def keep_the_minoritys_data(site):
 @procedure(ALONE)
 def inspect_a_copy(site, commands):
     create(site[3], "/inspected")
-    assert "inspected" in site.type(3, commands)
+    site.expect("inspected" in site.type(3, commands))
 
 
 # --- The runs ---------------------------------------------------------------------------------------------------------
@@ -414,13 +431,19 @@ FAULTS = {"as_written": Fault(), "one_down": Fault(down=True), "own_killed": Fau
 # Every procedure runs once: with the fault that is named here, or else as written.
 SAMPLE_FAULTS = {"remove_a_server": "one_down", "replace_a_server": "one_down", "add_a_voter": "leader_killed",
                  "grow_to_three": "own_killed", "replace_a_lost_disk": "own_killed"}
+SAMPLE_OMISSIONS = {"change_several_voters": "rm /var/lib/zabd/zabd/members",
+                    "move_the_log": "mv /var/lib/zabd/zabd /var/lib/zabd/zabd.old",
+                    "roll_volumes_back": "zabd recover --members /etc/zabd/zoo.cfg"}
 
 
 def pytest_generate_tests(metafunc):
+    stride = metafunc.config.getoption("--stride")
+    if "omission" in metafunc.fixturenames:
+        sweep = [(name, "each") for name in PROCEDURES]
+        metafunc.parametrize("name, omission", sweep[::stride] if stride else SAMPLE_OMISSIONS.items())
     if "fault" in metafunc.fixturenames:
         cases = [(name, fault) for fault in FAULTS for name, one in PROCEDURES.items()
                  if not (FAULTS[fault].down and one.before is sole_voter)]
-        stride = metafunc.config.getoption("--stride")
         sample = [(name, SAMPLE_FAULTS.get(name, "as_written")) for name in PROCEDURES]
         metafunc.parametrize("name, fault", cases[::stride] if stride else sample)
 
@@ -430,15 +453,25 @@ def words(text):
     return {word for word in re.split(r"[\s=]", text) if re.fullmatch(r"[A-Za-z-]+[.,:]?", word)}
 
 
-def run(one: Procedure, fault: Fault, directory: pathlib.Path) -> int:
-    """Returns the number of steps."""
+@contextlib.contextmanager
+def begun(one: Procedure, fault: Fault, directory: pathlib.Path):
     keys = dict(one.keys, maxSessionTimeout=4000) if one.ends_sessions else one.keys
-    site = Site(directory, keys, 4000 if one.ends_sessions else 1000 * SECONDS, one.refusal)
+    kind = CarelessSite if fault.omits else Site
+    site = kind(directory, keys, 4000 if one.ends_sessions else 1000 * SECONDS, one.refusal)
     try:
         if one.before:
             one.before(site)
             site.await_service()
         site.begin(fault)
+        yield site
+    finally:
+        site.kill_all()
+        print(site.logs())
+        site.ledger.stop()
+
+
+def run(one: Procedure, fault: Fault, directory: pathlib.Path) -> Site:
+    with begun(one, fault, directory) as site:
         one.follow(site, *blocks(one.link))
         assert "/mistake" not in site.finish(one.after + one.observers)
         for number in one.after:
@@ -448,20 +481,60 @@ def run(one: Procedure, fault: Fault, directory: pathlib.Path) -> int:
         assert set(blocks(one.link)) <= site.typed
         if fault == Fault():
             assert words("".join(blocks(one.link, "text"))) <= words(site.printed), "the sample output is stale"
-    finally:
-        site.kill_all()
-        print(site.logs())
-        site.ledger.stop()
     shutil.rmtree(directory)
-    return site.steps
+    return site
+
+
+def run_without(one: Procedure, fault: Fault, directory: pathlib.Path) -> dict[str, str]:
+    """Returns an example of each kind of problem."""
+    print(f"=== {fault}")
+    with begun(one, fault, directory) as site:
+        try:
+            one.follow(site, *blocks(one.link))
+        except Stopped as why:
+            print(f"the operator stops: {why}")
+            if one.ends_sessions:
+                site.keep_later_writes()
+        problems = site.problems(one.after + one.observers)
+    if not problems:
+        shutil.rmtree(directory)
+    return {re.split(r":| at | 0x", line)[0]: line for line in reversed(problems)}
 
 
 @pytest.mark.usefixtures("only_zabd")
 def test_a_procedure_is_safe(name, fault, tmp_path):
-    steps = run(PROCEDURES[name], FAULTS[fault], tmp_path / "1")
+    steps = run(PROCEDURES[name], FAULTS[fault], tmp_path / "1").steps
     if FAULTS[fault].step:      # a run of its own for each step
         for step in range(2, steps + 1):
             run(PROCEDURES[name], dataclasses.replace(FAULTS[fault], step=step), tmp_path / str(step))
+
+
+@pytest.mark.usefixtures("only_zabd")
+def test_an_omission_is_safe(name, omission, tmp_path):
+    """A command that is due several times is left out each time in turn, and also every time."""
+    one = PROCEDURES[name]
+    commands = run(one, Fault(), tmp_path / "whole").commands if omission == "each" else {omission: 1}
+    faults = [Fault(omits=command) for command in commands]
+    faults += [Fault(omits=command, step=n + 1) for command, uses in commands.items() if uses > 1 for n in range(uses)]
+    unsafe = [f"{fault}: {example}" for number, fault in enumerate(faults)
+              for kind, example in run_without(one, fault, tmp_path / str(number)).items()
+              if kind not in unknowable(name, fault.omits)]
+    assert faults and not unsafe, "\n".join(unsafe)
+
+
+@pytest.mark.usefixtures("only_zabd")
+def test_a_second_ensemble_is_noticed(tmp_path):
+    problems = run_without(PROCEDURES["add_a_voter"], Fault(omits="replace zoo.cfg"), tmp_path)
+    assert {"two ensembles", "zxids do not rise", "lost"} <= set(problems)
+
+
+@pytest.mark.usefixtures("only_zabd")
+def test_a_lost_write_is_noticed_while_no_member_serves(tmp_path):
+    def sabotage(site, _):
+        site.each(THREE, "systemctl stop zabd\nrm -r /var/lib/zabd/zabd\nsystemctl start zabd\n")
+
+    one = dataclasses.replace(PROCEDURES["status"], follow=sabotage)
+    assert "lost" in run_without(one, Fault(omits="systemctl start zabd"), tmp_path)
 
 
 @pytest.mark.usefixtures("only_zabd")
