@@ -33,6 +33,7 @@ struct HardState {
     std::string members{};  // zab::ConfigurationTracker::stored()
     Lineage lineage{};      // without an id if the key's number says all: see zab::lineage_of()
     Timelines timelines{};
+    bool fenced = false;  // this history has met its successor (zab/succession.hpp)
 
     [[nodiscard]] bool mixed() const { return mixed_until == kZxidUnknown; }
     /// A ZooKeeper server was a member at this zxid, or later.

@@ -48,7 +48,7 @@ void CoreImpl::on(const TimeIs& time, Outputs& out) {
     if (!started_) start(out);
     work_.grant(options_.work_per_step);
     work_.begin_time_slice(options_.work_per_time_slice);
-    pipeline_.step_zab(zab::Tick{}, out);
+    pipeline_.step_zab(zab::Tick{now_.wall}, out);
     router_.update_windows();
     election_.report_if_due(out);
     const auto served = upkeep_.time_passed(out);
@@ -130,7 +130,7 @@ void CoreImpl::start(Outputs& out) {
     // An ephemeral whose session is not open would stay for ever. Our own history never has one.
     pipeline_.state().tree.for_each_ephemeral_owner(
         [&](SessionId owner) { ZABD_ASSERT(pipeline_.sessions().table().is_open(owner)); });
-    pipeline_.step_zab(zab::Start{}, out);
+    pipeline_.step_zab(zab::Start{now_.wall}, out);
     pipeline_.put_checkpoint(out);
 }
 

@@ -9,6 +9,7 @@
 #include "server/policy/flush_plan.hpp"
 #include "server/system/process.hpp"
 #include "server/system/server_log.hpp"
+#include "storage/contents.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
@@ -54,6 +55,11 @@ Result<void> Shells::recover(std::optional<HotStart> hot) {
         options.zab.timeline_seed = std::uniform_int_distribution<std::uint64_t>(1)(device);
         hard_state = recovered.hard_state;
         if (archive) options.zab.archived = archive->archived_branches(hard_state, recovered.zxid);
+        if (archive && recovered.zxid == Zxid{}) {
+            options.zab.bootstrap.archived = archive->highest_archived();
+            options.zab.bootstrap.set_aside =
+                storage::holds_former_member(storage::real_file_system(), config_.layout()).value_or(true);
+        }
         core_.open(options, std::move(recovered));
     };
     const auto& triggers = memory_.budget().checkpoint;

@@ -32,6 +32,14 @@ Result<std::vector<Layout>> quarantines_in(Volume& files, const Layout& layout) 
     return quarantines;
 }
 
+Result<bool> holds_former_member(Volume& files, const Layout& layout) {
+    const auto names = ZABD_TRY(files.list_if_present(layout.root()));
+    return std::ranges::any_of(names, [&](const auto& name) {
+        const auto home = layout.root() / name;
+        return home != layout.home() && files.exists(Layout::of_homes(home, home).members()).value_or(false);
+    });
+}
+
 Result<std::size_t> count_segments(Volume& files, const std::filesystem::path& log) {
     const auto names = ZABD_TRY(files.list_if_present(log));
     return std::ranges::count_if(names, [](const auto& name) { return segment_number(name).has_value(); });

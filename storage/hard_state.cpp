@@ -19,6 +19,14 @@ constexpr std::size_t kCrcAt = 8;
 constexpr std::size_t kSlotBytesUsed = 100;
 
 constexpr std::size_t kLineageBytes = 36;  // with its checksum
+constexpr std::size_t kFenceAt = kHardStateSlotBytes - 10;
+
+/// At the end of a slot, which releases up to 0.5.0 do not read.
+std::string fence_mark(std::string_view slot) {
+    std::string mark = "fenced";
+    wire::Encoder(mark).put_int(static_cast<std::int32_t>(crc32c(slot.substr(0, kFenceAt))));
+    return mark;
+}
 
 /// The other slot gets the same state under the number before. So 0.2.0 reads the file too, and the next write goes
 /// there.
@@ -107,7 +115,9 @@ std::string encode_slot(const HardStateSlot& slot) {
         wire::encode(sealed, slot.state.timelines);
         sealed.put_int(static_cast<std::int32_t>(crc32c(out)));
     }
-    ZABD_ASSERT(out.size() <= kHardStateSlotBytes);
+    ZABD_ASSERT(out.size() <= kFenceAt);
+    out.resize(kFenceAt);
+    if (slot.state.fenced) out += fence_mark(out);
     out.resize(kHardStateSlotBytes);
     return out;
 }
@@ -139,6 +149,7 @@ std::optional<HardStateSlot> decode_slot(std::string_view bytes) {
     const auto sum = crc32c(bytes.substr(0, kSlotBytesUsed + kLineageBytes - sizeof crc));
     if (slot.copied && static_cast<std::uint32_t>(in.get_int()) != sum) return std::nullopt;
     if (slot.copied && !decode_timelines(bytes, slot.state.timelines)) return std::nullopt;
+    slot.state.fenced = bytes.ends_with(fence_mark(bytes));
     return slot;
 }
 

@@ -20,6 +20,8 @@ constexpr std::int32_t kFlagAsks = 4;
 constexpr std::int32_t kFlagDiskFull = 8;
 constexpr std::int32_t kFlagNamesHistory = 16;
 constexpr std::int32_t kFlagNamesBranch = 32;
+constexpr std::int32_t kFlagRestored = 64;
+constexpr std::int32_t kFlagArchived = 128;
 
 constexpr std::int64_t kHelloOneAddress = -65536;
 constexpr std::int64_t kHelloAddresses = -65535;
@@ -40,6 +42,8 @@ std::optional<NotificationExtension> read_extension(const Decoder& in) {
     zabd.misses_leader = (flags & kFlagMissesLeader) != 0;
     zabd.asks = (flags & kFlagAsks) != 0;
     zabd.disk_full = (flags & kFlagDiskFull) != 0;
+    zabd.restored = (flags & kFlagRestored) != 0;
+    zabd.archived = (flags & kFlagArchived) != 0;
     zabd.priority = static_cast<std::uint8_t>(flags >> kPriorityShift);
     if ((flags & kFlagNamesHistory) != 0) decode(extension, zabd.history);
     if ((flags & kFlagNamesBranch) != 0) {
@@ -105,6 +109,7 @@ std::string encoded_notification(const Notification& notification) {
         encoder.put_long(static_cast<std::int64_t>(zabd->ensemble));
         encoder.put_int((zabd->established ? kFlagEstablished : 0) | (zabd->misses_leader ? kFlagMissesLeader : 0) |
                         (zabd->asks ? kFlagAsks : 0) | (zabd->disk_full ? kFlagDiskFull : 0) |
+                        (zabd->restored ? kFlagRestored : 0) | (zabd->archived ? kFlagArchived : 0) |
                         (zabd->branch.timelines.empty() ? 0 : kFlagNamesBranch) |
                         (zabd->history != HistoryId::kNone ? kFlagNamesHistory : 0) | zabd->priority << kPriorityShift);
         if (zabd->history != HistoryId::kNone) encode(encoder, zabd->history);

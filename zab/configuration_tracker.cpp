@@ -71,15 +71,43 @@ std::string ConfigurationTracker::stored() const {
 }
 
 Membership ConfigurationTracker::establishing() const {
-    auto all = joint_;
+    auto all = overruled_ ? committed_.membership : joint_;
     if (all.voters().size() == 1) return all;
     for (const auto& list : lists_.all())
         if (!list.membership.has_quorums_of(committed_.membership)) all = Membership::joint(all, list.membership);
     return all;
 }
 
+void ConfigurationTracker::note_file(ServerId server, std::string_view config_text) {
+    if (!fixed_ || config_text.empty()) return;
+    seconders_.insert(server);
+    if (config_text == committed_.text) return;
+    const auto theirs = quorums_of(wire::readable_server_lines(config_text));
+    if (!theirs || !theirs->has_quorums_of(committed_.membership)) seconders_.erase(server);
+}
+
+/// If the list in force omits us, its quorum follows us only because their files do not.
+bool ConfigurationTracker::file_is_seconded() const {
+    const auto* in_force = lists_.overruling(committed_.membership);
+    if (!fixed_ || in_force == nullptr || committed_.membership.voters().size() == 1) return true;
+    return !in_force->membership.may_lead(self_) || in_force->membership.has_quorum(seconders_);
+}
+
 void ConfigurationTracker::propose_file() {
-    if (from_file()) lists_.propose(latest().text);
+    overruled_ = !file_is_seconded();
+    if (overruled_) {
+        joint_ = lists_.all().back().membership;
+    } else if (from_file()) {
+        lists_.propose(latest().text);
+    }
+}
+
+void ConfigurationTracker::end_leadership() {
+    if (std::exchange(overruled_, false)) joint_ = committed_.membership;
+}
+
+std::string ConfigurationTracker::announcement() const {
+    return overruled_ ? config_text_of(lists_.all().back().lines) : latest().text;
 }
 
 void ConfigurationTracker::follow_lists(std::string_view text) {
@@ -156,6 +184,13 @@ void ConfigurationTracker::propose(std::optional<Configuration> members, bool lo
 
 wire::EnsembleLines recorded_members(std::string_view stored) {
     return wire::readable_server_lines(stored.substr(0, stored.find(kBeforeAnnounced)));
+}
+
+std::vector<wire::EnsembleLines> recorded_lists(std::string_view stored) {
+    std::vector found{recorded_members(stored)};
+    const MemberLists lists(stored.substr(0, stored.find(kBeforeAnnounced)));
+    for (std::size_t former = 0; former + 1 < lists.all().size(); ++former) found.push_back(lists.all()[former].lines);
+    return found;
 }
 
 MembersConflict members_conflict(const wire::EnsembleLines& recorded, const ConfiguredMembers& configured) {

@@ -22,8 +22,10 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace zabd::zab {
 
@@ -71,8 +73,16 @@ public:
     /// The log is cut after `up_to`.
     void truncate(Zxid up_to);
     void commit(Zxid up_to);
-    /// We lead, and a quorum of establishing() has promised to follow.
+    /// Another server runs with these lines.
+    void note_file(ServerId server, std::string_view config_text);
+    /// We lead, and a quorum of establishing() has promised to follow. Unless our file is seconded, the list in force
+    /// stays, and is joint() until end_leadership().
     void propose_file();
+    void end_leadership();
+    /// We lead by another list than our file's, but the next epoch would bring the file into force.
+    [[nodiscard]] bool file_is_due() const { return overruled_ && file_is_seconded(); }
+    /// The members for NEWLEADER.
+    [[nodiscard]] std::string announcement() const;
     /// Takes the lists from the data of NEWLEADER.
     void follow_lists(std::string_view text);
     /// NEWLEADER has these members.
@@ -84,6 +94,7 @@ public:
 
 private:
     [[nodiscard]] bool from_file() const { return fixed_ ? !committed_.text.empty() : committed_.version() == Zxid{}; }
+    [[nodiscard]] bool file_is_seconded() const;
     void propose(std::optional<Configuration> members, bool logged);
 
     ServerId self_;
@@ -93,7 +104,9 @@ private:
     std::optional<Configuration> proposed_;
     bool logged_ = false;  // `proposed_` is a transaction in our log
     Membership joint_;
-    MemberLists lists_;  // empty unless from_file()
+    MemberLists lists_;                    // empty unless from_file()
+    std::set<ServerId> seconders_{self_};  // their files have the quorums of ours
+    bool overruled_ = false;               // we lead by the newest of `lists_`
     std::uint64_t revision_ = 0;
 };
 
@@ -121,6 +134,8 @@ enum class MembersConflict {
 
 /// The committed part of ConfigurationTracker::stored(), with or without a version. No servers: nothing is recorded.
 [[nodiscard]] wire::EnsembleLines recorded_members(std::string_view stored);
+/// These, and then each former list that may still be in force.
+[[nodiscard]] std::vector<wire::EnsembleLines> recorded_lists(std::string_view stored);
 [[nodiscard]] MembersConflict members_conflict(const wire::EnsembleLines& recorded,
                                                const ConfiguredMembers& configured);
 

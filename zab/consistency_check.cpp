@@ -12,13 +12,6 @@ namespace zabd::zab {
 namespace {
 
 constexpr std::chrono::hours kRepairPause{24};
-constexpr std::chrono::seconds kReplacedMemory{15};  // a leader notifies its absent members every second
-
-bool serves_history(const wire::Notification& received, HistoryId history) {
-    if (history == HistoryId::kNone || !received.zabd || !received.zabd->established) return false;
-    const auto named = received.zabd->history;
-    return history == (named == HistoryId::kNone ? static_cast<HistoryId>(received.zabd->ensemble) : named);
-}
 
 std::string text_of(const wire::HistoryPosition& position) {
     return "epoch=" + std::to_string(position.epoch) + " zxid=" + hex(position.zxid);
@@ -62,10 +55,6 @@ void ConsistencyCheck::on(const ElectionMessage& message, Outputs& out) {
     const auto& state = replica_.hard_state();
     const auto& ours = replica_.members().latest();
     const auto self = replica_.options().self;
-    if (serves_history(received, state.lineage.parent)) {
-        replaced_server_ = message.from;
-        replaced_heard_at_ = replica_.uptime();
-    }
     // After a reconfig or a recovery, former members may have come back.
     const bool always_alone = ours.membership.voters().size() == 1 && ours.membership.votes(self) &&
                               ours.version().counter() == 0 && !state.lineage.restored();
@@ -117,10 +106,6 @@ PeerReports::Own ConsistencyCheck::local_state(const LocalDigests& own) const {
     const bool plain = !members.proposed() && membership.is_majority();
     return {position_of(replica_.hard_state(), own.digests.back().zxid), own.digests, own.corrupt,
             plain ? membership.voters() : std::set<ServerId>(), own.memory};
-}
-
-std::optional<ServerId> ConsistencyCheck::serves_replaced_history() const {
-    return replica_.uptime() - replaced_heard_at_ < kReplacedMemory ? replaced_server_ : std::nullopt;
 }
 
 void ConsistencyCheck::distrust(DistrustData verdict, Outputs& out) {

@@ -39,8 +39,6 @@ public:
     [[nodiscard]] bool distrusts() const { return distrusts_; }
     /// Why this member must stop serving at once and keep its data untouched, or "".
     [[nodiscard]] const std::string& claim() const { return claim_; }
-    /// A server that has lately said that it serves the history from which ours was restored or recovered.
-    [[nodiscard]] std::optional<ServerId> serves_replaced_history() const;
     [[nodiscard]] const PeerReports& peer_reports() const { return reports_; }
 
 private:
@@ -55,8 +53,6 @@ private:
     };
     std::optional<AtStart> start_;  // if this member had a history, until it has served
     std::set<ServerId> reporting_;
-    std::optional<ServerId> replaced_server_;
-    Instant replaced_heard_at_{};
     std::string claim_;
     bool distrusts_ = false;
 };

@@ -76,7 +76,8 @@ HistoryIdentity identity_of(const HardState& state, Zxid last) {
     return {.ensemble = ensemble_id(state, last),
             .history = state.lineage.id,
             .key = number_in_key(state),
-            .unused = state.lineage.unused(last)};
+            .unused = state.lineage.unused(last),
+            .restored = state.lineage.restored()};
 }
 
 HistoryMatch match_history(const HistoryIdentity& own, std::int64_t epoch, const wire::Notification& received) {

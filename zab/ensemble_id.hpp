@@ -47,6 +47,7 @@ struct HistoryIdentity {
     std::uint64_t key = 0;                 // the number in the key; 0 without a history
     bool unused = false;                   // restored, and nothing was logged since
     Branch branch{};                       // empty without a history that counts
+    bool restored = false;
 };
 [[nodiscard]] HistoryIdentity identity_of(const HardState& state, Zxid last);
 

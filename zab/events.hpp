@@ -38,8 +38,12 @@ struct Inherited {
     wire::RecordedEpochs recorded;
 };
 /// Recovery is over. Nothing is sent to other servers before this.
-struct Start {};
-struct Tick {};
+struct Start {
+    WallTime wall{};  // only for the first epoch of a history
+};
+struct Tick {
+    WallTime wall{};
+};
 /// Leader: broadcast this transaction. `zxid` is what next_zxid() returned.
 struct Submit {
     Zxid zxid;
@@ -148,7 +152,7 @@ struct ElectionMessage {
     ServerId from{};
     wire::Notification notification;
     /// The sender has not authenticated as a member. Its message can only stop a stale sole voter
-    /// (consistency_check.hpp).
+    /// (consistency_check.hpp), or a new history that has not begun (succession.hpp).
     bool unauthenticated = false;
 };
 /// The election connection to a voter: `up` = true when there is one, false when dialling was refused or it broke.
@@ -234,6 +238,7 @@ struct CloseLink {
 struct SendNotification {
     std::vector<ServerId> to;
     wire::Notification notification;
+    bool unauthenticated = false;  // it answers such an ElectionMessage, and has no report
 };
 
 /// Send a report alone, if there is an election link on which nothing waits.

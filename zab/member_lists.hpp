@@ -1,7 +1,9 @@
 // The member lists that may be in force, where the members come from files and have no version.
 //
-// Rules     The list in force is the file of the last established leader. So an edited file is only a proposal: its
-//           server also needs a quorum of each stored list to establish an epoch. Learners store their leader's lists
+// Rules     The list in force is that of the last established leader. An edited file is only a proposal. It comes into
+//           force if its server leads, and a quorum of the list in force seconds it by having the same voters in their
+//           files. So a stale file undoes nothing: its server leads by the list in force.
+//           To establish an epoch, a leader needs a quorum of each stored list. Learners store their leader's lists
 //           with its epoch, and drop the former ones once it is established.
 // Why safe  This is joint consensus, with NEWLEADER as its record. Whoever still goes by a former list needs a promise
 //           from a server that has entered the later epoch, and discovery counts none from a newer history.

@@ -27,6 +27,9 @@ inline constexpr Epoch kEpochMax = 0x7fffffff;
 struct BootstrapOptions {
     bool allowed = true;     // voters without a history may form a new ensemble
     bool needs_all = false;  // a silent voter is never assumed to be empty
+    // Evidence of an earlier history, if the server starts empty:
+    Zxid archived{};         // the highest one in the archive
+    bool set_aside = false;  // a member's former data lie beside ours
 };
 
 struct Options {

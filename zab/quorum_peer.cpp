@@ -10,6 +10,7 @@
 #include "zab/learner/learner.hpp"
 #include "zab/learner/promise.hpp"
 #include "zab/replica.hpp"
+#include "zab/succession.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -60,8 +61,8 @@ struct QuorumPeer::Impl {
     // --- inputs ---
     void on(const Logged& logged, Outputs& out);
     void on(const Inherited& inherited, Outputs&) { replica.set_recorded(inherited.recorded); }
-    void on(const Start&, Outputs& out);
-    void on(const Tick&, Outputs& out);
+    void on(const Start& start, Outputs& out);
+    void on(const Tick& tick, Outputs& out);
     void on(const Submit& submit, Outputs& out) { leader->on(now, submit, out); }
     void on(const Confirm& confirm, Outputs& out);
     void on(const StepDown& step_down, Outputs& out);
@@ -106,6 +107,9 @@ struct QuorumPeer::Impl {
     [[nodiscard]] bool partitioned() const {
         return leader ? leader->learners().partitioned() : learner && learner->misses_leader();
     }
+    [[nodiscard]] bool stands_aside() const {
+        return !consistency_check.claim().empty() || (succession.stands_aside() && !standalone);
+    }
     void on_storage_progress(Outputs& out);
     void after_step(Outputs& out);
     [[gnu::cold]] void begin_role(ServerId winner, Outputs& out);
@@ -123,6 +127,7 @@ struct QuorumPeer::Impl {
     Voter voter{replica};
     FailureDetector failure_detector{replica, voter};
     ConsistencyCheck consistency_check{replica};
+    Succession succession{replica};
     EarlyLearners early_learners{replica.ticks(replica.options().init_limit)};
     UnservedReport unserved;
     std::optional<Leader> leader;
@@ -167,16 +172,20 @@ void QuorumPeer::Impl::on(const Logged& logged, Outputs& out) {
     replica.deliver(out);
 }
 
-void QuorumPeer::Impl::on(const Start&, Outputs& out) {
+void QuorumPeer::Impl::on(const Start& start, Outputs& out) {
     ZABD_ASSERT(!started);
     started = true;
     confirmed_at = now;
     consistency_check.start();
+    succession.set_wall_clock(start.wall);
+    if (standalone) replica.begin_standalone(succession.begin_leading(out), out);  // while it knows its former members
     replica.save_members(out);
-    if (!standalone) return voter.start(now);
+    if (!standalone) {
+        succession.start(out);
+        return voter.start(now);
+    }
     leader.emplace(replica, true, now);
     leader->begin(now, out);
-    replica.begin_standalone(out);
 }
 
 // --- the disk --------------------------------------------------------------------------------------------------------
@@ -288,9 +297,12 @@ void QuorumPeer::Impl::on(const RotateKey& rotate, Outputs& out) {
 
 void QuorumPeer::Impl::on(const ElectionMessage& message, Outputs& out) {
     consistency_check.on(message, out);
+    succession.on(message, out);
+    if (serving && succession.succeeds(message.notification))
+        out.emplace_back(SendNotification{{message.from}, voter.election().notification(), message.unauthenticated});
     if (message.unauthenticated) return;
     failure_detector.note_activity(message.from);
-    if (consistency_check.distrusts() || compare_members(message, out)) return;
+    if (consistency_check.distrusts() || stands_aside() || compare_members(message, out)) return;
     voter.on(now, message, out);
     failure_detector.on(now, message);
     if (message.notification.zabd && message.notification.zabd->asks) notify(message.from, out);
@@ -298,8 +310,9 @@ void QuorumPeer::Impl::on(const ElectionMessage& message, Outputs& out) {
 
 /// Every notification has its sender's committed members. A learner gets newer ones from its leader instead.
 bool QuorumPeer::Impl::compare_members(const ElectionMessage& message, Outputs& out) {
-    if (replica.members().fixed()) return false;
     const auto& received = message.notification;
+    replica.members().note_file(message.from, received.config);
+    if (replica.members().fixed()) return false;
     replica.members().note_own_line(received.config);
     if (voter.correction_due(now, received)) notify(message.from, out);
     if (replica.history().last() != Zxid{} && replica.members().is_stale_sole_voter(received.config)) return true;
@@ -330,7 +343,8 @@ void QuorumPeer::Impl::on(const ElectionLink& link, Outputs& out) {
 
 // --- roles -----------------------------------------------------------------------------------------------------------
 
-void QuorumPeer::Impl::on(const Tick&, Outputs& out) {
+void QuorumPeer::Impl::on(const Tick& tick, Outputs& out) {
+    succession.set_wall_clock(tick.wall);
     // A leader that applies slowly narrows the windows of all members, so only its log can fall behind.
     replica.measure_lag(learner ? learner->committed_known() : replica.committed(),
                         learner ? std::min(replica.durable(), replica.delivered()) : replica.durable());
@@ -341,6 +355,10 @@ void QuorumPeer::Impl::on(const Tick&, Outputs& out) {
     replica.unreachable().tick(now);
     if (voter.designation_expires(now) && leader && leader->epoch().number() == 0)
         end_role("no quorum follows this server, which was designated as leader", out);
+    if (const auto& members = replica.members();
+        serving && members.file_is_due() &&
+        leader->learners().why_cannot_reconfigure(now, members.committed().membership).empty())
+        end_role("a quorum has the new server lines, which the next epoch brings into force", out);
     if (leader || learner) {
         auto why = leader ? failure_detector.check(now, *leader, out) : failure_detector.check(now, *learner, out);
         if (why) end_role(std::move(*why), out);
@@ -353,6 +371,7 @@ void QuorumPeer::Impl::on(const Tick&, Outputs& out) {
 std::string QuorumPeer::Impl::why_not_serving() const {
     ZABD_ASSERT(!serving);
     if (!leader && !learner && !consistency_check.claim().empty()) return consistency_check.claim();
+    if (succession.stands_aside()) return succession.why_aside();
     auto why = leader ? leader->why_not_serving() : learner ? learner->why_not_serving() : voter.why_no_leader(now);
     for (const auto& list : replica.members().lists().all())
         if (!list.membership.has_quorums_of(replica.members().committed().membership))
@@ -370,8 +389,9 @@ void QuorumPeer::Impl::after_step(Outputs& out) {
     if (learner && learner->failure()) end_role(*learner->failure(), out);
     if (!serving && (leader || learner) && voter.election().superseded())
         end_role("a quorum follows another server", out);
-    if (consistency_check.distrusts() && (!serving || !consistency_check.claim().empty())) {
-        if (leader || learner) end_role("this server distrusts its data", out);
+    if (stands_aside() || (consistency_check.distrusts() && !serving)) {
+        if (leader || learner)
+            end_role(consistency_check.distrusts() ? "this server distrusts its data" : "another history serves", out);
         voter.withdraw(out);
         return early_learners.refuse(out);
     }
@@ -394,6 +414,7 @@ void QuorumPeer::Impl::begin_role(ServerId winner, Outputs& out) {
     ZABD_ASSERT(!consistency_check.distrusts());
     failure_detector.begin(now, winner);
     if (winner == replica.options().self) {
+        replica.note_epoch(succession.begin_leading(out));
         leader.emplace(replica, false, now);
         leader->begin(now, out);
         for (const auto& [link, waiting] : early_learners.take()) {
@@ -415,6 +436,7 @@ void QuorumPeer::Impl::begin_role(ServerId winner, Outputs& out) {
 void QuorumPeer::Impl::begin_serving(Outputs& out) {
     ZABD_ASSERT(!serving);
     serving = true;
+    succession.begin_serving();
     replica.deliver_early(learner.has_value());
     RoleChanged changed{.serving = true, .leader = replica.options().self};
     if (leader) {
@@ -439,6 +461,7 @@ void QuorumPeer::Impl::end_role(std::string reason, Outputs& out) {
     ZABD_ASSERT(leader || learner);
     if (leader) {
         leader->end(out);
+        replica.members().end_leadership();
         if (!leader->epoch().established()) voter.note_failed_candidacy(now);
         voter.end_role(now, {.successor = leader->successor(), .designated = leader->epoch().designated()});
     } else {
@@ -470,19 +493,15 @@ bool QuorumPeer::hears_quorum() const {
 std::string QuorumPeer::why_not_serving() const {
     return impl_->serving || impl_->standalone ? "" : impl_->why_not_serving();
 }
-bool QuorumPeer::awaits_election() const {
-    return role() == Role::kLooking && impl_->consistency_check.claim().empty();
-}
+bool QuorumPeer::awaits_election() const { return role() == Role::kLooking && !stands_aside(); }
+bool QuorumPeer::stands_aside() const { return impl_->stands_aside(); }
 bool QuorumPeer::disk_full() const { return impl_->replica.disk().full(); }
 bool QuorumPeer::diverged() const {
-    return !impl_->serving && (impl_->voter.election().peer_timelines().foreign_server_serves() ||
-                               !impl_->consistency_check.claim().empty());
+    return !impl_->serving && (impl_->voter.election().peer_timelines().foreign_server_serves() || stands_aside());
 }
 
 bool QuorumPeer::partitioned() const { return impl_->partitioned(); }
-std::optional<ServerId> QuorumPeer::serves_replaced_history() const {
-    return impl_->consistency_check.serves_replaced_history();
-}
+std::optional<ServerId> QuorumPeer::serves_replaced_history() const { return impl_->succession.rival(); }
 std::set<ServerId> QuorumPeer::unheard() const { return impl_->failure_detector.unheard(); }
 bool QuorumPeer::could_not_lead(ServerId server) const { return impl_->replica.unreachable().contains(server); }
 

@@ -49,6 +49,8 @@ public:
     [[nodiscard]] std::string why_not_serving() const;
     /// We have no role, and only lack a leader. why_not_serving() then says what the election waits for.
     [[nodiscard]] bool awaits_election() const;
+    /// We keep our data, but take part in no election.
+    [[nodiscard]] bool stands_aside() const;
     /// See DiskFull.
     [[nodiscard]] bool disk_full() const;
     /// We do not serve because the ensemble serves a different history. Our data are not merely stale.
@@ -59,7 +61,7 @@ public:
     [[nodiscard]] bool partitioned() const;
     /// Voters that do not answer on the election port, while we serve.
     [[nodiscard]] std::set<ServerId> unheard() const;
-    /// See ConsistencyCheck.
+    /// See Succession.
     [[nodiscard]] std::optional<ServerId> serves_replaced_history() const;
     /// See UnreachableWinners.
     [[nodiscard]] bool could_not_lead(ServerId server) const;

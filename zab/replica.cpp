@@ -149,6 +149,7 @@ void Replica::enter_epoch(Epoch epoch, const InitialHistory& initial, Outputs& o
     state.current_epoch = epoch;
     state.members = members_.stored();
     state.has_history = true;
+    state.fenced = false;  // a repair has discarded that history
     state.timelines = leaders_timelines_;
     if (initial.key) adopt_identity(state, *initial.key, initial.lineage);
     if (initial.from_exact_snapshot) {
@@ -159,12 +160,18 @@ void Replica::enter_epoch(Epoch epoch, const InitialHistory& initial, Outputs& o
     set_recorded(initial.recorded);
 }
 
-void Replica::begin_standalone(Outputs& out) {
+void Replica::begin_standalone(Epoch above, Outputs& out) {
     ZABD_ASSERT(members_.joint().voters().size() == 1);
-    if (hard_state_.has_history) return;
     auto state = hard_state_;
-    state.has_history = true;
-    wire::mark_as_new(state.secret);
+    state.accepted_epoch = std::max(state.accepted_epoch, above);
+    if (!std::exchange(state.has_history, true)) wire::mark_as_new(state.secret);
+    if (state != hard_state_) save(state, out);
+}
+
+void Replica::fence(Outputs& out) {
+    ZABD_ASSERT(hard_state_.has_history);
+    auto state = hard_state_;
+    state.fenced = true;
     save(state, out);
 }
 

@@ -125,8 +125,11 @@ public:
     /// Synchronisation: the accepted epoch becomes the current one, with the leader's members and timelines. Requires
     /// that its initial history is durable, because our votes now claim to have it (hazard Z-01).
     [[gnu::cold]] void enter_epoch(Epoch epoch, const InitialHistory& initial, Outputs& out);
-    /// A standalone server has no epoch to enter, so its history counts from its first start.
-    [[gnu::cold]] void begin_standalone(Outputs& out);
+    /// A standalone server has no epoch to enter, so its history counts from its first start. If it begins a
+    /// history, its zxids have an epoch beyond `above`.
+    [[gnu::cold]] void begin_standalone(Epoch above, Outputs& out);
+    /// Our history has met its successor.
+    [[gnu::cold]] void fence(Outputs& out);
     [[gnu::cold]] void rotate_key(const ClusterSecret& key, Outputs& out);
     /// A fuzzy snapshot is about to be installed. Our history is incomplete until complete_fuzzy_snapshot().
     [[gnu::cold]] void expect_fuzzy_snapshot(Outputs& out);

@@ -9,7 +9,7 @@
 namespace zabd::core {
 
 Millis lock_delay_left(Epoch accepted, WallTime now, Millis timeout_max, bool first_start) {
-    // The floor is rounded down, and elections since the restore only make it seem more recent.
+    // The floor is rounded down, and elections since then only make the history seem more recent.
     const std::chrono::seconds age(std::int64_t{zab::epoch_floor(now)} - accepted - 1);
     const bool fits_clock = accepted >= zab::kFloorsFrom && age >= -std::chrono::minutes(1);
     if (!fits_clock) return first_start ? timeout_max : Millis(0);
@@ -23,9 +23,11 @@ LockDelay::LockDelay(const CoreContext& core)
 
 void LockDelay::begin_serving(Outputs& out) {
     const auto& state = core_.zab().hard_state();
-    if (std::exchange(begun_, true) || !state.lineage.restored()) return;
-    until_ = core_.now.monotonic +
-             lock_delay_left(state.accepted_epoch, core_.now.wall, core_.options.sessions.timeout_max, first_start_);
+    if (std::exchange(begun_, true) || (!state.lineage.restored() && state.accepted_epoch < zab::kFloorsFrom)) return;
+    const auto epoch = state.accepted_epoch + (core_.options.zab.standalone() ? 1 : 0);
+    const auto whole = core_.options.sessions.timeout_max;
+    const bool unused = state.lineage.unused(core_.zxid_applied());
+    until_ = core_.now.monotonic + (unused ? whole : lock_delay_left(epoch, core_.now.wall, whole, first_start_));
     if (active()) core_.log(Event::Kind::kPeer, text(), out);
 }
 
@@ -38,7 +40,7 @@ bool LockDelay::hold_if_ephemeral(ConnectionId connection, const Request& reques
 std::string LockDelay::text() const {
     const auto left = std::chrono::ceil<std::chrono::seconds>(until_ - core_.now.monotonic);
     return "locks and other ephemerals wait for " + std::to_string(left.count()) +
-           " s more, until every session from before the restore or recovery has timed out";
+           " s more, until every session of the former history has timed out";
 }
 
 }  // namespace zabd::core

@@ -25,9 +25,10 @@ void ElectionMessages::on(const ElectionFrame& frame, Outputs& out) {
     }
     auto notification = wire::decode_notification(payload);
     if (!notification) return;
-    const bool votes_with_us = of_member && core_.zab().members().joint().votes(core_.options.zab.self);
+    const bool votes_with_us =
+        of_member && !core_.zab().stands_aside() && core_.zab().members().joint().votes(core_.options.zab.self);
     if (!votes_with_us && zab::might_found_ensemble(*notification) && core_.zab().hard_state().has_history)
-        send_data_notice(frame, out);
+        send_notice(frame.from, zab::data_notice(), frame.stranger, out);
     if (core_.pipeline.standalone()) return;
     if (!notification->too_old())
         return core_.pipeline.step_zab(zab::ElectionMessage{frame.from, std::move(*notification), frame.stranger}, out);
@@ -35,6 +36,7 @@ void ElectionMessages::on(const ElectionFrame& frame, Outputs& out) {
 }
 
 void ElectionMessages::send(const zab::SendNotification& send, Outputs& out) const {
+    if (send.unauthenticated) return send_notice(send.to.front(), send.notification, true, out);
     const auto notification = wire::encoded_notification(send.notification);
     for (const auto to : send.to) send_frame(to, notification, out);
 }
@@ -52,14 +54,11 @@ void ElectionMessages::send_frame(ServerId to, std::string_view notification, Ou
     out.items.emplace_back(SendElection{to, begin, out.bytes.size() - begin, notification.empty()});
 }
 
-void ElectionMessages::send_data_notice(const ElectionFrame& asking, Outputs& out) {
+void ElectionMessages::send_notice(ServerId to, const wire::Notification& notice, bool stranger, Outputs& out) {
     const auto begin = out.bytes.size();
-    out.bytes.append(wire::encoded_notification(zab::data_notice()));
-    out.items.emplace_back(SendElection{.to = asking.from,
-                                        .begin = begin,
-                                        .size = out.bytes.size() - begin,
-                                        .if_idle = true,
-                                        .stranger = asking.stranger});
+    out.bytes.append(wire::encoded_notification(notice));
+    out.items.emplace_back(SendElection{
+        .to = to, .begin = begin, .size = out.bytes.size() - begin, .if_idle = true, .stranger = stranger});
 }
 
 void ElectionMessages::report_if_due(Outputs& out) {

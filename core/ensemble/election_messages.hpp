@@ -1,7 +1,8 @@
 // The messages on the election links: zab's notifications and heartbeats, and members' reports about their data.
 //
 // Format    A frame holds a heartbeat, a notification, a report, or a notification and then a report. Each notification
-//           that is sent has a report, except zab::data_notice(). Of a frame with both, zab gets the report first.
+//           that is sent has a report, except zab::data_notice() and those for strangers. Of a frame with both, zab
+//           gets the report first.
 // Rules     A report names its sender. If we have dialled another server, nothing of the frame counts. A heartbeat has
 //           the token of its quorum link instead.
 // Time      Once in each zab::kReportInterval, zab gets this member's digests, to report and compare them.
@@ -31,7 +32,7 @@ public:
     void report_if_due(Outputs& out);
 
 private:
-    static void send_data_notice(const ElectionFrame& asking, Outputs& out);
+    static void send_notice(ServerId to, const wire::Notification& notice, bool stranger, Outputs& out);
     void send_frame(ServerId to, std::string_view notification, Outputs& out) const;
 
     EnsembleContext core_;

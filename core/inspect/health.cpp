@@ -80,10 +80,10 @@ void add_members(HealthRecord& record, const zab::QuorumPeer& zab) {
     record.unheard = zab.unheard();
     if (const auto* in_force = zab.members().lists().overruling(membership); in_force != nullptr && zab.serving())
         record.warnings.push_back(
-            {wire::WarningKind::kMembers, "this server's lines are not in force, because its leader has the voters " +
+            {wire::WarningKind::kMembers, "this server's lines are not in force, because the ensemble has the voters " +
                                               zab::voters_text(in_force->membership) +
                                               ". Restart each member with the same server lines"});
-    if (const auto server = zab.serves_replaced_history())
+    if (const auto server = zab.serves_replaced_history(); server && zab.serving())
         record.warnings.push_back(
             {wire::WarningKind::kHistory, "split brain: " + zab::server_name(*server) +
                                               " still serves the history that a restore or recovery has replaced. Stop "

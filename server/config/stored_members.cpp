@@ -78,19 +78,16 @@ std::string members_at_start(const Config& config, const HardState& found, const
 }
 
 Result<void> check_stored_members(const Config& config, std::string_view stored) {
-    auto recorded = zab::recorded_members(stored);
-    if (config.ensemble) recorded = config.ensemble->localized(std::move(recorded));
-    const auto configured = configured_members(config, recorded);
-    auto conflict = zab::members_conflict(recorded, configured);
-    const zab::MemberLists lists(stored.substr(0, stored.find(zab::kBeforeAnnounced)));
-    for (std::size_t former = 0; former + 1 < lists.all().size() && conflict == zab::MembersConflict::kNone; ++former) {
-        recorded = lists.all()[former].lines;
-        conflict = zab::members_conflict(recorded, configured);
+    for (auto recorded : zab::recorded_lists(stored)) {
+        if (config.ensemble) recorded = config.ensemble->localized(std::move(recorded));
+        const auto conflict = zab::members_conflict(recorded, configured_members(config, recorded));
+        if (conflict == zab::MembersConflict::kNone) continue;
+        return failure(
+            ErrorKind::kBadConfig,
+            fmt::format("{}: {}. To overrule the stored members, stop all servers and delete this file on each",
+                        config.layout().members().string(), conflict_text(conflict, recorded)));
     }
-    if (conflict == zab::MembersConflict::kNone) return {};
-    return failure(ErrorKind::kBadConfig,
-                   fmt::format("{}: {}. To overrule the stored members, stop all servers and delete this file on each",
-                               config.layout().members().string(), conflict_text(conflict, recorded)));
+    return {};
 }
 
 }  // namespace zabd::server

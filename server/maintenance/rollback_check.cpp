@@ -61,6 +61,11 @@ std::vector<Branch> RollbackCheck::archived_branches(const HardState& state, Zxi
     return ends;
 }
 
+Zxid RollbackCheck::highest_archived() {
+    await_catalog();
+    return catalog_ ? catalog_->files().rbegin()->first.zxid : Zxid{};
+}
+
 Result<void> RollbackCheck::check_sole_voter(const HardState& state, Zxid last) {
     if (!votes_alone(config_, state.members)) return {};
     const auto why =

@@ -28,6 +28,8 @@ public:
 
     /// For core::Options::archived. `last`: the zxid of the data.
     [[nodiscard]] std::vector<Branch> archived_branches(const HardState& state, Zxid last);
+    /// Of any history, for zab::BootstrapOptions::archived.
+    [[nodiscard]] Zxid highest_archived();
     /// The only voter cannot wait for a more up-to-date leader. So if it lags behind the archive, this returns
     /// ErrorKind::kUnsupported with advice.
     Result<void> check_sole_voter(const HardState& state, Zxid last);

@@ -3,6 +3,7 @@
 #include "base/text.hpp"
 #include "server/config/config.hpp"
 #include "server/convert/in_place_migration.hpp"
+#include "server/maintenance/rollback_check.hpp"
 #include "storage/backup/new_history.hpp"
 #include "storage/contents.hpp"
 #include "wire/ensemble_key.hpp"
@@ -17,12 +18,6 @@ namespace zabd::program {
 namespace {
 
 namespace fs = std::filesystem;
-
-Result<storage::Layout> place_of(const std::string& member) {
-    if (std::error_code ignored; !fs::is_regular_file(member, ignored)) return storage::Layout(member);
-    const auto config = ZABD_TRY(server::read_config(member));
-    return config.layout();
-}
 
 HardState hard_state_of(const server::StoredState& stored) { return stored.hard_state.value_or(HardState{}); }
 
@@ -49,7 +44,7 @@ Result<RecoveryCandidates> RecoveryCandidates::find(const std::vector<std::strin
                                                     const std::vector<std::string>& more_targets) {
     RecoveryCandidates candidates;
     for (const auto& member : members) {
-        const auto place = ZABD_TRY(place_of(member));
+        const auto place = ZABD_TRY(candidates.place_of(member));
         ZABD_TRY(candidates.add(place));
     }
     if (!candidates.best_.state)
@@ -58,7 +53,7 @@ Result<RecoveryCandidates> RecoveryCandidates::find(const std::vector<std::strin
                        "accessible, restore a backup instead\n" +
                            candidates.findings_);
     for (const auto& target : more_targets) {
-        const auto place = ZABD_TRY(place_of(target));
+        const auto place = ZABD_TRY(candidates.place_of(target));
         const bool has_data = ZABD_TRY(storage::real_file_system().exists(place.home()));
         if (has_data)
             return failure(ErrorKind::kBadConfig, place.root().string() + ": has data. Give it to --members instead");
@@ -68,6 +63,13 @@ Result<RecoveryCandidates> RecoveryCandidates::find(const std::vector<std::strin
     const auto why =
         candidates.irreplaceable_.value_or(Error{ErrorKind::kBadConfig, "none of these directories can be written"});
     return failure(why.code, why.where + ". Give an empty directory for the state with --to\n" + candidates.findings_);
+}
+
+Result<storage::Layout> RecoveryCandidates::place_of(const std::string& member) {
+    if (std::error_code ignored; !fs::is_regular_file(member, ignored)) return storage::Layout(member);
+    const auto config = ZABD_TRY(server::read_config(member));
+    archived_ = std::max(archived_, server::RollbackCheck(config).highest_archived());
+    return config.layout();
 }
 
 void RecoveryCandidates::note(const storage::Layout& place, const std::string& finding) {
@@ -162,10 +164,13 @@ std::string RecoveryCandidates::plan() const {
         "- Writes after {} are lost, even if they were acknowledged.\n"
         "- Its last writes count, even if they were never acknowledged.\n"
         "- All sessions end, and their ephemerals and locks are gone: sessions={}.\n"
-        "{}",
+        "{}{}",
         findings_, best_place_.string(), targets,
         best_.tree_intact ? "" : "- Its tree has holes, as said above. A backup may be the better choice.\n",
         hex(best_.state->zxid()), best_.state->sessions().size(),
+        archived_ > best_.state->zxid()
+            ? "- The archive goes further, up to " + hex(archived_) + ". zabd restore may be the better choice.\n"
+            : "",
         was_standalone(best_) ? "" : "- The other members must stay stopped until their directories are empty.\n");
 }
 
@@ -182,6 +187,7 @@ Result<std::string> RecoveryCandidates::recover() {
     auto wishes = backup::default_history_options();
     wishes.parent = zab::lineage_of(hard_state_of(best_), best_.state->zxid()).id;
     wishes.epoch_replaced = epoch_highest_;
+    wishes.epoch_known = archived_.epoch();
     const auto history = ZABD_TRY(backup::NewHistory::begin(*best_.state, wishes));
     auto report = history.text() + "\n";
     for (const auto& target : targets) {
@@ -193,8 +199,7 @@ Result<std::string> RecoveryCandidates::recover() {
     if (alone) return report + "Start the server with " + targets_.front().root().string() + " as its dataDir.\n";
     return report +
            "List the members that you have now in every zoo.cfg, as server.N lines without dynamicConfigFile.\n"
-           "Start the recovered ones. Then start all others empty, with only myid in dataDir.\n"
-           "If they have db.autocreate=false, set it to true until they serve.\n";
+           "Start the recovered ones. Then start all others empty, with only myid in dataDir.\n";
 }
 
 }  // namespace zabd::program

@@ -31,6 +31,8 @@ public:
 
 private:
     RecoveryCandidates() = default;
+    /// Also looks at the archive that a zoo.cfg names.
+    Result<storage::Layout> place_of(const std::string& member);
     Result<void> add(const storage::Layout& place);
     /// Returns whether it has a history.
     Result<bool> consider(const storage::Layout& place, server::StoredState stored);
@@ -45,6 +47,7 @@ private:
     server::StoredState best_;
     std::filesystem::path best_place_;
     Epoch epoch_highest_ = 0;
+    Zxid archived_{};
 };
 
 }  // namespace zabd::program

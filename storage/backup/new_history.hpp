@@ -49,7 +49,7 @@ public:
     /// A line for the operator. All sessions end, but their clients cannot know that.
     static constexpr const char* kLockAdvice =
         "clients may rely on their locks for maxSessionTimeout after the old servers stop: the new ones grant none for "
-        "that long from now\n";
+        "that long from their start\n";
 
     /// Changes `state`, which must outlive the object. ErrorKind::kBadConfig: the epoch is out of range, or the id is
     /// that of another state.

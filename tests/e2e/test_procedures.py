@@ -346,6 +346,26 @@ def recover_a_lost_quorum(site, *_):
     recover_from(site, 1)
 
 
+def with_a_standby(site):
+    three_members(site)
+    add_an_observer(site)
+
+
+@procedure("recovery.md#standby-site", before=with_a_standby, keys=RECONFIG, observers=(4,), ends_sessions=True,
+           refusal="server.2")
+def promote_and_fail_back(site, promote, add, demote):
+    site.give_up_later_writes()
+    site.kill(*THREE)
+    site.type(4, promote)
+    site.keep_later_writes()
+    site.each(THREE, "systemctl start zabd\n")
+    site.eventually(lambda: "this server is fenced" in site[1].log_text(), "not fenced")
+    for number in THREE:
+        site.type(number, block(EMPTY), {"echo 3": f"echo {number}", "zabctl status --wait\n": ""})
+        site.type(4, add, {"server.1=zk1": f"server.{number}=zk{number}"})
+    site.type(4, demote)
+
+
 @procedure("recovery.md#the-server-still-runs", before=sole_voter, after=(1,),
            keys={**ENSEMBLE_OF_ONE, "zabd.scrub.intervalSeconds": 1})
 def rewrite_corrupt_files(site, commands):

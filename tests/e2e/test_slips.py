@@ -53,11 +53,47 @@ def test_status_names_lines_that_are_not_in_force(tmp_path):
     with Ensemble(tmp_path) as ensemble:
         edited, removed = ensemble.followers()
         restart_without(ensemble, edited, removed)
-        await_in_status(ensemble[edited], "its leader has the voters server.1 server.2 server.3")
+        await_in_status(ensemble[edited], "the ensemble has the voters server.1 server.2 server.3")
 
 
-def test_an_ensemble_whose_quorum_has_lost_its_data_waits_for_a_recovery(tmp_path):
+def test_one_file_changes_no_voters_even_if_its_server_leads(tmp_path):
+    with Ensemble(tmp_path, voters=5) as ensemble:
+        ensemble[1].write_config(**{"zabd.leaderPriority": 1})
+        ensemble.kill(5)
+        restart_without(ensemble, 1, 5)
+        eventually(lambda: ensemble.mode(1) == "leader", ensemble.logs)
+        await_in_status(ensemble[1], "the ensemble has the voters server.1 server.2 server.3 server.4 server.5")
+        for number in (2, 3):
+            ensemble.await_all_in()
+            restart_without(ensemble, number, 5)
+        await_in_status(ensemble[4], "the ensemble has the voters server.1 server.2 server.3 server.4.")
+
+
+@pytest.mark.parametrize("voters", [1, 3])
+def test_tokens_rise_and_locks_wait_if_empty_servers_start_beside_their_archive(tmp_path, voters):
+    (tmp_path / "archive").mkdir()
+    keys = {"zabd.archive.directory": tmp_path / "archive", "maxSessionTimeout": 3_600_000}
+    with Ensemble(tmp_path, voters=voters, config=keys) as ensemble:
+        with wire.open_session(ensemble[1]) as link:
+            link.result(Op.CREATE, wire.create("/lock", flags=wire.Mode.EPHEMERAL))     # a new ensemble does not wait
+        eventually(lambda: list((tmp_path / "archive").glob("*-1.base")), ensemble.logs)
+        token = zxid_of(ensemble[1])
+        for number in ensemble.voters:
+            ensemble.stop(number)
+            ensemble.wipe(number)
+            if number != 1:
+                ensemble[number].write_config(**{"zabd.archive.directory": None})
+        ensemble.launch(*ensemble.voters)
+        await_in_status(ensemble[voters], "locks and other ephemerals wait for 3")
+        create(ensemble[1], "/new")
+        assert zxid_of(ensemble[1]) >> 32 > token >> 32
+
+
+@pytest.mark.parametrize("autocreate", ["true", "false"])
+def test_an_ensemble_whose_quorum_has_lost_its_data_waits_for_a_recovery(tmp_path, autocreate):
     with Ensemble(tmp_path) as ensemble:
+        for number in (1, 2, 3):
+            ensemble[number].write_config(**{"db.autocreate": autocreate})
         ensemble.kill(2)  # so that nothing commits before it is in the log of server 1
         ensemble.await_all_in()
         create(ensemble[1], "/old")
@@ -72,7 +108,7 @@ def test_an_ensemble_whose_quorum_has_lost_its_data_waits_for_a_recovery(tmp_pat
         ensemble.launch(1)
         ensemble[1].await_in_log("(?s)listens on.*listens on")  # or the others may form a new ensemble without it
         ensemble.launch(2, 3)
-        await_in_status(ensemble[1], "stop this server and run zabd recover on it")
+        await_in_status(ensemble[1], "run zabd recover on " + ("it" if autocreate == "true" else "the best survivor"))
         assert not any(ensemble.modes().values())
 
         ensemble.stop(1)
@@ -108,18 +144,50 @@ def test_a_job_gets_its_lock_after_the_wait(tmp_path, limit):
         assert job.stdout == "granted\n"
 
 
-def test_a_standby_site_reports_that_the_first_site_has_returned(tmp_path):
+def promote_observers(ensemble):
+    for number in (4, 5):
+        ensemble.stop(number)
+        keys = dict(line.split("=") for line in ensemble[number].config_file.read_text().splitlines())
+        voters = {key: keys[key].replace(":observer", "") for key in ("server.4", "server.5")}
+        ensemble[number].write_config(**without(1, 2, 3), **voters, peerType=None)
+    zabd("recover", "--yes", "--members", ensemble[4].config_file)
+    shutil.rmtree(ensemble[5].data_dir / "zabd")
+    ensemble.launch(4, 5)
+
+
+@pytest.mark.parametrize("loss", ["power", "network"])
+def test_a_first_site_that_returns_is_fenced_for_good_and_keeps_its_data(tmp_path, loss):
     with Ensemble(tmp_path, observers=2) as ensemble:
         create(ensemble[4], "/before")
-        ensemble.kill(1, 2, 3)
-        for number in (4, 5):
-            ensemble.stop(number)
-            keys = dict(line.split("=") for line in ensemble[number].config_file.read_text().splitlines())
-            voters = {key: keys[key].replace(":observer", "") for key in ("server.4", "server.5")}
-            ensemble[number].write_config(**without(1, 2, 3), **voters, peerType=None, reconfigEnabled="true")
-        zabd("recover", "--yes", "--members", ensemble[4].config_file)
-        shutil.rmtree(ensemble[5].data_dir / "zabd")
-        ensemble.launch(4, 5)
+        lose, bring_back = (ensemble.kill, ensemble.launch) if loss == "power" else (ensemble.pause, ensemble.resume)
+        for number in (1, 2, 3):
+            lose(number)
+        promote_observers(ensemble)
         eventually(lambda: ensemble.mode(4) and ensemble.mode(5), ensemble.logs)
+        for number in (1, 2, 3):
+            bring_back(number)
+        for number in (1, 2, 3):
+            await_in_status(ensemble[number], "this server is fenced")
+            ensemble[number].await_in_log("this server is fenced")
+        create(ensemble[4], "/after")
+
+        for number in (1, 2, 3, 4, 5):
+            ensemble.stop(number)
+        ensemble.launch(1)
+        await_in_status(ensemble[1], "this server is fenced")
+        ensemble.stop(1)
+        zabd("recover", "--yes", "--members", *(ensemble[number].config_file for number in (1, 2, 3)))
         ensemble.launch(1, 2, 3)
-        await_in_status(ensemble[4], "still serves the history that a restore or recovery has replaced")
+        assert "/before" in ensemble.tree(ensemble.await_leader())
+
+
+def test_a_promotion_waits_while_the_first_site_serves(tmp_path):
+    with Ensemble(tmp_path, observers=2) as ensemble:
+        create(ensemble[4], "/before")
+        promote_observers(ensemble)
+        ensemble[4].await_in_log("(?s)(To replace it, stop that ensemble.*){2}")     # the second is after the inquiry
+        create(ensemble[1], "/still-served")
+        assert ensemble.mode(4) is None
+        ensemble.kill(1, 2, 3)
+        eventually(lambda: ensemble.mode(4) and ensemble.mode(5), ensemble.logs)
+        assert "/before" in ensemble.tree(5)

@@ -108,7 +108,7 @@ LONG = [
     stage("sim", "thousands of fixed seeds, new seeds for 20 minutes, and the planted bugs of ensembles", "full",
           *divided(6, Tests("sim-long", "sim-tests")), [Check("tests/sim/same_histories asan")]),
     stage("e2e", "hundreds of rounds of faults; all corruptions, interruptions and procedures; clusters", "all",
-          *divided(19, Tests("e2e-long"))),
+          *divided(23, Tests("e2e-long"))),
     stage("io-threads", "the end-to-end tests of zabd alone with four I/O threads", "test",
           [Tests("e2e features", per_processor=4, environment=IO_THREADS)]),
     stage("busy", "usual and features beside busy loops, with stalls of 2 s", "test",

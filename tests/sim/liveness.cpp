@@ -68,7 +68,7 @@ bool Liveness::is_judged(const Group& group) const {
 
 /// A fault must be over for one look at least, so that the shortest ones change the group too.
 bool Liveness::well(const Server& server) const {
-    return server.accepts() && server.hard_state().has_history &&
+    return server.accepts() && server.hard_state().has_history && !server.core().inspect().zab().stands_aside() &&
            server.troubled_until() + kLookEvery < stage_.queue.now();
 }
 

@@ -1,5 +1,7 @@
 #include "zab/election/bootstrap.hpp"
 
+#include <algorithm>
+
 namespace zabd::zab {
 namespace {
 
@@ -65,6 +67,12 @@ void Bootstrap::note_data(const ElectionMessage& message) {
     } else if (!abstains) {
         with_data_.erase(message.from);
     }
+}
+
+bool Bootstrap::restored_voter_waits() const {
+    return std::ranges::any_of(messages_, [](const auto& entry) {
+        return awaits_epoch(entry.second) && entry.second.notification.zabd->restored;
+    });
 }
 
 Millis Bootstrap::silent_for(Instant now, ServerId voter) const {

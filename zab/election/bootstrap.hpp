@@ -5,10 +5,11 @@
 //           1. of a new ensemble: all voters report that they have no history, and no voter contradicts for a while;
 //           2. of a new ensemble, by assumption: a quorum reports that, and the other voters have been silent for
 //              kAbsence. A voter that ever reported a history is waited for, however long it is away. With
-//              BootstrapOptions::needs_all, so is any other;
+//              BootstrapOptions::needs_all or an archived history, so is any other;
 //           3. with a history: all voters are present, and none knows that it lost its own. A transaction that none of
 //              them has exists nowhere.
 //           There is no new ensemble while any server is known to have data, be it a voter here or not.
+//           Nor does a server found one beside data that were set aside.
 // Effects   none. Time is an argument.
 //
 // The evidence is the last message of each voter, which may be old: ZooKeeper's servers repeat their last message on a
@@ -64,6 +65,8 @@ public:
     [[nodiscard]] const std::map<ServerId, std::string>& with_data() const { return with_data_; }
     [[nodiscard]] bool history_exists() const { return !with_data_.empty(); }
 
+    /// A voter has a restored or recovered state that is still unused, so it expects empty ones.
+    [[nodiscard]] bool restored_voter_waits() const;
     /// The last message of each voter.
     [[nodiscard]] const std::map<ServerId, ElectionMessage>& messages() const { return messages_; }
     [[nodiscard]] Millis silent_for(Instant now, ServerId voter) const;

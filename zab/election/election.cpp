@@ -271,13 +271,14 @@ void Election::update_eligibility(Instant now, std::vector<Output>& out) {
         if (bootstrap_.history_exists()) set_eligibility(now, Eligibility::kNone, out);
         return;
     }
-    const auto verdict = bootstrap_.judge(now, availability_.unreachable(), disk_is_new_ && forming_.allowed);
-    if (verdict == kNew || (verdict == kAssumedNew && !forming_.needs_all)) {
+    const auto verdict =
+        bootstrap_.judge(now, availability_.unreachable(), disk_is_new_ && forming_.allowed && !forming_.set_aside);
+    const bool may_support = own_.epoch == 0 && (forming_.allowed || bootstrap_.restored_voter_waits());
+    if (verdict == kNew || (verdict == kAssumedNew && !forming_.needs_all && forming_.archived == Zxid{})) {
         if (verdict == kAssumedNew) out.emplace_back(availability_.bootstrap_warning(now));
         set_eligibility(now, Eligibility::kNew, out);
-    } else if (const auto eligibility = verdict == kSupport && forming_.allowed && own_.epoch == 0
-                                            ? Eligibility::kSupports
-                                            : Eligibility::kNone;
+    } else if (const auto eligibility =
+                   verdict == kSupport && may_support ? Eligibility::kSupports : Eligibility::kNone;
                eligibility != eligibility_) {
         set_eligibility(now, eligibility, out);
     }
@@ -419,25 +420,32 @@ void Election::answer(const ElectionMessage& message, std::vector<Output>& out) 
 void Election::send_to_all(std::vector<Output>& out) const {
     auto ours = notification();
     ours.zabd->asks = participation_ == Participation::kActive && yields();  // without a vote, we would get no answer
-    if (auto others = other_voters(); !others.empty())
-        out.emplace_back(SendNotification{std::move(others), std::move(ours)});
+    auto others = other_voters();
+    // An observer's machine may have data that we lack, or our successor.
+    if (membership_.votes(self_))
+        others.insert(others.end(), membership_.observers().begin(), membership_.observers().end());
+    if (!others.empty()) out.emplace_back(SendNotification{std::move(others), std::move(ours)});
 }
 
 Notification Election::notification() const {
     const auto preference = ranking_.preference_of(self_);
+    const auto& identity = peer_timelines_.identity();
     return {.state = state_,
             .leader = vote_.leader,
             .zxid = vote_.zxid,
             .round = tally_.round(),
             .epoch = vote_.epoch,
             .version = 2,
-            .config = config_text_,
-            .zabd = wire::NotificationExtension{.ensemble = peer_timelines_.identity().ensemble,
-                                                .established = established_,
-                                                .disk_full = !preference.has_disk_space,
-                                                .priority = preference.priority,
-                                                .history = peer_timelines_.identity().history,
-                                                .branch = peer_timelines_.identity().branch}};
+            .config = established_ && !lines_in_use_.empty() ? lines_in_use_ : config_text_,
+            .zabd = wire::NotificationExtension{
+                .ensemble = identity.ensemble,
+                .established = established_,
+                .disk_full = !preference.has_disk_space,
+                .priority = preference.priority,
+                .history = identity.history,
+                .branch = identity.branch,
+                .restored = established_ ? identity.restored : identity.unused,
+                .archived = !established_ && own_.zxid <= 0 && forming_.archived != Zxid{}}};
 }
 
 // --- for the operator ------------------------------------------------------------------------------------------------
@@ -453,12 +461,25 @@ std::string Election::why_no_leader(Instant now) const {
     if (membership_.votes(self_) && own_.zxid == -1) {
         text += disk_is_new_ ? " This server is empty" : " This server has lost its history";
         text += ", so its vote does not count until it has synchronised with a leader";
-        if (disk_is_new_ && !forming_.allowed)
+        const bool might_be_new = disk_is_new_ && !bootstrap_.history_exists();
+        if (might_be_new && !forming_.allowed)
             text +=
                 " (db.autocreate=false). If the ensemble is new, create the file initialize in dataDir and start "
-                "again. After zabd recover on another member, start with db.autocreate=true instead";
+                "again";
+        if (might_be_new && forming_.allowed && forming_.set_aside)
+            text +=
+                ". It founds no new ensemble, because its dataDir has a member's former data. Put those back, or start "
+                "a member that has data. To begin with an empty tree, move them out of dataDir and start again";
         text += "." + availability_.why_not_new(config_text_);
     }
+    auto able = availability_.heard_with_history(now);
+    if (own_.zxid >= 0) able.insert(self_);
+    const bool has_survivor = peer_timelines_.identity().key != 0 || bootstrap_.history_exists();
+    const bool recovered = peer_timelines_.identity().unused || bootstrap_.restored_voter_waits();
+    if (has_survivor && !recovered && !membership_.has_quorum(able))
+        text += " Only if a quorum has lost its data for good, run zabd recover on the best survivor.";
+    if (peer_timelines_.identity().unused && !membership_.votes(self_) && able.empty())
+        text += " If only this observer has the recovered data, make it a voter in every zoo.cfg.";
     return text + peer_timelines_.why_blocked();
 }
 

@@ -92,6 +92,8 @@ public:
     [[nodiscard]] Epoch epoch_reported() const { return epoch_reported_; }
     /// The winner's epoch is established, and our history is of its ensemble. Our notifications say so from here on.
     void established(Epoch epoch, const HistoryIdentity& identity);
+    /// What we name in place of our file while we are established: a leader may go by another list (member_lists.hpp).
+    void set_lines_in_use(std::string text) { lines_in_use_ = std::move(text); }
     /// The known reasons why there is no leader, in complete sentences.
     [[nodiscard, gnu::cold]] std::string why_no_leader(Instant now) const;
     /// The notification that we currently send.
@@ -136,6 +138,7 @@ private:
     ServerId self_;
     Membership membership_;
     std::string config_text_;
+    std::string lines_in_use_;
     bool reconfigurable_ = false;
 
     enum class Participation : std::uint8_t { kActive, kLeft, kAbstains } participation_ = Participation::kActive;

@@ -84,6 +84,7 @@ void Voter::serve(Epoch epoch) {
     ZABD_ASSERT(!looking());
     backoff_.serves(epoch);
     yields_until_.reset();
+    if (replica_.members().fixed()) election_.set_lines_in_use(replica_.members().announcement());
     election_.established(epoch, replica_.identity());
 }
 

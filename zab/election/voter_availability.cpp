@@ -53,16 +53,23 @@ std::vector<ServerId> VoterAvailability::voters_that(const std::function<bool(Se
     return found;
 }
 
+bool VoterAvailability::unheard(Instant now, ServerId voter) const {
+    return !heard_.messages().contains(voter) || heard_.absent(now, voter) || unreachable_.contains(voter);
+}
+
+std::set<ServerId> VoterAvailability::heard_with_history(Instant now) const {
+    const auto voters =
+        voters_that([&](ServerId voter) { return !unheard(now, voter) && heard_.with_data().contains(voter); });
+    return {voters.begin(), voters.end()};
+}
+
 std::string VoterAvailability::why_no_leader(Instant now, std::string_view config_text) const {
     const auto misconfigured = [&](ServerId voter) {
         return misconfigured_.contains(voter) && !unreachable_.contains(voter);
     };
-    const auto unheard = [&](ServerId voter) {
-        return !heard_.messages().contains(voter) || heard_.absent(now, voter) || unreachable_.contains(voter);
-    };
-    const auto absent = voters_that([&](ServerId voter) { return unheard(voter) && !misconfigured(voter); });
+    const auto absent = voters_that([&](ServerId voter) { return unheard(now, voter) && !misconfigured(voter); });
     const auto empty = voters_that(
-        [&](ServerId voter) { return !unheard(voter) && heard_.messages().at(voter).notification.zxid == -1; });
+        [&](ServerId voter) { return !unheard(now, voter) && heard_.messages().at(voter).notification.zxid == -1; });
     const auto others = voters_that([&](ServerId voter) {
         const auto last = heard_.messages().find(voter);
         return misconfigured(voter) ||
@@ -78,6 +85,7 @@ std::string VoterAvailability::why_no_leader(Instant now, std::string_view confi
     if (!others.empty()) text += " with other server lines than ours: " + names_of(others) + ".";
     if (text.empty()) text += " all voters are heard, but no quorum agrees.";
     if (!absent.empty()) text += " Start the voters that are not heard, or open their election ports.";
+    if (!others.empty()) text += " Restart each member with the same server lines.";
     return "no leader yet:" + text;
 }
 

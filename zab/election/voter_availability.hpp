@@ -40,6 +40,7 @@ public:
         return unreachable_.contains(voter) || abstaining_.contains(voter) || yielding_.contains(voter);
     }
     [[nodiscard]] std::vector<ServerId> other_voters() const;
+    [[nodiscard]] std::set<ServerId> heard_with_history(Instant now) const;
     /// How other voters keep us from electing a leader, in complete sentences. `config_text`: our server lines.
     [[nodiscard, gnu::cold]] std::string why_no_leader(Instant now, std::string_view config_text) const;
     /// Which servers with data an empty server cannot join, as sentences that each begin with a space.
@@ -48,6 +49,7 @@ public:
     [[nodiscard, gnu::cold]] Note bootstrap_warning(Instant now) const;
 
 private:
+    [[nodiscard]] bool unheard(Instant now, ServerId voter) const;
     [[nodiscard]] std::vector<ServerId> voters_that(const std::function<bool(ServerId)>& predicate) const;
 
     ServerId self_;

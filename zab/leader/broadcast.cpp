@@ -2,8 +2,10 @@
 
 #include "base/assert.hpp"
 #include "base/bytes.hpp"
+#include "zab/epoch_floor.hpp"
 #include "zab/membership.hpp"
 
+#include <algorithm>
 #include <limits>
 #include <utility>
 
@@ -38,8 +40,10 @@ void Broadcast::add(Instant now, LearnerHandler& learner, Outputs& out) {
 
 Zxid Broadcast::next_zxid() const {
     const auto last = epoch_.proposed();
-    // After a restore an ensemble gets a higher epoch from its election. A standalone server has to pick one here.
-    if (const auto& state = replica_.hard_state(); epoch_.standalone() && state.lineage.unused(last))
+    // A successor gets a higher epoch from its election (succession.hpp). A standalone server has to pick one here.
+    if (const auto& state = replica_.hard_state();
+        epoch_.standalone() &&
+        (state.lineage.unused(last) || state.accepted_epoch > std::max(last.epoch(), kFloorsFrom)))
         return Zxid::of(state.accepted_epoch + 1, 1);
     if (last.counter() < replica_.options().counter_max) return Zxid::of(last.epoch(), last.counter() + 1);
     ZABD_ASSERT(epoch_.standalone());

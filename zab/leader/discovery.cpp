@@ -228,6 +228,7 @@ void Discovery::begin_sync(Instant now, Outputs& out) {
     if (!enough(promises_)) return;
     epoch_.begin_sync(now);
     replica_.members().propose_file();
+    for (auto& [link, learner] : learners_) learner.update_members();
     announce_first_version(out);
     const auto initial = epoch_.history_initial();
     const bool continues = initial != Zxid{} && !replica_.hard_state().lineage.unused(initial);

@@ -94,10 +94,10 @@ void LearnerFeed::send_newleader(Outputs& out) {
     stage_ = Stage::kAnnounced;
     // Some ZooKeeper releases ACK NEWLEADER before the records that came without a COMMIT are durable.
     newleader_at_ = zabd_ ? cursor_ : committed_sent_;
-    const auto& members = replica_.members().latest();
-    members_sent_ = members.version();
+    const auto& members = replica_.members();
+    members_sent_ = members.latest().version();
     send_members(out);
-    const auto text = (keeps_former_lists_ ? replica_.members().lists().former_text() : "") + members.text;
+    const auto text = (keeps_former_lists_ ? members.lists().former_text() : "") + members.announcement();
     send(PacketType::kNewLeader, start_of(epoch_.number()), Bytes::copy_of(text), out);
 }
 

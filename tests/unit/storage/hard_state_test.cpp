@@ -63,6 +63,14 @@ TEST_CASE("a slot comes back as it was, and not with a bit changed", "[storage][
     CHECK_FALSE(decode_slot(std::string(kHardStateSlotBytes, '\0')));
 }
 
+TEST_CASE("a fence is stored where earlier releases do not read", "[storage][hard_state]") {
+    HardStateSlot slot{.write = 9, .state = state_of(5)};
+    const auto before = encode_slot(slot).substr(0, 144 + 26 * kTimelinesMax);
+    slot.state.fenced = true;
+    CHECK(encode_slot(slot).starts_with(before));
+    CHECK(decode_slot(encode_slot(slot)).value().state == slot.state);
+}
+
 TEST_CASE("what was saved last is there after a power cut", "[storage][hard_state]") {
     MemoryFileSystem files;
     std::mt19937 random(1);

@@ -1,0 +1,115 @@
+#include "zab/succession.hpp"
+
+#include "wire/server_lines.hpp"
+#include "zab/branches.hpp"
+#include "zab/ensemble_id.hpp"
+#include "zab/epoch_floor.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace zabd::zab {
+namespace {
+
+/// A day. A restore has raised the epoch already, and a wrong clock must not put it out of the next one's reach.
+constexpr Epoch kAdvanceMax = 86'400;
+
+}  // namespace
+
+void Succession::start(Outputs& out) {
+    inquires_ = replica_.hard_state().lineage.unused(replica_.history().last());
+    rival_heard_at_ = replica_.uptime();
+    if (fenced()) out.emplace_back(Alarm{why_aside()});
+}
+
+void Succession::on(const ElectionMessage& message, Outputs& out) {
+    const auto& received = message.notification;
+    if (!received.zabd || fenced()) return;
+    if (received.zabd->archived && !message.unauthenticated) peer_has_archive_ = true;
+    const bool serves = received.zabd->established && received.state != wire::PeerState::kLooking;
+    if (!serves || !has_other_history(received)) return;
+    const auto& state = replica_.hard_state();
+    const bool later = received.zabd->restored && std::cmp_greater(received.epoch, state.accepted_epoch);
+    if (later && !message.unauthenticated && is_at_members_address(message)) {
+        replica_.fence(out);
+        out.emplace_back(Alarm{server_name(message.from) + " has the history of another ensemble, so " + why_aside()});
+    } else if (state.lineage.restored()) {
+        const bool is_news = !rival();
+        rival_ = message.from;
+        rival_heard_at_ = replica_.uptime();
+        if (is_news && inquires_) out.emplace_back(Alarm{why_aside()});
+    }
+}
+
+/// Neither a sibling's history nor a fork of ours counts.
+bool Succession::has_other_history(const wire::Notification& received) const {
+    const auto& state = replica_.hard_state();
+    const auto last = replica_.history().last();
+    return received.zabd && last != Zxid{} &&
+           foreign(identity_of(state, last),
+                   {.ensemble = received.zabd->ensemble, .history = received.zabd->history}) &&
+           match_history(replica_.identity(), state.current_epoch, received) == HistoryMatch::kForeign;
+}
+
+/// If the sender's own line has a wildcard, the lines of its peers decide.
+bool Succession::is_at_members_address(const ElectionMessage& message) const {
+    const auto ours = wire::readable_server_lines(replica_.members().committed().text).servers;
+    auto theirs = wire::readable_server_lines(message.notification.config).servers;
+    const auto is_ours = [&](const auto& line) {
+        return ours.contains(line.first) &&
+               ours.at(line.first).election_endpoints() == line.second.election_endpoints();
+    };
+    const auto sender = theirs.find(message.from);
+    if (sender == theirs.end() || !ours.contains(message.from)) return false;
+    if (!wire::is_wildcard(sender->second.host)) return is_ours(*sender);
+    theirs.erase(sender);
+    return std::ranges::all_of(theirs, is_ours);
+}
+
+bool Succession::succeeds(const wire::Notification& received) const {
+    const auto& state = replica_.hard_state();
+    return state.lineage.restored() && std::cmp_less(received.epoch, state.current_epoch) &&
+           has_other_history(received);
+}
+
+/// The operator has deleted the stored members, or a former member has run alone and now leads others. Either way, its
+/// former peers may have gone on without it.
+bool Succession::has_left_its_quorum() const {
+    const auto& timelines = replica_.hard_state().timelines;
+    if (std::ranges::all_of(timelines, &Timeline::sole_voter)) return false;
+    if (!timelines.back().sole_voter) return replica_.hard_state().members.empty();
+    const bool wrote_alone =
+        timelines.back().alone && writer_of(timelines, replica_.history().last()) == timelines.back().id;
+    return wrote_alone && replica_.members().joint().voters().size() > 1;
+}
+
+Epoch Succession::begin_leading(Outputs& out) {
+    const auto last = replica_.history().last();
+    const auto before_now = std::max<Epoch>(epoch_floor(wall_), 1) - 1;
+    const auto& state = replica_.hard_state();
+    if (state.lineage.unused(last)) return std::min(before_now, state.accepted_epoch + kAdvanceMax);
+    if (has_left_its_quorum()) return before_now;
+    const auto archived = replica_.options().bootstrap.archived;
+    if (last != Zxid{} || (archived == Zxid{} && !peer_has_archive_)) return 0;
+    out.emplace_back(
+        Note{"a new history begins with an empty tree, although the archive has an earlier one. To get its "
+             "data back, stop all servers and use zabd restore",
+             true});
+    return std::max(before_now, std::min(archived.epoch(), kFloorsUntil));
+}
+
+std::string Succession::why_aside() const {
+    if (fenced())
+        return "this server is fenced: a restore or recovery on other members has replaced its history. It keeps its "
+               "data. To join them, stop this server and move zabd/ out of its dataDir and dataLogDir. To continue "
+               "with "
+               "these data instead, stop all servers and run zabd recover here.";
+    if (!rival_) return "these data were restored or recovered, so this server first listens for the former ensemble.";
+    return server_name(*rival_) +
+           " has the history of another ensemble, which still serves and has this server as a member. So the restored "
+           "or "
+           "recovered data do not serve. To replace it, stop that ensemble. To rejoin it, stop this server and move "
+           "zabd/ out of its dataDir and dataLogDir. A clone needs addresses of its own.";
+}
+
+}  // namespace zabd::zab
