@@ -1,5 +1,6 @@
 // zabd-sim: runs the simulator on one seed or on many.
 #include "tests/sim/administrator.hpp"
+#include "tests/sim/careless/world.hpp"
 #include "tests/sim/degraded/cases.hpp"
 #include "tests/sim/degraded/world.hpp"
 #include "tests/sim/mishandled/world.hpp"
@@ -87,7 +88,7 @@ void run_restored_worlds(WorldOptions options, bool prints_hash, Totals& totals)
                 violated("I-MONO", fmt::format("a restored world gives {:#x} after {:#x}", first->value, token.value));
             token = history.zxid_committed();
         }
-        origin.wait(world.virtual_time() + minutes(1));
+        origin.wait(world.virtual_time() + std::chrono::days(7));  // a wrong clock may have advanced its epoch
         conclude(world, seed, prints_hash, totals);
     }
 }
@@ -124,11 +125,11 @@ int run_degraded(const WorldOptions& options, std::string_view case_name, bool p
     });
 }
 
-int run_mishandled(const WorldOptions& options, bool prints_hash, Totals& totals) {
-    const auto line =
-        fmt::format("zabd-sim --seed {} --mishandled{} --trace", options.seed, option_of(options.planted));
+template <class OwnWorld>
+int run_own_world(std::string_view flag, const WorldOptions& options, bool prints_hash, Totals& totals) {
+    const auto line = fmt::format("zabd-sim --seed {} {}{} --trace", options.seed, flag, option_of(options.planted));
     return run_reporting(line, totals, [&] {
-        mishandled::World world(options.seed, options.planted, options.trace);
+        OwnWorld world(options.seed, options.planted, options.trace);
         world.run();
         conclude(world, options.seed, prints_hash, totals);
     });
@@ -167,7 +168,7 @@ int main(int argc, char** argv) {
     std::uint64_t seeds = 0, from = 1;
     double minutes = 0;
     bool prints_report = false, prints_hashes = false, no_faults = false, fresh = false, keeps_going = false;
-    bool wants_floors = false, restores = false, degrades = false, mishandles = false, changes = false;
+    bool wants_floors = false, restores = false, degrades = false, mishandles = false, changes = false, slips = false;
     std::string planted, case_name, only_change;
     app.add_option("--seed", options.seed, "run this one");
     app.add_option("--seeds", seeds, "run so many");
@@ -200,6 +201,10 @@ int main(int argc, char** argv) {
     app.add_flag("--changes", changes, "an administrator changes settings, voters, addresses, ports and disks")
         ->excludes("--servers", "--restore", "--reconfigure", "--crowded", "--aged", "--degraded", "--mishandled",
                    "--no-faults", "--floors");
+    app.add_flag("--careless", slips,
+                 "an operator skips, repeats and swaps the steps of procedures, and follows remedies")
+        ->excludes("--servers", "--restore", "--reconfigure", "--crowded", "--aged", "--degraded", "--mishandled",
+                   "--changes", "--no-faults", "--floors");
     app.add_option("--only", only_change, "only this kind of change")
         ->needs("--changes")
         ->check(
@@ -228,9 +233,11 @@ int main(int argc, char** argv) {
     std::fflush(stdout);
     for (auto seed = from; seed < from + seeds || took().count() < minutes * 60; ++seed) {
         options.seed = seed;
-        const auto exit = degrades     ? run_degraded(options, case_name, prints_hashes, totals)
-                          : mishandles ? run_mishandled(options, prints_hashes, totals)
-                                       : run(options, restores, prints_hashes, totals);
+        const auto exit = degrades ? run_degraded(options, case_name, prints_hashes, totals)
+                          : mishandles
+                              ? run_own_world<mishandled::World>("--mishandled", options, prints_hashes, totals)
+                          : slips ? run_own_world<careless::World>("--careless", options, prints_hashes, totals)
+                                  : run(options, restores, prints_hashes, totals);
         if (exit != kPassed && !keeps_going) return exit;
         if (first_failure == kPassed) first_failure = exit;
     }

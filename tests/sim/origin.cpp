@@ -55,22 +55,22 @@ Origin::Origin(Random& random) : way_(Way::kRestoredWithId) {
     checkpoint_.add(images);
 }
 
-std::unique_ptr<core::ImportedState> Origin::state() const {
-    auto recovered = restored(checkpoint_);
+std::unique_ptr<core::ImportedState> replayed(const Images& checkpoint, const std::vector<LogRecord>& records) {
+    auto recovered = restored(checkpoint);
     ZABD_ASSERT(recovered.has_value());
     auto state = std::make_unique<core::ImportedState>();
     state->load(std::move(recovered->state), std::move(recovered->sessions), recovered->zxid);
-    for (const auto& record : records_) {
+    for (const auto& record : records) {
         const auto transaction = backup::Transaction::of(record.txn.view());
-        const bool replayed = transaction && state->replay(transaction->header, transaction->body);
-        ZABD_ASSERT(replayed);
+        const bool fits = transaction && state->replay(transaction->header, transaction->body);
+        ZABD_ASSERT(fits);
     }
     return state;
 }
 
 void Origin::plant(const std::vector<std::unique_ptr<Server>>& servers, History& history, Random& random) const {
-    constexpr std::int64_t kFirstRestoreMs = 1'690'000'000'000;  // long before the servers' clocks: locks need not wait
-    auto now_ms = kFirstRestoreMs + waited_.count() / 1000;
+    for (const auto& server : servers) server->set_wall_clock(waited_.count() / 1000);
+    auto now_ms = static_cast<std::int64_t>(servers.front()->now().wall) - 30'000;
     backup::NewHistoryOptions wishes{.epoch_replaced = epoch_accepted_};
     Zxid first;
     for (const auto& server : servers) {
@@ -78,7 +78,7 @@ void Origin::plant(const std::vector<std::unique_ptr<Server>>& servers, History&
         wishes.now = WallTime{now_ms};
         wishes.random = random.next();
         now_ms += static_cast<std::int64_t>(random.below(3000));
-        const auto begun = state();
+        const auto begun = replayed(checkpoint_, records_);
         const auto made = backup::NewHistory::begin(*begun, wishes);
         if (!made) violated("I-DUR", "a member cannot be restored: " + made.error().where);
         if (way_ != Way::kRestoredApart) {

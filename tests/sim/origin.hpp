@@ -12,6 +12,9 @@
 
 namespace zabd::sim {
 
+[[nodiscard]] std::unique_ptr<core::ImportedState> replayed(const Images& checkpoint,
+                                                            const std::vector<LogRecord>& records);
+
 class Origin {
 public:
     enum class Way : std::uint8_t {
@@ -27,14 +30,12 @@ public:
     explicit Origin(Random& random);
 
     [[nodiscard]] Way way() const { return way_; }
-    /// Sets the time on the operator's clock forward.
+    /// Sets the clocks of the next world forward.
     void wait(Duration time) { waited_ += time; }
     /// Writes the disks of servers that have never started, and the beginning of their history.
     void plant(const std::vector<std::unique_ptr<Server>>& servers, History& history, Random& random) const;
 
 private:
-    [[nodiscard]] std::unique_ptr<core::ImportedState> state() const;
-
     Way way_;
     Images checkpoint_;
     std::vector<LogRecord> records_;

@@ -151,6 +151,7 @@ public:
     void receive(ConnectionId connection, std::string bytes);
     void peer_closed(ConnectionId connection);
 
+    [[nodiscard]] Now now();
     [[nodiscard]] const Oracle& oracle() const { return oracle_; }
     /// The checkers for this server only.
     [[nodiscard]] Checkers& own_checkers() { return oracle_.own(); }
@@ -199,7 +200,6 @@ private:
     std::chrono::nanoseconds end_time_slice() override;
     [[nodiscard]] core::SendBufferUse send_buffers() const override { return {}; }
 
-    [[nodiscard]] Now now();
     void input(std::function<void()> action);
     void run_inputs();
     void tick();

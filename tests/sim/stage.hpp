@@ -21,6 +21,16 @@ struct Stage {
     Stage(const Stage&) = delete;
     Stage& operator=(const Stage&) = delete;
 
+    /// Runs all events up to that time, and sets the clock to it.
+    void run_to(Time end) {
+        while (!queue.empty() && queue.next_at() <= end) {
+            trace.at(queue.next_at());
+            queue.run_next();
+        }
+        queue.pass_to(end);
+        trace.at(end);
+    }
+
     Random random;
     Random
         starts;  // for the release and the timeline ids of each start, which must differ even if `random` is constant

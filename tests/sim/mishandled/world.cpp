@@ -254,13 +254,7 @@ bool World::run_until(Duration time, const std::function<bool()>& done) {
         if (queue.now() == end) return false;
         for (auto& member : members_)
             if (stage_.random.per_mille(writes_per_mille_) && serves(*member.server)) write(*member.server);
-        const auto next_look = std::min(end, queue.now() + kBetweenLooks);
-        while (!queue.empty() && queue.next_at() <= next_look) {
-            stage_.trace.at(queue.next_at());
-            queue.run_next();
-        }
-        queue.pass_to(next_look);
-        stage_.trace.at(next_look);
+        stage_.run_to(std::min(end, queue.now() + kBetweenLooks));
         look();
     }
     return true;

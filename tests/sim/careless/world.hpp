@@ -1,0 +1,89 @@
+// A simulated world whose operator follows the manual's procedures carelessly: he skips, repeats and swaps steps.
+//
+// - There are three or five voters, and perhaps a standby site of three observers. contenders.hpp has the checks of
+//   locks and fencing tokens.
+// - I-LIVE: after each procedure he does what the servers' refusals say, and nothing else. Then all members must serve,
+//   and grant the lock.
+// - I-SPLIT: no other leader serves by then.
+// - I-UNDO: one stale file does not change the voters.
+// - I-DRILL: a recovery at the standby site never stops a first site that runs.
+// - I-FENCE: a first site that has met its successor never serves again, and keeps its data.
+// - He avoids only the slips that no server can know of (docs/guarantees.md). The trace's lines with "operator:" show
+//   what he does.
+//
+// Errors    run() throws Violation. A failed assertion in production code stops the process.
+#pragma once
+
+#include "tests/sim/careless/contenders.hpp"
+#include "tests/sim/careless/machine.hpp"
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+namespace zabd::sim::careless {
+
+class World {
+public:
+    World(std::uint64_t seed, Planted planted, bool trace);
+
+    void run();
+
+    [[nodiscard]] std::uint64_t hash() const { return stage_.trace.hash(); }
+    [[nodiscard]] Time virtual_time() const { return stage_.queue.now(); }
+    [[nodiscard]] const FaultCounts& faults() const { return stage_.faults; }
+
+private:
+    using Machines = std::vector<Machine*>;
+    using Steps = std::vector<std::function<void()>>;
+
+    void edit_lines();
+    void leave_stale_file();
+    void replace_disks();
+    void restore();
+    void rehearse();
+    void promote();
+    [[nodiscard]] Steps recovery(const Machines& site, Machine& survivor, const wire::EnsembleLines& lines);
+    void follow_carelessly(Steps steps);
+
+    /// Follows remedies until the members serve.
+    void settle();
+    void follow_remedy();
+    /// Each is false if there was nothing to do.
+    bool start_members();
+    bool correct_lines();
+    bool stop_other_site();
+    bool empty_other_histories();
+    bool give_survivor_a_vote();
+    bool recover_best_survivor();
+    bool initialize();
+    [[nodiscard]] Machine& best_member() const;
+
+    void start(Machine& machine);
+    void restart(Machine& machine);
+    void partition();
+    [[nodiscard]] wire::EnsembleLines drawn_lines();
+    [[nodiscard]] Machine& any_of(const Machines& site) { return *stage_.random.pick(std::span(site)); }
+    [[nodiscard]] Machines leaders();
+    /// False: `done` did not become true within `time`.
+    bool run_until(Duration time, const std::function<bool()>& done);
+    void run_for(Duration time);
+
+    Stage stage_;
+    Checkers no_checkers_;
+    History history_;
+    Mesh mesh_{stage_};
+    Contenders contenders_{stage_};
+    std::deque<Machine> machines_;
+    Machines first_site_;
+    Machines standby_;
+    Machines members_;           // that shall serve
+    wire::EnsembleLines lines_;  // that they shall have
+    bool autocreate_ = true;
+    std::optional<Backup> backup_;
+};
+
+}  // namespace zabd::sim::careless
