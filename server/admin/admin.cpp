@@ -174,6 +174,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
     // RuntimeObserver
     void add_stats(server::ServerStats& stats) const override {
         for (const auto& [port, https] : services.https) stats.certificates_expire[port] = https->expires();
+        stats.wanted_members_objection = wanted_members.objection();
         using enum http::Capacity::Use;
         stats.http_connections = ports.capacity().in_use(kConnection);
         stats.http_waiting_requests = ports.capacity().in_use(kWaitingRead) + ports.capacity().in_use(kWaitingLock);

@@ -22,6 +22,7 @@ namespace asio = boost::asio;
 using MessageKind = wire::MemberMessage::Kind;
 
 constexpr std::size_t kReasonBytesMax = 200;
+constexpr const char* kAdminDisabled = "it has admin.enableServer=false";
 
 }  // namespace
 
@@ -43,7 +44,7 @@ MemberQueries::MemberQueries(asio::io_context& io, server::Queries& queries, con
       queries_(queries),
       config_(config),
       self_(config.ensemble ? config.ensemble->self : ServerId{}),
-      answers_(config.admin.enabled),
+      answers_(config.admin.enabled || !config.wanted_members_file.empty()),
       next_number_(std::chrono::system_clock::now().time_since_epoch().count()) {}
 
 std::vector<ServerId> MemberQueries::select(const std::optional<std::string>& servers) const {
@@ -74,14 +75,14 @@ asio::awaitable<Gathered<std::string>> MemberQueries::gather(std::vector<ServerI
     if (!round->awaited.empty()) co_await round->deadline.async_wait(client::kAsValue);
     for (const auto server : round->awaited)
         round->gathered.missing.emplace(server, fmt::format("it has not answered within {} s", timeout.count() / 1000));
+    round->gathered.timed_out = round->awaited;
     co_return std::move(round->gathered);
 }
 
 void MemberQueries::receive(wire::MemberMessage message) {
     if (answers_)
         return asio::post(io_, [this, message = std::move(message)]() mutable { handle(std::move(message)); });
-    if (message.kind == MessageKind::kQuestion)
-        reply(message, MessageKind::kRefusal, "it has admin.enableServer=false");
+    if (message.kind == MessageKind::kQuestion) reply(message, MessageKind::kRefusal, kAdminDisabled);
 }
 
 void MemberQueries::handle(wire::MemberMessage message) {
@@ -108,7 +109,8 @@ void MemberQueries::handle(wire::MemberMessage message) {
 
 asio::awaitable<std::string> MemberQueries::answer_locally(std::string_view request) {
     const auto topic = topics_.find(wire::decoded<Topic>(request).value_or(Topic{}));
-    if (topic == topics_.end()) throw std::runtime_error("its version does not support this request");
+    if (topic == topics_.end())
+        throw std::runtime_error(config_.admin.enabled ? "its version does not support this request" : kAdminDisabled);
     return topic->second(request.substr(sizeof(Topic)));
 }
 

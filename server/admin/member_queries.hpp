@@ -22,6 +22,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <stdexcept>
 #include <string>
 #include <utility>
@@ -44,6 +45,7 @@ enum class Topic : std::int32_t {
     kState = 8,
     kHistory = 9,
     kVitals = 10,
+    kWantedMembers = 11,
 };
 
 /// Members without an answer, and why.
@@ -55,6 +57,7 @@ template <class Answer>
 struct Gathered {
     std::map<ServerId, Answer> answers;
     MissingMembers missing;
+    std::set<ServerId> timed_out{};  // of the missing ones
 };
 
 class MemberQueries {
@@ -83,7 +86,7 @@ public:
                                                                    std::chrono::milliseconds timeout = kTimeout) {
         auto task = gather(std::move(servers), wire::encoded(Request::kTopic) + wire::encoded(request), timeout);
         auto raw = co_await std::move(task);
-        Gathered<typename Request::Answer> gathered{{}, std::move(raw.missing)};
+        Gathered<typename Request::Answer> gathered{{}, std::move(raw.missing), std::move(raw.timed_out)};
         for (const auto& [server, bytes] : raw.answers) {
             if (auto answer = wire::decoded<typename Request::Answer>(bytes)) {
                 gathered.answers.emplace(server, *std::move(answer));

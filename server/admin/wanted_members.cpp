@@ -7,6 +7,7 @@
 #include "server/admin/ask.hpp"
 #include "server/admin/caller_sessions.hpp"
 #include "server/admin/client_endpoints.hpp"
+#include "server/admin/member_queries.hpp"
 #include "server/admin/reply.hpp"
 #include "server/config/dynamic_files.hpp"
 #include "server/system/server_log.hpp"
@@ -36,9 +37,36 @@ Caller server_itself(const server::Config& config) {
     return caller;
 }
 
+struct WantedFileRequest {
+    static constexpr Topic kTopic = Topic::kWantedMembers;
+    struct Answer {
+        std::string lines;
+
+        static void fields(auto& self, auto&& visit) { visit(self.lines); }
+    };
+
+    static void fields(auto&, auto&& visit) { visit(); }
+};
+
+asio::awaitable<WantedFileRequest::Answer> answer_wanted_file(const wire::EnsembleLines& wanted) {
+    WantedFileRequest::Answer answer{lines_text_of(wanted)};
+    co_return answer;
+}
+
+ServerId changed_server(const ops::scaling::MemberChange& change) {
+    return change.add ? change.add->id : change.remove.value();
+}
+
+std::string refusal_prefix(const ops::scaling::MemberChange& change) {
+    return (change.add ? "cannot add " : "cannot remove ") + wire::server_key(changed_server(change)) + " yet: ";
+}
+
 }  // namespace
 
-WantedMembers::WantedMembers(Services& services) : services_(services), timer_(services.io) {}
+WantedMembers::WantedMembers(Services& services) : services_(services), timer_(services.io) {
+    if (is_configured())
+        services.members.serve<WantedFileRequest>([this](WantedFileRequest) { return answer_wanted_file(wanted_); });
+}
 
 void WantedMembers::start() {
     if (is_configured()) asio::co_spawn(timer_.get_executor(), run(), asio::detached);
@@ -49,50 +77,93 @@ void WantedMembers::stop() {
     timer_.cancel();
 }
 
+std::string WantedMembers::objection() const {
+    const std::scoped_lock lock(mutex_);
+    return objection_;
+}
+
+void WantedMembers::set_objection(std::string text) {
+    const std::scoped_lock lock(mutex_);
+    objection_ = std::move(text);
+}
+
 asio::awaitable<void> WantedMembers::run() {
-    std::optional<wire::EnsembleLines> previous;
     while (!stopped_) {
-        const auto wanted = co_await read();
+        const auto file = co_await read();
+        const auto previous = std::exchange(wanted_, file.value_or(wire::EnsembleLines{}));
+        if (wanted_ != previous) logged_.clear();
+        const bool leading = co_await leads();
+        if (leading && !file) warn_once(file.error().where);
         bool changed = false;
-        if (wanted && wanted != previous) logged_.clear();
-        if (wanted && wanted == previous) changed = co_await approach(*wanted);
-        previous = wanted;
+        if (leading && wanted_ == previous) {
+            changed = co_await approach();
+        } else {
+            set_objection({});
+        }
         if (changed || stopped_) continue;
         timer_.expires_after(kWantedMembersInterval);
         co_await timer_.async_wait(client::kAsValue);
     }
 }
 
-asio::awaitable<std::optional<wire::EnsembleLines>> WantedMembers::read() {
-    auto query = [](server::QueryContext& context) { return context.core().inspect().status(); };
-    const auto status = co_await ask(services_.queries, query);
-    if (!status.serving || status.leader != services_.config.ensemble->self) co_return std::nullopt;
-
+asio::awaitable<Result<wire::EnsembleLines>> WantedMembers::read() {
     const auto lines = std::make_shared<Result<wire::EnsembleLines>>();
     auto reading = client::run_in_background(
         [lines, file = services_.config.wanted_members_file] { *lines = server::read_wanted_members(file); },
         [this] { return stopped_; });
     const bool finished = co_await std::move(reading);
-    if (!finished) co_return std::nullopt;
-    if (*lines) co_return std::move(**lines);
-    warn_once(lines->error().where);
-    co_return std::nullopt;
+    if (!finished) co_return wire::EnsembleLines();
+    co_return std::move(*lines);
 }
 
-asio::awaitable<bool> WantedMembers::approach(const wire::EnsembleLines& wanted) {
+asio::awaitable<bool> WantedMembers::leads() {
+    if (stopped_) co_return false;
+    auto query = [](server::QueryContext& context) { return context.core().inspect().status(); };
+    const auto status = co_await ask(services_.queries, query);
+    co_return status.serving&& status.leader == services_.config.ensemble->self;
+}
+
+/// A refusal has no code. If it is for a voter that follows and has an election link, that voter does not know the
+/// question: it lacks the key, is ZooKeeper, or is zabd up to 0.5.0.
+asio::awaitable<server::WantedFiles> WantedMembers::poll(std::set<ServerId> voters) {
+    auto asking = services_.members.ask({voters.begin(), voters.end()}, WantedFileRequest());
+    const auto gathered = co_await std::move(asking);
+    auto query = [](server::QueryContext& context) { return context.core().inspect().health(false); };
+    const auto health = co_await ask(services_.queries, query);
+    server::WantedFiles found{.voters = std::move(voters)};
+    for (const auto& [voter, answer] : gathered.answers) found.files[voter] = wire::readable_server_lines(answer.lines);
+    for (const auto& [voter, reason] : gathered.missing)
+        if (health.learner(voter) && !health.unheard.contains(voter) && !gathered.timed_out.contains(voter))
+            found.abstaining.insert(voter);
+    co_return found;
+}
+
+asio::awaitable<bool> WantedMembers::approach() {
     const auto members = wire::readable_server_lines(services_.config.ensemble->config_text);
-    const auto changes = ops::scaling::changes_towards(members, wanted);
+    const auto changes = ops::scaling::changes_towards(members, wanted_);
+    std::string first_objection;
+    bool applied = false;
     for (const auto& change : changes) {
-        const bool applied = co_await apply(change);
-        if (applied || stopped_) co_return applied;
+        auto polling = poll(members.voters());
+        const auto files = co_await std::move(polling);
+        const auto line = change.add ? std::optional(change.add->server) : std::nullopt;
+        const auto why = objection_to_change(files, changed_server(change), line);
+        if (why.empty()) {
+            applied = co_await apply(change);
+        } else if (first_objection.empty()) {
+            first_objection = refusal_prefix(change) + why;
+            warn_once(first_objection);
+        }
+        if (applied || stopped_) break;
     }
-    co_return false;
+    set_objection(std::move(first_objection));
+    co_return applied;
 }
 
 asio::awaitable<bool> WantedMembers::apply(const ops::scaling::MemberChange& change) {
     const auto& config = services_.config;
-    const auto name = wire::server_key(change.add ? change.add->id : change.remove.value());
-    const auto refusal = (change.add ? "cannot add " : "cannot remove ") + name + " yet: ";
+    const auto name = wire::server_key(changed_server(change));
+    const auto refusal = refusal_prefix(change);
     const auto caller = server_itself(config);
     const ops::scaling::Options options{
         .sync_timeout = kJoinerTimeout,

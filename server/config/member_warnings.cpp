@@ -51,7 +51,8 @@ std::string overruled_lines_warning(const wire::EnsembleLines& members, const wi
            ". Make the change with zabctl members or zabctl reconfig, or copy the lines of zabctl config";
 }
 
-std::string wanted_file_warning(const wire::EnsembleLines& members, const Result<wire::EnsembleLines>& wanted) {
+std::string wanted_file_warning(const wire::EnsembleLines& members, const Result<wire::EnsembleLines>& wanted,
+                                const std::string& objection) {
     if (!wanted) return "zabd.wantedMembersFile is unreadable or invalid, so it is ignored. Run zabd --check there";
     const auto differences = member_differences(members, *wanted);
     if (wanted->servers.empty() || differences.empty()) return {};
@@ -60,8 +61,9 @@ std::string wanted_file_warning(const wire::EnsembleLines& members, const Result
         return member != members.servers.end() && !endpoint_difference(member->second, line.second).empty();
     });
     return "zabd.wantedMembersFile is not in force: " + differences +
-           (moves ? ". The file cannot change a member's address or ports: use zabctl reconfig"
-                  : ". If that lasts, see the leader's file, and 'wanted members' in its log");
+           (moves                ? ". The file cannot change a member's address or ports: use zabctl reconfig"
+            : !objection.empty() ? ". The leader " + objection
+                                 : ". If that lasts, see the leader's file, and 'wanted members' in its log");
 }
 
 std::string plaintext_members_warning(const wire::EnsembleLines& members) {

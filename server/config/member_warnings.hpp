@@ -15,9 +15,10 @@ namespace zabd::server {
 /// `file`: the lines of zoo.cfg or its dynamic file.
 [[nodiscard]] std::string overruled_lines_warning(const wire::EnsembleLines& members, const wire::EnsembleLines& file);
 
-/// `wanted`: the result of read_wanted_members().
+/// `wanted`: the result of read_wanted_members(). `objection`: of the voters' files, which only the leader knows.
 [[nodiscard]] std::string wanted_file_warning(const wire::EnsembleLines& members,
-                                              const Result<wire::EnsembleLines>& wanted);
+                                              const Result<wire::EnsembleLines>& wanted,
+                                              const std::string& objection = {});
 
 /// For a server that accepts only TLS: names the members whose lines offer plaintext to other machines.
 [[nodiscard]] std::string plaintext_members_warning(const wire::EnsembleLines& members);

@@ -35,7 +35,7 @@ public:
     virtual void on_audited(std::span<const core::Audited> records) = 0;
     /// How full the queue of audit records is: see core::Backpressure.
     [[nodiscard]] virtual int audit_pressure_percent() const = 0;
-    /// Adds the metrics of the HTTP ports.
+    /// Adds the metrics of the HTTP ports, and the state of the wanted members.
     virtual void add_stats(ServerStats& stats) const = 0;
     virtual void on_stages(const StageTimes& stages) = 0;
     /// A reconfiguration was committed.

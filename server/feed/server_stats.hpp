@@ -81,6 +81,7 @@ struct ServerStats {
     std::size_t voters = 1;
     std::vector<zab::LearnerStatus> learners{};
     MembersHeard members_heard{};
+    std::string wanted_members_objection{};  // see admin::WantedMembers
     ProposalSizes proposals{};
     Millis time_in_role{0};              // since this server became leader, follower, ...
     LimitHits limit_hits{};              // since start

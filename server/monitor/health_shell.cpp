@@ -74,12 +74,13 @@ void warn_of_members(HealthWarnings& warnings, std::string text) {
 }
 
 /// With a wanted file, the lines of zoo.cfg only lead a new server to the ensemble, so they may differ.
-void warn_of_member_files(HealthWarnings& warnings, const Config& running, const Reread& reread) try {
+void warn_of_member_files(HealthWarnings& warnings, const Config& running, const Reread& reread,
+                          const std::string& objection) try {
     if (!running.ensemble || !running.core.zab.reconfig_enabled) return;
     const auto members = wire::readable_server_lines(running.ensemble->config_text);
     if (members.version == Zxid{} || !members.servers.contains(running.ensemble->self)) return;
     if (const auto& file = running.wanted_members_file; !file.empty())
-        return warn_of_members(warnings, wanted_file_warning(members, read_wanted_members(file)));
+        return warn_of_members(warnings, wanted_file_warning(members, read_wanted_members(file), objection));
     if (!reread) return;
     const auto config = reread();
     if (!config || !config->ensemble) return;  // the check of a restart reports that
@@ -113,7 +114,8 @@ void HealthShell::complete(wire::HealthRecord& record, const ServerStats& stats,
 /// A rewrite of the checkpoint needs its size once more, and the log allocates a segment ahead.
 void HealthShell::begin_check(const ServerStats& stats) {
     const auto check = [could_restart = restart_check_, reread = reread_, config = config_,
-                        data_bytes = stats.checkpoint.size_bytes, log_bytes = 2 * config_.log.segment_bytes] {
+                        objection = stats.wanted_members_objection, data_bytes = stats.checkpoint.size_bytes,
+                        log_bytes = 2 * config_.log.segment_bytes] {
         const auto &data = config.data_dir, &log = config.log_dir;
         Files files;
         warn_of_space(files.warnings, "dataDir", data, data_bytes + (data == log ? log_bytes : 0));
@@ -123,7 +125,7 @@ void HealthShell::begin_check(const ServerStats& stats) {
             files.warnings.push_back({wire::WarningKind::kRestart,
                                       "it would not start, or not work, after a restart. Run zabd --check there"});
         }
-        warn_of_member_files(files.warnings, config, reread);
+        warn_of_member_files(files.warnings, config, reread, objection);
         files.checked_at = std::chrono::steady_clock::now();
         return files;
     };

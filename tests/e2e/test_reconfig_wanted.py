@@ -5,10 +5,26 @@ import pathlib
 import pytest
 
 import harness
-from changing import ChangingEnsemble
+import releases
+from changing import ChangingEnsemble, as_observer
 from mixed import ZABD
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
+KEY = "zabd.wantedMembersFile"
+
+
+class OwnFiles(ChangingEnsemble):
+    """Three voters, each with a wanted file of its own. Server 1 leads while it runs, and then server 2."""
+
+    def __init__(self, directory: pathlib.Path) -> None:
+        super().__init__(directory, dict.fromkeys((1, 2, 3), ZABD))
+        for number, member in self.members.items():
+            member.write_config(**{KEY: directory / f"wanted{number}", "zabd.leaderPriority": 4 - number})
+
+    def want(self, lines: list[str], *numbers: int) -> None:
+        for number in numbers:
+            (self._directory / "next").write_text("\n".join(lines))
+            (self._directory / "next").replace(self._directory / f"wanted{number}")
 
 
 def test_all_members_are_replaced_and_a_bad_file_changes_nothing(tmp_path: pathlib.Path) -> None:
@@ -38,3 +54,33 @@ def test_all_members_are_replaced_and_a_bad_file_changes_nothing(tmp_path: pathl
 def test_it_needs_reconfiguration(tmp_path: pathlib.Path) -> None:
     with pytest.raises(harness.ServerFailed, match="needs an ensemble with reconfigEnabled=true"):
         harness.zabd(tmp_path, {"zabd.wantedMembersFile": tmp_path / "wanted"}).start()
+
+
+def test_a_next_leader_with_a_stale_file_reverses_nothing(tmp_path: pathlib.Path) -> None:
+    with OwnFiles(tmp_path) as ensemble:
+        ensemble.await_mode(1, "leader")
+        old = list(ensemble.lines().values())
+        ensemble.want(old, 2)
+        ensemble.want([*old, as_observer(ensemble.newcomer(4))], 1, 3)
+        ensemble[1].await_in_log("added server.4")
+        ensemble.stop(1)
+        ensemble[2].await_in_log("wanted members: .*server.4")
+        assert 4 in ensemble.lines()
+        reason = "server.1 does not answer, server.3 has other lines"
+        ensemble.eventually(lambda: reason in ensemble[2].word("hlth"), "no reason")
+        ensemble.want(old, 3)
+        ensemble[2].await_in_log("removed server.4")
+
+
+@pytest.mark.parametrize("release", ["this", pytest.param("0.5.0", marks=pytest.mark.older_release)])
+def test_voters_that_cannot_tell_their_files_block_nothing(release: str, tmp_path: pathlib.Path) -> None:
+    ensemble = OwnFiles(tmp_path)
+    if release == "this":
+        ensemble[2].write_config(**{KEY: None})
+    else:
+        ensemble[2].use_program(releases.program_of(release))
+    with ensemble:
+        ensemble.await_mode(1, "leader")
+        ensemble.stop(3)
+        ensemble.want(list(ensemble.lines().values())[:2], 1)
+        ensemble[1].await_in_log("removed server.3")
