@@ -80,6 +80,7 @@ struct HealthRecord {
     std::optional<Refusal> refusal{};  // nullopt: it accepts writes
     std::vector<Warning> warnings{};   // problems that need attention soon
     bool checking = false;             // the files are being rechecked: ask again for their warnings
+    bool declared_members = false;     // it has zabd.wantedMembersFile
 
     /// Each returns nullptr if there is none.
     [[nodiscard]] const Learner* learner(ServerId server) const;

@@ -126,6 +126,20 @@ asio::awaitable<void> check_joiner(const JoiningServer& joiner, const wire::Ense
     options.report(name + " answers, and has this ensemble's data");
 }
 
+asio::awaitable<std::optional<wire::HealthRecord>> health_of_any(const wire::EnsembleLines& members,
+                                                                 const Options& options) {
+    for (const auto& entry : members.servers) {
+        const auto found = co_await probe_of(entry.second, options);
+        if (found.answer && found.answer->health) co_return found.answer->health;
+    }
+    co_return std::nullopt;
+}
+
+asio::awaitable<void> report_warnings(const wire::EnsembleLines& members, const Options& options) {
+    const auto health = co_await health_of_any(members, options);
+    if (health && health->declared_members) options.report(kDeclaredMembersWarning);
+}
+
 /// The voters that would not acknowledge a reconfig. If a voter cannot be probed, the leader's health record decides.
 asio::awaitable<std::set<ServerId>> voters_down(const wire::EnsembleLines& members, const Options& options) {
     std::vector<Survey::Server> asked;
@@ -247,6 +261,7 @@ asio::awaitable<std::string> apply_membership_change(client::Client& session, Me
         co_return lines_text_of(members.lines);
     }
     co_await check_permission(session);
+    if (options.attended) co_await report_warnings(members.lines, options);
     if (change.add) co_await check_joiner(*change.add, members.lines, options);
     co_await check_quorums(members, *steps, change, options);
     auto version = members.version();

@@ -63,6 +63,14 @@ asio::awaitable<std::vector<ServerStatus>> probe_named(Context& context) {
     return probe_hosts(context, parse_server(context.settings.server).hosts);
 }
 
+asio::awaitable<bool> any_named_reports(Context& context, bool wire::HealthRecord::* flag) {
+    const auto servers = co_await probe_named(context);
+    for (const auto& server : servers)
+        if (const auto& answer = server.probe.answer; answer && answer->health && (*answer->health).*flag)
+            co_return true;
+    co_return false;
+}
+
 asio::awaitable<void> probe_others(Context& context, const wire::EnsembleLines& members,
                                    std::vector<ServerStatus>& servers) {
     const bool tls = context.client_options().tls.has_value();

@@ -27,6 +27,8 @@ struct ServerStatus {
 
 /// Asks the servers in --server.
 boost::asio::awaitable<std::vector<ServerStatus>> probe_named(Context& context);
+/// Whether a server in --server has this flag in its health record.
+boost::asio::awaitable<bool> any_named_reports(Context& context, bool wire::HealthRecord::* flag);
 /// Probes and appends the members that are not in `servers`, if their server lines have a client address.
 boost::asio::awaitable<void> probe_others(Context& context, const wire::EnsembleLines& members,
                                           std::vector<ServerStatus>& servers);

@@ -92,6 +92,8 @@ asio::awaitable<void> WantedMembers::run() {
         const auto file = co_await read();
         const auto previous = std::exchange(wanted_, file.value_or(wire::EnsembleLines{}));
         if (wanted_ != previous) logged_.clear();
+        const auto members = wire::readable_server_lines(services_.config.ensemble->config_text);
+        was_in_force_ = members.servers == wanted_.servers || (was_in_force_ && wanted_ == previous);
         const bool leading = co_await leads();
         if (leading && !file) warn_once(file.error().where);
         bool changed = false;
@@ -169,12 +171,15 @@ asio::awaitable<bool> WantedMembers::apply(const ops::scaling::MemberChange& cha
         .sync_timeout = kJoinerTimeout,
         .report = [](const std::string& line) { server::log_debug("wanted members: {}", line); },
         .tls = own_client_tls(config),
-        .secure_port = config.secure_port.value_or(0)};
+        .secure_port = config.secure_port.value_or(0),
+        .attended = false};
     try {
         const auto session = co_await services_.sessions.shared(caller);
         auto work = apply_membership_change(*session, change, options);
         co_await std::move(work);
         server::log_info("wanted members: {} {}", change.add ? "added" : "removed", name);
+        if (was_in_force_)
+            server::log_warning("wanted members: undid a reconfig of {}. Change zabd.wantedMembersFile instead", name);
         co_return true;
     } catch (const RequestFailed&) {
         warn_once(refusal + "this server accepts no writes");

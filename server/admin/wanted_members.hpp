@@ -48,6 +48,7 @@ private:
     boost::asio::steady_timer timer_;
     wire::EnsembleLines wanted_;    // as last read. No servers: the file is missing or invalid
     std::set<std::string> logged_;  // since the wanted lines have last changed
+    bool was_in_force_ = false;     // likewise
     bool stopped_ = false;
     mutable std::mutex mutex_;
     std::string objection_;  // guarded by mutex_

@@ -97,6 +97,7 @@ void HealthShell::complete(wire::HealthRecord& record, const ServerStats& stats,
     const bool fresh = files_ && std::chrono::steady_clock::now() - files_->checked_at <= age_max;
     if (!fresh && !running_.valid() && restart_check_) begin_check(stats);
     record.checking = running_.valid();
+    record.declared_members = !config_.wanted_members_file.empty();
 
     auto& warnings = record.warnings;
     warn_of_clients(warnings, stats);

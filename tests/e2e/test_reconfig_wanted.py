@@ -84,3 +84,14 @@ def test_voters_that_cannot_tell_their_files_block_nothing(release: str, tmp_pat
         ensemble.stop(3)
         ensemble.want(list(ensemble.lines().values())[:2], 1)
         ensemble[1].await_in_log("removed server.3")
+
+
+def test_the_files_undo_no_change_silently(tmp_path: pathlib.Path) -> None:
+    file = tmp_path / "wanted"
+    with ChangingEnsemble(tmp_path, {1: ZABD}, config={KEY: file}) as ensemble:
+        file.write_text(f"{ensemble.lines()[1]}\n{as_observer(ensemble.newcomer(2))}")
+        ensemble[1].await_in_log("added server.2")
+        assert "undid" not in ensemble[1].log_text()
+        for words in (("members", "remove", "2", "--dry-run"), ("reconfig", "--remove", "2")):
+            assert "warning: the leader undoes" in ensemble.zabctl(*words, at=ensemble[1].address)
+        ensemble[1].await_in_log("undid a reconfig of server.2")

@@ -1,6 +1,7 @@
 #include "base/number.hpp"
 #include "base/text.hpp"
 #include "client/as_value.hpp"
+#include "ops/scaling/membership_change.hpp"
 #include "ops/zabctl/command.hpp"
 #include "ops/zabctl/ensemble_status.hpp"
 #include "ops/zabctl/input.hpp"
@@ -290,6 +291,8 @@ class ReconfigCommand : public Command {
             change_.version = *version;
         }
         auto* client = co_await context.root_client();
+        const bool declared = co_await any_named_reports(context, &wire::HealthRecord::declared_members);
+        if (declared) context.output.message(ops::scaling::kDeclaredMembersWarning);
         const auto [error, node] = co_await client->reconfig(change_, kAsValue);
         if (error == client::Errc::kBadArguments)
             throw Failure(kFailed, "the new members are invalid; the leader's log says why",
