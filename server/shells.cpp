@@ -103,7 +103,7 @@ void Shells::open_peers() {
     links.observer_port = config_.observer_master_port;
     links.standalone = !config_.ensemble;
     links.reconfigurable = config_.ensemble && config_.core.zab.reconfig_enabled;
-    if (links.reconfigurable) config_.set_members(core_->inspect().members().committed());
+    if (links.reconfigurable) follow_members(config_, core_->inspect().members().committed());
     if (config_.ensemble) security_.update_member_hosts();
     peers_.emplace(io_, *config_.peer_lines(), links, security_.ticket_keys(), *this, storage_, warnings_,
                    [this](wire::MemberMessage message) {

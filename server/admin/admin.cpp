@@ -18,6 +18,7 @@
 #include "server/admin/token_files.hpp"
 #include "server/admin/waiting/node_watches.hpp"
 #include "server/admin/wanted_members.hpp"
+#include "server/config/listeners.hpp"
 #include "server/runtime.hpp"
 #include "server/system/server_log.hpp"
 
@@ -197,7 +198,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
     void on_stages(const server::StageTimes& times) override { stages.add(times); }
     void on_members(const zab::Configuration& members) override {
         asio::post(io, [this, members] {
-            config.set_members(members);
+            follow_members(config, members);
             access.update_config(config);
         });
     }

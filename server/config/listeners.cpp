@@ -215,4 +215,22 @@ std::vector<std::string> loopback_name_warnings(const Config& config) {
     return warnings;
 }
 
+void follow_members(Config& config, const zab::Configuration& members) {
+    const auto before = wire::readable_server_lines(config.ensemble->config_text);
+    const bool changes_line = before.version != Zxid{} && before.version < members.version() &&
+                              before.servers.contains(config.ensemble->self);
+    const bool stays_closed = config.serves_only_tls() && (!changes_line || withholds_plain_port(config));
+    config.set_members(members);
+    if (stays_closed) close_plain_port(config);
+}
+
+void close_plain_port(Config& config) {
+    config.has_plain_port = false;
+    config.client_port = 0;
+}
+
+bool withholds_plain_port(const Config& config) {
+    return config.ensemble && config.serves_only_tls() && config.ensemble->own().client.value_or(Endpoint{}).port != 0;
+}
+
 }  // namespace zabd::server

@@ -56,4 +56,11 @@ Result<void> check_move(const Config& running, const Config& next);
 /// machine's own name do. Looks nothing up.
 [[nodiscard]] std::vector<std::string> loopback_name_warnings(const Config& config);
 
+/// Config::set_members() for a running server. If it serves only TLS, only a change of its committed line opens a
+/// plaintext port. The line that it learns when it joins does not, because that may be older than its files.
+void follow_members(Config& config, const zab::Configuration& members);
+void close_plain_port(Config& config);
+/// Whether this server's line has a plaintext port that it keeps closed.
+[[nodiscard]] bool withholds_plain_port(const Config& config);
+
 }  // namespace zabd::server

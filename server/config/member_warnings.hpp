@@ -23,4 +23,8 @@ namespace zabd::server {
 /// For a server that accepts only TLS: names the members whose lines offer plaintext to other machines.
 [[nodiscard]] std::string plaintext_members_warning(const wire::EnsembleLines& members);
 
+inline constexpr const char* kWithheldPortWarning =
+    "the plaintext port in this member's stored line stays closed, because its files have none. Before a restart, "
+    "remove the port with zabctl reconfig, or add it to the files";
+
 }  // namespace zabd::server

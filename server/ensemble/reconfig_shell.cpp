@@ -1,6 +1,7 @@
 #include "server/ensemble/reconfig_shell.hpp"
 
 #include "server/config/listeners.hpp"
+#include "server/config/member_warnings.hpp"
 #include "server/system/server_log.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -23,7 +24,7 @@ void ReconfigShell::execute(const core::CheckLine& check) {
     if (!members) return answer(check, members.error().where);
     if (checking_.exchange(true)) return answer(check, "the check of an earlier line still runs. Try again");
     auto next = config_;
-    next.set_members(*members);
+    follow_members(next, *members);
     try {
         check_ = std::async(std::launch::async, [this, check, running = config_, next = std::move(next)] {
             const auto possible = check_move(running, next);
@@ -45,10 +46,14 @@ void ReconfigShell::answer(const core::CheckLine& check, std::string objection) 
 
 bool ReconfigShell::follow(const zab::ConfigurationTracker& members, PeerShell& peers) {
     const auto& committed = members.committed();
-    config_.set_members(committed);
+    follow_members(config_, committed);
     peers.set_members(*config_.ensemble, members.proposed());
     if (std::exchange(version_, committed.version()) == committed.version()) return false;
-    writer_.write(config_, committed.lines);
+    if (withholds_plain_port(config_)) {  // with this line in its files, the next start would open the port
+        log_warning("{}", kWithheldPortWarning);
+    } else {
+        writer_.write(config_, committed.lines);
+    }
     const bool member = committed.lines.servers.contains(config_.ensemble->self);
     log_info("members {}{}", fmt::join(wire::list_items(committed.text), " "),
              member ? "" : ". This server is not one of them, and follows without a vote");

@@ -1,6 +1,7 @@
 #include "server/monitor/health_shell.hpp"
 
 #include "server/config/dynamic_files.hpp"
+#include "server/config/listeners.hpp"
 #include "server/config/member_warnings.hpp"
 #include "server/system/server_log.hpp"
 
@@ -73,6 +74,14 @@ void warn_of_members(HealthWarnings& warnings, std::string text) {
     if (!text.empty()) warnings.push_back({wire::WarningKind::kMembers, std::move(text)});
 }
 
+void warn_of_plaintext(HealthWarnings& warnings, const Config& config) {
+    if (!config.ensemble || !config.serves_only_tls()) return;
+    if (withholds_plain_port(config)) warn_of_members(warnings, kWithheldPortWarning);
+    auto others = wire::readable_server_lines(config.ensemble->config_text);
+    others.servers.erase(config.ensemble->self);
+    warn_of_members(warnings, plaintext_members_warning(others));
+}
+
 /// With a wanted file, the lines of zoo.cfg only lead a new server to the ensemble, so they may differ.
 void warn_of_member_files(HealthWarnings& warnings, const Config& running, const Reread& reread,
                           const std::string& objection) try {
@@ -106,8 +115,7 @@ void HealthShell::complete(wire::HealthRecord& record, const ServerStats& stats,
     if (stats.checks.corrupt)
         warnings.push_back({wire::WarningKind::kCorruption, "its files are corrupt. See its log before you stop it"});
     if (files_) warnings.insert(warnings.end(), files_->warnings.begin(), files_->warnings.end());
-    if (const auto& ensemble = config_.ensemble; ensemble && config_.serves_only_tls())
-        warn_of_members(warnings, plaintext_members_warning(wire::readable_server_lines(ensemble->config_text)));
+    warn_of_plaintext(warnings, config_);
     if (closed.for_clients) warn_of_port(warnings, "a client port");
     if (closed.for_members) warn_of_port(warnings, "its quorum or election port");
 }

@@ -166,6 +166,7 @@ ServerProcess::End ServerProcess::serve_once() {
     if (!opened) return fail(opened.error(), kExitNoData);
     if (stops_()) (*runtime)->stop();  // the signal may have come before the runtime caught any
     current_ = current_config(config_);
+    if (config_.serves_only_tls()) close_plain_port(current_);  // the stored members may be newer than check_config()
     auto admin = admin::Admin::open(current_, **runtime, std::exchange(incoming_.handover.http, {}));
     if (!admin) return fail(admin.error(), kExitUnexpected);
     if (const auto listening = (*runtime)->listen(std::exchange(incoming_, {})); !listening)

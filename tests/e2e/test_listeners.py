@@ -264,3 +264,30 @@ def test_members_that_serve_only_tls_are_added_and_replaced(certificates: Certif
         assert answer.status == 200, answer
         code, text = over_tls(certificates, port, "members", "replace", "2", named)
         assert code == 0 and list(ensemble.lines().values())[1:] == [named], text
+
+
+def await_in_status(certificates: Certificates, port: int, text: str) -> None:
+    eventually(lambda: text in over_tls(certificates, port, "status", "--named")[1],
+               lambda: over_tls(certificates, port, "status", "--named")[1])
+
+
+def test_an_empty_member_opens_no_plaintext_port_that_its_files_lack(certificates, tmp_path):
+    with ChangingEnsemble(tmp_path, THREE, **stores(certificates)) as ensemble:
+        member, line, port = ensemble[1], ensemble.lines()[1], harness.free_port()
+        closed = with_ports(line, None, port)
+        ensemble.stop(1)
+        ensemble.wipe(1)
+        member.write_config(**dict([closed.split("=")]))
+        drop_plain_port(member)
+        ensemble.launch(1)
+        await_tls(member, certificates, port)
+        assert not harness.listens(member.pid, member.port)
+        assert ensemble.reconfig(joining=new_line(4, "observer")) == Err.OK
+        member.await_in_log("members .*server.4")
+        await_in_status(certificates, port, "stored line stays closed")
+        assert not harness.listens(member.pid, member.port) and closed in member.config_file.read_text()
+
+        assert ensemble.reconfig(joining=closed, leaving="4") == Err.OK
+        ensemble.await_files(1)
+        assert ensemble.reconfig(joining=with_ports(line, member.port, port)) == Err.OK
+        eventually(lambda: harness.listens(member.pid, member.port))
