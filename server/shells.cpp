@@ -109,6 +109,7 @@ void Shells::open_peers() {
                    [this](wire::MemberMessage message) {
                        if (observer_ && config_.ensemble) observer_->on_message(std::move(message));
                    });
+    peers_->messages().set_plaintext(exposes_plain_port(config_));
 }
 
 void Shells::open_clients() {

@@ -69,6 +69,7 @@ void parse_health_field(std::string_view name, std::string_view value, HealthRec
     if (name == "Unheard") record.unheard = parse_id_list(value);
     if (name == "Warning") record.warnings.push_back(parse_finding<WarningKind>(kWarningNames, value));
     if (name == "Members") record.declared_members = value == "declared";
+    if (name == "Plaintext") record.plaintext_too = value == "open";
     if (name == "Checking") record.checking = true;
     if (name == "Writes" && value != kWritesAccepted) record.refusal = parse_finding<RefusalKind>(kRefusalNames, value);
 }
@@ -113,6 +114,7 @@ std::string health_lines(const HealthRecord& record) {
     add("Differs from", id_list(record.differing));
     add("Unheard", id_list(record.unheard));
     if (record.declared_members) add("Members", "declared");
+    if (record.plaintext_too) add("Plaintext", "open");
     for (const auto& warning : record.warnings) add("Warning", finding_text(warning));
     if (record.checking) add("Checking", "files");
     add("Writes", record.refusal ? finding_text(*record.refusal) : std::string(kWritesAccepted));

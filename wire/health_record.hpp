@@ -81,6 +81,7 @@ struct HealthRecord {
     std::vector<Warning> warnings{};   // problems that need attention soon
     bool checking = false;             // the files are being rechecked: ask again for their warnings
     bool declared_members = false;     // it has zabd.wantedMembersFile
+    bool plaintext_too = false;        // it serves TLS, but other machines can also connect without
 
     /// Each returns nullptr if there is none.
     [[nodiscard]] const Learner* learner(ServerId server) const;

@@ -1,5 +1,6 @@
 #include "ops/scaling/membership_change.hpp"
 
+#include "base/host_port.hpp"
 #include "base/text.hpp"
 #include "client/as_value.hpp"
 #include "client/error.hpp"
@@ -135,9 +136,28 @@ asio::awaitable<std::optional<wire::HealthRecord>> health_of_any(const wire::Ens
     co_return std::nullopt;
 }
 
-asio::awaitable<void> report_warnings(const wire::EnsembleLines& members, const Options& options) {
+bool has_exposed_plain_port(const wire::EnsembleServer& line) { return line.client && !is_loopback(line.client->host); }
+
+/// A clientPort key shows only in the health record.
+asio::awaitable<bool> accepts_plaintext(const wire::EnsembleServer& server, const Options& options) {
+    if (server.client) co_return has_exposed_plain_port(server);
+    const auto found = co_await probe_of(server, options);
+    co_return found.answer&& found.answer->health&& found.answer->health->plaintext_too;
+}
+
+asio::awaitable<void> report_warnings(const wire::EnsembleLines& members, const MemberChange& change,
+                                      const Options& options) {
     const auto health = co_await health_of_any(members, options);
     if (health && health->declared_members) options.report(kDeclaredMembersWarning);
+    const bool only_tls =
+        options.tls && !(health && health->plaintext_too) &&
+        std::ranges::none_of(members.servers, [](const auto& entry) { return has_exposed_plain_port(entry.second); });
+    if (!only_tls || !change.add) co_return;
+    const bool weaker = co_await accepts_plaintext(change.add->server, options);
+    if (weaker)
+        options.report("warning: the members require TLS, but clients can connect in plaintext to " +
+                       server_key(change.add->id) +
+                       ". Give its line only a secure port, such as ;;2281, and remove its clientPort");
 }
 
 /// The voters that would not acknowledge a reconfig. If a voter cannot be probed, the leader's health record decides.
@@ -261,7 +281,7 @@ asio::awaitable<std::string> apply_membership_change(client::Client& session, Me
         co_return lines_text_of(members.lines);
     }
     co_await check_permission(session);
-    if (options.attended) co_await report_warnings(members.lines, options);
+    if (options.attended) co_await report_warnings(members.lines, change, options);
     if (change.add) co_await check_joiner(*change.add, members.lines, options);
     co_await check_quorums(members, *steps, change, options);
     auto version = members.version();

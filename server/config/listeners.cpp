@@ -233,4 +233,6 @@ bool withholds_plain_port(const Config& config) {
     return config.ensemble && config.serves_only_tls() && config.ensemble->own().client.value_or(Endpoint{}).port != 0;
 }
 
+bool exposes_plain_port(const Config& config) { return config.has_plain_port && !is_loopback(config.client_address); }
+
 }  // namespace zabd::server

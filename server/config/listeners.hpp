@@ -60,6 +60,8 @@ Result<void> check_move(const Config& running, const Config& next);
 /// plaintext port. The line that it learns when it joins does not, because that may be older than its files.
 void follow_members(Config& config, const zab::Configuration& members);
 void close_plain_port(Config& config);
+/// Whether clients on other machines can connect without TLS.
+[[nodiscard]] bool exposes_plain_port(const Config& config);
 /// Whether this server's line has a plaintext port that it keeps closed.
 [[nodiscard]] bool withholds_plain_port(const Config& config);
 

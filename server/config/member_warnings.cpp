@@ -66,13 +66,15 @@ std::string wanted_file_warning(const wire::EnsembleLines& members, const Result
                                  : ". If that lasts, see the leader's file, and 'wanted members' in its log");
 }
 
-std::string plaintext_members_warning(const wire::EnsembleLines& members) {
+std::string plaintext_members_warning(const wire::EnsembleLines& members, const std::set<ServerId>& announced) {
     std::vector<std::string> open;
     for (const auto& [id, member] : members.servers)
-        if (member.client && !is_loopback(member.client->host)) open.push_back(wire::server_key(id));
+        if (announced.contains(id) || (member.client && !is_loopback(member.client->host)))
+            open.push_back(wire::server_key(id));
     if (open.empty()) return {};
     return fmt::format(
-        "it requires TLS, but clients can connect in plaintext to {}. Remove that port from the server line",
+        "it requires TLS, but clients can connect in plaintext to {}. Remove that port from the server line and from "
+        "clientPort",
         fmt::join(open, ", "));
 }
 

@@ -8,6 +8,7 @@
 #include "base/result.hpp"
 #include "wire/server_lines.hpp"
 
+#include <set>
 #include <string>
 
 namespace zabd::server {
@@ -20,8 +21,10 @@ namespace zabd::server {
                                               const Result<wire::EnsembleLines>& wanted,
                                               const std::string& objection = {});
 
-/// For a server that accepts only TLS: names the members whose lines offer plaintext to other machines.
-[[nodiscard]] std::string plaintext_members_warning(const wire::EnsembleLines& members);
+/// For a server that accepts only TLS: names the members that offer plaintext to other machines.
+/// `announced`: servers that say so themselves, because a clientPort key shows in no line.
+[[nodiscard]] std::string plaintext_members_warning(const wire::EnsembleLines& members,
+                                                    const std::set<ServerId>& announced = {});
 
 inline constexpr const char* kWithheldPortWarning =
     "the plaintext port in this member's stored line stays closed, because its files have none. Before a restart, "

@@ -51,7 +51,10 @@ public:
     [[nodiscard]] std::string obstacle() const { return links_ ? links_->listen_error() : std::string(); }
     /// Recent errors in reaching other members, formatted as " (error; error)". Empty: there were none.
     [[nodiscard]] std::string obstacles() const;
-    void add_stats(ServerStats& stats) const { stats.members_heard = heard_; }
+    void add_stats(ServerStats& stats) const {
+        stats.members_heard = heard_;
+        stats.plaintext_members = messages_.plaintext_peers();
+    }
     void add_warnings(wire::HealthRecord& record) const { certificate_probes_.add_warnings(record); }
     void execute(const core::WrongPeer& output);
     void execute(const core::DialLeader& output);

@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -81,6 +82,7 @@ struct ServerStats {
     std::size_t voters = 1;
     std::vector<zab::LearnerStatus> learners{};
     MembersHeard members_heard{};
+    std::set<ServerId> plaintext_members{};  // see MemberMessages
     std::string wanted_members_objection{};  // see admin::WantedMembers
     ProposalSizes proposals{};
     Millis time_in_role{0};              // since this server became leader, follower, ...

@@ -74,12 +74,12 @@ void warn_of_members(HealthWarnings& warnings, std::string text) {
     if (!text.empty()) warnings.push_back({wire::WarningKind::kMembers, std::move(text)});
 }
 
-void warn_of_plaintext(HealthWarnings& warnings, const Config& config) {
+void warn_of_plaintext(HealthWarnings& warnings, const Config& config, const ServerStats& stats) {
     if (!config.ensemble || !config.serves_only_tls()) return;
     if (withholds_plain_port(config)) warn_of_members(warnings, kWithheldPortWarning);
     auto others = wire::readable_server_lines(config.ensemble->config_text);
     others.servers.erase(config.ensemble->self);
-    warn_of_members(warnings, plaintext_members_warning(others));
+    warn_of_members(warnings, plaintext_members_warning(others, stats.plaintext_members));
 }
 
 /// With a wanted file, the lines of zoo.cfg only lead a new server to the ensemble, so they may differ.
@@ -106,6 +106,7 @@ void HealthShell::complete(wire::HealthRecord& record, const ServerStats& stats,
     const bool fresh = files_ && std::chrono::steady_clock::now() - files_->checked_at <= age_max;
     if (!fresh && !running_.valid() && restart_check_) begin_check(stats);
     record.checking = running_.valid();
+    record.plaintext_too = config_.serves_tls() && exposes_plain_port(config_);
     record.declared_members = !config_.wanted_members_file.empty();
 
     auto& warnings = record.warnings;
@@ -115,7 +116,7 @@ void HealthShell::complete(wire::HealthRecord& record, const ServerStats& stats,
     if (stats.checks.corrupt)
         warnings.push_back({wire::WarningKind::kCorruption, "its files are corrupt. See its log before you stop it"});
     if (files_) warnings.insert(warnings.end(), files_->warnings.begin(), files_->warnings.end());
-    warn_of_plaintext(warnings, config_);
+    warn_of_plaintext(warnings, config_, stats);
     if (closed.for_clients) warn_of_port(warnings, "a client port");
     if (closed.for_members) warn_of_port(warnings, "its quorum or election port");
 }

@@ -14,6 +14,7 @@ from backups import zabd
 from bulk import in_multis
 from changing import CONFIG, ChangingEnsemble, as_observer, new_line
 from mixed import SUPER_AUTH, ZABD
+from networks import own_network
 from secured import Certificates, context, secure_session, secure_settings, zabctl
 from status_judge import status
 from successions import begin_by_command, listening
@@ -256,7 +257,7 @@ def test_members_that_serve_only_tls_are_added_and_replaced(certificates: Certif
         like_ours = started(2, with_ports(new_line(2)).replace(harness.HOST, "127.0.0.2"), secureClientPort=port,
                             secureClientPortAddress="127.0.0.2")
         code, text = over_tls(certificates, port, "members", "add", like_ours)
-        assert code == 0 and ensemble.lines()[2] == like_ours, text
+        assert code == 0 and ensemble.lines()[2] == like_ours and "warning" not in text, text
 
         named = started(3, with_ports(new_line(3), None, harness.free_port()))
         ensemble.zabctl("setAcl", CONFIG, "world:anyone:r,ip:127.0.0.1:w")
@@ -291,3 +292,21 @@ def test_an_empty_member_opens_no_plaintext_port_that_its_files_lack(certificate
         ensemble.await_files(1)
         assert ensemble.reconfig(joining=with_ports(line, member.port, port)) == Err.OK
         eventually(lambda: harness.listens(member.pid, member.port))
+
+
+@pytest.mark.parametrize("source", ["line", "key"])
+def test_a_new_member_with_a_plaintext_port_is_noticed(source, certificates, tmp_path):
+    with own_network(), ChangingEnsemble(tmp_path, {1: ZABD}, **stores(certificates)) as ensemble:
+        first, port = ensemble.lines()[1], harness.free_port()
+        addresses = with_ports(ensemble.newcomer(2, starts=False))
+        line = f"{addresses};{ensemble[2].port if source == 'line' else ''};{harness.free_port()}"
+        assert ensemble.reconfig(joining=with_ports(first, ensemble[1].port, port)) == Err.OK
+        await_tls(ensemble[1], certificates, port)
+        assert over_tls(certificates, port, "reconfig", "--add", with_ports(first, None, port))[0] == 0
+        ensemble[2].write_config(**dict([as_observer(line).split("=")]), clientPortAddress=None)
+        ensemble.launch(2)
+        ensemble.eventually(lambda: ensemble.mode(2), "2 does not serve")
+        results = [over_tls(certificates, port, "members", "add", line, *more) for more in (["--dry-run"], [])]
+        await_in_status(certificates, port, "in plaintext to server.2")
+        for code, text in results:
+            assert code == 0 and "in plaintext to server.2" in text.splitlines()[0], text

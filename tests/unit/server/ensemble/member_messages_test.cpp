@@ -63,6 +63,23 @@ Messages refusal_by(int server, std::string reason) {
     return {{MessageKind::kRefusal, ServerId(server), ServerId{1}, 7, std::move(reason)}};
 }
 
+TEST_CASE("a plaintext port is announced once per change and connection", "[server][messages]") {
+    Talkers talkers;
+    talkers[1].set_plaintext(true);
+    for (int connection = 0; connection < 2; ++connection) {
+        talkers.connect(1, 2);
+        CHECK(talkers[2].plaintext_peers().empty());
+        REQUIRE_FALSE(talkers[1].on_frame(ServerId{2}, wire::report_trailer({})));
+        CHECK(talkers.frames.size() == 1);
+        talkers.travel();
+        CHECK(talkers[2].plaintext_peers().contains(ServerId{1}));
+    }
+    talkers[1].set_plaintext(false);
+    REQUIRE_FALSE(talkers[1].on_frame(ServerId{2}, wire::report_trailer({})));
+    talkers.travel();
+    CHECK(talkers[2].plaintext_peers().empty());
+}
+
 TEST_CASE("a message of any size arrives whole, directly or through the leader", "[server][messages]") {
     constexpr auto kPiece = MemberMessages::kPieceBytesMax;
     const auto bytes = GENERATE_COPY(as<std::size_t>{}, 0, 1, kPiece, kPiece + 1, 3 * kPiece);
