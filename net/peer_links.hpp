@@ -102,6 +102,8 @@ struct PeerLinksOptions {
     PeerSasl sasl{};
     bool reconfigurable = false;  // servers may join, and members may move
     bool standalone = false;      // only the election port is opened
+    /// Where this server listens if `peers` give it another machine's host at the start (peer_listeners.hpp).
+    std::optional<wire::Endpoint> election_former{};
 
     /// The quorum hosts of all peers.
     [[nodiscard]] std::vector<std::string> hosts() const;

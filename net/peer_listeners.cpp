@@ -29,7 +29,12 @@ std::set<std::pair<PeerPort, wire::Endpoint>> bindings_in(const PeerLinksOptions
 
 PeerListeners::PeerListeners(boost::asio::io_context& io, const PeerLinksOptions& options, PeerEvents& events,
                              OnAccept on_accept)
-    : io_(io), options_(options), events_(events), on_accept_(std::move(on_accept)), retry_(io) {}
+    : io_(io),
+      options_(options),
+      events_(events),
+      on_accept_(std::move(on_accept)),
+      former_(options.election_former),
+      retry_(io) {}
 
 Result<void> PeerListeners::apply_options() {
     const auto bindings = bindings_in(options_);
@@ -39,6 +44,7 @@ Result<void> PeerListeners::apply_options() {
     std::erase_if(sockets_, [&](const auto& entry) { return !bindings.contains(entry.first); });
     for (const auto& binding : bindings) sockets_.try_emplace(binding);
     open_missing();
+    if (listens_at_former_address()) return {};
     for (const auto port : {PeerPort::kElection, PeerPort::kQuorum}) {
         const auto has_listener = [&](const auto& entry) { return entry.first.first == port && entry.second.listener; };
         if (lacks(port) && std::ranges::none_of(sockets_, has_listener))

@@ -34,7 +34,7 @@ public:
     PeerListeners(boost::asio::io_context& io, const PeerLinksOptions& options, PeerEvents& events, OnAccept on_accept);
 
     /// Opens and closes sockets to match the options. Fails if a required port cannot be bound on any address, unless
-    /// it waits for a host name to resolve.
+    /// it waits for a host name to resolve, or listens at its former address.
     Result<void> apply_options();
     /// Whether the required ports are open.
     [[nodiscard]] bool reachable() const { return !lacks(PeerPort::kElection) && !lacks(PeerPort::kQuorum); }

@@ -104,6 +104,7 @@ void Shells::open_peers() {
     links.standalone = !config_.ensemble;
     links.reconfigurable = config_.ensemble && config_.core.zab.reconfig_enabled;
     if (links.reconfigurable) follow_members(config_, core_->inspect().members().committed());
+    links.election_former = former_election_port(config_);
     if (config_.ensemble) security_.update_member_hosts();
     peers_.emplace(io_, *config_.peer_lines(), links, security_.ticket_keys(), *this, storage_, warnings_,
                    [this](wire::MemberMessage message) {

@@ -52,7 +52,9 @@ void describe_access(const Config& config, Listener& listener) {
 }
 
 bool is_imposed(const Config& config, std::uint16_t port) {
-    if (!config.ensemble || !config.is_from_reconfig(wire::version_in(config.ensemble->config_text))) return false;
+    if (!config.ensemble) return false;
+    if (!config.is_from_reconfig(wire::version_in(config.ensemble->config_text)) && !former_election_port(config))
+        return false;
     core::Listeners named;
     named.follow(config.ensemble->own());
     return std::ranges::count(named.all(), port, &core::Listener::port) != 0;
@@ -234,5 +236,12 @@ bool withholds_plain_port(const Config& config) {
 }
 
 bool exposes_plain_port(const Config& config) { return config.has_plain_port && !is_loopback(config.client_address); }
+
+std::optional<Endpoint> former_election_port(const Config& config) {
+    if (!config.ensemble) return std::nullopt;
+    const auto& former = config.ensemble->own_former;
+    if (former.host.empty() || former.host == config.ensemble->own().host) return std::nullopt;
+    return Endpoint{former.host, former.election_port};
+}
 
 }  // namespace zabd::server

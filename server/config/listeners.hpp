@@ -65,4 +65,8 @@ void close_plain_port(Config& config);
 /// Whether this server's line has a plaintext port that it keeps closed.
 [[nodiscard]] bool withholds_plain_port(const Config& config);
 
+/// This server's election port before the last Config::set_members(), if that has given it another host. At a start,
+/// this is the port in its files: a machine that replaces a dead one may have stored the dead one's line.
+[[nodiscard]] std::optional<Endpoint> former_election_port(const Config& config);
+
 }  // namespace zabd::server

@@ -1,8 +1,10 @@
 #include "server/ensemble/dynamic_config_writer.hpp"
 
+#include "net/listening_sockets.hpp"
 #include "server/config/dynamic_files.hpp"
 #include "server/system/server_log.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -22,8 +24,15 @@ void DynamicConfigWriter::write(const Config& config, EnsembleLines lines) {
     });
 }
 
+bool DynamicConfigWriter::names_this_machine(const Ensemble& ensemble) const {
+    return ensemble.listen_on_all_ips || std::ranges::any_of(ensemble.own().addresses(), [&](const auto& address) {
+               return address.host == host_at_start_ || net::check_listening(address.host, 0).error.empty();
+           });
+}
+
 void DynamicConfigWriter::write_with_retries(const Config& config, const EnsembleLines& lines) {
     do {
+        if (!names_this_machine(*config.ensemble)) continue;
         const auto written = write_now(config, lines);
         if (written) {
             if (std::exchange(logged_full_, false)) log_info("the disk of the members' files has space again");

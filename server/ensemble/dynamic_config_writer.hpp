@@ -5,6 +5,8 @@
 //
 // - If zoo.cfg cannot be written, the dynamic file goes into the data directory.
 // - If the disk is full, the newest version is tried again every second, until the server stops.
+// - A version that gives this server another machine's host waits likewise. After a restart, the server needs the host
+//   in its files to hear of the correction (net/peer_listeners.hpp).
 #pragma once
 
 #include "base/system/worker.hpp"
@@ -12,20 +14,28 @@
 
 #include <atomic>
 #include <cstddef>
+#include <string>
 
 namespace zabd::server {
 
 class DynamicConfigWriter {
 public:
+    /// `files`: the configuration without the stored members.
+    explicit DynamicConfigWriter(const Config& files)
+        : host_at_start_(files.ensemble ? files.ensemble->own().host : "") {}
+
     /// A server needs its own `server.N` line to start. If it is not a member, it gets the files of a joining observer.
     void write(const Config& config, EnsembleLines lines);
 
 private:
-    /// Retries while the disk is full, until a newer version is queued.
+    /// May block for a name server.
+    [[nodiscard]] bool names_this_machine(const Ensemble& ensemble) const;
+    /// Retries until a newer version is queued.
     void write_with_retries(const Config& config, const EnsembleLines& lines);
     /// Fails only if the disk is full.
     Result<void> write_now(const Config& config, const EnsembleLines& lines);
 
+    const std::string host_at_start_;
     std::atomic<std::size_t> versions_queued_ = 0;
     bool logged_read_only_ = false;
     bool logged_full_ = false;

@@ -14,7 +14,7 @@
 namespace zabd::server {
 
 ReconfigShell::ReconfigShell(boost::asio::io_context& io, Config& config, CoreFeed& feed)
-    : io_(io), config_(config), feed_(feed) {
+    : io_(io), config_(config), feed_(feed), writer_(config) {
     if (config.ensemble && wire::version_in(config.ensemble->config_text) == Zxid{})
         voters_of_file_ = config.ensemble->membership.voters();
 }

@@ -34,7 +34,7 @@ Result<void> check_addresses(const server::Config& config, bool is_hot_restart, 
         if (!listener.required || possible.in_use ||
             (possible.name_fails && listener.waits_for_name && !is_hot_restart)) {
             check.obstacles.push_back(text);
-        } else if (listener.imposed && listener.is_for_clients() && !is_hot_restart) {
+        } else if (listener.imposed && (listener.is_for_clients() || former_election_port(config)) && !is_hot_restart) {
             check.problems.push_back(text + ". Correct this member's line with reconfig");
         } else {
             return failure(ErrorKind::kIo, text);

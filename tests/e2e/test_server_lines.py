@@ -5,10 +5,11 @@ import pytest
 import harness
 import releases
 import wire
+from backups import zabd
 from changing import ChangingEnsemble, new_line
 from ensemble import FAST_DETECTION, Ensemble
 from mixed import ZABD
-from networks import NamedEnsemble, OwnAddresses, TwoNetworks, own_network
+from networks import NamedEnsemble, OwnAddresses, TwoNetworks, ip, own_network
 from wire import Err, Mode, Op
 from writers import Writer, lost
 
@@ -95,6 +96,28 @@ def test_a_member_with_the_address_of_another_machine_hears_of_the_correction(nu
         assert ensemble.mode(number) is None
         ensemble.zabctl("reconfig", "--add", line)
         ensemble.await_all_in()
+
+
+@pytest.mark.parametrize("number", [1, 3])
+def test_a_new_machine_under_an_old_id_restarts_before_its_line_is_corrected(number, tmp_path):
+    old, new = NamedEnsemble.host(number), "10.99.0.9"
+    with own_network(), OwnAddresses(tmp_path, THREE) as ensemble:
+        member, line = ensemble[number], ensemble.lines()[number].replace(old, new)
+        ensemble.kill(number)
+        ensemble.wipe(number)
+        ip("address", "del", f"{old}/32", "dev", "lo")
+        ip("address", "add", f"{new}/32", "dev", "lo")
+        ensemble.await_all_in()
+        member.write_config(**dict([line.split("=")]))
+        ensemble.launch(number)
+        member.await_in_log(f"cannot listen on {old}")
+        ensemble.stop(number)
+        ensemble.launch(number)
+        ensemble.eventually(lambda: harness.listens(member.pid, int(line.split(":")[2])), "no election port")
+        assert "Correct this member's line" in zabd("--check", member.config_file).stderr
+        ensemble.zabctl("reconfig", "--add", line)
+        ensemble.await_mode(number, "follower")
+        ensemble.await_files(number)
 
 
 def test_files_that_are_overruled_give_a_warning(tmp_path):
