@@ -220,9 +220,25 @@ groups:
           summary: "A port of {{ $labels.instance }} is not listening"
           description: Its log says why. Free the port, or correct the server line.
           runbook_url: docs/troubleshooting.md#a-server-is-down-or-does-not-start
+      - alert: ZabdMembersDiffer
+        expr: zabd_warnings{kind="members"} > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The members or their ports differ from what the files of {{ $labels.instance }} ask for"
+          description: zabctl status names the difference and the remedy.
+          runbook_url: docs/operations.md#add-remove-or-replace-a-server
 
   - name: zabd-integrity
     rules:
+      - alert: ZabdRecoveryUnfinished
+        expr: zabd_warnings{kind="history"} > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "After a restore or recovery, {{ $labels.instance }} sees a split brain or still grants no locks"
+          description: zabctl status says which. If the replaced ensemble serves, stop the side that clients must not use.
+          runbook_url: docs/recovery.md#cluster-id-mismatch-and-split-brain
       - alert: ZabdDigestMismatch
         expr: increase(digest_mismatches_count[10m]) > 0 and ignoring (version, zookeeper_version) zabd_info
         labels: {severity: critical}

@@ -57,6 +57,8 @@ FAULTS = {
     "ZabdChildListLong": {'zabd_warnings{kind="child_list"}': "1+0"},
     "ZabdCertificateExpires": {'zabd_warnings{kind="certificate"}': "1+0"},
     "ZabdPortNotListening": {'zabd_warnings{kind="port"}': "1+0"},
+    "ZabdMembersDiffer": {'zabd_warnings{kind="members"}': "1+0"},
+    "ZabdRecoveryUnfinished": {'zabd_warnings{kind="history"}': "1+0"},
     "ZabdCannotRestart": {'zabd_warnings{kind="restart"}': "1+0"},
     "ZabdTakesNoWrites": {'zabd_write_refusal{reason="stalled"}': "1+0"},
     "ZabdArchiveHasGap": {"zabd_archive_gaps_total": "1+0"},
