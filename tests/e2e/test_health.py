@@ -228,3 +228,9 @@ def test_a_plaintext_port_does_not_stay_open_unnoticed(certificates: Certificate
         weaker = f"{new_line(2, 'observer').partition(';')[0]};{harness.free_port()}"
         ensemble.zabctl(*tls, "reconfig", "--add", weaker, at=secure)
         assert "in plaintext to server.2" in zabctl(secure, *tls, "status")[1]
+
+
+def test_status_refuses_a_negative_wait(tmp_path: pathlib.Path) -> None:
+    with harness.zabd(tmp_path) as server:
+        code, printed = zabctl(server.address, "status", "--wait", "-1")
+        assert code == 2 and "must not be negative" in printed

@@ -73,6 +73,7 @@ class Status : public Command {
     }
 
     asio::awaitable<void> run(Context& context) override {
+        if (wait_seconds_ < 0) throw Failure(kUsage, "--wait must not be negative");
         constexpr client::Millis kPause{500};
         const auto end = std::chrono::steady_clock::now() + std::chrono::duration<double>(wait_seconds_);
         asio::steady_timer timer(context.executor());
