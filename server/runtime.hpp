@@ -67,8 +67,8 @@ public:
         /// Whether another runtime could be opened with the same configuration, as far as its files show.
         std::function<Result<void>()> check_reopening = [] { return Result<void>(); };
         /// The same for a new process, which reads the configuration anew. See HealthShell::RestartCheck.
-        std::function<Result<void>()> check_restart{};
-        Reread reread{};
+        std::function<Result<void>(const Config&)> check_restart{};
+        Reread reread{};  // required with check_restart
         /// Called on SIGUSR2. Spawns the new process of a hot restart, and returns its id.
         std::function<Result<pid_t>()> on_restart = [] {
             return failure(ErrorKind::kUnsupported, "this server cannot start a new process");

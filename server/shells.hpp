@@ -68,8 +68,7 @@ public:
     void set_observer(RuntimeObserver& observer) { observer_ = &observer; }
     void describe_process(std::uint16_t admin_port, HealthShell::RestartCheck check_restart, Reread reread) {
         words_.set_admin_port(admin_port);
-        health_.set_restart_check(std::move(check_restart));
-        health_.set_reread(std::move(reread));
+        health_.set_restart_check(std::move(check_restart), std::move(reread));
     }
     /// The first call starts the core.
     void update_time();

@@ -83,20 +83,22 @@ void warn_of_plaintext(HealthWarnings& warnings, const Config& config, const Ser
 }
 
 /// With a wanted file, the lines of zoo.cfg only lead a new server to the ensemble, so they may differ.
-void warn_of_member_files(HealthWarnings& warnings, const Config& running, const Reread& reread,
+void warn_of_member_files(HealthWarnings& warnings, const Config& running, const Result<Config>& config,
                           const std::string& objection) try {
     if (!running.ensemble || !running.core.zab.reconfig_enabled) return;
     const auto members = wire::readable_server_lines(running.ensemble->config_text);
     if (members.version == Zxid{} || !members.servers.contains(running.ensemble->self)) return;
     if (const auto& file = running.wanted_members_file; !file.empty())
         return warn_of_members(warnings, wanted_file_warning(members, read_wanted_members(file), objection));
-    if (!reread) return;
-    const auto config = reread();
     if (!config || !config->ensemble) return;  // the check of a restart reports that
     const auto lines = wire::readable_server_lines(config->ensemble->config_text);
     if (lines.version <= members.version) warn_of_members(warnings, overruled_lines_warning(members, lines));
 } catch (const std::exception& exception) {
     log_debug("cannot compare the server lines: {}", exception.what());
+}
+
+Result<Config> reread_safely(const Reread& reread) try { return reread(); } catch (const std::exception& exception) {
+    return failure(ErrorKind::kIo, exception.what());
 }
 
 }  // namespace
@@ -130,12 +132,13 @@ void HealthShell::begin_check(const ServerStats& stats) {
         Files files;
         warn_of_space(files.warnings, "dataDir", data, data_bytes + (data == log ? log_bytes : 0));
         if (data != log) warn_of_space(files.warnings, "dataLogDir", log, log_bytes);
-        if (const auto able = could_restart(); !able) {
+        const auto next = reread_safely(reread);
+        if (const auto able = next ? could_restart(*next) : std::unexpected(next.error()); !able) {
             files.restart_error = able.error().where;
             files.warnings.push_back({wire::WarningKind::kRestart,
                                       "it would not start, or not work, after a restart. Run zabd --check there"});
         }
-        warn_of_member_files(files.warnings, config, reread, objection);
+        warn_of_member_files(files.warnings, config, next, objection);
         files.checked_at = std::chrono::steady_clock::now();
         return files;
     };

@@ -24,9 +24,9 @@ namespace zabd::server {
 
 class HealthShell {
 public:
-    /// Whether a new process would start and work with the files as they are now. Called on another thread, and
-    /// must not throw.
-    using RestartCheck = std::function<Result<void>()>;
+    /// Whether a new process would start and work with this configuration. Called on another thread, and must not
+    /// throw.
+    using RestartCheck = std::function<Result<void>(const Config&)>;
     /// Ports that are configured but not listening.
     struct ClosedPorts {
         bool for_clients = false;
@@ -35,8 +35,10 @@ public:
 
     explicit HealthShell(const Config& config) : config_(config) {}
 
-    void set_restart_check(RestartCheck check) { restart_check_ = std::move(check); }
-    void set_reread(Reread reread) { reread_ = std::move(reread); }
+    void set_restart_check(RestartCheck check, Reread reread) {
+        restart_check_ = std::move(check);
+        reread_ = std::move(reread);
+    }
     /// Begins a check of the files if the last one is older than `age_max`.
     void complete(wire::HealthRecord& record, const ServerStats& stats, ClosedPorts closed, Millis age_max);
     /// Call it before the data directory is closed, because a check probes its lock. Waits only briefly for a check

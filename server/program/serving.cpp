@@ -59,8 +59,7 @@ Result<void> migrate_zookeeper_data(const server::Config& config, const server::
 }
 
 /// As `zabd --check`, beside the running server.
-Result<void> check_restart(const server::Config& running, const server::Reread& reread) try {
-    const auto config = ZABD_TRY(reread ? reread() : running);
+Result<void> check_restart(const server::Config& config) try {
     ZABD_TRY(check_mounts(config));
     const auto check = check_start(config);
     if (!check.data) return check.data;
@@ -198,8 +197,8 @@ ServerProcess::End ServerProcess::run(server::Runtime& runtime, admin::Admin& ad
                  service_manager.ready();
              },
          .check_reopening = [this] { return check_reopening(); },
-         .check_restart = std::bind_front(check_restart, config_, options_.reread),
-         .reread = options_.reread,
+         .check_restart = check_restart,
+         .reread = options_.reread ? options_.reread : [config = config_] { return Result<server::Config>(config); },
          .on_restart = [this] { return server::hot_restart::spawn_successor(options_.arguments); }});
     admin.start(runtime.port());
     const auto ran = runtime.run();
