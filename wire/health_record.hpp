@@ -82,6 +82,7 @@ struct HealthRecord {
     bool checking = false;             // the files are being rechecked: ask again for their warnings
     bool declared_members = false;     // it has zabd.wantedMembersFile
     bool plaintext_too = false;        // it serves TLS, but other machines can also connect without
+    bool locks_delayed = false;        // see core::LockDelay
 
     /// Each returns nullptr if there is none.
     [[nodiscard]] const Learner* learner(ServerId server) const;

@@ -16,7 +16,8 @@ Clients::Clients(const CoreContext& core, PipelineThrottle throttle, const Membe
       role_(role),
       router_(router),
       scheduler_(core, connections_),
-      replies_(core, connections_, watch_table_),
+      lock_delay_(core),
+      replies_(core, connections_, watch_table_, lock_delay_),
       audit_(core),
       loads_(core),
       tenants_(core, connections_.all(), watch_table_),
@@ -29,7 +30,6 @@ Clients::Clients(const CoreContext& core, PipelineThrottle throttle, const Membe
       order_(core, role, router, connections_, availability_, tenants_, reader_, replies_, scheduler_),
       handshakes_(core, role, router, connections_, availability_, tenants_, order_, replies_),
       dispatcher_(core, role, availability_, authentication_, handshakes_, tenants_, loads_, order_, replies_),
-      lock_delay_(core),
       admission_(core, throttle, role, router, availability_, tenants_, lock_delay_, order_, replies_, scheduler_),
       sharing_(core, connections_, scheduler_, admission_) {}
 

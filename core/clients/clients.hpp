@@ -131,6 +131,7 @@ private:
     ConnectionTable connections_;
     Scheduler scheduler_;
     znode::Watches watch_table_;
+    LockDelay lock_delay_;
     Replies replies_;
     Audit audit_;
     Loads loads_;
@@ -144,7 +145,6 @@ private:
     RequestOrder order_;
     Handshakes handshakes_;
     Dispatcher dispatcher_;
-    LockDelay lock_delay_;
     Admission admission_;
     TimeSharing sharing_;
 

@@ -36,6 +36,7 @@ public:
     }
 
     [[nodiscard]] bool active() const { return core_.now.monotonic < until_; }
+    [[nodiscard]] Instant end() const { return until_; }
     /// For the operator. Requires active().
     [[nodiscard]] std::string text() const;
 

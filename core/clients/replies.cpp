@@ -71,8 +71,12 @@ void Replies::report_slow(const Client& client, const Answered& answered, Millis
     };
     stage("took", took);
     const auto& times = core_.pipeline.times_of_applied();
-    if (is_write(answered.op) && times.zxid == answered.header.zxid) {
-        stage("queue", times.logged - answered.since);
+    const bool logged = is_write(answered.op) && times.zxid == answered.header.zxid;
+    const auto released = lock_delay_.end();
+    const bool held = answered.since < released && released <= (logged ? times.logged : core_.now.monotonic);
+    if (held) stage("lock_delay", released - answered.since);
+    if (logged) {
+        stage("queue", times.logged - (held ? released : answered.since));
         stage("fsync", times.durable - times.logged - times.delayed);
         stage("quorum", core_.now.monotonic - times.durable);
         if (times.delayed.count() != 0) stage("checkpoint", times.delayed);

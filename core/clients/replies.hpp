@@ -13,6 +13,7 @@
 #include "core/clients/client_state.hpp"
 #include "core/clients/connection_table.hpp"
 #include "core/clients/event_queues.hpp"
+#include "core/clients/lock_delay.hpp"
 #include "core/context.hpp"
 #include "core/inputs.hpp"
 #include "core/outputs.hpp"
@@ -86,8 +87,8 @@ private:
 class Replies {
 public:
     /// The references outlive this.
-    Replies(const CoreContext& core, ConnectionTable& connections, znode::Watches& watches)
-        : core_(core), connections_(connections), events_(core, connections.all(), watches) {}
+    Replies(const CoreContext& core, ConnectionTable& connections, znode::Watches& watches, const LockDelay& lock_delay)
+        : core_(core), connections_(connections), lock_delay_(lock_delay), events_(core, connections.all(), watches) {}
 
     /// Adds the protocol version and the read-only flag.
     void send_connect_reply(Client& client, wire::ConnectReply reply, Outputs& out);
@@ -149,6 +150,7 @@ private:
 
     CoreContext core_;
     ConnectionTable& connections_;
+    const LockDelay& lock_delay_;
     EventQueues events_;
     SendBuffers buffers_{core_.options.large_answer_bytes};
     bool hot_restarting_ = false;

@@ -129,8 +129,10 @@ HealthRecord Inspector::health(bool admits_anonymous) const {
     if (!zab.hard_state().mixed()) record.history = zab::lineage_of(zab.hard_state(), zab.zxid_proposed()).id;
     if (!pipeline.standalone()) add_members(record, zab);
 
-    if (const auto& delay = core_.clients_.lock_delay(); delay.active())
+    if (const auto& delay = core_.clients_.lock_delay(); delay.active()) {
+        record.locks_delayed = true;
         record.warnings.push_back({wire::WarningKind::kHistory, delay.text()});
+    }
     if (zab.disk_full()) record.warnings.push_back({wire::WarningKind::kDiskFull, kFullDiskText});
     if (auto text = pipeline.proposer().memory_budget().shortage(pipeline.machine().memory_bytes()); !text.empty())
         record.warnings.push_back({wire::WarningKind::kMemory, std::move(text)});

@@ -2,6 +2,7 @@
 #include "base/text.hpp"
 #include "client/as_value.hpp"
 #include "ops/zabctl/command.hpp"
+#include "ops/zabctl/ensemble_status.hpp"
 #include "ops/zabctl/job/job.hpp"
 #include "ops/zabctl/job/job_signals.hpp"
 #include "recipes/lock.hpp"
@@ -157,7 +158,11 @@ class RunUnderLock : public Command {
             co_return;
         }
         using namespace asio::experimental::awaitable_operators;
-        co_await (contend(recipe) || report_holder(recipe, *client, context.output));
+        const auto first =
+            co_await (contend(recipe) || report_holder(recipe, *client, context.output) || end_if_delayed(context));
+        if (first.index() != 0)
+            throw Failure(kTimeout,
+                          fmt::format("{} is not granted yet after a restore or recovery; --wait expired", path_));
         if (failure_) std::rethrow_exception(failure_);
         auto grant = *std::move(grant_);
         const JobOptions options{.words = words,
@@ -210,6 +215,20 @@ class RunUnderLock : public Command {
                                        printable(queue.front().identifier), hex(SessionId{stat->ephemeral_owner}),
                                        clock_text(stat->ctime)));
             break;
+        }
+        pause.expires_at(asio::steady_timer::time_point::max());
+        co_await pause.async_wait(asio::use_awaitable);
+    }
+
+    /// With --wait 0, a slow server may take all of --timeout, but one that holds locks after a restore need not be
+    /// awaited. In all other cases, this waits to be cancelled.
+    asio::awaitable<void> end_if_delayed(Context& context) const {
+        constexpr client::Millis kUsualReplyMax{500};
+        asio::steady_timer pause(context.executor(), kUsualReplyMax);
+        co_await pause.async_wait(asio::use_awaitable);
+        if (wait_seconds_ && *wait_seconds_ <= 0) {
+            const bool delayed = co_await any_named_reports(context, &wire::HealthRecord::locks_delayed);
+            if (delayed) co_return;
         }
         pause.expires_at(asio::steady_timer::time_point::max());
         co_await pause.async_wait(asio::use_awaitable);
