@@ -226,7 +226,7 @@ TEST_CASE("a port that is taken is told, and the data directory released", "[ser
         REQUIRE(runtime);
         const auto listening = (*runtime)->listen();
         REQUIRE_FALSE(listening);
-        CHECK(listening.error().code == ErrorKind::kIo);
+        CHECK(listening.error().code == ErrorKind::kInUse);
     }
     CHECK(Runtime::open(config));
 }
