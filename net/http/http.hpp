@@ -141,7 +141,7 @@ public:
     ~Server();
 
     /// Binds and listens; `port` 0 selects a free port.
-    /// ErrorKind::kIo names the address and the cause, ErrorKind::kBadConfig the certificate or key file and the cause.
+    /// An error names the cause, and the address or (ErrorKind::kBadConfig) the certificate or key file.
     Result<void> listen(const std::string& address, std::uint16_t port);
     /// Instead of listen(): takes what another process has released, and is paused.
     Result<void> inherit(net::HandedPort port);

@@ -109,7 +109,7 @@ Result<void> Ports::open(const Handlers& handlers, std::vector<net::HandedPort> 
         const auto opened = open_one(listener, handlers, inherited);
         if (opened) continue;
         const auto& error = opened.error();
-        if (listener.kind != Kind::kAdmin || listener.required || error.code != ErrorKind::kIo)
+        if (listener.kind != Kind::kAdmin || listener.required || error.code == ErrorKind::kBadConfig)
             return failure(error.code, std::string(listener.prefix) + error.where);
         server::log_warning("admin: {}; continuing without the admin endpoint: set admin.serverPort to a free port",
                             error.where);

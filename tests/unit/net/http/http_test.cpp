@@ -428,7 +428,7 @@ TEST_CASE("an address or certificate that cannot be used is told", "[net][http]"
     Server two{io, {}, echo};
     const auto taken = two.listen("127.0.0.1", one.port());
     REQUIRE_FALSE(taken);
-    CHECK(taken.error().code == ErrorKind::kIo);
+    CHECK(taken.error().code == ErrorKind::kInUse);
     CHECK(taken.error().where.find(std::to_string(one.port())) != std::string::npos);
 
     Options options;
