@@ -33,7 +33,7 @@ struct NotificationExtension {
     std::uint8_t priority = 0;   // the sender's zabd.leaderPriority
     HistoryId history{};         // stored in the sender's hard state
     Branch branch{};             // the sender's own, whomever it votes for. Sent only if it has timelines
-    bool restored = false;       // a restore or recovery began its history, which is established or still unused
+    bool restored = false;       // a restore or recovery began its history
     bool archived = false;       // it is empty, and its archive has an earlier history
 
     friend bool operator==(const NotificationExtension&, const NotificationExtension&) = default;

@@ -298,7 +298,7 @@ void QuorumPeer::Impl::on(const RotateKey& rotate, Outputs& out) {
 void QuorumPeer::Impl::on(const ElectionMessage& message, Outputs& out) {
     consistency_check.on(message, out);
     succession.on(message, out);
-    if (serving && succession.succeeds(message.notification))
+    if ((voter.looking() || voter.has_role()) && succession.answer_due(message))
         out.emplace_back(SendNotification{{message.from}, voter.election().notification(), message.unauthenticated});
     if (message.unauthenticated) return;
     failure_detector.note_activity(message.from);
@@ -375,9 +375,9 @@ std::string QuorumPeer::Impl::why_not_serving() const {
     auto why = leader ? leader->why_not_serving() : learner ? learner->why_not_serving() : voter.why_no_leader(now);
     for (const auto& list : replica.members().lists().all())
         if (!list.membership.has_quorums_of(replica.members().committed().membership))
-            why += " The server lines have changed, so a leader also needs a quorum of " +
+            why += " The server lines here differ from the stored ones, so a leader also needs a quorum of " +
                    voters_text(list.membership) +
-                   ". Undo the edit, or give the new lines to such a quorum. If that quorum is gone for good, use "
+                   ". Correct this file, or give its lines to such a quorum. If that quorum is gone for good, use "
                    "zabd recover.";
     return why;
 }

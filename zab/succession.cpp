@@ -13,6 +13,14 @@ namespace {
 
 /// A day. A restore has raised the epoch already, and a wrong clock must not put it out of the next one's reach.
 constexpr Epoch kAdvanceMax = 86'400;
+/// Two servers that look for a leader would otherwise answer each other without a pause.
+constexpr Millis kAnswerInterval{300};
+
+/// An ensemble has written the end of this branch. A server that ran alone may have been a drill.
+bool written_by_ensemble(const Branch& branch) {
+    const auto writer = std::ranges::find(branch.timelines, writer_of(branch.timelines, branch.last), &Timeline::id);
+    return writer != branch.timelines.end() && !writer->alone;
+}
 
 }  // namespace
 
@@ -27,16 +35,20 @@ void Succession::on(const ElectionMessage& message, Outputs& out) {
     if (!received.zabd || fenced()) return;
     if (received.zabd->archived && !message.unauthenticated) peer_has_archive_ = true;
     const bool serves = received.zabd->established && received.state != wire::PeerState::kLooking;
-    if (!serves || !has_other_history(received)) return;
+    if (!has_other_history(received)) return;
     const auto& state = replica_.hard_state();
-    const bool later = received.zabd->restored && std::cmp_greater(received.epoch, state.accepted_epoch);
-    if (later && !message.unauthenticated && is_at_members_address(message)) {
+    // With our quorums, it would be a clone's disk on one of our members, or have left us no quorum.
+    const bool has_served = serves || (written_by_ensemble(received.zabd->branch) && has_other_quorums(received));
+    const auto epoch = serves ? received.epoch : std::int64_t{received.zabd->branch.last.epoch()};
+    const bool later = received.zabd->restored && std::cmp_greater(epoch, state.accepted_epoch);
+    if (has_served && later && !message.unauthenticated && is_at_members_address(message)) {
         replica_.fence(out);
         out.emplace_back(Alarm{server_name(message.from) + " has the history of another ensemble, so " + why_aside()});
-    } else if (state.lineage.restored()) {
+    } else if (serves && state.lineage.restored()) {
         const bool is_news = !rival();
         rival_ = message.from;
         rival_heard_at_ = replica_.uptime();
+        awaits_restart_ = awaits_restart_ || (inquires_ && has_other_quorums(received));
         if (is_news && inquires_) out.emplace_back(Alarm{why_aside()});
     }
 }
@@ -49,6 +61,11 @@ bool Succession::has_other_history(const wire::Notification& received) const {
            foreign(identity_of(state, last),
                    {.ensemble = received.zabd->ensemble, .history = received.zabd->history}) &&
            match_history(replica_.identity(), state.current_epoch, received) == HistoryMatch::kForeign;
+}
+
+bool Succession::has_other_quorums(const wire::Notification& received) const {
+    const auto theirs = quorums_of(wire::readable_server_lines(received.config));
+    return theirs && !theirs->has_quorums_of(replica_.members().committed().membership);
 }
 
 /// If the sender's own line has a wildcard, the lines of its peers decide.
@@ -66,10 +83,13 @@ bool Succession::is_at_members_address(const ElectionMessage& message) const {
     return std::ranges::all_of(theirs, is_ours);
 }
 
-bool Succession::succeeds(const wire::Notification& received) const {
+bool Succession::answer_due(const ElectionMessage& message) {
     const auto& state = replica_.hard_state();
-    return state.lineage.restored() && std::cmp_less(received.epoch, state.current_epoch) &&
-           has_other_history(received);
+    const auto& received = message.notification;
+    if (!state.lineage.restored() || inquires_ || fenced()) return false;
+    if (std::cmp_greater_equal(received.epoch, state.current_epoch) || !has_other_history(received)) return false;
+    std::erase_if(answered_at_, [&](const auto& entry) { return replica_.uptime() - entry.second >= kAnswerInterval; });
+    return answered_at_.emplace(message.from, replica_.uptime()).second;
 }
 
 /// The operator has deleted the stored members, or a former member has run alone and now leads others. Either way, its
@@ -106,10 +126,10 @@ std::string Succession::why_aside() const {
                "these data instead, stop all servers and run zabd recover here.";
     if (!rival_) return "these data were restored or recovered, so this server first listens for the former ensemble.";
     return server_name(*rival_) +
-           " has the history of another ensemble, which still serves and has this server as a member. So the restored "
-           "or "
-           "recovered data do not serve. To replace it, stop that ensemble. To rejoin it, stop this server and move "
-           "zabd/ out of its dataDir and dataLogDir. A clone needs addresses of its own.";
+           " has the history of another ensemble, which has this server as a member and was still serving. So the "
+           "restored or recovered data do not serve. To replace it, stop that ensemble and restart this server: its "
+           "later writes are lost. To rejoin it, stop this server and move zabd/ out of its dataDir and dataLogDir. A "
+           "clone needs addresses of its own.";
 }
 
 }  // namespace zabd::zab

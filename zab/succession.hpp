@@ -3,12 +3,13 @@
 //
 // 1. Inquiry. A member that starts with an unused restored state listens before it takes part in an election, because a
 //    leader notifies its absent members every second. While another history serves and contacts it, it stands aside.
-//    So a drill or a clone that production can reach never begins.
+//    If their voters differ, it does so until its restart, because silence may be just an outage. So a drill or a
+//    clone that production can reach never begins.
 // 2. Beginning. Until the first transaction, each leader takes its epoch from the clock (epoch_floor.hpp). So fencing
 //    tokens keep rising, and the epoch tells every member how long locks must wait.
-// 3. Fence. A member that finds an established, restored, later history at the address of one of its own members saves
-//    that, and stands aside for good. It keeps its data. The address tells a successor from a clone. For this, a
-//    successor answers every server of an earlier history, and voters also send their votes to their observers.
+// 3. Fence. A member saves a fence, and stands aside for good, if one of its members' addresses has a later, restored
+//    history that has served. It keeps its data. The address tells a successor from a clone. For this, a successor
+//    answers every server of an earlier history, and voters also send their votes to their observers.
 //
 // Effects   none. Time is Replica::uptime().
 #pragma once
@@ -17,6 +18,7 @@
 #include "zab/events.hpp"
 #include "zab/replica.hpp"
 
+#include <map>
 #include <optional>
 #include <string>
 
@@ -36,12 +38,14 @@ public:
     void on(const ElectionMessage& message, Outputs& out);
     void begin_serving() { inquires_ = false; }
 
-    /// Whether our history is a successor, and the sender has an earlier one.
-    [[nodiscard]] bool succeeds(const wire::Notification& received) const;
+    /// True: the sender has an earlier history than our restored one, and shall get our notification now.
+    [[nodiscard]] bool answer_due(const ElectionMessage& message);
     /// We begin to lead. Returns the epoch that ours must exceed, or 0.
     [[nodiscard, gnu::cold]] Epoch begin_leading(Outputs& out);
 
-    [[nodiscard]] bool stands_aside() const { return fenced() || (inquires_ && rival_is_recent()); }
+    [[nodiscard]] bool stands_aside() const {
+        return fenced() || (inquires_ && (awaits_restart_ || rival_is_recent()));
+    }
     /// In complete sentences. Requires stands_aside().
     [[nodiscard, gnu::cold]] std::string why_aside() const;
     /// A server that has lately said that it serves another history than our restored one.
@@ -52,11 +56,14 @@ private:
     [[nodiscard]] bool rival_is_recent() const { return replica_.uptime() - rival_heard_at_ < kInquiry; }
     [[nodiscard]] bool has_left_its_quorum() const;
     [[nodiscard]] bool has_other_history(const wire::Notification& received) const;
+    [[nodiscard]] bool has_other_quorums(const wire::Notification& received) const;
     [[nodiscard]] bool is_at_members_address(const ElectionMessage& message) const;
 
     Replica& replica_;
     WallTime wall_{};
     bool inquires_ = false;
+    bool awaits_restart_ = false;
+    std::map<ServerId, Instant> answered_at_;
     bool peer_has_archive_ = false;
     std::optional<ServerId> rival_;
     Instant rival_heard_at_{};  // or our start

@@ -69,11 +69,24 @@ def test_one_file_changes_no_voters_even_if_its_server_leads(tmp_path):
         await_in_status(ensemble[4], "the ensemble has the voters server.1 server.2 server.3 server.4.")
 
 
-@pytest.mark.parametrize("voters", [1, 3])
-def test_tokens_rise_and_locks_wait_if_empty_servers_start_beside_their_archive(tmp_path, voters):
+def test_tokens_rise_if_a_standalone_server_starts_empty_beside_its_archive(tmp_path):
     (tmp_path / "archive").mkdir()
     keys = {"zabd.archive.directory": tmp_path / "archive", "maxSessionTimeout": 3_600_000}
-    with Ensemble(tmp_path, voters=voters, config=keys) as ensemble:
+    with harness.zabd(tmp_path, **keys) as server:
+        create(server, "/old")
+        eventually(lambda: list((tmp_path / "archive").glob("*.base")), server.log_text)
+        token = zxid_of(server)
+    shutil.rmtree(server.data_dir / "zabd")
+    with server:
+        create(server, "/new")
+        assert zxid_of(server) >> 32 > token >> 32
+        await_in_status(server, "locks and other ephemerals wait for 3")
+
+
+def test_tokens_rise_and_locks_wait_if_empty_servers_start_beside_their_archive(tmp_path):
+    (tmp_path / "archive").mkdir()
+    keys = {"zabd.archive.directory": tmp_path / "archive", "maxSessionTimeout": 3_600_000}
+    with Ensemble(tmp_path, config=keys) as ensemble:
         with wire.open_session(ensemble[1]) as link:
             link.result(Op.CREATE, wire.create("/lock", flags=wire.Mode.EPHEMERAL))     # a new ensemble does not wait
         eventually(lambda: list((tmp_path / "archive").glob("*-1.base")), ensemble.logs)
@@ -84,7 +97,7 @@ def test_tokens_rise_and_locks_wait_if_empty_servers_start_beside_their_archive(
             if number != 1:
                 ensemble[number].write_config(**{"zabd.archive.directory": None})
         ensemble.launch(*ensemble.voters)
-        await_in_status(ensemble[voters], "locks and other ephemerals wait for 3")
+        await_in_status(ensemble[3], "locks and other ephemerals wait for 3")
         create(ensemble[1], "/new")
         assert zxid_of(ensemble[1]) >> 32 > token >> 32
 
@@ -188,6 +201,7 @@ def test_a_promotion_waits_while_the_first_site_serves(tmp_path):
         ensemble[4].await_in_log("(?s)(To replace it, stop that ensemble.*){2}")     # the second is after the inquiry
         create(ensemble[1], "/still-served")
         assert ensemble.mode(4) is None
-        ensemble.kill(1, 2, 3)
+        ensemble.kill(1, 2, 3, 4)
+        ensemble.launch(4)
         eventually(lambda: ensemble.mode(4) and ensemble.mode(5), ensemble.logs)
         assert "/before" in ensemble.tree(5)

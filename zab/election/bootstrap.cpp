@@ -1,5 +1,7 @@
 #include "zab/election/bootstrap.hpp"
 
+#include "zab/branches.hpp"
+
 #include <algorithm>
 
 namespace zabd::zab {
@@ -71,7 +73,9 @@ void Bootstrap::note_data(const ElectionMessage& message) {
 
 bool Bootstrap::restored_voter_waits() const {
     return std::ranges::any_of(messages_, [](const auto& entry) {
-        return awaits_epoch(entry.second) && entry.second.notification.zabd->restored;
+        const auto& received = entry.second.notification.zabd;
+        return awaits_epoch(entry.second) && received->restored &&
+               writer_of(received->branch.timelines, received->branch.last) == TimelineId::kNone;
     });
 }
 

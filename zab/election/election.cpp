@@ -1,6 +1,7 @@
 #include "zab/election/election.hpp"
 
 #include "base/assert.hpp"
+#include "wire/server_lines.hpp"
 #include "zab/options.hpp"
 
 #include <algorithm>
@@ -125,6 +126,8 @@ void Election::on(Instant now, const ElectionMessage& message, std::vector<Outpu
         return;
     }
     if (received.state == PeerState::kLooking && received.leader == wire::kNoVote && membership_.votes(message.from)) {
+        if (wire::readable_server_lines(received.config).observers().contains(message.from))
+            return availability_.note_misconfigured(message.from);
         extension.asks ? availability_.note_yields(message.from) : availability_.note_abstains(message.from);
         tally_.withdraw(message.from);
         return look_for_quorum(now);  // no answer: two voters that abstain would answer each other for ever
@@ -407,6 +410,7 @@ void Election::answer(const ElectionMessage& message, std::vector<Output>& out) 
     // Observers do not answer: their vote counts nowhere, and two observers would answer each other for ever.
     if (received.state != PeerState::kLooking || !membership_.votes(self_)) return;
     if (looking() && peer_members_.omits_us(message.from)) return;  // it would answer each answer, as to any outsider
+    if (looking() && membership_.observers().contains(message.from)) return;  // likewise, if it was promoted
     const bool outsider = !membership_.votes(message.from);
     const bool behind = looking() && received.round < tally_.round();
     // When we sent our vote, this voter may still have been following a leader and ignored it. It must hear us in this
@@ -444,7 +448,7 @@ Notification Election::notification() const {
                 .priority = preference.priority,
                 .history = identity.history,
                 .branch = identity.branch,
-                .restored = established_ ? identity.restored : identity.unused,
+                .restored = identity.restored,
                 .archived = !established_ && own_.zxid <= 0 && forming_.archived != Zxid{}}};
 }
 
@@ -480,6 +484,10 @@ std::string Election::why_no_leader(Instant now) const {
         text += " Only if a quorum has lost its data for good, run zabd recover on the best survivor.";
     if (peer_timelines_.identity().unused && !membership_.votes(self_) && able.empty())
         text += " If only this observer has the recovered data, make it a voter in every zoo.cfg.";
+    if (peer_timelines_.identity().unused && membership_.votes(self_))
+        text +=
+            " The other voters need the same restore, or else the server lines of this one and no data: stop them, and "
+            "move zabd/ out of their dataDir and dataLogDir.";
     return text + peer_timelines_.why_blocked();
 }
 

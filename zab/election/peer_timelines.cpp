@@ -101,8 +101,11 @@ std::string PeerTimelines::why_foreign(ServerId server) const {
 std::string PeerTimelines::why_blocked() const {
     const auto& heard = heard_.messages();
     // A message without records may date from before the ensemble was founded, when each server had a key of its own.
-    const auto other = std::ranges::find_if(
-        heard, [&](const auto& entry) { return entry.second.notification.zxid > 0 && foreign(entry.first); });
+    const auto other = std::ranges::find_if(heard, [&](const auto& entry) {
+        const auto& received = entry.second.notification;
+        const bool only_supports = received.zabd && received.zabd->ensemble == 0 && server_id(received.leader) == self_;
+        return received.zxid > 0 && !only_supports && foreign(entry.first);
+    });
     if (other != heard.end()) return " Also, " + why_foreign(other->first) + ".";
     const auto why = why_behind_archive(identity_.branch, archived_);
     if (why.empty()) return {};

@@ -113,7 +113,10 @@ std::optional<Rejection> Discovery::examine(const LearnerHandler& learner) const
         return against_learner("has the history of another ensemble");
     }
     const auto& members = replica_.members();
-    if (!members.fixed() && std::cmp_greater(info.config_version, members.committed().version().value)) {
+    // An empty server may have learnt the members of the history that ours replaces.
+    const bool of_replaced = info.no_history && replica_.hard_state().lineage.unused(replica_.history().last());
+    if (!members.fixed() && !of_replaced &&
+        std::cmp_greater(info.config_version, members.committed().version().value)) {
         if (!epoch_.established()) return against_leader(learner.name() + " has a newer membership");
         return against_learner("has a newer membership");
     }

@@ -171,7 +171,11 @@ void World::restore() {
 void World::rehearse() {
     stage_.trace.event("operator: promotes the standby site while the first one runs");
     follow_carelessly(recovery(standby_, any_of(standby_), lines_for(standby_)));
-    run_for(seconds(20));
+    run_for(seconds(5));
+    for (auto* machine : first_site_) machine->stop();
+    run_for(stage_.random.between(Duration(0), seconds(10)));
+    for (auto* machine : first_site_) start(*machine);
+    run_for(seconds(10));
     if (!std::ranges::all_of(first_site_, &Machine::serves)) violated("I-DRILL", "the first site has stopped");
     members_ = first_site_;
     settle();
@@ -200,6 +204,10 @@ void World::promote() {
     }
     settle();
     if (!best_member().stored().lineage.restored()) return;  // he has lost all data, and founded an unrelated ensemble
+    run_for(seconds(1));
+    const auto* running = &any_of(standby_);
+    for (auto* machine : standby_)
+        if (machine != running && stage_.random.coin()) machine->stop();
     power_returns();
     settle();
     for (auto& machine : machines_) machine.stop();
@@ -269,8 +277,9 @@ bool World::correct_lines() {
 }
 
 bool World::stop_other_site() {
-    if (members_ != standby_ || leaders().empty()) return false;
+    if (members_ != standby_) return false;
     for (auto* machine : first_site_) machine->stop();
+    for (auto* machine : standby_) restart(*machine);
     return true;
 }
 

@@ -95,6 +95,16 @@ TEST_CASE("a file needs a quorum of each list that may be in force", "[zab][memb
     CHECK(leader.joint().has_quorum(two));
     CHECK_FALSE(leader.establishing().has_quorum(two));
 
+    leader.note_file(ServerId{2}, lines_by_role("ppp"));
+    leader.note_file(ServerId{3}, lines_by_role("ppppp"));
+    leader.propose_file();
+    CHECK(recorded_members(leader.announcement()).voters().size() == 5);
+    CHECK_FALSE(leader.joint().has_quorum(two));
+    CHECK_FALSE(leader.file_is_due());
+    leader.note_file(ServerId{3}, lines_by_role("ppp"));
+    CHECK(leader.file_is_due());
+    leader.end_leadership();
+
     leader.propose_file();
     CHECK(recorded_members(leader.stored()).voters().size() == 3);
     CHECK_FALSE(start("ppp", leader.stored()).establishing().has_quorum(two));

@@ -71,7 +71,8 @@ TEST_CASE("a voter that follows a server which we do not know is said to have ot
     node.hear(kTwo, {PeerState::kFollowing, 4, 0x100000005, 1, 1});
     CHECK(node.election.why_no_leader(node.now) ==
           "no leader yet: not heard: server=3. with other server lines than ours: server=2. "
-          "Start the voters that are not heard, or open their election ports.");
+          "Start the voters that are not heard, or open their election ports. Restart each member with the same server "
+          "lines. Only if a quorum has lost its data for good, run zabd recover on the best survivor.");
     node.looking(kTwo, 2, 0x100000003, 0);
     CHECK(node.election.why_no_leader(node.now) ==
           "no leader yet: not heard: server=3. "
@@ -295,8 +296,7 @@ TEST_CASE("with db.autocreate=false empty voters form no ensemble", "[zab][elect
         node.wait(Millis(1000));
     }
     CHECK_FALSE(node.election.forms_new());
-    for (const auto* remedy : {"create the file initialize", "After zabd recover"})
-        CHECK(node.election.why_no_leader(node.now).contains(remedy));
+    CHECK(node.election.why_no_leader(node.now).contains("create the file initialize"));
 }
 
 TEST_CASE("with needs_all a silent voter is not assumed to be empty", "[zab][election]") {
