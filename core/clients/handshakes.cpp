@@ -2,6 +2,7 @@
 
 #include "base/assert.hpp"
 #include "wire/jute.hpp"
+#include "zab/epoch_floor.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -16,6 +17,14 @@ bool ahead(Zxid seen, Zxid applied, const HardState& state) {
     // A restore has discarded the zxid that the client has seen, and our next transaction will be above it.
     if (state.lineage.unused(applied) && seen.epoch() <= state.accepted_epoch) return false;
     return static_cast<std::int64_t>(seen.value) > static_cast<std::int64_t>(applied.value);
+}
+
+/// A history that has left its quorum keeps its sessions, but skips that quorum's later zxids (zab/succession.hpp). A
+/// client that has seen one of those may believe in a lock that we do not have, so its session has to expire.
+bool was_skipped(Zxid seen, const Timelines& timelines) {
+    return seen.counter() != 0 && std::ranges::any_of(timelines, [&](const Timeline& timeline) {
+               return timeline.first.epoch() >= zab::kFloorsFrom && timeline.after < seen && seen < timeline.first;
+           });
 }
 
 /// The negotiated timeout, or more if the client asks for more and its session has that.
@@ -76,7 +85,9 @@ void Handshakes::handle(Client& client, std::string_view frame, Outputs& out) {
     }
     const auto request = wire::decode_connect_request(frame);
     if (!request) return replies_.close(client, out);
-    if (ahead(request->last_zxid_seen, core_.zxid_applied(), core_.zab().hard_state())) {
+    const auto& state = core_.zab().hard_state();
+    if (ahead(request->last_zxid_seen, core_.zxid_applied(), state) ||
+        (was_skipped(request->last_zxid_seen, state.timelines) && core_.sessions.table().is_open(request->session))) {
         out.items.emplace_back(
             Event{Event::Kind::kClientAhead, request->session, request->last_zxid_seen, client.status.address});
         return replies_.close(client, out);

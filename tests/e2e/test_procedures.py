@@ -191,7 +191,8 @@ def grow_to_three(site, add_own_line, add_other_lines):
     site.type(1, add_other_lines)
 
 
-@procedure("operations.md#change-several-voters-at-once", keys=ENSEMBLE_OF_ONE, after=(1,))
+@procedure("operations.md#change-several-voters-at-once", after=(1,),
+           keys={**ENSEMBLE_OF_ONE, "maxSessionTimeout": 15_000})       # locks wait for so long
 def change_several_voters(site, compare, stop, start):
     if site.does("stop the clients"):
         site.ledger.stop()
