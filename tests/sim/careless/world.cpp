@@ -295,7 +295,10 @@ bool World::empty_other_histories() {
     const auto kept = zab::reported_id(best_member().stored());
     bool emptied = false;
     for (auto* machine : members_) {
-        if (const auto state = machine->stored(); !state.has_history || zab::reported_id(state) == kept) continue;
+        const auto state = machine->stored();
+        const bool other_members =
+            !state.members.empty() && zab::recorded_members(state.members).voters() != lines_.voters();
+        if (state.has_history ? zab::reported_id(state) == kept : !other_members) continue;
         machine->stop();
         machine->empty();
         start(*machine);
