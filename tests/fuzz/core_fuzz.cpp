@@ -449,7 +449,7 @@ private:
         const auto& out = driver_->ready();
         for (const auto& item : out.items) std::visit([&](const auto& output) { execute(output, out.bytes); }, item);
         driver_->advance();
-        for (const auto id : std::exchange(sent_, {})) step(core::SentToClient{id, SIZE_MAX});
+        for (const auto& answer : std::exchange(answers_, {})) step(answer);
         driver_->core().has_work() ? step(core::RunDeferredWork{}) : check_state();
     }
     /// The same history gives the same state.
@@ -492,12 +492,14 @@ private:
         checkpoint_.put(put.images);
     }
     void execute(const core::PauseClient& pause, std::string_view) { ZABD_ASSERT(find(pause.connection) != nullptr); }
-    void execute(const core::AwaitSent& await, std::string_view) { sent_.push_back(await.connection); }
+    void execute(const core::AwaitSent& await, std::string_view) {
+        answers_.emplace_back(core::SentToClient{await.connection, SIZE_MAX});
+    }
     void execute(const core::Event&, std::string_view) {}
     void execute(const core::LimitHit&, std::string_view) {}
     void execute(const core::SaveHardState& save, std::string_view) {
         hard_state_ = save.state;
-        step(core::HardStateSaved{});
+        answers_.emplace_back(core::HardStateSaved{});
     }
     void execute(const auto&, std::string_view) { fatal("a server alone has no peers"); }
 
@@ -516,7 +518,7 @@ private:
     std::vector<AppendToLog> log_;
     std::size_t synced_ = 0;  // records of log_
     HardState hard_state_;
-    std::vector<ConnectionId> sent_;  // whose AwaitSent is to be answered
+    std::vector<core::Input> answers_;  // to the outputs of this batch
     Checkpoint checkpoint_;
     std::map<Zxid, State> states_;  // by what had been applied
 };
