@@ -12,12 +12,6 @@ namespace {
 
 constexpr Counter kOpenEnd = std::numeric_limits<Counter>::max();
 
-const Timeline* find_writer(const Timelines& timelines, Zxid zxid) {
-    const auto found = std::find_if(timelines.rbegin(), timelines.rend(),
-                                    [&](const Timeline& timeline) { return timeline.may_have_written(zxid); });
-    return found == timelines.rend() ? nullptr : &*found;
-}
-
 /// `writer` wrote the end of the branch, but its `successor` inherited only up to an earlier zxid.
 Relation classify_surplus(const Branch& branch, const Timeline& writer, const Timeline& successor) {
     // A snapshot of ZooKeeper may have counter 0, which names no transaction.
@@ -66,6 +60,12 @@ bool may_follow(const Branch& ours, const Branch& candidate) {
     constexpr Epoch kLater = std::numeric_limits<Epoch>::max();
     const Timeline next{.after = candidate.last, .first = Zxid::of(kLater, 1)};
     return compare(ours, epoch_branch(extended(candidate.timelines, next), kLater)) != Relation::kForked;
+}
+
+const Timeline* find_writer(const Timelines& timelines, Zxid zxid) {
+    const auto found = std::find_if(timelines.rbegin(), timelines.rend(),
+                                    [&](const Timeline& timeline) { return timeline.may_have_written(zxid); });
+    return found == timelines.rend() ? nullptr : &*found;
 }
 
 TimelineId writer_of(const Timelines& timelines, Zxid zxid) {

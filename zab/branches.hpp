@@ -34,7 +34,9 @@ enum class Relation : std::uint8_t {
 /// False: ours would be forked from an epoch that begins with the candidate's branch.
 [[nodiscard]] bool may_follow(const Branch& ours, const Branch& candidate);
 
-/// The timeline that wrote `zxid`, or kNone if the timelines do not say.
+/// The timeline that wrote `zxid`, or nullptr if the timelines do not say.
+[[nodiscard]] const Timeline* find_writer(const Timelines& timelines, Zxid zxid);
+/// Its id, or kNone.
 [[nodiscard]] TimelineId writer_of(const Timelines& timelines, Zxid zxid);
 /// Appends `next`. The result has at most kTimelinesMax timelines.
 [[nodiscard]] Timelines extended(Timelines timelines, const Timeline& next);

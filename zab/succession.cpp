@@ -18,8 +18,8 @@ constexpr Millis kAnswerInterval{300};
 
 /// An ensemble has written the end of this branch. A server that ran alone may have been a drill.
 bool written_by_ensemble(const Branch& branch) {
-    const auto writer = std::ranges::find(branch.timelines, writer_of(branch.timelines, branch.last), &Timeline::id);
-    return writer != branch.timelines.end() && !writer->alone;
+    const auto* writer = find_writer(branch.timelines, branch.last);
+    return writer != nullptr && !writer->alone;
 }
 
 }  // namespace

@@ -19,8 +19,8 @@ constexpr std::chrono::seconds kArchiveWaitMax{2};
 
 bool was_written_alone(const backup::FileTimelines::value_type& file) {
     const auto& [name, timelines] = file;
-    const auto writer = std::ranges::find(timelines, zab::writer_of(timelines, name.zxid), &Timeline::id);
-    return writer != timelines.end() && writer->alone;
+    const auto* writer = zab::find_writer(timelines, name.zxid);
+    return writer != nullptr && writer->alone;
 }
 
 }  // namespace

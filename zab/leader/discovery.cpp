@@ -53,10 +53,9 @@ bool Discovery::enough(const Voters& voters) const {
 /// join after a recovery or an import, and when a single server grows into an ensemble.
 bool Discovery::quorum_lost_data(const Voters& voters) const {
     const auto& state = replica_.hard_state();
-    const auto writer =
-        std::ranges::find(state.timelines, writer_of(state.timelines, epoch_.history_initial()), &Timeline::id);
+    const auto* writer = find_writer(state.timelines, epoch_.history_initial());
     const auto recorded = recorded_members(state.members);
-    if (writer == state.timelines.end() || (writer->sole_voter && recorded.version.counter() == 0)) return false;
+    if (writer == nullptr || (writer->sole_voter && recorded.version.counter() == 0)) return false;
     const auto membership = quorums_of(recorded);
     auto empty = voters.all;
     std::erase_if(empty, [&](ServerId voter) { return voters.with_history.contains(voter); });
