@@ -54,8 +54,8 @@ Duration Mesh::latency(ServerId from, ServerId to, std::uint64_t bytes) {
         stage_.faults.add(Fault::kLoss);
         time += kSentAgain * (1 << stage_.random.below(4));
     }
-    if (time > kPeerDelayMax) trouble(from, to, time);
-    return time;
+    if (time > kPeerDelayMax) trouble(from, to, time + way.distance);
+    return time + way.distance;
 }
 
 // --- dialling --------------------------------------------------------------------------------------------------------
@@ -466,7 +466,8 @@ void Mesh::wake() {
 
 void Mesh::heal() {
     const auto now = stage_.queue.now();
-    for (auto& [ends, way] : paths_) way = {.troubled_until = std::max(way.troubled_until, now)};
+    for (auto& [ends, way] : paths_)
+        way = {.distance = way.distance, .troubled_until = std::max(way.troubled_until, now)};
     blocked_until_ = std::min(blocked_until_, now);
     for (auto& [server, machine] : machines_) machine.powered = true;
     wake();

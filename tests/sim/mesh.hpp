@@ -93,6 +93,10 @@ public:
     void set_bandwidth(ServerId from, ServerId to, std::uint64_t bytes_per_s) {
         path(from, to).bytes_per_s = bytes_per_s;
     }
+    /// A packet takes half of it each way, on top of the usual small delay. Distance is no fault, so heal() keeps it.
+    void set_round_trip(ServerId one, ServerId other, Duration time) {
+        path(one, other).distance = path(other, one).distance = time / 2;
+    }
     /// Of each link. As in net/peer_links.hpp, only bytes that do not fit the socket buffer count as congestion.
     struct Buffers {
         std::uint64_t socket_bytes = 0;
@@ -115,6 +119,7 @@ private:
         std::optional<ServerId> address_leads_to;
     };
     struct Path {
+        Duration distance{0};
         bool cut = false;
         bool held = false;
         Time mistaken_until{0};  // the address is not dialled while it leads to another server

@@ -149,7 +149,8 @@ void Client::take_reply(const wire::ReplyHeader& header, std::string_view body) 
     const Sent sent{xid, request.op, request.path, request.watches, request.body};
     const auto answer = header.error == ErrorCode::kOk ? text_of_reply(request, body) : text_of(header.error);
     const auto other = header.xid == xid ? "" : "  (the answer to another request)";
-    tell(fmt::format("{} -> {}, at {}{}", words, answer, text_of(header.zxid), other));
+    if (!words.empty() || header.error != ErrorCode::kOk)
+        tell(fmt::format("{} -> {}, at {}{}", words, answer, text_of(header.zxid), other));
     notify_checkers([&](Checker& checker) { checker.on_client_reply(id_, sent, header, body); });
     zxid_seen_ = std::max(zxid_seen_, header.zxid);
     watches_.learn(request, header.error);

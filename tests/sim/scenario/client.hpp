@@ -31,6 +31,7 @@ public:
 
     /// Leaves the server that it is connected to.
     void connect(Server& server);
+    /// Without `words`, only a failure is told.
     void ask(ClientRequest request, std::string words);
     /// Nothing is sent nor heard any more, and nobody is told, until it connects again.
     void fall_silent() { silent_ = true; }

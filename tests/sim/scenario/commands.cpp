@@ -7,14 +7,16 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 
 namespace zabd::sim::scenario {
 
 const std::string_view kGrammar =
-    R"(  ensemble N [observers N] [tick TIME] [hold TIME] [short log] [counter max N] [applies late]
+    R"(  ensemble N [observers N] [tick TIME] [hold TIME] [short log] [counter max N] [applies late] [linearizable]
              [java N [java N...] [before 3.8.5] [window N] [node TIME]] [up]
   start|crash N... or all; power cut N... or all; wipe N; take image N; put image back N
   cut A B; cut A->B; isolate A; break A B; heal
+  link A B TIME [N kB/s]        their round trip, and the bandwidth each way
   step down N
   stop N for TIME               its process stands still, and its connections stay open
   stumble up to TIME for TIME   all do so, again and again at random, while the script goes on
@@ -26,6 +28,8 @@ const std::string_view kGrammar =
                                  get|exists|children PATH [watch], watch PATH [recursive], sync PATH,
                                  multi (REQUEST, ...), close
   NAME: moves to N; NAME: falls silent; NAME: sets PATH N times
+  NAME: sends [N times] REQUEST [; REQUEST...]   does not wait, and tells only failures. DATA may be a size: 100kB
+  NAME: takes [N times] REQUEST [; REQUEST...]   the same, but tells how long the answers took
   show packets [A->B|A-B]; forget packets; show servers; show log N; show sessions N; show votes
 
 A request waits up to 200 ms of virtual time. A later answer appears below the command during which it came.
@@ -99,6 +103,8 @@ void ensemble(Scene& scene, Words& words) {
         } else if (words.take("applies")) {
             words.expect("late");
             setup.applies_late = true;
+        } else if (words.take("linearizable")) {
+            setup.linearizable_reads = true;
         } else if (words.take("hold")) {
             setup.hold_max = std::chrono::duration_cast<Millis>(words.time());
         } else if (words.take("counter")) {
@@ -171,6 +177,17 @@ void cut(Scene& scene, Words& words) {
     const auto other = member_in(scene, words);
     scene.mesh().cut(one, other);
     scene.mesh().cut(other, one);
+}
+
+void link(Scene& scene, Words& words) {
+    const auto one = member_in(scene, words);
+    const auto other = member_in(scene, words);
+    scene.mesh().set_round_trip(one, other, words.time());
+    if (words.empty()) return;
+    const auto bytes_per_s = 1000 * words.number();
+    words.expect("kB/s");
+    scene.mesh().set_bandwidth(one, other, bytes_per_s);
+    scene.mesh().set_bandwidth(other, one, bytes_per_s);
 }
 
 /// The connections that stand; they may dial anew.
@@ -291,6 +308,24 @@ void set_often(Scene& scene, const std::string& name, Client& client, Words& wor
     }
 }
 
+void send_requests(Client& client, Words& words) {
+    const bool repeats = std::isdigit(words.peek()[0]) != 0;
+    const auto times = repeats ? words.number() : 1;
+    if (repeats) words.expect("times");
+    const auto requests = words.split(";");
+    for (std::size_t n = 0; n < times; ++n)
+        for (auto one : requests) client.ask(request_in(one), "");
+}
+
+/// Rounds down to 10 ms, which leaves the round trips between members, and drops the time of disks and of the client.
+void time_requests(Scene& scene, const std::string& name, Client& client, Words& words) {
+    const auto begin = scene.now();
+    send_requests(client, words);
+    const bool answered = scene.run_until(minutes(1), [&] { return client.idle(); });
+    const auto ms = (scene.now() - begin) / milliseconds(10) * 10;
+    scene.tell(answered ? fmt::format("{}: {} ms", name, ms) : name + ": no answer yet");
+}
+
 void let_client(Scene& scene, const std::string& name, Words& words) {
     auto* client = scene.client(name);
     if (!client) throw BadWords("there is no such client");
@@ -305,6 +340,8 @@ void let_client(Scene& scene, const std::string& name, Words& words) {
         if (!client->idle()) scene.tell(name + ": is not let in yet");
         return;
     }
+    if (words.take("sends")) return send_requests(*client, words);
+    if (words.take("takes")) return time_requests(scene, name, *client, words);
     if (words.take("sets")) return set_often(scene, name, *client, words);
     for (auto& one : words.split(";")) {
         const auto text = one.rest();
@@ -314,12 +351,12 @@ void let_client(Scene& scene, const std::string& name, Words& words) {
     for (const auto& text : client->unanswered()) scene.tell(fmt::format("{}: {} -> no answer yet", name, text));
 }
 
-constexpr std::array<std::pair<std::string_view, Command>, 21> kCommands{{
+constexpr std::array<std::pair<std::string_view, Command>, 22> kCommands{{
     {"ensemble", ensemble}, {"start", start}, {"crash", crash},   {"power", power},     {"wipe", wipe},
     {"take", take},         {"put", put},     {"cut", cut},       {"isolate", isolate}, {"break", break_links},
     {"step", step},         {"heal", heal},   {"disk", disk},     {"hold", hold},       {"release", release},
     {"forget", forget},     {"run", run},     {"client", client}, {"show", show},       {"stop", stop},
-    {"stumble", stumble},
+    {"stumble", stumble},   {"link", link},
 }};
 
 }  // namespace

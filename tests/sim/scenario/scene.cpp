@@ -47,6 +47,7 @@ void Scene::set_up(const Setup& setup) {
     core.sessions.timeout_max = setup.tick * 20;
     core.hold_max = setup.hold_max.value_or(core.hold_max);
     core.holds_half_timeout = !setup.hold_max;
+    core.linearizable_reads = setup.linearizable_reads;
     core.zab.counter_max = setup.counter_max;
     core.prepare.extended_types = true;
     core.log_overhead_bytes_max = storage::kRecordOverheadBytesMax;

@@ -33,6 +33,7 @@ public:
         std::optional<Millis> hold_max;  // zabd.holdMs
         bool applies_late = false;       // learners wait for their disks, as when those lack much
         bool short_log = false;          // it lets go of what the checkpoint has, as soon as it can
+        bool linearizable_reads = false;
         Counter counter_max = zab::kCounterMax;
         std::set<ServerId> javas;    // voters that are not zabd
         bool java_early = false;     // of a release that acknowledges NEWLEADER early
@@ -57,6 +58,7 @@ public:
     [[nodiscard]] Client* client(std::string_view name);
     void add_client(const std::string& name, Duration timeout);
 
+    [[nodiscard]] Time now() const { return stage_.queue.now(); }
     void run_for(Duration time) {
         run_until(time, [] { return false; });
     }

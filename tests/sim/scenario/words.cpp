@@ -88,10 +88,15 @@ std::vector<Words> Words::split(std::string_view separator) {
 
 namespace {
 
+std::string data_in(Words& words) {
+    const auto word = words.next();
+    return word.ends_with("kB") ? std::string(1000 * Words(word.substr(0, word.size() - 2)).number(), 'x') : word;
+}
+
 ClientRequest create(Words& words) {
     const auto path = words.next();
     std::string data;
-    if (!words.empty() && words.peek() != "ephemeral" && words.peek() != "sequential") data = words.next();
+    if (!words.empty() && words.peek() != "ephemeral" && words.peek() != "sequential") data = data_in(words);
     const int ephemeral = words.take("ephemeral") ? 1 : 0;
     const int sequential = words.take("sequential") ? 2 : 0;
     const wire::AclList acl{{wire::kAllPermissions, {"world", "anyone"}}};
@@ -142,7 +147,7 @@ ClientRequest request_in(Words& words) {
     if (words.take("close")) return {.op = OpCode::kCloseSession, .path = {}, .body = {}};
     if (words.take("set")) {
         const auto path = words.next();
-        const auto data = words.next();
+        const auto data = data_in(words);
         const wire::SetDataRequest request{path, data, version(words)};
         return {.op = OpCode::kSetData, .path = path, .body = wire::encoded(request)};
     }
