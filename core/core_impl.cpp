@@ -22,7 +22,9 @@ Peers::Bounds packet_bounds(const Options& options) {
 CoreImpl::CoreImpl(const Options& options, Recovered recovered)
     : options_(options),
       pipeline_(
-          options_, work_, std::move(recovered), [this](const Applied& what, Outputs& out) { applied(what, out); },
+          options_, work_, std::move(recovered),
+          [this](std::string_view txn, Outputs& out) { clients_.order().answer_before(txn, out); },
+          [this](const Applied& what, Outputs& out) { applied(what, out); },
           [this](zab::Output&& output, Outputs& out) { execute(std::move(output), out); }),
       callbacks_{
           .session_of = [this](ConnectionId connection) { return clients_.connections().session_of(connection); },
@@ -111,6 +113,7 @@ void CoreImpl::run(Stage stage, Outputs& out) {
             break;
         case Stage::kCleanup:
             work_.grant(quarter);
+            router_.confirm_syncs(out);
             upkeep_.expire(out);
             clients_.watches().maintain();
             break;
@@ -118,7 +121,8 @@ void CoreImpl::run(Stage stage, Outputs& out) {
 }
 
 bool CoreImpl::has_work() const {
-    return pipeline_.can_apply() || router_.leader().has_deferred() || clients_.has_work() || upkeep_.has_work();
+    return pipeline_.can_apply() || router_.leader().has_deferred() || clients_.has_work() || upkeep_.has_work() ||
+           router_.has_syncs_to_confirm();
 }
 
 void CoreImpl::start(Outputs& out) {
@@ -255,8 +259,6 @@ void CoreImpl::applied(const Applied& applied, Outputs& out) {
     shared_watches_.applied(applied, out);
     if (!applied.complete) return;
     if (header.type == wire::OpCode::kCloseSession) clients_.replies().disconnect(header.session, out);
-    if (pipeline_.standalone())
-        clients_.order().release_syncs(out);  // a write after a sync may be the next to be applied
 }
 
 void CoreImpl::assert_step_complete() {

@@ -31,7 +31,8 @@ void prefetch_for_transactions(const Unapplied& transactions, const znode::Tree&
 
 }  // namespace
 
-Pipeline::Pipeline(const Options& options, Work& work, Recovered recovered, OnApplied on_applied, OnOutput on_output)
+Pipeline::Pipeline(const Options& options, Work& work, Recovered recovered, OnApplying on_applying,
+                   OnApplied on_applied, OnOutput on_output)
     : options_(options),
       work_(work),
       sessions_(options.zab.self, options.zab.tick),
@@ -44,6 +45,7 @@ Pipeline::Pipeline(const Options& options, Work& work, Recovered recovered, OnAp
             .epoch_ends = std::move(recovered.epoch_ends)}),
       standalone_(options.zab.standalone()),
       proposer_(options, work, machine_, sessions_),
+      on_applying_(std::move(on_applying)),
       on_applied_(std::move(on_applied)),
       on_output_(std::move(on_output)) {
     if (zab_.hard_state().mixed_since(zxid_applied())) machine_.accept_zookeeper_passwords();
@@ -180,8 +182,10 @@ void Pipeline::make_consistent(Outputs& out) {
 
 void Pipeline::apply_next(Outputs& out) {
     ZABD_ASSERT(executing_);  // so the callbacks cannot make this apply another one
-    if (const auto zxid = unapplied_.queue().front().zxid; zxid > zab_.zxid_durable() && is_consistent())
-        unlogged_.add(zxid, {zxid_applied(), state().tree.digest()});
+    if (const auto& next = unapplied_.queue().front(); is_consistent()) {
+        if (next.zxid > zab_.zxid_durable()) unlogged_.add(next.zxid, {zxid_applied(), state().tree.digest()});
+        on_applying_(next.txn.view(), out);
+    }
     const auto applied = machine_.apply(unapplied_.queue().front(), zab_.hard_state(), out);
     if (!applied.complete) return on_applied_(applied, out);
     log_times_.applied(applied.header.zxid);

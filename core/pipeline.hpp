@@ -113,12 +113,15 @@ enum class Pace : std::uint8_t { kFull, kOnePerStep, kNone };
 
 class Pipeline {
 public:
+    /// Called with each encoded transaction, in the state just before it.
+    using OnApplying = std::function<void(std::string_view txn, Outputs& out)>;
     using OnApplied = std::function<void(const Applied& applied, Outputs& out)>;
     /// Called for the outputs of zab that do not concern the history: links, roles, sessions.
     using OnOutput = std::function<void(zab::Output&& output, Outputs& out)>;
 
     /// `options` and `work` outlive this.
-    Pipeline(const Options& options, Work& work, Recovered recovered, OnApplied on_applied, OnOutput on_output);
+    Pipeline(const Options& options, Work& work, Recovered recovered, OnApplying on_applying, OnApplied on_applied,
+             OnOutput on_output);
 
     /// The time that zab gets with its inputs from now on.
     void set_time(Instant now) { now_ = now; }
@@ -232,6 +235,7 @@ private:
     zab::QuorumPeer zab_;
     bool standalone_;
     Proposer proposer_;
+    OnApplying on_applying_;
     OnApplied on_applied_;
     OnOutput on_output_;
     Instant now_{};

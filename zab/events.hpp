@@ -49,9 +49,12 @@ struct Submit {
     Zxid zxid;
     std::string_view txn;  // valid during the step
 };
-/// Leader: check that a quorum still follows us, at some moment after this input. Answered by Confirmed, in order;
-/// never answered if we are no longer the leader.
-struct Confirm {};
+/// Leader: check that a quorum still followed us at some moment after a sync began. Answered by Confirmed, in order for
+/// each asker; never answered if we are no longer the leader, or the asker's link closes.
+struct Confirm {
+    LinkId asker = LinkId::kNone;  // the learner that has forwarded the sync, or this server
+};
+
 /// Leader: transfer leadership to a follower. Everything proposed so far is finished first, and no new transaction is
 /// accepted meanwhile. If no follower has our whole history within one tick, we continue to lead. Ignored if no
 /// follower could become the leader.
@@ -295,7 +298,10 @@ struct PacketForCore {
     wire::QuorumPacket packet;
 };
 /// Answers Confirm.
-struct Confirmed {};
+struct Confirmed {
+    LinkId asker = LinkId::kNone;
+    Zxid committed{};  // when the Confirm came. No client had seen a later transaction when the sync began
+};
 
 enum class Role : std::uint8_t { kLooking, kLeading, kFollowing, kObserving };
 /// `serving`: clients may be served in this role from here on. All that was committed before has been delivered.

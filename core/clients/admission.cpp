@@ -95,8 +95,7 @@ bool Admission::may_write(Client& client, wire::OpCode op, std::size_t bytes) {
         availability_.wait(client);
         return false;
     }
-    // A write after a sync that is not confirmed yet could be applied first, and the read before it would see it.
-    if (client.pending.has_barrier() && !core_.pipeline.standalone()) return false;
+    if (!order_.may_queue_write(client)) return false;
     if (hot_restarting_) return true;
     const bool priority = WriteWindow::has_priority(op);
     const auto cost = priority ? 0 : WriteWindow::cost_of(bytes);
@@ -111,11 +110,8 @@ bool Admission::may_write(Client& client, wire::OpCode op, std::size_t bytes) {
 }
 
 bool Admission::may_answer(const Client& client, const Request& request, ReadSize size) {
-    const auto large = core_.options.large_answer_bytes;
-    const auto& pending = client.pending;
-    const bool reserves_reply = !pending.empty() && is_answered_here(request.header.op);
-    if (reserves_reply && order_.is_full()) return false;
-    if (reserves_reply && pending.promised_bytes() + size.total() + pending.write_bytes_max() > large) return false;
+    const bool queues = !client.pending.empty() && is_answered_here(request.header.op);
+    if (queues && !order_.may_queue_read(client, size.total())) return false;
     return replies_.buffers().admits(client.id, size.answer);
 }
 

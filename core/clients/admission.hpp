@@ -4,9 +4,8 @@
 // Rules     - A frame needs a lease (availability.hpp), and must pass its tenants' rate limits (tenants.hpp).
 //           - A client's requests wait while its send buffer is full (replies.hpp), so they are executed as fast as it
 //             reads. Replies above Options::large_answer_bytes also wait for space in SendBuffers.
-//           - A read after a write must be answered right after that write, even if the send buffer is full by then. So
-//             the estimated sizes of such reads may add up to Options::large_answer_bytes at most. Such reads also wait
-//             while all clients together have Options::outstanding_max requests pending.
+//           - A read after pending requests needs a reserve for its reply (request_order.hpp). It also waits while all
+//             clients together have Options::outstanding_max requests pending.
 //           - A write needs credit in the member's window (write_window.hpp). Clients that wait for credit get equal
 //             numbers of bytes, so a client that writes little goes first.
 // Bounds    The shell stops reading from a client with a long queue. No client is paused for what others have sent.

@@ -89,6 +89,9 @@ public:
     [[nodiscard]] std::size_t frame_bytes() const { return frame_bytes_; }
     /// The sum of ReadSize over the reads.
     [[nodiscard]] std::size_t promised_bytes() const { return promised_bytes_; }
+    /// The same after the last write, and after the last write or from the last barrier on.
+    [[nodiscard]] std::size_t promised_since_write() const { return std::min(promised_bytes_, since_write_); }
+    [[nodiscard]] std::size_t promised_since_wait() const { return std::min(promised_bytes_, since_wait_); }
     /// Of the largest write since the queue was last empty.
     [[nodiscard]] std::size_t write_bytes_max() const { return write_bytes_max_; }
 
@@ -103,10 +106,16 @@ private:
 
     void push(PendingRequest&& waiting) {
         frame_bytes_ += waiting.frame.size();
-        if (waiting.what == PendingRequest::For::kWrite)
+        if (waiting.what == PendingRequest::For::kWrite) {
             write_bytes_max_ = std::max(write_bytes_max_, std::exchange(waiting.bytes, 0));
+            since_write_ = since_wait_ = 0;
+        } else if (waiting.what == PendingRequest::For::kBarrier) {
+            ++barriers_;
+            since_wait_ = 0;
+        }
         promised_bytes_ += waiting.bytes;
-        if (waiting.what == PendingRequest::For::kBarrier) ++barriers_;
+        since_write_ += waiting.bytes;
+        since_wait_ += waiting.bytes;
         queue_.push_back(std::move(waiting));
     }
     PendingRequest pop() {
@@ -128,6 +137,8 @@ private:
     std::uint32_t write_bytes_max_ = 0;
     std::size_t frame_bytes_ = 0;
     std::size_t promised_bytes_ = 0;
+    std::size_t since_write_ = 0;  // this and the next include requests that are answered already
+    std::size_t since_wait_ = 0;
 };
 
 /// Events that a client has still to be sent: one of the lists of a Fanout (event_queues.hpp).

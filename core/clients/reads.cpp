@@ -181,11 +181,12 @@ ReadOutcome read(OpCode op, std::string_view body, const ReadContext& context, w
 
 // --- Reader ----------------------------------------------------------------------------------------------------------
 
-void Reader::answer(Client& client, const Request& request, Outputs& out) {
+void Reader::answer(Client& client, const Request& request, std::size_t reserved_bytes, Outputs& out) {
     ZABD_ASSERT(core_.pipeline.is_consistent());
     ZABD_ASSERT(!client.unsent.has_events());
     const auto op = request.header.op;
-    const auto space = replies_.reply_bytes_allowed(client);
+    const auto space =
+        std::max(replies_.reply_bytes_allowed(client), std::min(reserved_bytes, replies_.buffers().answer_bytes_max()));
     const auto too_large = [&] { return client.hit(Limit::kAnswerBytes, wire::name_of(op)); };
     if (space == 0) return close_at(too_large(), client, out);
     znode::Permissions permissions(client.identities);

@@ -50,7 +50,7 @@ public:
 
     /// The state is consistent, and the client has been sent all its events. If other clients have made the answer
     /// outgrow the send buffers since its admission, this closes the connection.
-    void answer(Client& client, const Request& request, Outputs& out);
+    void answer(Client& client, const Request& request, std::size_t reserved_bytes, Outputs& out);
 
 private:
     void close_at(LimitHit hit, Client& client, Outputs& out);

@@ -56,6 +56,8 @@ public:
     [[nodiscard]] bool full() const { return full_; }
     [[nodiscard]] std::size_t free_bytes() const { return use_.free_bytes(); }
     [[nodiscard]] std::size_t answer_bytes_max() const { return use_.bytes_max / 4 * 3; }
+    /// What may be reserved for later replies, without delaying any answer.
+    [[nodiscard]] std::size_t spare_bytes() const { return are_short() ? 0 : free_bytes() - answer_bytes_max(); }
     /// False: admits() is true for any answer, so nobody needs its size.
     [[nodiscard]] bool are_short() const { return full_ || free_bytes() < answer_bytes_max(); }
 

@@ -30,6 +30,11 @@ bool txn_matches_request(OpCode op, OpCode txn) {
     return txn == op || txn == OpCode::kError || (txn == OpCode::kMulti && is_keeper(op));
 }
 
+bool is_result_of(const PendingRequest& request, const Client& client, const wire::TxnHeader& txn) {
+    return request.what == PendingRequest::For::kWrite && request.xid == txn.xid && txn.zxid > client.attached_at &&
+           txn_matches_request(request.op, txn.type);
+}
+
 /// The front of the queue can be answered at once.
 bool front_is_ready(const Client& client) {
     using enum PendingRequest::For;
@@ -46,14 +51,19 @@ bool changes_state(const PendingRequest& waiting) {
 void RequestOrder::push(Client& client, PendingRequest&& waiting) {
     ++pending_;
     pending_bytes_ += waiting.frame.size();
+    if (waiting.what != PendingRequest::For::kWrite) promised_bytes_ += waiting.bytes;
+    if (waiting.what == PendingRequest::For::kBarrier) ++barriers_;
     core_.meter.joined(changes_state(waiting), client.pending.size() + 1);
     client.pending.push(std::move(waiting));
 }
 
 PendingRequest RequestOrder::pop(Client& client) {
+    const auto& front = client.pending.front();
     --pending_;
-    pending_bytes_ -= client.pending.front().frame.size();
-    core_.meter.left(changes_state(client.pending.front()), client.pending.size() - 1);
+    pending_bytes_ -= front.frame.size();
+    promised_bytes_ -= front.bytes;
+    if (front.what == PendingRequest::For::kBarrier) --barriers_;
+    core_.meter.left(changes_state(front), client.pending.size() - 1);
     return client.pending.pop();
 }
 
@@ -70,6 +80,20 @@ Client* RequestOrder::owner_of(SessionId session) {
 
 // --- a client's next request -----------------------------------------------------------------------------------------
 
+bool RequestOrder::may_queue_read(const Client& client, std::size_t bytes) const {
+    if (pending_ >= core_.options.outstanding_max || pending_bytes_ >= core_.in_flight_bytes_max()) return false;
+    bytes += client.pending.write_bytes_max();
+    return may_reserve(client, {.more = bytes, .at_once = client.pending.promised_since_wait() + bytes});
+}
+
+/// Each client has a small reserve of its own. Beyond that, it must leave as much spare memory as it takes.
+bool RequestOrder::may_reserve(const Client& client, Reserve reserve) const {
+    const auto own = client.pending.promised_bytes() + reserve.more;
+    if (own <= core_.options.large_answer_bytes) return true;
+    return Work::of_bytes(reserve.at_once) <= core_.options.work_per_step / 2 &&
+           promised_bytes_ + reserve.more + own <= replies_.buffers().spare_bytes();
+}
+
 void RequestOrder::add_read(Client& client, const Request& request, Outputs& out) {
     ZABD_ASSERT(client.phase == Client::Phase::kOpen);
     ZABD_ASSERT(!client.pending.has_lost());
@@ -81,12 +105,12 @@ void RequestOrder::add_read(Client& client, const Request& request, Outputs& out
         header.op == OpCode::kSync || (standalone && client.attached_at > core_.zxid_applied()) ||
         (core_.options.linearizable_reads && !standalone && !availability_.read_only().active() && is_read(header.op));
     const bool barrier = must_not_be_stale && (!standalone || core_.zab().zxid_proposed() > core_.zxid_applied());
-    if (client.pending.empty() && !barrier) return reader_.answer(client, request, out);
+    if (client.pending.empty() && !barrier) return reader_.answer(client, request, 0, out);
     PendingRequest waiting{
         .xid = header.xid, .op = header.op, .since = request.since, .frame = std::string(request.frame)};
     // The client's own writes may make a node that much larger.
     const auto answer = size_of(request, core_, client).total() + client.pending.write_bytes_max();
-    waiting.bytes = static_cast<std::uint32_t>(std::min(answer, core_.options.large_answer_bytes));
+    waiting.bytes = static_cast<std::uint32_t>(std::min<std::size_t>(answer, UINT32_MAX));
     if (barrier) {
         waiting.what = PendingRequest::For::kBarrier;
         auto& syncs = router_.syncs();
@@ -94,7 +118,7 @@ void RequestOrder::add_read(Client& client, const Request& request, Outputs& out
             standalone ? syncs.join_confirmed(client.id, core_.zab().zxid_proposed()) : syncs.join(client.id);
     }
     push(client, std::move(waiting));
-    if (barrier) router_.confirm_syncs(out);
+    if (barrier) router_.sync_joined(out);
 }
 
 ErrorCode RequestOrder::refusal_of(const Client& client, const Request& request, Outputs& out) {
@@ -115,7 +139,6 @@ ErrorCode RequestOrder::refusal_of(const Client& client, const Request& request,
 void RequestOrder::add_write(Client& client, const Request& request, Outputs& out) {
     ZABD_ASSERT(client.phase == Client::Phase::kOpen);
     ZABD_ASSERT(!client.pending.has_lost());
-    ZABD_ASSERT(!client.pending.has_barrier() || core_.pipeline.standalone());
     const auto op = request.header.op;
     PendingRequest waiting{
         .what = PendingRequest::For::kWrite, .xid = request.header.xid, .op = op, .since = request.since};
@@ -167,6 +190,18 @@ void RequestOrder::submit_create_session(const Client& client, Outputs& out) {
 
 // --- answers ---------------------------------------------------------------------------------------------------------
 
+void RequestOrder::pass_barriers(const wire::TxnHeader& next, Outputs& out) {
+    auto* client = owner_of(next.session);
+    if (!client || !client->pending.has_barrier()) return;
+    auto& pending = client->pending;
+    const auto write = std::ranges::find(pending.queue_, PendingRequest::For::kWrite, &PendingRequest::what);
+    if (write == pending.queue_.end() || !is_result_of(*write, *client, next)) return;
+    while (client->phase != Client::Phase::kClosing && pending.front().what != PendingRequest::For::kWrite) {
+        pending.set_lost(pending.queue_.front(), false);
+        answer_front(*client, out);
+    }
+}
+
 Client* RequestOrder::answer_write(const wire::TxnHeader& header, Outputs& out) {
     ZABD_ASSERT(header.zxid == core_.zxid_applied());
     auto* client = owner_of(header.session);
@@ -176,9 +211,7 @@ Client* RequestOrder::answer_write(const wire::TxnHeader& header, Outputs& out) 
         return nullptr;
     }
     // Only the front can be the request: a session's writes commit in the order in which it sent them.
-    const auto& front = client->pending.front();
-    const bool is_its_result = front.what == PendingRequest::For::kWrite && front.xid == header.xid &&
-                               header.zxid > client->attached_at && txn_matches_request(front.op, header.type);
+    const bool is_its_result = is_result_of(client->pending.front(), *client, header);
     meter.applied(is_its_result);
     if (!is_its_result) return nullptr;
     replies_.send_all_events(*client, out);
@@ -233,8 +266,7 @@ void RequestOrder::resume(Client& client, Outputs& out) {
     if (!answer_ready(client, out) || !client.held.empty() || client.held.paused()) scheduler_.wake(client);
 }
 
-/// In an ensemble no write is submitted after a pending barrier, so the barrier may wait for CPU time and buffer space.
-/// The reads after it may not.
+/// A barrier may wait for CPU time and buffer space, until pass_barriers() answers it. The reads after it may not.
 bool RequestOrder::answer_ready(Client& client, Outputs& out) {
     while (!client.pending.empty() && client.phase == Client::Phase::kOpen) {
         const auto& front = client.pending.front();
@@ -245,7 +277,7 @@ bool RequestOrder::answer_ready(Client& client, Outputs& out) {
             availability_.wait(client);
             return true;
         }
-        if (barrier && !core_.pipeline.standalone()) {
+        if (barrier) {
             if (!core_.work.may_continue(WorkKind::kClients)) return false;
             replies_.send_all_events(client, out);
             if (!answer_fits(client)) break;
@@ -275,7 +307,9 @@ void RequestOrder::answer_front(Client& client, Outputs& out) {
     const auto request = parse_request(front.frame, front.since);
     ZABD_ASSERT(request);
     core_.meter.read_released(front.since);
-    reader_.answer(client, *request, out);
+    // Other clients may have used up the buffers since the admission, or have made the answer outgrow its reserve.
+    const bool uses_reserve = replies_.buffers().are_short() && size_of(*request, core_, client).answer <= front.bytes;
+    reader_.answer(client, *request, uses_reserve ? front.bytes : 0, out);
 }
 
 // --- the leader is lost ----------------------------------------------------------------------------------------------
@@ -333,7 +367,7 @@ bool RequestOrder::submit_lost(Client& client, Outputs& out) {
         client.pending.set_lost(waiting, false);
         if (waiting.what == PendingRequest::For::kBarrier) {
             waiting.group = router_.syncs().join(client.id);
-            router_.confirm_syncs(out);
+            router_.sync_joined(out);
             continue;
         }
         ZABD_ASSERT(waiting.what == PendingRequest::For::kWrite);

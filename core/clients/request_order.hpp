@@ -7,8 +7,9 @@
 //   Earlier transactions belong to the session's former connections.
 // - A read waits for the requests before it, and is answered before the client's next write is applied. So it sees
 //   every earlier write of its session, no later one, and no half-applied transaction. A refusal waits likewise.
-// - A barrier is a sync, or a read that must not be stale. It also waits for its group (syncs.hpp). In an ensemble the
-//   caller passes no write while the client has a barrier: the write could be applied first.
+// - A barrier is a sync, or a read that must not be stale. It also waits for its group (syncs.hpp). A later write of
+//   its session confirms it too: that was proposed after the barrier arrived, so it follows all that the barrier must see.
+// - So a reply may be due although the send buffers are full by then. Its size is reserved on admission.
 // - A client is sent all its events before any reply that could show the change.
 // - When the leader is lost, the writes and barriers in flight keep their places, and resume() submits them again in
 //   order. Until then the caller passes no new request of that client.
@@ -52,6 +53,12 @@ public:
           audit_(core) {}
 
     // --- a client's next request ---
+    /// Whether a read of this ReadSize, or a write, may queue after the client's pending requests. If not, the client is
+    /// woken as those are answered.
+    [[nodiscard]] bool may_queue_read(const Client& client, std::size_t bytes) const;
+    [[nodiscard]] bool may_queue_write(const Client& client) const {
+        return !client.pending.has_barrier() || may_reserve(client, {.at_once = client.pending.promised_since_write()});
+    }
     void add_read(Client& client, const Request& request, Outputs& out);
     /// kOk if the present leader can take the write. A write that was lost is checked again for the next one.
     [[nodiscard]] wire::ErrorCode refusal_of(const Client& client, const Request& request, Outputs& out);
@@ -64,6 +71,10 @@ public:
     void end_session(const Client& client, Outputs& out);
 
     // --- what requests wait for ---
+    /// The transaction is about to be applied. If it is a client's write, this answers the requests before that write.
+    void answer_before(std::string_view txn, Outputs& out) {
+        if (barriers_ != 0) pass_barriers(wire::decoded<wire::TxnHeader>(txn).value(), out);
+    }
     /// The transaction was applied just now. If it has created a client's session, that client is returned, and the
     /// caller sends the connect reply. Otherwise nullptr.
     [[nodiscard]] Client* answer_write(const wire::TxnHeader& header, Outputs& out);
@@ -87,11 +98,14 @@ public:
     /// Requests of all clients, and the bytes of the frames that are kept of them.
     [[nodiscard]] std::size_t pending() const { return pending_; }
     [[nodiscard]] std::size_t pending_bytes() const { return pending_bytes_; }
-    [[nodiscard]] bool is_full() const {
-        return pending_ >= core_.options.outstanding_max || pending_bytes_ >= core_.in_flight_bytes_max();
-    }
 
 private:
+    struct Reserve {
+        std::size_t more = 0;     // bytes, beside those that the client has
+        std::size_t at_once = 0;  // bytes of the replies that would be due in one step
+    };
+    [[nodiscard]] bool may_reserve(const Client& client, Reserve reserve) const;
+
     void push(Client& client, PendingRequest&& waiting);
     PendingRequest pop(Client& client);
     /// nullptr also if its connection is being closed.
@@ -105,6 +119,7 @@ private:
     [[nodiscard]] Client* find_suspect();
     /// Whether the oldest request's reply fits the send buffers. If not, the client is woken when it does.
     [[nodiscard]] bool answer_fits(const Client& client);
+    void pass_barriers(const wire::TxnHeader& next, Outputs& out);
     void answer_front(Client& client, Outputs& out);
 
     CoreContext core_;
@@ -122,6 +137,8 @@ private:
     bool suspects_ = false;              // the leader was lost since then, perhaps because of a write
     std::size_t pending_ = 0;
     std::size_t pending_bytes_ = 0;
+    std::size_t promised_bytes_ = 0;
+    std::size_t barriers_ = 0;
 };
 
 }  // namespace zabd::core

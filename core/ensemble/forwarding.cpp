@@ -47,7 +47,6 @@ void Forwarding::revalidate(Bytes revalidation, Outputs& out) {
 }
 
 void Forwarding::confirm_syncs(Outputs& out) {
-    if (!syncs_.needs_confirmation() || !role_.available()) return;
     ZABD_ASSERT(!role_.leads());
     const auto session = clients_.session_of(syncs_.request_confirmation());
     const auto body = wire::encoded(wire::PathRequest{"/"});
@@ -102,9 +101,7 @@ void Forwarding::handle_answer(const wire::QuorumPacket& packet, Outputs& out) {
         if (!validity) return peers_.fail(role_.leader_link(), "malformed answer to REVALIDATE", out);
         return revalidations_.answered(validity->session, validity->valid, core_.zab().zxid_committed());
     }
-    if (!syncs_.awaits_confirmation()) return;
-    syncs_.confirm(core_.zab().zxid_committed());
-    confirm_syncs(out);
+    if (syncs_.awaits_confirmation()) syncs_.confirm(core_.zab().zxid_committed());
 }
 
 }  // namespace zabd::core

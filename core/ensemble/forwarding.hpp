@@ -45,7 +45,7 @@ public:
     void forward(const Requester& requester, wire::OpCode op, std::string_view body, Outputs& out);
     /// `revalidation` is an encoded wire::Revalidation. The answer goes to Revalidations.
     void revalidate(Bytes revalidation, Outputs& out);
-    /// Asks the leader to confirm the next group of syncs, unless there is none or a confirmation is pending.
+    /// Asks the leader to confirm the next group of syncs.
     void confirm_syncs(Outputs& out);
     /// A packet from the leader.
     void handle_answer(const wire::QuorumPacket& packet, Outputs& out);

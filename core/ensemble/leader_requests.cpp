@@ -64,17 +64,14 @@ void LeaderRequests::revalidate(Bytes revalidation, Outputs& out) {
 }
 
 void LeaderRequests::confirm_syncs(Outputs& out) {
-    if (!syncs_.needs_confirmation() || !role_.available()) return;
     ZABD_ASSERT(role_.leads());
     syncs_.request_confirmation();
-    sync_bound_ = core_.zab().zxid_proposed();
     core_.pipeline.step_zab(zab::Confirm{}, out);
 }
 
-void LeaderRequests::on(const zab::Confirmed&, Outputs& out) {
-    if (!role_.serving() || !syncs_.awaits_confirmation()) return;
-    for (const auto link : syncs_.confirm(sync_bound_)) learners_.queue_answer(link, {sync_bound_});
-    confirm_syncs(out);
+void LeaderRequests::on(const zab::Confirmed& confirmed) {
+    if (confirmed.asker != LinkId::kNone) return learners_.confirm_sync(confirmed.asker, confirmed.committed);
+    if (syncs_.awaits_confirmation()) syncs_.confirm(confirmed.committed);
 }
 
 // --- learners and sessions that come and go --------------------------------------------------------------------------
@@ -205,8 +202,8 @@ void LeaderRequests::handle_forwarded(const zab::PacketForCore& from, Outputs& o
             learners_.queue_answer(from.link, {core_.zab().zxid_proposed()});
             return answer_learners(out);
         }
-        syncs_.join(from.link);
-        return confirm_syncs(out);
+        learners_.expect_sync(from.link);
+        return core_.pipeline.step_zab(zab::Confirm{from.link}, out);
     }
     Requester requester{.session = request->session, .xid = request->xid, .time = core_.now.wall};
     if (from.packet.identities) requester.identities = *from.packet.identities;

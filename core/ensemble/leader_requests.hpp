@@ -44,14 +44,14 @@ public:
     [[nodiscard]] const WriteWindow& window() const { return queues_.window_of(LinkId::kNone); }
     /// `revalidation` is an encoded wire::Revalidation. The answer goes to Revalidations.
     void revalidate(Bytes revalidation, Outputs& out);
-    /// Asks the quorum to confirm the next group of syncs, unless there is none or a confirmation is pending.
+    /// Asks the quorum to confirm the next group of syncs.
     void confirm_syncs(Outputs& out);
     void on(const LineChecked& checked) { reconfigs_.on(checked); }
 
     // --- from zab ---
     void on(const zab::LearnerChanged& changed);
     void on(zab::PacketForCore&& from, Outputs& out);
-    void on(const zab::Confirmed& confirmed, Outputs& out);
+    void on(const zab::Confirmed& confirmed);
     /// A packet of zab's has been sent. Answers may have waited for it.
     void note_sent(const zab::SendPacket& sent, Outputs& out);
 
@@ -72,7 +72,7 @@ public:
     void forget_learners();
 
     /// The syncs of clients and learners that are not answered yet.
-    [[nodiscard]] std::size_t syncs_pending() const { return syncs_.waiting() + learners_.syncs_queued(); }
+    [[nodiscard]] std::size_t syncs_pending() const { return syncs_.waiting() + learners_.syncs_pending(); }
 
 private:
     void submit(LinkId origin, const Requester& requester, wire::OpCode op, std::string_view body, Outputs& out);
@@ -98,7 +98,6 @@ private:
     session::LocalSessions local_sessions_;
     Reconfigs reconfigs_;
     MemberQueues queues_;
-    Zxid sync_bound_;  // what was proposed when the quorum was asked for the confirmation
 };
 
 }  // namespace zabd::core

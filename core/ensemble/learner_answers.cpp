@@ -34,6 +34,12 @@ void LearnerAnswers::queue_answer(LinkId link, Answer answer) {
     ++answers_queued_;
 }
 
+void LearnerAnswers::confirm_sync(LinkId link, Zxid bound) {
+    const auto found = learners_.find(link);
+    if (found != learners_.end()) --found->second.syncs_unconfirmed;
+    queue_answer(link, {bound});
+}
+
 std::optional<std::pair<LinkId, LearnerAnswers::Answer>> LearnerAnswers::next_answer() {
     if (answers_queued_ == 0) return std::nullopt;
     for (auto& [link, learner] : learners_) {
@@ -46,11 +52,11 @@ std::optional<std::pair<LinkId, LearnerAnswers::Answer>> LearnerAnswers::next_an
     return std::nullopt;
 }
 
-std::size_t LearnerAnswers::syncs_queued() const {
+std::size_t LearnerAnswers::syncs_pending() const {
     std::size_t count = 0;
-    if (answers_queued_ == 0) return count;
     for (const auto& [link, learner] : learners_)
-        count += static_cast<std::size_t>(std::ranges::count(learner.answers, SessionId::kNone, &Answer::session));
+        count += learner.syncs_unconfirmed +
+                 static_cast<std::size_t>(std::ranges::count(learner.answers, SessionId::kNone, &Answer::session));
     return count;
 }
 

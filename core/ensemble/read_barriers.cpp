@@ -7,7 +7,7 @@ void ReadBarriers::submit(Outputs& out) {
     // A standalone server has applied all that it has acknowledged. Group 0 has always passed.
     const auto group = core_.pipeline.standalone() ? 0 : router_.syncs().join(ConnectionId::kNone);
     while (submitted_ < waiting_.size()) waiting_[submitted_++].group = group;
-    router_.confirm_syncs(out);
+    router_.sync_joined(out);
 }
 
 void ReadBarriers::release(Outputs& out) {

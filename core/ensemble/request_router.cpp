@@ -34,6 +34,7 @@ void RequestRouter::revalidate(wire::Revalidation revalidation, ConnectionId con
 }
 
 void RequestRouter::confirm_syncs(Outputs& out) {
+    if (!has_syncs_to_confirm()) return;
     if (role_.leads()) return leader_requests_.confirm_syncs(out);
     forwarding_.confirm_syncs(out);
 }

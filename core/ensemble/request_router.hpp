@@ -41,8 +41,11 @@ public:
     /// The leader's answer will be in revalidations().
     void revalidate(wire::Revalidation revalidation, ConnectionId connection, Outputs& out);
     [[nodiscard]] Revalidations& revalidations() { return revalidations_; }
-    /// Asks for the confirmation of the next group of syncs(), unless there is none or a confirmation is pending.
-    void confirm_syncs(Outputs& out);
+    /// Call it after a sync has joined syncs(). A lone one is sent at once. Otherwise it waits for RunDeferredWork, so
+    /// that the syncs which have arrived together share a confirmation.
+    void sync_joined(Outputs& out) {
+        if (!syncs_.awaits_confirmation()) confirm_syncs(out);
+    }
     [[nodiscard]] Syncs& syncs() { return syncs_; }
 
     // --- for the core ---
@@ -50,6 +53,8 @@ public:
     void on(zab::PacketForCore&& from, Outputs& out);
     void on(const Backpressure& pressure);
     void update_windows();
+    [[nodiscard]] bool has_syncs_to_confirm() const { return syncs_.needs_confirmation() && role_.available(); }
+    void confirm_syncs(Outputs& out);
     void applied(const wire::TxnHeader& header);
     void stop_serving();
     [[nodiscard]] LeaderRequests& leader() { return leader_requests_; }

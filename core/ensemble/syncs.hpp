@@ -1,9 +1,7 @@
-// Syncs that wait for the leader's confirmation. A sync is answered when the leader has proved that it still led at
-// some moment after the sync arrived, and when everything it had proposed by then has been applied here.
+// The syncs of this server's clients. A sync is answered when the leader has proved that it still led at some moment
+// after the sync arrived, and when everything that it had committed by then has been applied here.
 //
-// Rules     One confirmation is pending at a time. Syncs that arrive meanwhile form the next group. So a single sync is
-//           confirmed without delay, and many need only one confirmation. A group holds connections of this server and,
-//           on the leader, the links of learners that have forwarded a sync.
+// Rules     The syncs that arrive between two requests for a confirmation form a group. Requests overlap.
 // Order     Groups are numbered, and pass in that order.
 // Use       join() adds a sync. If needs_confirmation(), call request_confirmation() and send the request. Call
 //           confirm() with the answer, and next_passed() whenever more transactions have been applied.
@@ -23,20 +21,18 @@ public:
     using Group = std::uint64_t;
 
     Group join(ConnectionId connection);
-    void join(LinkId link);
     /// For a standalone server, which needs no confirmation: the sync waits only until `bound` is applied. Bounds must
     /// not decrease.
     Group join_confirmed(ConnectionId connection, Zxid bound);
 
-    /// Syncs are waiting, and no confirmation is pending.
-    [[nodiscard]] bool needs_confirmation() const { return requested_.number == 0 && next_.number != 0; }
+    [[nodiscard]] bool needs_confirmation() const { return next_.number != 0; }
     /// The next group's confirmation is requested. Returns a connection of the group, whose session can be named in
-    /// the request; kNone if the group has only links.
+    /// the request.
     ConnectionId request_confirmation();
-    /// The leader has answered: the group passes once `bound` is applied. Returns the links in the group, in the order
-    /// in which they joined. Requires awaits_confirmation().
-    std::vector<LinkId> confirm(Zxid bound);
-    [[nodiscard]] bool awaits_confirmation() const { return requested_.number != 0; }
+    /// The leader has answered the oldest request: its group passes once `bound` is applied. Requires
+    /// awaits_confirmation().
+    void confirm(Zxid bound);
+    [[nodiscard]] bool awaits_confirmation() const { return !requested_.empty(); }
 
     [[nodiscard]] bool one_passes(Zxid applied) const {
         return !confirmed_.empty() && confirmed_.front().bound <= applied;
@@ -56,13 +52,10 @@ private:
         Group number = 0;  // 0: the group is empty
         Zxid bound;        // once confirmed
         std::vector<ConnectionId> connections;
-        std::vector<LinkId> links;
-        [[nodiscard]] std::size_t size() const { return connections.size() + links.size(); }
     };
-    Waiters& next();
 
     Waiters next_;
-    Waiters requested_;
+    std::deque<Waiters> requested_;
     std::deque<Waiters> confirmed_;
     Group number_last_ = 0;  // the highest number given to a group
     Group passed_ = 0;

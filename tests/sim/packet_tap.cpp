@@ -177,6 +177,12 @@ void PacketTap::plant_in_requests(QuorumPacket packet, Bug bug, Random& random, 
                 return;
             }
             break;
+        case Bug::kSyncWithoutQuorum:
+            if (type == PacketType::kPing && up_to_date_) wire::encode(out.heard, {.type = type, .zxid = packet.zxid});
+            break;
+        case Bug::kSyncSharesAnswer:
+            if (type == PacketType::kSync) wire::encode(out.sent, packet);
+            break;
         case Bug::kSyncBeforeCommits: return put_behind_sync(std::move(packet), out);
         case Bug::kSessionTakenBack:
             if (type == PacketType::kRequest && asks_for(packet, OpCode::kSetData))

@@ -66,6 +66,8 @@ enum class Bug : std::uint8_t {
     kRequestDropped,
     kRequestsSwapped,  // two of a session
     kSyncAnsweredAtOnce,
+    kSyncWithoutQuorum,  // a ping counts as answered once it is sent
+    kSyncSharesAnswer,   // a sync is confirmed by the answer to an earlier one that is still under way
     kSyncBeforeCommits,  // the answer overtakes COMMITs that were sent before it
     kTouchesDropped,     // of a learner's sessions
     kExpiredByFollower,
@@ -142,6 +144,8 @@ inline constexpr std::array kBugs{
     BugName{Bug::kRequestDropped, "request-dropped"},
     BugName{Bug::kRequestsSwapped, "requests-swapped"},
     BugName{Bug::kSyncAnsweredAtOnce, "sync-answered-at-once"},
+    BugName{Bug::kSyncWithoutQuorum, "sync-without-quorum"},
+    BugName{Bug::kSyncSharesAnswer, "sync-shares-answer"},
     BugName{Bug::kSyncBeforeCommits, "sync-before-commits"},
     BugName{Bug::kTouchesDropped, "touches-dropped"},
     BugName{Bug::kExpiredByFollower, "expired-by-follower"},
@@ -166,7 +170,8 @@ struct Planted {
     /// The bug makes a server receive packets that nobody sent. They must not arrive in the middle of another packet.
     [[nodiscard]] bool makes_hear() const {
         return is(Bug::kNewLeaderAckedEarly) || is(Bug::kAckOfDead) || is(Bug::kSyncAnsweredAtOnce) ||
-               is(Bug::kLeaderNeverSilent) || is(Bug::kNewQuorumAssumed) || is(Bug::kEchoesFaked);
+               is(Bug::kLeaderNeverSilent) || is(Bug::kNewQuorumAssumed) || is(Bug::kEchoesFaked) ||
+               is(Bug::kSyncWithoutQuorum);
     }
 };
 

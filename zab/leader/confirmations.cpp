@@ -1,50 +1,49 @@
 #include "zab/leader/confirmations.hpp"
 
-#include "base/assert.hpp"
 #include "zab/events.hpp"
 
 #include <set>
-#include <utility>
 
 namespace zabd::zab {
 
-void Confirmations::request(Outputs& out) {
-    ++to_confirm_;
-    if (confirming_ == 0) begin_round(out);
+std::uint64_t Confirmations::Request::first_ping(LinkId link) const {
+    const auto before = pings_before.find(link);
+    return before == pings_before.end() ? 1 : before->second + 1;
 }
 
-void Confirmations::begin_round(Outputs& out) {
-    ZABD_ASSERT(confirming_ == 0);
-    confirming_ = std::exchange(to_confirm_, 0);
-    round_.clear();
-    if (confirming_ == 0) return;
-    for (auto& [link, learner] : learners_) {
-        if (!learner.up_to_date() || !learner.votes()) continue;
-        learner.ping(out);
-        round_[link] = learner.liveness().pings_sent();
-        ZABD_ASSERT(!learner.liveness().has_answered(round_[link]));  // no earlier answer counts
-    }
-    check(out);
+void Confirmations::request(LinkId asker, Outputs& out) {
+    auto& request = waiting_[asker].emplace_back(Request{{asker, replica_.committed()}, {}});
+    for (const auto& [link, learner] : learners_) request.pings_before[link] = learner.liveness().pings_sent();
+    if (has_quorum(request)) return check(out);
+    ping_voters(request, out);
 }
 
 void Confirmations::check(Outputs& out) {
-    ZABD_ASSERT(confirming_ != 0 || to_confirm_ == 0);  // no request waits without a round
-    if (confirming_ == 0 || stopped_) return;
-    std::set<ServerId> confirmed{replica_.options().self};
-    for (const auto& [link, ping] : round_) {
-        const auto* learner = learners_.find(link);
-        ZABD_ASSERT(learner != nullptr);
-        if (learner->liveness().has_answered(ping)) confirmed.insert(learner->server());
-    }
-    if (!replica_.members().joint().has_quorum(confirmed)) return;
-    for (auto left = std::exchange(confirming_, 0); left > 0; --left) out.emplace_back(Confirmed{});
-    begin_round(out);
+    if (stopped_) return;
+    for (auto& [asker, requests] : waiting_)
+        for (; !requests.empty() && has_quorum(requests.front()); requests.pop_front())
+            out.emplace_back(requests.front().answer);
 }
 
 void Confirmations::include_newcomers(Outputs& out) {
-    if (confirming_ == 0 || round_.size() >= learners_.synced(false)) return;
-    to_confirm_ += std::exchange(confirming_, 0);
-    begin_round(out);
+    for (const auto& [asker, requests] : waiting_)
+        if (!requests.empty()) ping_voters(requests.back(), out);
+}
+
+void Confirmations::ping_voters(const Request& request, Outputs& out) {
+    for (auto& [link, learner] : learners_) {
+        const bool needed = learner.up_to_date() && learner.votes() && link != request.answer.asker;
+        if (needed && learner.liveness().pings_sent() < request.first_ping(link)) learner.ping(out);
+    }
+}
+
+bool Confirmations::has_quorum(const Request& request) const {
+    std::set<ServerId> following{replica_.options().self};
+    for (const auto& [link, learner] : learners_) {
+        const bool follows = link == request.answer.asker || learner.liveness().has_answered(request.first_ping(link));
+        if (follows && learner.up_to_date() && learner.votes()) following.insert(learner.server());
+    }
+    return replica_.members().joint().has_quorum(following);
 }
 
 }  // namespace zabd::zab

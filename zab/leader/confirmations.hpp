@@ -1,18 +1,18 @@
-// Answers Confirm: proves that a quorum still followed this leader at some time after the request, like Raft's
-// ReadIndex.
+// Answers Confirm: proves that no later leader was established when a sync began, like Raft's ReadIndex.
 //
-// Rules     A quorum must answer a ping that was sent after the request. Links are first in, first out, and a voter
-//           answers only the leader that it follows. So these voters still followed us after the request (hazard Z-34).
-// Order     One round of pings is under way at most. It answers all requests that came before it began, and no later
-//           one.
+// Rules     A quorum must have followed us at some time after the sync began (hazard Z-34). That is known of:
+//           - this server;
+//           - the learner that asks, because it forwards only to the leader that it follows;
+//           - each learner that answers a ping which was sent after the request. Links are first in, first out.
+// Order     Requests overlap. Those of one asker are answered in order, and wait for no other asker's.
 #pragma once
 
 #include "base/ids.hpp"
 #include "zab/leader/learners.hpp"
 #include "zab/replica.hpp"
 
-#include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
 
 namespace zabd::zab {
@@ -22,24 +22,31 @@ public:
     /// The arguments outlive this.
     Confirmations(const Replica& replica, Learners& learners) : replica_(replica), learners_(learners) {}
 
-    void request(Outputs& out);
-    /// Answers the requests of this round if a quorum has answered its pings, and begins the next round.
+    void request(LinkId asker, Outputs& out);
+    /// Answers the requests that have their quorum by now.
     void check(Outputs& out);
-    /// The link has closed. Call this before any other method.
-    void forget(LinkId link) { round_.erase(link); }
-    /// Restarts the round to include voters that have synchronised since it began, because the quorum may need them.
+    /// The link has closed.
+    void forget(LinkId asker) { waiting_.erase(asker); }
+    /// Pings the voters that have synchronised since a request came, because its quorum may need them.
     void include_newcomers(Outputs& out);
     /// We cannot lead any more, so nothing is confirmed from here on.
     void stop() { stopped_ = true; }
 
 private:
-    void begin_round(Outputs& out);
+    struct Request {
+        Confirmed answer;
+        std::map<LinkId, std::uint64_t> pings_before;
+
+        /// The number of the first ping whose answer counts.
+        [[nodiscard]] std::uint64_t first_ping(LinkId link) const;
+    };
+
+    void ping_voters(const Request& request, Outputs& out);
+    [[nodiscard]] bool has_quorum(const Request& request) const;
 
     const Replica& replica_;
     Learners& learners_;
-    std::map<LinkId, std::uint64_t> round_;  // number of the ping whose answer counts
-    std::size_t confirming_ = 0;             // requests that this round answers
-    std::size_t to_confirm_ = 0;             // requests for the next round
+    std::map<LinkId, std::deque<Request>> waiting_;  // by asker
     bool stopped_ = false;
 };
 

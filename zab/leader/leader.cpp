@@ -69,7 +69,6 @@ void Leader::on(Instant now, const LinkClosed& closed, Outputs& out) {
         if (learner->votes() && learners_.partitioned()) fail(learners_.why_partitioned(now));
         if (!learner->info().zabd) learners_.end_mixed_if_all_are_zabd(out);  // it was no member
     }
-    confirmations_.check(out);
 }
 
 void Leader::drop(Instant now, const LearnerHandler& learner, const std::string& why, Outputs& out) {

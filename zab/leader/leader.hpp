@@ -49,7 +49,7 @@ public:
     void on(Instant now, const SnapshotStreamed& streamed, Outputs& out);
     void on(Instant now, const LogRead& read, Outputs& out);
     void on(Instant now, const Submit& submit, Outputs& out);
-    void on(const Confirm&, Outputs& out) { confirmations_.request(out); }
+    void on(const Confirm& confirm, Outputs& out) { confirmations_.request(confirm.asker, out); }
     void on(Instant now, const StepDown& step_down);
     void on(const RotateKey& rotate, Outputs& out);
     /// The log or the hard state made progress.

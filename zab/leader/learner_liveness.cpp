@@ -39,11 +39,6 @@ std::optional<wire::Alive> LearnerLiveness::next_alive(Instant now) {
 
 void LearnerLiveness::count_answer() { pings_answered_ = std::min(pings_answered_ + 1, pings_sent_); }
 
-bool LearnerLiveness::has_answered(std::uint64_t ping) const {
-    ZABD_ASSERT(ping <= pings_sent_);
-    return pings_answered_ >= ping;
-}
-
 void LearnerLiveness::send_alive(Instant now, const QuorumContact& quorum, std::optional<ServerId> copy_to,
                                  Outputs& out) {
     ZABD_ASSERT(knows_alive_);

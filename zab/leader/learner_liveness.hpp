@@ -55,7 +55,7 @@ public:
     [[nodiscard]] std::optional<Instant> confirmed_at(Instant now) const;
     /// The number of the last ping.
     [[nodiscard]] std::uint64_t pings_sent() const { return pings_sent_; }
-    [[nodiscard]] bool has_answered(std::uint64_t ping) const;
+    [[nodiscard]] bool has_answered(std::uint64_t ping) const { return pings_answered_ >= ping; }
     /// According to the learner's last ALIVE.
     [[nodiscard]] bool disk_full() const { return disk_full_; }
 

@@ -46,7 +46,12 @@ struct MemberParts {
     Status status;
     Work work;
     Outputs out;
-    Pipeline pipeline{options, work, {}, [](const Applied&, Outputs&) {}, [](zab::Output&&, Outputs&) {}};
+    Pipeline pipeline{options,
+                      work,
+                      {},
+                      [](std::string_view, Outputs&) {},
+                      [](const Applied&, Outputs&) {},
+                      [](zab::Output&&, Outputs&) {}};
     EnsembleContext core{options, now, pipeline, pipeline.sessions(), pipeline.meter(), status, work};
     std::vector<SessionId> moved;
     std::vector<Xid> refused;

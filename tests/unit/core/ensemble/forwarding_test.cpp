@@ -49,7 +49,7 @@ TEST_CASE("czxid conditions are forwarded only while every voter announces them"
     CHECK(forwarded_after(ServerId{3}, {.checks_czxids = false}) == plain);
 }
 
-TEST_CASE("a learner has one confirmation of syncs under way", "[core][forwarding]") {
+TEST_CASE("confirmations of syncs overlap, and an answer confirms only the oldest", "[core][forwarding]") {
     MemberParts parts;
     Forwarding forwarding(parts.core, parts.clients, parts.role, parts.peers, parts.revalidations, parts.syncs);
     parts.serve_as(zab::Role::kFollowing);
@@ -57,10 +57,10 @@ TEST_CASE("a learner has one confirmation of syncs under way", "[core][forwardin
         parts.syncs.join(connection);
         forwarding.confirm_syncs(parts.out);
     }
-    CHECK(parts.sent().size() == 1);
+    CHECK(parts.sent().size() == 3);
     forwarding.handle_answer({wire::PacketType::kSync}, parts.out);
     CHECK(parts.syncs.next_passed(Zxid{}) == std::vector{ConnectionId{1}});
-    CHECK(parts.sent().size() == 1);
+    CHECK_FALSE(parts.syncs.one_passes(Zxid{}));
 }
 
 }  // namespace zabd::core::test
