@@ -23,7 +23,10 @@ CoreImpl::CoreImpl(const Options& options, Recovered recovered)
     : options_(options),
       pipeline_(
           options_, work_, std::move(recovered),
-          [this](std::string_view txn, Outputs& out) { clients_.order().answer_before(txn, out); },
+          [this](std::string_view txn, Outputs& out) {
+              router_.applying(txn.size());
+              clients_.order().answer_before(txn, out);
+          },
           [this](const Applied& what, Outputs& out) { applied(what, out); },
           [this](zab::Output&& output, Outputs& out) { execute(std::move(output), out); }),
       callbacks_{

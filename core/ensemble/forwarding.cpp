@@ -37,6 +37,7 @@ void Forwarding::forward(const Requester& requester, OpCode op, std::string_view
     core_.work.add(Work::kItem + Work::of_bytes(body.size()));
     forwarded_.push_back({requester.session, requester.xid});
     window_.add(request_.data.size());
+    latency_.submitted(forwarded_.size());
     peers_.send(role_.leader_link(), request_, out);
     request_.data = {};
 }
@@ -74,6 +75,7 @@ void Forwarding::pop_forwarded() {
     do {
         forwarded_.pop_front();
         window_.complete_oldest();
+        latency_.complete_oldest();
     } while (!forwarded_.empty() && forwarded_.front().first == SessionId::kNone);
 }
 

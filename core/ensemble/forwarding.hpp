@@ -13,6 +13,7 @@
 #include "base/ids.hpp"
 #include "base/ring.hpp"
 #include "core/context.hpp"
+#include "core/ensemble/least_latency.hpp"
 #include "core/ensemble/member_role.hpp"
 #include "core/ensemble/peers.hpp"
 #include "core/ensemble/revalidations.hpp"
@@ -40,7 +41,8 @@ public:
           peers_(peers),
           revalidations_(revalidations),
           syncs_(syncs),
-          window_(core.options) {}
+          window_(core.options),
+          latency_(core.options) {}
 
     void forward(const Requester& requester, wire::OpCode op, std::string_view body, Outputs& out);
     /// `revalidation` is an encoded wire::Revalidation. The answer goes to Revalidations.
@@ -50,13 +52,18 @@ public:
     /// A packet from the leader.
     void handle_answer(const wire::QuorumPacket& packet, Outputs& out);
 
-    /// Call it for every transaction, in any role.
+    /// Call these for every transaction, in any role.
+    void applying(std::size_t bytes) { latency_.committed(WriteWindow::cost_of(bytes)); }
     void applied(const wire::TxnHeader& header);
     void stop_serving() {
         forwarded_.clear();
         window_.clear();
+        latency_.drop_sample();
     }
-    void time_passed(int pressure_percent) { window_.time_passed(core_.now.monotonic, pressure_percent); }
+    void time_passed(int pressure_percent) {
+        latency_.set_time(core_.now.monotonic);
+        window_.time_passed(core_.now.monotonic, pressure_percent, latency_.estimate());
+    }
 
     [[nodiscard]] const WriteWindow& window() const { return window_; }
     /// The last write in the history was refused because the leader's disk was full.
@@ -76,6 +83,7 @@ private:
     /// Requests that the leader has and whose transactions have not come. One that will get none has no session.
     Ring<std::pair<SessionId, Xid>> forwarded_;
     WriteWindow window_;  // of the same requests
+    LeastLatency latency_;
     bool leader_refuses_ = false;
     wire::QuorumPacket request_{wire::PacketType::kRequest, kZxidUnknown};  // kept for the memory of its identities
 };

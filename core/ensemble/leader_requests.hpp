@@ -57,7 +57,8 @@ public:
 
     // --- time and progress ---
     void time_passed(int pressure_percent) { queues_.time_passed(core_.now.monotonic, pressure_percent); }
-    /// Call it for every transaction, in any role.
+    /// Call these for every transaction, in any role.
+    void applying(std::size_t bytes) { queues_.applying(bytes); }
     void applied(const wire::TxnHeader& header);
     /// Handles the requests that came while nothing could be proposed, or after the work budget ran out.
     void handle_deferred(Outputs& out);

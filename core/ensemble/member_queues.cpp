@@ -23,6 +23,7 @@ void MemberQueues::remove(LinkId link) {
 void MemberQueues::clear() {
     members_.clear();
     proposals_.clear();
+    latency_.drop_sample();
     waiting_ = 0;
     add(LinkId::kNone);
 }
@@ -60,16 +61,20 @@ void MemberQueues::proposed(LinkId link, Zxid zxid, std::size_t bytes) {
     if (member == members_.end()) return;
     member->second.window.add(bytes);
     proposals_.push_back({zxid, link});
+    latency_.submitted(proposals_.size());
 }
 
 void MemberQueues::applied(Zxid zxid) {
-    while (!proposals_.empty() && proposals_.front().zxid <= zxid)
+    while (!proposals_.empty() && proposals_.front().zxid <= zxid) {
+        latency_.complete_oldest();
         if (const auto member = members_.find(proposals_.pop_front().link); member != members_.end())
             member->second.window.complete_oldest();
+    }
 }
 
 void MemberQueues::time_passed(Instant now, int pressure_percent) {
-    for (auto& [link, member] : members_) member.window.time_passed(now, pressure_percent);
+    latency_.set_time(now);
+    for (auto& [link, member] : members_) member.window.time_passed(now, pressure_percent, latency_.estimate());
 }
 
 }  // namespace zabd::core

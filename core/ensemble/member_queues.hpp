@@ -9,6 +9,7 @@
 #include "base/ids.hpp"
 #include "base/ring.hpp"
 #include "base/time.hpp"
+#include "core/ensemble/least_latency.hpp"
 #include "core/ensemble/write_window.hpp"
 #include "core/options.hpp"
 #include "zab/events.hpp"
@@ -24,7 +25,7 @@ namespace zabd::core {
 class MemberQueues {
 public:
     /// `options` outlive this.
-    explicit MemberQueues(const Options& options) : options_(options) { add(LinkId::kNone); }
+    explicit MemberQueues(const Options& options) : options_(options), latency_(options) { add(LinkId::kNone); }
 
     void add(LinkId link) { members_.try_emplace(link, options_); }
     /// Also drops the member's requests.
@@ -40,6 +41,7 @@ public:
 
     /// The member's request has become a transaction of so many bytes.
     void proposed(LinkId link, Zxid zxid, std::size_t bytes);
+    void applying(std::size_t bytes) { latency_.committed(WriteWindow::cost_of(bytes)); }
     void applied(Zxid zxid);
     /// See WriteWindow.
     void time_passed(Instant now, int pressure_percent);
@@ -65,6 +67,7 @@ private:
     const Options& options_;
     std::map<LinkId, Queue> members_;
     Ring<Proposal> proposals_;
+    LeastLatency latency_;     // of those
     std::size_t waiting_ = 0;  // of all members
     std::uint64_t arrivals_ = 0;
 };

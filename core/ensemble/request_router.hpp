@@ -55,6 +55,10 @@ public:
     void update_windows();
     [[nodiscard]] bool has_syncs_to_confirm() const { return syncs_.needs_confirmation() && role_.available(); }
     void confirm_syncs(Outputs& out);
+    void applying(std::size_t bytes) {
+        forwarding_.applying(bytes);
+        leader_requests_.applying(bytes);
+    }
     void applied(const wire::TxnHeader& header);
     void stop_serving();
     [[nodiscard]] LeaderRequests& leader() { return leader_requests_; }

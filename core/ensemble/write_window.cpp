@@ -19,20 +19,21 @@ void WriteWindow::complete_oldest() {
     withheld_ += static_cast<double>(cost) * fraction_withheld_;
 }
 
-void WriteWindow::time_passed(Instant now, int pressure_percent) {
+void WriteWindow::time_passed(Instant now, int pressure_percent, Millis least_latency) {
     const std::chrono::duration<double> passed = now - std::exchange(now_, now);
     const auto decayed = [&](double bytes) { return bytes < 1 ? 0 : bytes / (1 + passed.count()); };
     const auto pressure = pressure_percent / 100.0;
     fraction_withheld_ = pressure * pressure;
     completed_ = decayed(completed_);
     withheld_ = std::min(decayed(withheld_), completed_ * fraction_withheld_);
-    size_ = size_for(completed_);
+    size_ = size_for(completed_, least_latency);
 }
 
-std::uint64_t WriteWindow::size_for(double completed) const {
+std::uint64_t WriteWindow::size_for(double completed, Millis least_latency) const {
     const auto smallest = options_.write_window_bytes;
     const auto mean = static_cast<std::uint64_t>(std::sqrt(2 * static_cast<double>(smallest) * completed));
-    return std::min(std::max(mean, smallest), options_.in_flight_bytes_max);
+    const auto on_path = static_cast<std::uint64_t>(completed * std::chrono::duration<double>(least_latency).count());
+    return std::min(on_path + std::max(mean, smallest), options_.in_flight_bytes_max);
 }
 
 }  // namespace zabd::core

@@ -1,12 +1,13 @@
 // Flow control: how much one member may have in flight, from the submission of its writes until they are applied.
 //
-// Rules     - The window's size is the geometric mean of K and the bytes completed in the last second, where K is twice
-//             Options::write_window_bytes. So the window follows the rate at which the quorum drains it.
+// Rules     - The window has two parts. One fills the path: the rate times the least latency (least_latency.hpp).
+//           - The other may queue. It is the geometric mean of K and the bytes completed in the last second, where K is
+//             twice Options::write_window_bytes. So the window follows the rate at which the quorum drains it.
 //           - A slow consumer of applied writes does not delay their completion. So under Backpressure a part of their
 //             credit comes back only within the next second, which acts like more latency.
 //           - A write passes if any credit is left, so no write is too large for the window.
-// Why       A member that fills its window gets the rate size / latency, which settles at K / latency^2. All members
-//           have the same queue, and so the same latency. They get equal rates without a packet, under any leader.
+// Why       A member that fills its window gets the rate size / latency, which settles at K / (queueing delay)^2. All
+//           members have the same queue. So they get equal rates without a packet, at any distance and under any leader.
 // Bounds    Options::outstanding_max writes are in flight at most. Opening or closing a session needs no credit, and
 //           may go up to twice that count.
 #pragma once
@@ -24,7 +25,7 @@ namespace zabd::core {
 class WriteWindow {
 public:
     /// `options` outlive this.
-    explicit WriteWindow(const Options& options) : options_(options), size_(size_for(0)) {}
+    explicit WriteWindow(const Options& options) : options_(options), size_(size_for(0, Millis(0))) {}
 
     [[nodiscard]] static bool has_priority(wire::OpCode op) {
         return op == wire::OpCode::kCreateSession || op == wire::OpCode::kCloseSession;
@@ -47,14 +48,14 @@ public:
         bytes_ = 0;
     }
     /// With each batch of inputs. `pressure_percent`: see Backpressure.
-    void time_passed(Instant now, int pressure_percent);
+    void time_passed(Instant now, int pressure_percent, Millis least_latency);
 
     [[nodiscard]] std::size_t writes() const { return costs_.size(); }
     [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
     [[nodiscard]] std::uint64_t size() const { return size_; }
 
 private:
-    [[nodiscard]] std::uint64_t size_for(double completed) const;
+    [[nodiscard]] std::uint64_t size_for(double completed, Millis least_latency) const;
 
     const Options& options_;
     std::uint64_t size_;

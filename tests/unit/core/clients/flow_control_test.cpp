@@ -4,7 +4,7 @@
 #include "tests/unit/core/server.hpp"
 
 #include <array>
-#include <deque>
+#include <map>
 
 namespace zabd::core::test {
 namespace {
@@ -13,30 +13,41 @@ using namespace std::chrono_literals;
 using wire::OpCode;
 
 /// Two members fill their windows with writes of 10 kB, the second one from 5 s on. One queue drains `per_ms` of them.
-/// Returns the writes that each completes in the 20th second.
-std::array<int, 2> shares(int per_ms, int pressure_percent) {
+/// The first member is `distance_ms` away from it. Returns the writes that each completes in the 20th second.
+std::array<int, 2> shares(int per_ms, int pressure_percent, int distance_ms = 0) {
     const Options options;
     std::array windows{WriteWindow(options), WriteWindow(options)};
-    std::deque<std::size_t> queue;
+    std::array latencies{LeastLatency(options), LeastLatency(options)};
+    std::multimap<int, std::size_t> queue;  // members, by the arrival of their writes
     std::array<int, 2> done{};
     for (int ms = 0; ms < 20'000; ++ms) {
         for (std::size_t member = 0; member < (ms < 5000 ? 1 : 2); ++member) {
-            windows.at(member).time_passed(Instant(Millis(ms)), pressure_percent);
-            for (; windows.at(member).has_credit(); queue.push_back(member)) windows.at(member).add(10'000);
+            auto& window = windows.at(member);
+            latencies.at(member).set_time(Instant(Millis(ms)));
+            window.time_passed(Instant(Millis(ms)), pressure_percent, latencies.at(member).estimate());
+            while (window.has_credit()) {
+                window.add(10'000);
+                latencies.at(member).submitted(window.writes());
+                queue.emplace(member == 0 ? ms + distance_ms : ms, member);
+            }
         }
-        for (int n = 0; n < per_ms && !queue.empty(); ++n, queue.pop_front()) {
-            windows.at(queue.front()).complete_oldest();
-            if (ms >= 19'000) ++done.at(queue.front());
+        for (int n = 0; n < per_ms && !queue.empty() && queue.begin()->first <= ms; ++n) {
+            const auto member = queue.extract(queue.begin()).mapped();
+            for (auto& latency : latencies) latency.committed(10'000);
+            latencies.at(member).complete_oldest();
+            windows.at(member).complete_oldest();
+            if (ms >= 19'000) ++done.at(member);
         }
     }
     return done;
 }
 
-TEST_CASE("members share the quorum's rate equally, whoever came first", "[core][flow]") {
+TEST_CASE("members share the quorum's rate equally, whoever came first and however far they are", "[core][flow]") {
     const int per_ms = GENERATE(1, 30);
-    const auto [first, second] = shares(per_ms, 0);
+    const auto [first, second] = shares(per_ms, 0, GENERATE(0, 100));
     CHECK(first + second == 1000 * per_ms);
     CHECK(second > first * 0.8);
+    CHECK(first > second * 0.8);
 }
 
 TEST_CASE("pressure slows writes down step by step, and never stops them", "[core][flow]") {
