@@ -209,7 +209,7 @@ struct LineChecked {
 
 using zab::DialFailed;
 using zab::ElectionLink;
-using zab::LinkCongested;
+using zab::LinkDrained;
 using zab::SnapshotOpened;
 using zab::SnapshotStreamed;
 
@@ -217,7 +217,7 @@ using zab::SnapshotStreamed;
 using zab::Inherited;
 
 using PeerInputs = TypeGroup<PeerOpened, PeerBytes, PeerClosed, ElectionFrame, LineChecked, DialFailed, ElectionLink,
-                             LinkCongested, SnapshotOpened, SnapshotStreamed, Inherited>;
+                             LinkDrained, SnapshotOpened, SnapshotStreamed, Inherited>;
 
 // --- the operator ----------------------------------------------------------------------------------------------------
 

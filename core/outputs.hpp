@@ -126,6 +126,7 @@ struct CheckLine {
     std::string members;
 };
 
+using zab::AwaitDrained;
 using zab::CloseLink;
 using zab::DialLeader;
 using zab::MembersChanged;
@@ -135,8 +136,8 @@ using zab::MembersChanged;
 using zab::OpenSnapshot;
 using zab::StreamSnapshot;
 
-using PeerOutputs = TypeGroup<SendToPeer, SendElection, WrongPeer, CheckLine, CloseLink, DialLeader, MembersChanged,
-                              OpenSnapshot, StreamSnapshot>;
+using PeerOutputs = TypeGroup<SendToPeer, AwaitDrained, SendElection, WrongPeer, CheckLine, CloseLink, DialLeader,
+                              MembersChanged, OpenSnapshot, StreamSnapshot>;
 
 // --- the operator ----------------------------------------------------------------------------------------------------
 

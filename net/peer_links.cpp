@@ -188,6 +188,8 @@ void PeerLinks::send_stream(LinkId link, std::function<StreamPull(std::string& c
     impl_->quorum.send_stream(link, std::move(pull), std::move(done));
 }
 
+void PeerLinks::await_drained(LinkId link) { impl_->quorum.await_drained(link); }
+
 void PeerLinks::resume_stream(LinkId link) { impl_->quorum.resume_stream(link); }
 
 void PeerLinks::cork() { impl_->quorum.set_corked(true); }

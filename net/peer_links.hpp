@@ -18,9 +18,8 @@
 //
 // Threads   Everything runs on the thread of the io_context, except name lookups, which are repeated for each
 //           connection.
-// Bounds    An election frame has at most frame_bytes_max bytes. If more than congested_bytes are queued for a quorum
-//           link, on_peer_congested(link, true) is called, and on_peer_congested(link, false) when at most
-//           relieved_bytes are left. Above outbox_bytes_max the link is closed. On the election port at most
+// Bounds    An election frame has at most frame_bytes_max bytes. The owner of a quorum link paces its output with
+//           await_drained(). Above outbox_bytes_max the link is closed. On the election port at most
 //           incoming_max connections may have sent no complete hello, each for at most hello_timeout; a further one
 //           replaces the oldest. On the quorum port incoming_max connections, plus one for each server of the
 //           configuration, are accepted, and further ones closed; their owner must close those that stay silent.
@@ -85,7 +84,7 @@ struct PeerLinksOptions {
     std::size_t frame_bytes_max = wire::kNotificationBytesMax;
     std::size_t posted_bytes_max = 16 << 20;  // for each peer
     std::size_t corked_bytes_max = 64 << 10;
-    std::size_t congested_bytes = 1 << 20;
+    std::size_t congested_bytes = 1 << 20;  // see observer_relays.hpp
     std::size_t relieved_bytes = 256 << 10;
     std::size_t outbox_bytes_max = 256 << 20;
     std::size_t incoming_max = 64;
@@ -138,7 +137,7 @@ public:
     virtual void on_peer_bytes(LinkId link, std::string_view bytes) = 0;
     /// Not called for links that were closed with close().
     virtual void on_peer_closed(LinkId link) = 0;
-    virtual void on_peer_congested(LinkId link, bool congested) = 0;
+    virtual void on_peer_drained(LinkId link) = 0;
     /// Called every time the problem occurs, so it may come often.
     virtual void on_peer_warning(const PeerWarning& /*warning*/) {}
     /// Input was delivered: send the resulting output now.
@@ -198,6 +197,8 @@ public:
     void close(LinkId link);
     /// Backpressure: while held, the link is not read.
     void hold_input(LinkId link, bool held);
+    /// on_peer_drained() is called once, in a later turn, when less than relieved_bytes are queued.
+    void await_drained(LinkId link);
 
     /// Sends the data that `pull` returns: after everything sent before this call, and before everything sent later.
     /// `pull` is called whenever few bytes are queued; `done` is called after the last byte was queued. Both are

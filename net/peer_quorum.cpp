@@ -70,8 +70,8 @@ public:
     void resume_stream();
     /// Sends chunks of the stream while few bytes are queued. If the stream has ended, returns the callback to call.
     std::function<void()> pump();
-    [[nodiscard]] bool congestion_changed() const;
-    void report_congestion();
+    void await_drained();
+    void report_drained();
     void flush();
     void hold_input(bool held) { socket_.hold_input(held); }
 
@@ -91,6 +91,7 @@ private:
     };
 
     [[nodiscard]] bool below_low_watermark() const { return socket_.waiting_bytes() < quorum_.options.relieved_bytes; }
+    [[nodiscard]] bool has_drained() const { return awaits_drained_ && !stream_ && below_low_watermark(); }
     [[nodiscard]] bool corked() const {
         return quorum_.corked && !stream_ && queued_bytes() < quorum_.options.corked_bytes_max;
     }
@@ -112,8 +113,7 @@ private:
     std::optional<Stream> stream_;
     std::string after_stream_;  // sent since the stream began; goes out after it
     std::string chunk_;
-    bool reported_congested_ = false;
-    bool congestion_due_ = false;  // the limit was crossed in the last flush; checked again in the next turn
+    bool awaits_drained_ = false;
 };
 
 void PeerQuorum::Impl::Link::send(std::string_view bytes) {
@@ -163,21 +163,20 @@ std::function<void()> PeerQuorum::Impl::Link::end_stream() {
     return done;
 }
 
-bool PeerQuorum::Impl::Link::congestion_changed() const {
-    const auto limit = reported_congested_ ? quorum_.options.relieved_bytes : quorum_.options.congested_bytes;
-    return (queued_bytes() > limit) != reported_congested_;
+void PeerQuorum::Impl::Link::await_drained() {
+    awaits_drained_ = true;
+    quorum_.schedule_turn();
 }
 
-void PeerQuorum::Impl::Link::report_congestion() {
-    if (!std::exchange(congestion_due_, false) || !congestion_changed()) return;
-    reported_congested_ = !reported_congested_;
-    quorum_.events.on_peer_congested(id_, reported_congested_);
+void PeerQuorum::Impl::Link::report_drained() {
+    if (!has_drained()) return;
+    awaits_drained_ = false;
+    quorum_.events.on_peer_drained(id_);
 }
 
 void PeerQuorum::Impl::Link::flush() {
     if (!corked()) socket_.flush();
-    congestion_due_ = congestion_changed();  // bytes that the system accepted at once do not count
-    if (congestion_due_ || wants_turn()) quorum_.schedule_turn();
+    if (has_drained() || wants_turn()) quorum_.schedule_turn();
 }
 
 void PeerQuorum::Impl::Link::on_lost() {
@@ -232,7 +231,7 @@ void PeerQuorum::Impl::turn() {
         if (const auto done = link != nullptr ? link->pump() : nullptr) done();
     }
     for (const auto id : ids) {
-        if (const auto link = find(id)) link->report_congestion();
+        if (const auto link = find(id)) link->report_drained();
     }
 }
 
@@ -286,6 +285,10 @@ void PeerQuorum::hold_input(LinkId id, bool held) {
 void PeerQuorum::send_stream(LinkId id, std::function<StreamPull(std::string& chunk)> pull,
                              std::function<void()> done) {
     if (const auto link = impl_->find(id)) link->begin_stream(std::move(pull), std::move(done));
+}
+
+void PeerQuorum::await_drained(LinkId id) {
+    if (const auto link = impl_->find(id)) link->await_drained();
 }
 
 void PeerQuorum::resume_stream(LinkId id) {

@@ -29,9 +29,10 @@ public:
     void close(LinkId link);
     void hold_input(LinkId link, bool held);
     void send_stream(LinkId link, std::function<StreamPull(std::string& chunk)> pull, std::function<void()> done);
+    void await_drained(LinkId link);
     void resume_stream(LinkId link);
 
-    /// Pulls more data from streams and reports changes of congestion. Must not be called from within a call by the
+    /// Pulls more data from streams and reports links that have drained. Must not be called from within a call by the
     /// owner.
     void turn();
     void set_corked(bool corked);

@@ -121,11 +121,11 @@ struct LinkClosed {
 struct LinkActive {
     LinkId link{};
 };
-/// Backpressure on a link: the peer reads more slowly than we send. `congested` = false ends it.
-struct LinkCongested {
+/// Answers AwaitDrained.
+struct LinkDrained {
     LinkId link{};
-    bool congested = false;
 };
+
 struct Packet {
     LinkId link{};
     wire::QuorumPacket packet;
@@ -194,7 +194,7 @@ inline constexpr Millis kReportInterval{500};
 using Input =
     std::variant<Logged, Inherited, Start, Tick, Submit, Confirm, StepDown, RotateKey, LogDurable, LogTruncated,
                  LogReportsDelayed, CheckpointStep, LogSpaceLow, HoldDeliveries, DiskFull, LogBegins, LogRead,
-                 HardStateSaved, LinkOpened, DialFailed, LinkClosed, LinkActive, LinkCongested, Packet, SnapshotOpened,
+                 HardStateSaved, LinkOpened, DialFailed, LinkClosed, LinkActive, LinkDrained, Packet, SnapshotOpened,
                  SnapshotStreamed, SnapshotProgress, SnapshotInstalled, ElectionMessage, ElectionLink, ReportReceived,
                  LocalDigests, HeartbeatReceived, ReportTouches>;
 
@@ -232,6 +232,11 @@ struct SendPacket {
     LinkId link{};
     wire::QuorumPacket packet;
 };
+/// Answer with LinkDrained when few of the bytes for this link still wait in memory.
+struct AwaitDrained {
+    LinkId link{};
+};
+
 struct CloseLink {
     LinkId link{};
     std::string reason;
@@ -337,9 +342,10 @@ struct Alarm {
     std::string text;
 };
 
-using Output = std::variant<AppendToLog, TruncateLog, ReadLog, SaveHardState, Deliver, DialLeader, SendPacket,
-                            CloseLink, SendNotification, SendReport, SendHeartbeat, DistrustData, OpenSnapshot,
-                            StreamSnapshot, ReceiveSnapshot, InstallSnapshot, DropSnapshot, AnswerPing, PacketForCore,
-                            Confirmed, RoleChanged, LearnerChanged, MembersChanged, Unserved, Note, Alarm>;
+using Output =
+    std::variant<AppendToLog, TruncateLog, ReadLog, SaveHardState, Deliver, DialLeader, SendPacket, AwaitDrained,
+                 CloseLink, SendNotification, SendReport, SendHeartbeat, DistrustData, OpenSnapshot, StreamSnapshot,
+                 ReceiveSnapshot, InstallSnapshot, DropSnapshot, AnswerPing, PacketForCore, Confirmed, RoleChanged,
+                 LearnerChanged, MembersChanged, Unserved, Note, Alarm>;
 
 }  // namespace zabd::zab

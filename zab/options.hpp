@@ -46,6 +46,7 @@ struct Options {
     Counter counter_max = kCounterMax;        // lower in tests
     std::size_t window_bytes_max = 32 << 20;  // of records kept in memory for learners that lag a little
     std::size_t catch_up_bytes = 1 << 20;     // read from the log at once, for learners that lag more
+    std::size_t link_credit_bytes = 1 << 20;  // of records that a learner is sent before its link must have drained
     /// Called when the first ZooKeeper server joins an ensemble that serves: how long to let it wait.
     std::function<Millis()> zookeeper_delay{};
     bool reconfig_enabled = false;

@@ -84,7 +84,7 @@ struct QuorumPeer::Impl {
     void on(const DialFailed& failed, Outputs& out);
     void on(const LinkClosed& closed, Outputs& out);
     void on(const LinkActive& active, Outputs& out);
-    void on(const LinkCongested& congested, Outputs& out);
+    void on(const LinkDrained& drained, Outputs& out);
     void on(const Packet& packet, Outputs& out);
     void on(const SnapshotOpened& opened, Outputs& out);
     void on(const SnapshotStreamed& streamed, Outputs& out);
@@ -254,8 +254,8 @@ void QuorumPeer::Impl::on(const LinkActive& active, Outputs&) {
     if (learner) learner->on(now, active);
 }
 
-void QuorumPeer::Impl::on(const LinkCongested& congested, Outputs& out) {
-    if (leader) leader->on(now, congested, out);
+void QuorumPeer::Impl::on(const LinkDrained& drained, Outputs& out) {
+    if (leader) leader->on(now, drained, out);
 }
 
 void QuorumPeer::Impl::on(const Packet& packet, Outputs& out) {

@@ -145,6 +145,10 @@ void PeerShell::execute(const core::OpenSnapshot& output) {
     storage_.open_snapshot([this, link = output.link](auto source) { snapshot_opened(link, std::move(source)); });
 }
 
+void PeerShell::execute(const core::AwaitDrained& output) {
+    if (links_) links_->await_drained(output.link);
+}
+
 void PeerShell::execute(const core::StreamSnapshot& output) {
     const auto snapshot = snapshots_.find(output.link);
     if (snapshot == snapshots_.end()) return;  // the link was closed, which the core learns from PeerClosed
@@ -248,7 +252,7 @@ void PeerShell::on_peer_closed(LinkId link) {
     feed_.submit(core::PeerClosed{link});
 }
 
-void PeerShell::on_peer_congested(LinkId link, bool congested) { feed_.submit(core::LinkCongested{link, congested}); }
+void PeerShell::on_peer_drained(LinkId link) { feed_.submit(core::LinkDrained{link}); }
 
 void PeerShell::on_peer_warning(const net::PeerWarning& warning) {
     log_.warn(kind_of(warning.kind), warning.about, [&] { return warning.text; });

@@ -60,6 +60,7 @@ public:
     void execute(const core::DialLeader& output);
     void execute(const core::CloseLink& output);
     void execute(const core::OpenSnapshot& output);
+    void execute(const core::AwaitDrained& output);
     void execute(const core::StreamSnapshot& output);
 
 private:
@@ -71,7 +72,7 @@ private:
     void on_peer_unreachable() override;
     void on_peer_bytes(LinkId link, std::string_view bytes) override;
     void on_peer_closed(LinkId link) override;
-    void on_peer_congested(LinkId link, bool congested) override;
+    void on_peer_drained(LinkId link) override;
     void on_peer_warning(const net::PeerWarning& warning) override;
     void on_turn_end() override;
 

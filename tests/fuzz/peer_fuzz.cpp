@@ -170,7 +170,7 @@ public:
             case 13: ask(input); break;
             case 14: answer_about_snapshots(input); break;
             case 15: pass(Millis(10 * input.byte())); break;
-            case 16: server_->step(core::LinkCongested{any_link(input), input.below(2) == 0}); break;
+            case 16: server_->step(core::LinkDrained{any_link(input)}); break;
             case 17: restart_or_trim(input); break;
             default: server_->sync_disk();
         }
@@ -544,6 +544,7 @@ private:
     void execute(const core::OpenSnapshot& open, const std::string&) { opening_.push_back(open.link); }
     void execute(const core::StreamSnapshot& stream, const std::string&) { streaming_.push_back(stream.link); }
     void execute(const core::DistrustData&, const std::string&) {}  // a voter's report is believed
+    void execute(const core::AwaitDrained&, const std::string&) {}
     void execute(const core::CheckLine&, const std::string&) {}
     void execute(const core::WrongPeer&, const std::string&) {}
     void execute(const auto&, const std::string&) { fatal("no other output is for peers"); }

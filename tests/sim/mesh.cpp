@@ -211,7 +211,6 @@ void Mesh::push(LinkNumber number, std::size_t from, std::string bytes, bool las
     const bool held = !link.election && !last && path(end.server, link.ends[1 - from].server).held;
     stream.pieces.push_back({std::move(bytes), stream.arrival, last, held});
     if (stream.pieces.size() == 1) pump(number, from);
-    report_congestion(link, from);
 }
 
 /// Delivers what is due, and comes back when the next piece is; or is woken when the path passes again.
@@ -242,7 +241,7 @@ void Mesh::pump(LinkNumber number, std::size_t from) {
         auto piece = std::move(stream.pieces.front());
         stream.pieces.pop_front();
         stream.bytes -= piece.bytes.size();
-        report_congestion(link, from);
+        if (stream.awaits_drained) report_drained(link.ends[from].id);
         deliver(number, from, std::move(piece));
     }
 }
@@ -282,18 +281,21 @@ void Mesh::notify_closed(LinkNumber number, std::size_t at) {
     election ? told.on_election_link(peer, false) : told.on_peer_closed(id);
 }
 
-void Mesh::report_congestion(Link& link, std::size_t from) {
-    auto& end = link.ends[from];
-    if (link.election || !end.open) return;
-    const auto limit = end.sent.congested ? buffers_.relieved_bytes : buffers_.congested_bytes;
-    const bool congested = end.sent.bytes > buffers_.socket_bytes + limit;
-    if (congested == end.sent.congested) return;
-    end.sent.congested = congested;
-    stage_.queue.after(Duration(1), [this, id = end.id, congested] {
+void Mesh::await_drained(LinkId id) {
+    const auto found = ends_.find(id);
+    if (found == ends_.end()) return;
+    links_.at(found->second.first).ends[found->second.second].sent.awaits_drained = true;
+    report_drained(id);
+}
+
+/// Looks after the sender's present turn, in which it may send more.
+void Mesh::report_drained(LinkId id) {
+    stage_.queue.after(Duration(1), [this, id] {
         const auto found = ends_.find(id);
         if (found == ends_.end()) return;
-        const auto& now = links_.at(found->second.first).ends[found->second.second];
-        if (now.open && now.sent.congested == congested) machines_[now.server].end->on_peer_congested(id, congested);
+        auto& end = links_.at(found->second.first).ends[found->second.second];
+        if (!end.open || end.sent.bytes > buffers_.socket_bytes + buffers_.relieved_bytes) return;
+        if (std::exchange(end.sent.awaits_drained, false)) machines_[end.server].end->on_peer_drained(id);
     });
 }
 

@@ -40,7 +40,7 @@ public:
     virtual void on_peer_unreachable() = 0;
     virtual void on_peer_bytes(LinkId link, std::string bytes) = 0;
     virtual void on_peer_closed(LinkId link) = 0;
-    virtual void on_peer_congested(LinkId link, bool congested) = 0;
+    virtual void on_peer_drained(LinkId link) = 0;
     virtual void on_election(ServerId from, std::string payload) = 0;
     virtual void on_election_link(ServerId peer, bool up) = 0;
 };
@@ -54,6 +54,8 @@ public:
     /// Answered by on_peer_opened() or on_peer_unreachable(). Cancels an earlier attempt.
     void dial(ServerId from, ServerId to);
     void send(LinkId link, std::string_view bytes);
+    /// Answered by on_peer_drained().
+    void await_drained(LinkId link);
     /// The caller gets no more calls for this link.
     void close(LinkId link);
     void send_election(ServerId from, ServerId to, std::string payload);
@@ -97,17 +99,13 @@ public:
     void set_round_trip(ServerId one, ServerId other, Duration time) {
         path(one, other).distance = path(other, one).distance = time / 2;
     }
-    /// Of each link. As in net/peer_links.hpp, only bytes that do not fit the socket buffer count as congestion.
+    /// Of each link. As in net/peer_links.hpp, only bytes that do not fit the socket buffer have to drain.
     struct Buffers {
         std::uint64_t socket_bytes = 0;
-        std::uint64_t congested_bytes = 256 << 10;
         std::uint64_t relieved_bytes = 128 << 10;
         std::uint64_t election_socket_bytes = 64 << 10;
     };
     void set_buffers(const Buffers& buffers) { buffers_ = buffers; }
-    void set_congested_bytes(std::uint64_t bytes) {
-        buffers_ = {.congested_bytes = bytes, .relieved_bytes = bytes / 2};
-    }
     void heal();
 
 private:
@@ -145,7 +143,7 @@ private:
         std::uint64_t bytes = 0;
         Time arrival{0};     // of the last piece
         bool waits = false;  // waits for a scheduled event, not for the path
-        bool congested = false;
+        bool awaits_drained = false;
     };
     struct End {
         ServerId server{};
@@ -197,7 +195,7 @@ private:
     void pace(Path& way, Piece& piece);
     void deliver(LinkNumber number, std::size_t from, Piece piece);
     void notify_closed(LinkNumber number, std::size_t at);
-    void report_congestion(Link& link, std::size_t from);
+    void report_drained(LinkId id);
     void drop_if_over(LinkNumber number);
     void forget(LinkNumber number);
     /// The open end at which `from` sends to the server that it takes for `to`.

@@ -191,7 +191,7 @@ private:
     void on_peer_unreachable() override;
     void on_peer_bytes(LinkId link, std::string bytes) override;
     void on_peer_closed(LinkId link) override;
-    void on_peer_congested(LinkId link, bool congested) override;
+    void on_peer_drained(LinkId link) override;
     void on_election(ServerId from, std::string payload) override;
     void on_election_link(ServerId peer, bool up) override;
 
@@ -245,6 +245,7 @@ private:
     void execute(core::SendElection& output);
     void execute(const core::WrongPeer& output) { mesh_.disown(id(), output.dialled); }
     void execute(core::OpenSnapshot& output);
+    void execute(const core::AwaitDrained& output) { mesh_.await_drained(output.link); }
     void execute(core::StreamSnapshot& output);
     void execute(core::PutInstall& output);
     void execute(core::FinishInstall& output);

@@ -73,9 +73,9 @@ void Server::on_peer_closed(LinkId link) {
     });
 }
 
-void Server::on_peer_congested(LinkId link, bool congested) {
-    input([this, link, congested] {
-        if (peers_.contains(link)) step(core::LinkCongested{link, congested});
+void Server::on_peer_drained(LinkId link) {
+    input([this, link] {
+        if (peers_.contains(link)) step(core::LinkDrained{link});
     });
 }
 

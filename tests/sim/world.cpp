@@ -84,6 +84,7 @@ void crowd(Random& random, ServerOptions& options) {
     core.work_per_time_slice = core.work_per_step / 16 + 1;
     core.send_buffer_bytes = static_cast<std::size_t>(drawn(random, {64, 2000, 1 << 20}));
     core.large_answer_bytes = static_cast<std::size_t>(drawn(random, {100, 2000}));
+    core.zab.link_credit_bytes = 4 << 10;
     core.two_states_bytes_max = 0;
     options.slow_readers = true;
     options.backlog_bytes_max = 8000;
@@ -115,7 +116,7 @@ ClientOptions drawn_client(Random& random, Duration course) {
 
 World::World(const WorldOptions& options)
     : stage_(options.seed, options.planted, options.trace), options_(options), mesh_(stage_) {
-    if (options.crowded) mesh_.set_congested_bytes(4 << 10);
+    if (options.crowded) mesh_.set_buffers({.relieved_bytes = 2 << 10});
     auto& random = stage_.random;
     make_servers(options.voters != 0 ? options.voters : drawn_voters(random, options));
     if (options.origin) options.origin->plant(servers_, history_, random);

@@ -88,11 +88,11 @@ void Leader::on(Instant now, const LinkActive& active) {
     if (auto* learner = learners_.find(active.link)) learner->liveness().note_activity(now);
 }
 
-void Leader::on(Instant now, const LinkCongested& congested, Outputs& out) {
-    auto* learner = learners_.find(congested.link);
+void Leader::on(Instant now, const LinkDrained& drained, Outputs& out) {
+    auto* learner = learners_.find(drained.link);
     if (!learner) return;
     epoch_.note_progress(now);
-    learner->on(now, congested, out);
+    learner->on(now, drained, out);
 }
 
 void Leader::on(Instant now, const Packet& packet, Outputs& out) {

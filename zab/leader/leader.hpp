@@ -42,7 +42,7 @@ public:
     void on(Instant now, const LinkOpened& opened) { learners_.add(now, opened); }
     void on(Instant now, const LinkClosed& closed, Outputs& out);
     void on(Instant now, const LinkActive& active);
-    void on(Instant now, const LinkCongested& congested, Outputs& out);
+    void on(Instant now, const LinkDrained& drained, Outputs& out);
     void on(Instant now, const Packet& packet, Outputs& out);
     void on(Instant now, const HeartbeatReceived& received, Outputs& out);
     void on(Instant now, const SnapshotOpened& opened, Outputs& out);

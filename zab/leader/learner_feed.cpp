@@ -52,7 +52,7 @@ bool LearnerFeed::send_records(Outputs& out) {
     if (stage_ == Stage::kIdle || reading_ != 0 || waits_for_reconfig()) return false;
     const bool waits = observes_ && stage_ == Stage::kAnnounced;
     const auto up_to = target();
-    while (!waits && !congested_ && cursor_ < up_to) {
+    while (!waits && has_credit() && cursor_ < up_to) {
         const auto* record = replica_.history().next(cursor_);
         if (record == nullptr) {
             reading_ = replica_.next_tag();
@@ -104,6 +104,7 @@ void LearnerFeed::send_newleader(Outputs& out) {
 void LearnerFeed::send_record(const LogRecord& record, Outputs& out) {
     ZABD_ASSERT(follows(cursor_, record.zxid));
     cursor_ = record.zxid;
+    use_credit(record.txn.size() + 2 * wire::kPacketHeadBytes, out);
     auto txn = zabd_ ? record.txn : wire::txn_for_zookeeper(record.txn, replica_.options().zookeeper);
     if (observes_ && stage_ == Stage::kLive) return send_inform(record.zxid, std::move(txn), out);
     send(PacketType::kProposal, record.zxid, std::move(txn), out);
@@ -114,6 +115,13 @@ void LearnerFeed::send_record(const LogRecord& record, Outputs& out) {
     committed_sent_ = uncommitted_.front();
     uncommitted_.pop_front();
     send_commit(committed_sent_, out);
+}
+
+/// The shell is asked when half of the credit is used, so that a learner that keeps up never waits for the answer.
+void LearnerFeed::use_credit(std::size_t bytes, Outputs& out) {
+    const auto half = replica_.options().link_credit_bytes / 2;
+    if (credit_used_ < half && credit_used_ + bytes >= half) out.emplace_back(AwaitDrained{link_});
+    credit_used_ += bytes;
 }
 
 /// A ZooKeeper learner needs a COMMIT for each record. For a zabd learner, one COMMIT covers all records before it.

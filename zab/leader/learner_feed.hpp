@@ -2,8 +2,9 @@
 // acknowledged.
 //
 // - We keep only the cursor: the last zxid that the learner was sent. Later records come from the window in memory, or
-//   from the log. They go out in order and without a gap. A congested learner gets none until it has caught up reading
-//   (hazard Z-49).
+//   from the log. They go out in order and without a gap.
+// - Records use up the link's credit, which is renewed when the link has drained. So a slow learner costs little memory,
+//   and no step sends it much (hazard Z-49).
 // - The learner gets the records that it lacks, then NEWLEADER, and after UPTODATE each new record. Between the two
 //   packets it gets no COMMIT, because ZooKeeper's learners fail on one there (hazards Z-03, Z-25).
 // - A ZooKeeper follower that joins an established leader without a snapshot gets its last COMMITs after UPTODATE.
@@ -47,7 +48,8 @@ public:
     void start();
     /// The learner was sent UPTODATE.
     void go_live();
-    void set_congested(bool congested) { congested_ = congested; }
+    void renew_credit() { credit_used_ = 0; }
+    [[nodiscard]] bool has_credit() const { return credit_used_ < replica_.options().link_credit_bytes; }
 
     /// Sends the records after the cursor, or asks the log for them. True: the learner has caught up, and was sent
     /// NEWLEADER.
@@ -86,6 +88,7 @@ private:
     [[nodiscard]] bool waits_for_reconfig() const;
     void send_newleader(Outputs& out);
     void send_record(const LogRecord& record, Outputs& out);
+    void use_credit(std::size_t bytes, Outputs& out);
     void send_commit(Zxid zxid, Outputs& out) const;
     void send_inform(Zxid zxid, Bytes txn, Outputs& out) const;
     void send(wire::PacketType type, Zxid zxid, Bytes data, Outputs& out) const;
@@ -98,7 +101,6 @@ private:
     bool reconfigures_ = false;  // the learner is zabd, and supports reconfiguration
     bool keeps_former_lists_ = false;
     bool observes_ = false;
-    bool congested_ = false;
     bool defers_commits_ = false;
     Zxid cursor_;
     Zxid committed_sent_;           // last record whose COMMIT it was sent among the records
@@ -107,6 +109,7 @@ private:
     Zxid members_sent_;             // the version in its NEWLEADER
     Zxid acked_;
     std::uint64_t reading_ = 0;
+    std::size_t credit_used_ = 0;
 };
 
 }  // namespace zabd::zab

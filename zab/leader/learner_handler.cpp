@@ -155,9 +155,9 @@ bool LearnerHandler::on(Instant now, const LogRead& read, Outputs& out) {
     return true;
 }
 
-void LearnerHandler::on(Instant now, const LinkCongested& congested, Outputs& out) {
-    feed_.set_congested(congested.congested);
-    liveness_.note_progress(now);  // it reads what we send
+void LearnerHandler::on(Instant now, const LinkDrained&, Outputs& out) {
+    if (!feed_.has_credit()) liveness_.note_progress(now);  // it reads what we send
+    feed_.renew_credit();
     send_records(now, out);
 }
 

@@ -73,7 +73,7 @@ public:
     void measure_ack(Instant now);
     void ping(Outputs& out);
 
-    void on(Instant now, const LinkCongested& congested, Outputs& out);
+    void on(Instant now, const LinkDrained& drained, Outputs& out);
     /// Call it when the membership may have changed.
     void update_members();
     void send_alive(Instant now, const QuorumContact& quorum, Outputs& out);

@@ -13,8 +13,7 @@ inline constexpr std::uint64_t kScale = 64;
 /// The smallest window of writes in flight, per member.
 inline constexpr std::uint64_t kWriteWindowBytes = (256 << 10) / kScale;
 inline constexpr std::uint64_t kSyncBytesMax = (4 << 20) / kScale;
-inline constexpr Mesh::Buffers kLinkBuffers{
-    .socket_bytes = (4 << 20) / kScale, .congested_bytes = (1 << 20) / kScale, .relieved_bytes = (256 << 10) / kScale};
+inline constexpr Mesh::Buffers kLinkBuffers{.socket_bytes = (4 << 20) / kScale, .relieved_bytes = (256 << 10) / kScale};
 
 inline constexpr Duration kTickTime = seconds(2);
 inline constexpr Duration kSyncLimit = 5 * kTickTime;
@@ -32,6 +31,7 @@ inline constexpr Duration kSilence = milliseconds(700);
     core.client_queue_bytes_max /= kScale;
     core.in_flight_bytes_max /= kScale;
     core.zab.window_bytes_max /= kScale;
+    core.zab.link_credit_bytes /= kScale;
     core.prepare.extended_types = true;
     core.image_interval = Millis(200);
     options.sync_bytes_max = kSyncBytesMax;

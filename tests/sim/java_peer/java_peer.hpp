@@ -139,7 +139,7 @@ private:
     void on_peer_unreachable() override;
     void on_peer_bytes(LinkId link, std::string bytes) override;
     void on_peer_closed(LinkId link) override;
-    void on_peer_congested(LinkId, bool) override {}
+    void on_peer_drained(LinkId) override {}
     void on_election(ServerId from, std::string payload) override;
     void on_election_link(ServerId, bool) override {}
 

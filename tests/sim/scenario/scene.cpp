@@ -63,6 +63,7 @@ void Scene::set_up(const Setup& setup) {
         options.store.retain_bytes = 64 << 20;
     }
 
+    mesh_.set_buffers({.socket_bytes = 4 << 20});
     checkers_ = checkers_of_world(stage_, core.zab.tick);
     checkers_.push_back(std::make_unique<Listener>(
         [this](ServerId from, ServerId to, const wire::QuorumPacket& packet) { on_packet(from, to, packet); }));

@@ -248,6 +248,9 @@ private:
         if (cuts_snapshots_) return;
         due_.push_back({from, [link = stream.link](Server& server) { server.step(SnapshotStreamed{link}); }});
     }
+    void execute(Number from, AwaitDrained& await, const std::string&) {
+        due_.push_back({from, [link = await.link](Server& server) { server.step(LinkDrained{link}); }});
+    }
     void execute(Number from, CheckLine& check, const std::string&) { line_checks_[from].push_back(check); }
     void execute(Number, MembersChanged&, const std::string&) {}
     void execute(Number, auto&, const std::string&) { fatal("no other output is for peers"); }

@@ -57,7 +57,7 @@ public:
         if (at_bytes) at_bytes(link);
     }
     void on_peer_closed(LinkId link) override { closed.push_back(link); }
-    void on_peer_congested(LinkId, bool is_congested) override { congested.push_back(is_congested); }
+    void on_peer_drained(LinkId) override { ++drained; }
     void on_peer_warning(const PeerWarning& warning) override { warnings.push_back(warning); }
     void on_turn_end() override { ++turns; }
 
@@ -78,7 +78,7 @@ public:
     std::vector<std::pair<LinkId, bool>> opened;
     std::map<LinkId, std::string> bytes;
     std::vector<LinkId> closed;
-    std::vector<bool> congested;
+    int drained = 0;
     std::vector<PeerWarning> warnings;
     int unreachable = 0;
     int turns = 0;

@@ -172,22 +172,22 @@ TEST_CASE("connections to the quorum port are limited", "[net][peers]") {
     REQUIRE(mesh.until([&] { return mesh.heard[2].opened.size() == 5; }));
 }
 
-TEST_CASE("what a peer does not take is told, and when it has taken it", "[net][peers]") {
+TEST_CASE("a link has drained when its peer has read, including what was sent later in that turn", "[net][peers]") {
     Reluctant peer;
+    peer.links.await_drained(peer.link);
     peer.links.send(peer.link, std::string(kMore, 'x'));
-    REQUIRE(peer.mesh.until([&] { return peer.heard().congested == std::vector{true}; }));
     peer.links.send(peer.link, "end");
     peer.mesh.run_for(5ms);
-    CHECK(peer.heard().congested == std::vector{true});
+    CHECK(peer.heard().drained == 0);
     CHECK(peer.mesh.read(*peer.socket, kMore + 3).ends_with("xend"));
-    REQUIRE(peer.mesh.until([&] { return peer.heard().congested == std::vector{true, false}; }));
+    REQUIRE(peer.mesh.until([&] { return peer.heard().drained == 1; }));
 }
 
-TEST_CASE("a burst that the system takes is no congestion", "[net][peers]") {
-    Pair pair{{.congested_bytes = 1000, .relieved_bytes = 100}};
-    pair.mesh[2].send(pair.to_follower, std::string(10'000, 'x'));
-    REQUIRE(pair.mesh.until([&] { return pair.follower().bytes[pair.to_leader].size() == 10'000; }));
-    CHECK(pair.leader().congested.empty());
+TEST_CASE("a burst that the system takes has drained at once", "[net][peers]") {
+    Reluctant peer{{.relieved_bytes = 100}};
+    peer.links.send(peer.link, std::string(1000, 'x'));
+    peer.links.await_drained(peer.link);
+    REQUIRE(peer.mesh.until([&] { return peer.heard().drained == 1; }));
 }
 
 TEST_CASE("Z-49: who lets too much wait is closed", "[net][peers]") {
@@ -227,7 +227,7 @@ TEST_CASE("a stream goes behind what was sent and ahead of what is sent later", 
         same = same && received.compare(at, chunk.size(), chunk) == 0;
     }
     CHECK(same);
-    CHECK(pair.leader().congested.empty());
+    CHECK(pair.leader().drained == 0);
 }
 
 TEST_CASE("no more of a stream is asked for than the peer takes", "[net][peers]") {
@@ -240,7 +240,7 @@ TEST_CASE("no more of a stream is asked for than the peer takes", "[net][peers]"
         return source.given > 0 && std::exchange(before, source.given) == source.given;
     }));
     CHECK(source.given < kMore);
-    CHECK(peer.heard().congested.empty());
+    CHECK(peer.heard().drained == 0);
     (void)peer.mesh.read(*peer.socket, source.given);
     REQUIRE(peer.mesh.until([&] { return source.given > before; }));
 }

@@ -37,6 +37,7 @@ void Ensemble::start(int id) {
     options.config_text = "version=0";
     options.counter_max = setup_.counter_max;
     options.window_bytes_max = setup_.window_bytes_max;
+    options.link_credit_bytes = setup_.link_credit_bytes;
     options.catch_up_bytes = 200;
     options.timeline_seed = ++starts_;
     it.state = it.checkpoint;
@@ -215,11 +216,10 @@ bool Ensemble::work_link(std::size_t index) {
     if (link.to_learner.empty() || cut(link.leader, link.learner)) return false;
     auto packet = std::move(link.to_learner.front());
     link.to_learner.pop_front();
-    const bool relieved = link.congested && link.to_learner.size() < setup_.congested_at / 2;
+    const bool drained = link.to_learner.size() < 4 && std::exchange(link.awaits_drained, false);
     const auto at_leader = link.at_leader;
     const auto at_learner = link.at_learner;
     auto snapshot = packet.type == wire::PacketType::kSnap ? link.snapshot : std::nullopt;
-    if (relieved) link.congested = false;
     input(learner, Packet{at_learner, std::move(packet)});
     if (snapshot) {
         const bool broken = random_() % 20 == 0;
@@ -228,7 +228,7 @@ bool Ensemble::work_link(std::size_t index) {
         input(learner, SnapshotProgress{at_learner,
                                         broken ? SnapshotProgress::Kind::kBroken : SnapshotProgress::Kind::kComplete});
     }
-    if (relieved) input(leader, LinkCongested{at_leader, false});
+    if (drained) input(leader, LinkDrained{at_leader});
     return true;
 }
 
@@ -266,8 +266,8 @@ void Ensemble::take(Server& server, Output& output) {
         if (!setup_.zabd && packet->packet.type == wire::PacketType::kLeaderInfo)
             packet->packet.data = encoded_info(wire::LeaderInfo{});
         link->to_learner.push_back(std::move(packet->packet));
-        if (link->to_learner.size() < setup_.congested_at || std::exchange(link->congested, true)) return;
-        input(server, LinkCongested{packet->link, true});
+    } else if (auto* await = std::get_if<AwaitDrained>(&output)) {
+        if (auto* link = link_of(server.id, await->link)) link->awaits_drained = true;
     } else if (auto* closed = std::get_if<CloseLink>(&output)) {
         close(server, closed->link);
     } else if (auto* open = std::get_if<OpenSnapshot>(&output)) {

@@ -32,8 +32,8 @@ public:
         bool zabd = true;  // else servers hide that they are, and are taken for ZooKeeper's
         Counter counter_max = kCounterMax;
         std::size_t window_bytes_max = 32 << 20;
-        std::size_t congested_at = 1000;  // packets that wait on a link
-        bool up = true;                   // all are started
+        std::size_t link_credit_bytes = 1 << 20;
+        bool up = true;  // all are started
     };
     explicit Ensemble(const Setup& setup);
 
@@ -90,7 +90,7 @@ private:
         LinkId at_leader{};
         std::deque<wire::QuorumPacket> to_leader;
         std::deque<wire::QuorumPacket> to_learner;
-        bool congested = false;
+        bool awaits_drained = false;
         std::optional<History> snapshot;  // on its way to the learner, behind a SNAP packet
         int cut_for = 0;
     };

@@ -212,7 +212,7 @@ void run_history(std::uint64_t seed) {
                        .zabd = random() % 3 != 0,
                        .counter_max = random() % 4 == 0 ? Counter{20} : kCounterMax,
                        .window_bytes_max = random() % 2 == 0 ? std::size_t{500} : std::size_t{1} << 20,
-                       .congested_at = random() % 2 == 0 ? std::size_t{8} : std::size_t{1000},
+                       .link_credit_bytes = random() % 2 == 0 ? std::size_t{200} : std::size_t{1 << 20},
                        .up = random() % 2 == 0});
     const int all = static_cast<int>(ensemble.servers().size());
     int lost_disks = 0;

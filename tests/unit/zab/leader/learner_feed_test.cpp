@@ -59,16 +59,21 @@ TEST_CASE("Z-90: a ZooKeeper follower gets the last COMMITs of a DIFF after UPTO
     CHECK(bench.sent().size() == kDeferred);
 }
 
-TEST_CASE("a congested learner is sent no record, and cannot acknowledge it", "[zab][leader]") {
+TEST_CASE("Z-49: a learner gets one credit of its backlog each time that its link has drained", "[zab][leader]") {
     LeaderBench bench;
     auto& follower = bench.join({.server = 2, .zabd = true});
-    follower.on(bench.now, LinkCongested{follower.link(), true}, bench.out);
-    const auto zxid = bench.propose();
-    CHECK(bench.sent().empty());
-    CHECK_FALSE(follower.acknowledge(zxid));
-    follower.on(bench.now, LinkCongested{follower.link(), false}, bench.out);
-    CHECK(follower.feed().cursor() == zxid);
-    CHECK(follower.acknowledge(zxid));
+    Zxid last;
+    while (follower.feed().has_credit()) last = bench.propose();
+    const auto per_credit = last.counter();
+    while (last.counter() < 3 * per_credit) last = bench.propose();
+
+    for (Counter credits = 1; credits < 3; ++credits) {
+        CHECK(bench.count<AwaitDrained>() == credits);
+        CHECK(follower.feed().cursor().counter() == credits * per_credit);
+        CHECK_FALSE(follower.acknowledge(last));
+        follower.on(bench.now, LinkDrained{follower.link()}, bench.out);
+    }
+    CHECK(follower.acknowledge(last));
 }
 
 }  // namespace
