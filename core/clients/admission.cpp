@@ -156,7 +156,7 @@ bool Admission::queue_is_full(const Client& client) const {
     const bool reads_on = held.awaits_credit_ && excess_bytes_ < core_.in_flight_bytes_max() / 2;
     return client.queued() > options.outstanding_max || held.size() > kHeldMax ||
            (held.bytes_ > core_.pipeline.memory().client_bytes && !reads_on) ||
-           held.bytes_ + client.pending.frame_bytes() > options.client_queue_bytes_max;
+           held.bytes_ + client.pending.read_frame_bytes() > options.client_queue_bytes_max;
 }
 
 void Admission::update_pause(Client& client, Outputs& out) {

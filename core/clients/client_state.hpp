@@ -72,6 +72,8 @@ struct PendingRequest {
     std::uint64_t group = 0;  // kBarrier: see Syncs. kWrite: the number of its last submission
     Instant since{};
     std::string frame{};  // empty for a write on a standalone server, unless its reply or the audit log needs it
+
+    [[nodiscard]] bool reads() const { return what == For::kRead || what == For::kBarrier; }
 };
 
 /// A client's requests that were admitted and are not answered yet, oldest first, and their sums.
@@ -87,6 +89,8 @@ public:
     [[nodiscard]] bool has_lost() const { return lost_ != 0; }
     [[nodiscard]] bool has_barrier() const { return barriers_ != 0; }
     [[nodiscard]] std::size_t frame_bytes() const { return frame_bytes_; }
+    /// Without those of writes, which the write window bounds.
+    [[nodiscard]] std::size_t read_frame_bytes() const { return read_frame_bytes_; }
     /// The sum of ReadSize over the reads.
     [[nodiscard]] std::size_t promised_bytes() const { return promised_bytes_; }
     /// The same after the last write, and after the last write or from the last barrier on.
@@ -106,6 +110,7 @@ private:
 
     void push(PendingRequest&& waiting) {
         frame_bytes_ += waiting.frame.size();
+        if (waiting.reads()) read_frame_bytes_ += waiting.frame.size();
         if (waiting.what == PendingRequest::For::kWrite) {
             write_bytes_max_ = std::max(write_bytes_max_, std::exchange(waiting.bytes, 0));
             since_write_ = since_wait_ = 0;
@@ -121,6 +126,7 @@ private:
     PendingRequest pop() {
         auto front = queue_.pop_front();
         frame_bytes_ -= front.frame.size();
+        if (front.reads()) read_frame_bytes_ -= front.frame.size();
         promised_bytes_ -= front.bytes;
         if (front.lost) --lost_;
         if (front.what == PendingRequest::For::kBarrier) --barriers_;
@@ -136,6 +142,7 @@ private:
     std::int32_t barriers_ = 0;
     std::uint32_t write_bytes_max_ = 0;
     std::size_t frame_bytes_ = 0;
+    std::size_t read_frame_bytes_ = 0;
     std::size_t promised_bytes_ = 0;
     std::size_t since_write_ = 0;  // this and the next include requests that are answered already
     std::size_t since_wait_ = 0;

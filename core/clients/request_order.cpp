@@ -51,7 +51,7 @@ bool changes_state(const PendingRequest& waiting) {
 void RequestOrder::push(Client& client, PendingRequest&& waiting) {
     ++pending_;
     pending_bytes_ += waiting.frame.size();
-    if (waiting.what != PendingRequest::For::kWrite) promised_bytes_ += waiting.bytes;
+    if (waiting.reads()) promised_bytes_ += waiting.bytes;
     if (waiting.what == PendingRequest::For::kBarrier) ++barriers_;
     core_.meter.joined(changes_state(waiting), client.pending.size() + 1);
     client.pending.push(std::move(waiting));
@@ -197,7 +197,7 @@ void RequestOrder::pass_barriers(const wire::TxnHeader& next, Outputs& out) {
     const auto write = std::ranges::find(pending.queue_, PendingRequest::For::kWrite, &PendingRequest::what);
     if (write == pending.queue_.end() || !is_result_of(*write, *client, next)) return;
     while (client->phase != Client::Phase::kClosing && pending.front().what != PendingRequest::For::kWrite) {
-        pending.set_lost(pending.queue_.front(), false);
+        pending.set_lost(*pending.queue_.begin(), false);
         answer_front(*client, out);
     }
 }
