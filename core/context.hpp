@@ -68,7 +68,7 @@ private:
 struct ClientCallbacks {
     /// kNone: the connection has gone.
     std::function<SessionId(ConnectionId)> session_of;
-    /// The session's client has connected to another server.
+    /// The session's client has connected to another server, or has to.
     std::function<void(SessionId, Outputs&)> session_moved;
     /// The leader has refused this write without a transaction.
     std::function<void(SessionId, Xid, wire::ErrorCode, Outputs&)> write_refused;

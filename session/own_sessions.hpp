@@ -33,6 +33,7 @@ public:
     /// In the form of an answer to PING, ordered by id. Never null.
     [[nodiscard]] Bytes take_report();
 
+    [[nodiscard]] bool contains(SessionId session) const { return sessions_.contains(session); }
     [[nodiscard]] bool misses_heartbeats(SessionId session, Instant now) const;
     /// Ordered by id, each with the time that it has left.
     [[nodiscard]] std::vector<wire::SessionTouch> with_missed_heartbeats(Instant now) const;

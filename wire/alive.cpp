@@ -19,6 +19,7 @@ std::string encoded_alive(const Alive& alive) {
     const std::optional<std::string_view> touches = alive.touches;
     first_fields(alive, write);
     later_fields(alive, touches, write);
+    if (alive.revocations) write(*alive.revocations);
     return data;
 }
 
@@ -29,6 +30,7 @@ std::optional<Alive> decode_alive(std::string_view data) {
     std::optional<std::string_view> touches;
     first_fields(alive, read);
     if (!in.rest().empty()) later_fields(alive, touches, read);
+    if (!in.rest().empty()) read(alive.revocations.emplace());
     if (in.failed()) return std::nullopt;
     if (touches) alive.touches.emplace(*touches);
     return alive;

@@ -1,6 +1,7 @@
 // The data of ALIVE, the heartbeat between a zabd leader and its learners, and its copy on the election port.
 //
-// Release 0.2.0 sends no such data. 0.3.0 sends and reads only the clocks and `disk_full`.
+// Release 0.2.0 sends no such data. 0.3.0 sends and reads only the clocks and `disk_full`. Up to 0.5.0,
+// `revocations` are neither sent nor read.
 #pragma once
 
 #include "base/ids.hpp"
@@ -9,8 +10,16 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace zabd::wire {
+
+/// By this zxid, the session has ended or has lost an ephemeral to another session.
+struct Revocation {
+    SessionId session = SessionId::kNone;
+    Zxid zxid{};
+    static void fields(auto& self, auto&& visit) { visit(self.session, self.zxid); }
+};
 
 struct Alive {
     std::int64_t clock_ms = 0;  // the sender's
@@ -25,6 +34,8 @@ struct Alive {
     std::int32_t lag_ms = 0;               // a learner's recent lag
     bool partitioned = false;              // the leader does not hear a quorum
     std::optional<std::string> touches{};  // a learner's report, as in the answer to a PING
+    /// A leader's answer to the last reports of a learner that lags. Present in each ALIVE of a leader that has them.
+    std::optional<std::vector<Revocation>> revocations{};
 };
 
 [[nodiscard]] std::string encoded_alive(const Alive& alive);

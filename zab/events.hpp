@@ -178,6 +178,12 @@ struct HeartbeatReceived {
 struct ReportTouches {
     Bytes touches;
 };
+/// Leader: if this learner lags, tell it about these of its sessions, ahead of its backlog.
+struct Revoke {
+    LinkId link{};
+    std::vector<wire::Revocation> revocations;
+};
+
 /// The digest of the tree after `zxid`.
 struct DigestSample {
     Zxid zxid;
@@ -196,7 +202,7 @@ using Input =
                  LogReportsDelayed, CheckpointStep, LogSpaceLow, HoldDeliveries, DiskFull, LogBegins, LogRead,
                  HardStateSaved, LinkOpened, DialFailed, LinkClosed, LinkActive, LinkDrained, Packet, SnapshotOpened,
                  SnapshotStreamed, SnapshotProgress, SnapshotInstalled, ElectionMessage, ElectionLink, ReportReceived,
-                 LocalDigests, HeartbeatReceived, ReportTouches>;
+                 LocalDigests, HeartbeatReceived, ReportTouches, Revoke>;
 
 // --- outputs ---------------------------------------------------------------------------------------------------------
 
@@ -308,6 +314,11 @@ struct Confirmed {
     Zxid committed{};  // when the Confirm came. No client had seen a later transaction when the sync began
 };
 
+/// Learner: what our leader's core has passed to Revoke.
+struct Revoked {
+    std::vector<wire::Revocation> revocations;
+};
+
 enum class Role : std::uint8_t { kLooking, kLeading, kFollowing, kObserving };
 /// `serving`: clients may be served in this role from here on. All that was committed before has been delivered.
 struct RoleChanged {
@@ -345,7 +356,7 @@ struct Alarm {
 using Output =
     std::variant<AppendToLog, TruncateLog, ReadLog, SaveHardState, Deliver, DialLeader, SendPacket, AwaitDrained,
                  CloseLink, SendNotification, SendReport, SendHeartbeat, DistrustData, OpenSnapshot, StreamSnapshot,
-                 ReceiveSnapshot, InstallSnapshot, DropSnapshot, AnswerPing, PacketForCore, Confirmed, RoleChanged,
-                 LearnerChanged, MembersChanged, Unserved, Note, Alarm>;
+                 ReceiveSnapshot, InstallSnapshot, DropSnapshot, AnswerPing, PacketForCore, Confirmed, Revoked,
+                 RoleChanged, LearnerChanged, MembersChanged, Unserved, Note, Alarm>;
 
 }  // namespace zabd::zab

@@ -65,6 +65,8 @@ struct Options {
 
     /// How long an elected server and its voters wait for a sign of each other. 0: for init_limit.
     [[nodiscard]] Millis election_timeout() const { return silence * 3 / 2; }
+    /// The lag up to which a learner with a slow link keeps its clients' connections, and its leader's log.
+    [[nodiscard]] Millis backlog_max() const { return 6 * tick * sync_limit; }
     /// Between two PINGs. The peer's limits may count in shorter ticks than ours.
     [[nodiscard]] Millis ping_interval() const { return std::min(tick / 2, Millis(1000)); }
     /// The members may change. The first ones are those of `config_text`.

@@ -98,6 +98,9 @@ struct QuorumPeer::Impl {
     }
     void on(const HeartbeatReceived& received, Outputs& out);
     void on(const ReportTouches& report, Outputs& out) { learner->on(now, report, out); }
+    void on(const Revoke& revoke, Outputs&) {
+        if (leader) leader->on(revoke);
+    }
     void on(const LocalDigests& own, Outputs& out) {
         consistency_check.on(now, own, serving, out);
         failure_detector.probe_silent_voters(serving && !partitioned(), out);

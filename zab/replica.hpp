@@ -96,7 +96,7 @@ public:
     /// See DiskState::stalled().
     [[nodiscard]] Millis stalled() const { return disk_.stalled(uptime_, log_busy()); }
     [[nodiscard]] const Lag& lag() const { return lag_; }
-    /// We lag too much to begin serving. Twice as much ends a role.
+    /// We lag too much to begin serving.
     [[nodiscard]] bool lags_far() const { return lag_.current() > ticks(options_.sync_limit) / 2; }
     /// Call it at every tick. See Lag::Progress.
     void measure_lag(Zxid committed, Zxid finished) { lag_.measure(uptime_, {committed, finished, stalled()}); }

@@ -257,6 +257,8 @@ void TxnApplier::on(const CreateNode& create, OperationResult& result) {
 void TxnApplier::remove(std::string_view path) {
     const Node* node = tree_.find(path);
     ZABD_ASSERT(node);
+    const auto owner = static_cast<SessionId>(node->owner());
+    if (kind_of(node->owner()) == Kind::kEphemeral && owner != header_.session) changes_.dispossessed.push_back(owner);
     remove(*node, path);
 }
 
@@ -402,6 +404,7 @@ void Changes::clear() {
     triggers.clear();
     results.clear();
     paths.clear();
+    dispossessed.clear();
 }
 
 bool decodes(const wire::TxnHeader& header, std::string_view body) {

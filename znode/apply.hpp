@@ -51,6 +51,7 @@ struct Changes {
     std::vector<Trigger> triggers;
     std::vector<OperationResult> results;  // exactly one, except for a multi
     std::vector<std::string> paths;        // of triggers whose paths are not in the transaction
+    std::vector<SessionId> dispossessed;   // owners of ephemerals that another session has deleted
 
     void clear();
 };

@@ -6,6 +6,8 @@
 //             of the client's timeout. No leader expires an active client's session within its timeout from then
 //             (session/tracker.hpp). A client trusts an answer for two thirds of the timeout, so it never trusts an
 //             expired session. A lease lasts at least a second, so timeouts below 4 s have no such guarantee.
+//           - A member that serves, but lags by more than syncLimit, is backlogged. It answers only pings, and accepts no
+//             connection. Beyond zab::Options::backlog_max() it closes the connections that it has.
 // Time      A client waits until half of its timeout is over, which leaves it the other half to find another member. A
 //           client that is still connecting loses nothing by leaving, and a client of a lagging member gains. Both wait
 //           only for Options::hold_max, except that an election among ZooKeeper servers may take seconds.
@@ -35,6 +37,14 @@ public:
     [[nodiscard]] session::ReadOnlyMode& read_only() { return read_only_; }
     [[nodiscard]] const session::ReadOnlyMode& read_only() const { return read_only_; }
 
+    /// With each batch of inputs.
+    void time_passed() {
+        const auto& options = core_.options.zab;
+        backlogged_ =
+            role_.serving() && !role_.leads() && core_.zab().lag().current() > options.tick * options.sync_limit;
+    }
+    [[nodiscard]] bool backlogged() const { return backlogged_; }
+
     /// Keeps the client's session alive. False: the session has ended.
     bool touch(const Client& client) {
         if (read_only_.active() && read_only_.is_reader(client.session)) {
@@ -52,7 +62,8 @@ public:
     }
     /// The client's requests can be answered now.
     [[nodiscard]] bool answers(const Client& client) const {
-        return has_lease_for(client) && core_.pipeline.is_consistent();
+        return has_lease_for(client) && core_.pipeline.is_consistent() &&
+               (!backlogged_ || client.phase == Client::Phase::kNew);
     }
     /// The client has to be disconnected, so that it can look for another member.
     [[nodiscard]] bool wait_expired(const Client& client) const {
@@ -60,6 +71,7 @@ public:
         const auto& options = core_.options;
         const auto timeout = client.timeout;
         const bool connected = client.phase == Client::Phase::kOpen || client.phase == Client::Phase::kResuming;
+        if (connected && backlog_is_too_long()) return true;
         const bool cannot_connect = !connected && core_.zab().partitioned();
         if (role_.serving() && lease_covers(timeout) && !cannot_connect) return false;
         const auto confirmed = core_.zab().confirmed_at();
@@ -73,7 +85,9 @@ public:
                core_.now.monotonic >= confirmed + std::max(timeout / 2, lease_length(timeout));
     }
     /// False: no client's wait has expired, whatever its timeout.
-    [[nodiscard]] bool in_doubt() const { return !read_only_.active() && !(role_.serving() && lease_covers_all()); }
+    [[nodiscard]] bool in_doubt() const {
+        return !read_only_.active() && (!role_.serving() || !lease_covers_all() || backlog_is_too_long());
+    }
 
     void wait(const Client& client) {
         ZABD_ASSERT(client.phase != Client::Phase::kClosing);
@@ -87,7 +101,7 @@ public:
             return std::exchange(woken_for_, core_.zab().confirmed_at()) != core_.zab().confirmed_at();
         };
         const bool wakes =
-            !waiting_.empty() && core_.pipeline.is_consistent() &&
+            !waiting_.empty() && !backlogged_ && core_.pipeline.is_consistent() &&
             (read_only_.active() || (role_.accepts_writes() && (lease_covers_all() || confirmed_anew())));
         if (!wakes) return {};
         return std::exchange(waiting_, {});
@@ -100,10 +114,14 @@ private:
         return core_.now.monotonic - core_.zab().confirmed_at() <= lease_length(timeout);
     }
     [[nodiscard]] bool lease_covers_all() const { return lease_covers(Millis(0)); }
+    [[nodiscard]] bool backlog_is_too_long() const {
+        return backlogged_ && core_.zab().lag().current() > core_.options.zab.backlog_max();
+    }
 
     CoreContext core_;
     const MemberRole& role_;
     session::ReadOnlyMode read_only_;
+    bool backlogged_ = false;
     std::set<ConnectionId> waiting_;
     Instant woken_for_{};  // zab::QuorumPeer::confirmed_at(), when that last woke the clients
 };

@@ -297,6 +297,7 @@ void Clients::state_replaced(Outputs& out) {
 void Clients::time_passed(Outputs& out) {
     sharing_.begin_batch();
     loads_.time_passed();
+    availability_.time_passed();
     handshakes_.time_passed(out);
     tenants_.reload_rules(out);
     while (const auto connection = tenants_.next_woken()) scheduler_.wake(*connection);

@@ -111,6 +111,7 @@ public:
     [[nodiscard]] std::size_t write_bytes() const;
     [[nodiscard]] const Loads& loads() const { return loads_; }
     [[nodiscard]] const session::ReadOnlyMode& read_only() const { return availability_.read_only(); }
+    [[nodiscard]] bool backlogged() const { return availability_.backlogged(); }
     void check_invariants() const;
 
 private:

@@ -85,6 +85,7 @@ void Handshakes::handle(Client& client, std::string_view frame, Outputs& out) {
     }
     const auto request = wire::decode_connect_request(frame);
     if (!request) return replies_.close(client, out);
+    if (availability_.backlogged()) return turn_away(client, *request, out);
     const auto& state = core_.zab().hard_state();
     if (ahead(request->last_zxid_seen, core_.zxid_applied(), state) ||
         (was_skipped(request->last_zxid_seen, state.timelines) && core_.sessions.table().is_open(request->session))) {
@@ -103,6 +104,17 @@ void Handshakes::handle(Client& client, std::string_view frame, Outputs& out) {
     } else {
         reattach(client, *request, out);
     }
+}
+
+/// The leader's answer would come after the backlog. The client may know no other member, so each of its attempts keeps
+/// its session alive.
+void Handshakes::turn_away(Client& client, const wire::ConnectRequest& request, Outputs& out) {
+    auto& sessions = core_.sessions;
+    const auto session = request.session;
+    const bool is_ours = sessions.own().contains(session) && sessions.table().is_open(session);
+    if (is_ours && passwords_.matches(session, request.password.value_or("")))
+        sessions.touch(session, sessions.table().all().at(session));
+    replies_.close(client, out);
 }
 
 void Handshakes::open_session(Client& client, Outputs& out) {

@@ -94,6 +94,12 @@ void Forwarding::handle_refusal(std::string_view txn, Outputs& out) {
     clients_.write_refused(header.session, header.xid, refusal.error, out);
 }
 
+void Forwarding::on(const zab::Revoked& revoked, Outputs& out) {
+    if (!core_.zab().lagging()) return;  // the transactions themselves come soon
+    for (const auto& [session, zxid] : revoked.revocations)
+        if (zxid > core_.zxid_applied()) clients_.session_moved(session, out);
+}
+
 void Forwarding::handle_answer(const wire::QuorumPacket& packet, Outputs& out) {
     if (!role_.serving()) return;
     ZABD_ASSERT(!role_.leads());

@@ -52,6 +52,8 @@ public:
     /// A packet from the leader.
     void handle_answer(const wire::QuorumPacket& packet, Outputs& out);
 
+    /// See revocations.hpp.
+    void on(const zab::Revoked& revoked, Outputs& out);
     /// Call these for every transaction, in any role.
     void applying(std::size_t bytes) { latency_.committed(WriteWindow::cost_of(bytes)); }
     void applied(const wire::TxnHeader& header);

@@ -89,12 +89,15 @@ void LeaderRequests::on(const zab::LearnerChanged& changed) {
 
 void LeaderRequests::applied(const wire::TxnHeader& header) {
     queues_.applied(header.zxid);
-    if (header.type == OpCode::kCloseSession && role_.serving() && role_.leads() && core_.zab().hard_state().mixed())
+    if (!role_.serving() || !role_.leads()) return;
+    revocations_.applied(header, core_.pipeline.changes().dispossessed);
+    if (header.type == OpCode::kCloseSession && core_.zab().hard_state().mixed())
         local_sessions_.note_end(header.session, core_.now.monotonic);
 }
 
 void LeaderRequests::stop_serving() {
     local_sessions_.clear();
+    revocations_.clear();
     reconfigs_.stop_serving();
 }
 
@@ -108,8 +111,7 @@ void LeaderRequests::forget_learners() {
 
 void LeaderRequests::on(zab::PacketForCore&& from, Outputs& out) {
     ZABD_ASSERT(from.link != LinkId::kNone);
-    if (from.packet.type == PacketType::kPing)
-        return core_.sessions.note_report(from.link, wire::decode_touches(from.packet.data.view()));
+    if (from.packet.type == PacketType::kPing) return handle_report(from, out);
     if (from.packet.type == PacketType::kLineChecked)
         return on(LineChecked{from.link, from.packet.zxid.value, from.packet.data.view()});
     if (!learners_.contains(from.link)) return;
@@ -123,6 +125,14 @@ void LeaderRequests::on(zab::PacketForCore&& from, Outputs& out) {
             core_.sessions.extend(revalidation->touch.session, Millis(revalidation->touch.timeout_ms));
     }
     queues_.push(std::move(from));
+}
+
+void LeaderRequests::handle_report(const zab::PacketForCore& from, Outputs& out) {
+    const auto report = wire::decode_touches(from.packet.data.view());
+    core_.sessions.note_report(from.link, report);
+    if (!role_.serving() || learners_.is_zookeeper(from.link)) return;
+    if (auto revocations = revocations_.of(report, core_.sessions, core_.zxid_applied()); !revocations.empty())
+        core_.pipeline.step_zab(zab::Revoke{from.link, std::move(revocations)}, out);
 }
 
 void LeaderRequests::handle_deferred(Outputs& out) {

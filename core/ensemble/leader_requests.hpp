@@ -19,6 +19,7 @@
 #include "core/ensemble/peers.hpp"
 #include "core/ensemble/reconfig.hpp"
 #include "core/ensemble/revalidations.hpp"
+#include "core/ensemble/revocations.hpp"
 #include "core/ensemble/syncs.hpp"
 #include "core/outputs.hpp"
 #include "core/proposer.hpp"
@@ -79,6 +80,7 @@ private:
     void submit(LinkId origin, const Requester& requester, wire::OpCode op, std::string_view body, Outputs& out);
     /// The last proposal counts for this member's window.
     void charge(LinkId link);
+    void handle_report(const zab::PacketForCore& from, Outputs& out);
     void handle_request(const zab::PacketForCore& from, Outputs& out);
     void handle_revalidation(const zab::PacketForCore& from, Outputs& out);
     [[nodiscard]] bool grant(const wire::Revalidation& revalidation, ServerId member, Outputs& out);
@@ -99,6 +101,7 @@ private:
     session::LocalSessions local_sessions_;
     Reconfigs reconfigs_;
     MemberQueues queues_;
+    Revocations revocations_;
 };
 
 }  // namespace zabd::core

@@ -51,6 +51,7 @@ public:
     // --- for the core ---
     /// A learner's request, or the leader's answer.
     void on(zab::PacketForCore&& from, Outputs& out);
+    void on(const zab::Revoked& revoked, Outputs& out) { forwarding_.on(revoked, out); }
     void on(const Backpressure& pressure);
     void update_windows();
     [[nodiscard]] bool has_syncs_to_confirm() const { return syncs_.needs_confirmation() && role_.available(); }

@@ -28,6 +28,7 @@ public:
     void execute(zab::AnswerPing& ping, Outputs& out);
     void execute(zab::PacketForCore& from, Outputs& out);
     void execute(zab::Confirmed& confirmed, Outputs&) { router_.leader().on(confirmed); }
+    void execute(zab::Revoked& revoked, Outputs& out) { router_.on(revoked, out); }
     void execute(zab::LearnerChanged& changed, Outputs& out);
     void execute(zab::CloseLink& close, Outputs& out) { peers_.close(close.link, std::move(close.reason), out); }
 

@@ -126,6 +126,7 @@ HealthRecord Inspector::health(bool admits_anonymous) const {
                         .leader = current.leader,
                         .lag = current.lag,
                         .refusal = write_refusal(current, pipeline, core_.router_, core_.progress_.stalled())};
+    if (core_.clients_.backlogged()) record.refusal = {wire::RefusalKind::kNotServing, unserved_text(current, zab)};
     if (!zab.hard_state().mixed()) record.history = zab::lineage_of(zab.hard_state(), zab.zxid_proposed()).id;
     if (!pipeline.standalone()) add_members(record, zab);
 

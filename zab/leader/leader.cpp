@@ -110,6 +110,12 @@ void Leader::on(Instant now, const HeartbeatReceived& received, Outputs& out) {
     process_heartbeats(now, learner, out);
 }
 
+void Leader::on(const Revoke& revoke) {
+    auto* learner = learners_.find(revoke.link);
+    if (learner && learner->liveness().knows_its_lag() && learner->lag().recent() > Lag::kSlow)
+        learner->liveness().revoke(revoke.revocations);
+}
+
 void Leader::process_heartbeats(Instant now, LearnerHandler& learner, Outputs& out) {
     learner.process_heartbeats(now, out);
     learners_.count_confirmations(now);

@@ -257,7 +257,10 @@ std::string LearnerHandler::why_lost(Instant now) const {
     const auto limit = replica_.ticks(phase_ >= Phase::kAcked ? options.sync_limit : options.init_limit);
     const auto for_too_long = [&] { return " for more than " + std::to_string(limit.count()) + " ms"; };
     if (liveness_.silent_for(now) > limit) return "has been silent" + for_too_long();
-    if (lag_.current() > limit) return "has not acknowledged the records after " + hex(finished_) + for_too_long();
+    // A learner that knows its lag protects its clients by itself, so it only has to make progress.
+    const auto stalled = up_to_date() && !feed_.observes() ? replica_.uptime() - finished_at_ : Millis(0);
+    if ((liveness_.knows_its_lag() ? stalled : lag_.current()) > limit)
+        return "has not acknowledged the records after " + hex(finished_) + for_too_long();
     return "";
 }
 

@@ -50,6 +50,7 @@ void LearnerLiveness::send_alive(Instant now, const QuorumContact& quorum, std::
     auto alive = echo_.next(now, quorum.confirmed_at);
     alive.committed = replica_.committed();
     alive.partitioned = quorum.partitioned;
+    alive.revocations = std::exchange(revocations_, {});
     heartbeats_.send(std::move(alive), copy_to, out);
 }
 

@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 namespace zabd::zab {
 
@@ -47,6 +48,10 @@ public:
     void count_ping() { ++pings_sent_; }
     void count_answer();
 
+    /// They go with the next ALIVE.
+    void revoke(const std::vector<wire::Revocation>& more) {
+        revocations_.insert(revocations_.end(), more.begin(), more.end());
+    }
     /// See Heartbeats::send().
     void send_alive(Instant now, const QuorumContact& quorum, std::optional<ServerId> copy_to, Outputs& out);
     [[nodiscard]] Millis silent_for(Instant now) const { return now - heard_; }
@@ -56,6 +61,8 @@ public:
     /// The number of the last ping.
     [[nodiscard]] std::uint64_t pings_sent() const { return pings_sent_; }
     [[nodiscard]] bool has_answered(std::uint64_t ping) const { return pings_answered_ >= ping; }
+    /// Our ALIVEs tell the learner what is committed, so it knows its own lag.
+    [[nodiscard]] bool knows_its_lag() const { return heartbeats_.peer_is_current(); }
     /// According to the learner's last ALIVE.
     [[nodiscard]] bool disk_full() const { return disk_full_; }
 
@@ -67,6 +74,7 @@ private:
     bool echoes_ = false;       // it also understands the clocks in ALIVE
     bool disk_full_ = false;
     ClockEcho echo_;
+    std::vector<wire::Revocation> revocations_;
     Instant heard_{};         // its last packet, or other progress
     Instant heard_uptime_{};  // its last packet, in Replica::uptime()
     std::uint64_t pings_sent_ = 0;

@@ -253,6 +253,7 @@ Zxid Learners::log_needed() const {
     auto needed = kZxidUnknown;
     for (const auto& [link, learner] : by_link_) {
         if (learner.phase() == LearnerPhase::kOpening) return Zxid{};
+        if (learner.lag().current() > replica_.options().backlog_max()) continue;  // it must not fill our disk
         if (learner.phase() > LearnerPhase::kOpening) needed = std::min(needed, learner.feed().cursor());
     }
     return needed;

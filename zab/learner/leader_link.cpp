@@ -47,6 +47,8 @@ void LeaderLink::process_heartbeats(Instant now, Outputs& out) {
     while (auto alive = heartbeats_->next()) {
         last_alive_ = std::move(*alive);
         echo_.on(now, last_alive_);
+        if (const auto& revocations = last_alive_.revocations; revocations && !revocations->empty())
+            out.emplace_back(Revoked{*revocations});
     }
     send_alive(now, out);
 }

@@ -129,11 +129,22 @@ void Learner::tick(Instant now, bool serving, Outputs& out) {
     const auto limit = replica_.ticks(syncing ? options.init_limit : options.sync_limit);
     link_.send_alive(now, out);
     if (!receiver_.up_to_date()) check_link();
-    if (replica_.lag().current() > replica_.ticks(serving ? options.sync_limit : options.init_limit))
-        link_.fail(replica_.lag_text());
+    check_lag(replica_.ticks(serving ? options.sync_limit : options.init_limit));
     if (link_.silent_for(now) > limit)
         link_.fail("the leader " + server_name(leader()) + " has been silent for more than " +
                    std::to_string(limit.count()) + (syncing ? " ms (initLimit)" : " ms (syncLimit)"));
+}
+
+/// A new link would be as slow, and meanwhile nobody would report our clients' sessions. But if this machine is slow,
+/// its clients are better off at another one. Without revocations, they could miss the loss of a lock for too long.
+void Learner::check_lag(Millis limit) {
+    const auto now = replica_.uptime();
+    local_lag_.measure(now,
+                       {replica_.committed(), std::min(replica_.durable(), replica_.delivered()), replica_.stalled()});
+    if (std::exchange(received_, replica_.history().last()) != replica_.history().last()) received_at_ = now;
+    if (replica_.lag().current() <= limit) return;
+    const bool only_link_is_slow = local_lag_.current() <= Lag::kSlow && now - received_at_ <= limit;
+    if (!only_link_is_slow || !link_.last_alive().revocations) link_.fail(replica_.lag_text());
 }
 
 /// A zabd leader sends ALIVE as soon as it has our FOLLOWERINFO, but not during a snapshot. The timeout grows with the

@@ -5,8 +5,8 @@
 //   receives the leader's history.
 // - misses_leader() says when a zabd leader has stopped sending ALIVE, or misses its quorum. FailureDetector decides
 //   whether we leave it before sync_limit.
-// - We leave if we lag by sync_limit ticks, or by init_limit before we serve. We begin to serve only with less than
-//   half of sync_limit.
+// - We leave if we lag by sync_limit ticks, or by init_limit before we serve, unless only the link is slow. We begin to
+//   serve only with less than half of sync_limit.
 //
 // Time      Until we ACK NEWLEADER, the leader may be silent for init_limit ticks since the last progress; afterwards
 //           for sync_limit ticks.
@@ -16,6 +16,7 @@
 #include "base/time.hpp"
 #include "wire/quorum.hpp"
 #include "zab/events.hpp"
+#include "zab/lag.hpp"
 #include "zab/learner/leader_link.hpp"
 #include "zab/learner/promise.hpp"
 #include "zab/learner/replication_receiver.hpp"
@@ -74,11 +75,15 @@ public:
 private:
     void handle(Instant now, const wire::QuorumPacket& packet, Outputs& out);
     void check_link();
+    void check_lag(Millis limit);
 
     Replica& replica_;
     LeaderLink link_;
     Promise promise_;
     ReplicationReceiver receiver_;
+    Lag local_lag_;          // behind the commits that we have received
+    Zxid received_;          // our last record at the last tick
+    Instant received_at_{};  // when that changed, in Replica::uptime()
 };
 
 }  // namespace zabd::zab
