@@ -147,6 +147,7 @@ TEST_CASE("each planted bug of an ensemble is found", "[planted-ensemble]") {
         {Bug::kRequestDropped, 20, {"I-FIFO", "I-LIVE"}, "Z-43", 3},
         {Bug::kRequestsSwapped, 10, {"I-FIFO", "I-LIVE"}, "Z-43", 3},
         {Bug::kSyncAnsweredAtOnce, 120, {"I-LIN"}, "Z-34", 3},
+        {Bug::kSyncSharesAnswer, 200, {"I-LIN", "I-READ"}, "Z-35", 3},
         {Bug::kSyncBeforeCommits, 80, {"I-LIN"}, "Z-35", 3},
         {Bug::kTouchesDropped, 10, {"I-SESS"}, "Z-64", 3},
         {Bug::kExpiredByFollower, 10, {"I-SESS"}, "Z-64", 3},

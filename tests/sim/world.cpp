@@ -90,6 +90,14 @@ void crowd(Random& random, ServerOptions& options) {
     options.backlog_bytes_max = 8000;
 }
 
+/// Unequal round trips let a commit overtake a confirmation, and the reverse. They are short enough for all timeouts.
+void spread_out(Mesh& mesh, const std::vector<std::unique_ptr<Server>>& servers, Random& random) {
+    for (const auto& one : servers)
+        for (const auto& other : servers)
+            if (one->id() < other->id())
+                mesh.set_round_trip(one->id(), other->id(), milliseconds(drawn(random, {0, 2, 10, 30})));
+}
+
 /// 1: no ensemble.
 std::size_t drawn_voters(Random& random, const WorldOptions& options) {
     if (options.changes) return random.between(3, 5);
@@ -119,6 +127,7 @@ World::World(const WorldOptions& options)
     if (options.crowded) mesh_.set_buffers({.relieved_bytes = 2 << 10});
     auto& random = stage_.random;
     make_servers(options.voters != 0 ? options.voters : drawn_voters(random, options));
+    if (options.seed % 5 == 4) spread_out(mesh_, servers_, random);
     if (options.origin) options.origin->plant(servers_, history_, random);
     course_ = ensemble() ? seconds(drawn(random, {10, 30, 120})) : seconds(drawn(random, {20, 120, 1200}));
     if (options.reconfigures) course_ = std::min<Duration>(course_, seconds(30));  // more seeds instead
@@ -143,6 +152,7 @@ World::World(const WorldOptions& options)
 void World::make_servers(std::size_t voters) {
     auto& random = stage_.random;
     auto options = drawn_server(random);
+    options.core.linearizable_reads = options_.seed % 7 == 6;
     if (options_.crowded) crowd(random, options);
     if (options_.changes) options.store.checkpoint.age = Millis(3000);
     if (stage_.starts.per_mille(250)) options.old_starts_per_mille = stage_.starts.between(50, 500);

@@ -20,9 +20,11 @@ private:
     struct Asked {
         Xid xid = 0;
         Zxid answered{};  // the highest zxid in a reply to a write, of any client, when this was sent
+        Zxid seen{};      // the same for reads too
     };
     std::map<ClientId, std::deque<Asked>> asked_;
     Zxid answered_;
+    Zxid seen_;
 };
 
 }  // namespace zabd::sim

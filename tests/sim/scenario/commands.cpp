@@ -12,7 +12,7 @@
 namespace zabd::sim::scenario {
 
 const std::string_view kGrammar =
-    R"(  ensemble N [observers N] [tick TIME] [hold TIME] [short log] [counter max N] [applies late] [linearizable]
+    R"(  ensemble N [observers N] [tick TIME] [hold TIME] [short|large log] [counter max N] [applies late] [linearizable]
              [java N [java N...] [before 3.8.5] [window N] [node TIME]] [up]
   start|crash N... or all; power cut N... or all; wipe N; take image N; put image back N
   cut A B; cut A->B; isolate A; break A B; heal
@@ -105,6 +105,9 @@ void ensemble(Scene& scene, Words& words) {
             setup.applies_late = true;
         } else if (words.take("linearizable")) {
             setup.linearizable_reads = true;
+        } else if (words.take("large")) {
+            words.expect("log");
+            setup.large_log = true;
         } else if (words.take("hold")) {
             setup.hold_max = std::chrono::duration_cast<Millis>(words.time());
         } else if (words.take("counter")) {

@@ -56,6 +56,7 @@ void Scene::set_up(const Setup& setup) {
     core.zab.config_text += "version=0";
     options.store.member = true;
     if (setup.applies_late) core.zab.window_bytes_max = 0;
+    if (setup.large_log) options.store.segment_bytes = 8 << 20;
     if (setup.short_log) {
         options.store.checkpoint.transactions = 1;
         core.zab.window_bytes_max = 500;

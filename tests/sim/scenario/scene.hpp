@@ -33,6 +33,7 @@ public:
         std::optional<Millis> hold_max;  // zabd.holdMs
         bool applies_late = false;       // learners wait for their disks, as when those lack much
         bool short_log = false;          // it lets go of what the checkpoint has, as soon as it can
+        bool large_log = false;          // its segments hold megabytes of writes in flight
         bool linearizable_reads = false;
         Counter counter_max = zab::kCounterMax;
         std::set<ServerId> javas;    // voters that are not zabd
