@@ -19,12 +19,22 @@ Dialer::Dialer(const asio::any_io_executor& executor, const Options& options, co
                ConnectionReport& report)
     : options_(options), protocol_(protocol), report_(report), channel_(executor), timer_(executor) {}
 
+asio::awaitable<std::optional<NearHost>> Dialer::race(std::vector<Host> hosts) {
+    ZABD_ASSERT(!up_);
+    const auto running = std::make_shared<ConnectRace>(timer_.get_executor(), hosts, options_);
+    race_ = running;
+    co_return co_await running->run(channel_);
+}
+
 asio::awaitable<std::optional<Login>> Dialer::dial(Host host, std::size_t round, std::shared_ptr<void> owner) {
     ZABD_ASSERT(!up_);
     auto login = co_await prepare_login(host);
-    if (!login) co_return std::nullopt;
-    const bool connected = co_await connect(host, round, owner);
-    if (!connected || protocol_.terminated()) co_return std::nullopt;
+    bool connected = false;
+    if (login) connected = co_await connect(host, round, owner);
+    if (!connected || protocol_.terminated()) {
+        hang_up();
+        co_return std::nullopt;
+    }
     up_ = true;
     report_.connected(host);
     co_return login;
@@ -39,6 +49,7 @@ void Dialer::hang_up() {
     up_ = false;
     channel_.close();
     timer_.cancel();
+    if (const auto running = race_.lock()) running->stop();
 }
 
 asio::awaitable<std::optional<Login>> Dialer::prepare_login(const Host& host) {
@@ -60,6 +71,19 @@ asio::awaitable<bool> Dialer::connect(const Host& host, std::size_t round, const
         if (refused) report_failure(host, refused.message());
         co_return !refused;
     }
+    if (channel_.socket().is_open()) {
+        start_timeout(owner);
+    } else {
+        const bool connected = co_await connect_tcp(host, round, owner);
+        if (!connected) co_return false;
+    }
+    if (!options_.tls) co_return true;
+    const auto encrypted = co_await channel_.encrypt(*options_.tls, host.name);
+    if (!encrypted) report_failure(host, "TLS: " + encrypted.error().where);
+    co_return encrypted.has_value();
+}
+
+asio::awaitable<bool> Dialer::connect_tcp(const Host& host, std::size_t round, const std::shared_ptr<void>& owner) {
     auto lookup = resolve(host, [this] { return protocol_.terminated(); }, options_.connect_timeout);
     auto found = co_await std::move(lookup);
     // If another source follows DNS in nsswitch.conf, an outage looks like a removed name. So once all servers have
@@ -77,14 +101,6 @@ asio::awaitable<bool> Dialer::connect(const Host& host, std::size_t round, const
     if (error) {
         report_failure(host, error == asio::error::operation_aborted ? "timed out" : error.message());
         co_return false;
-    }
-    if (options_.tls) {
-        const auto encrypted = co_await channel_.encrypt(*options_.tls, host.name);
-        if (!encrypted) {
-            channel_.close();
-            report_failure(host, "TLS: " + encrypted.error().where);
-            co_return false;
-        }
     }
     co_return true;
 }

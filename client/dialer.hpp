@@ -6,6 +6,7 @@
 // Threads   the client's strand only. One coroutine at a time may use dial() and pause(), which share a timer.
 #pragma once
 
+#include "client/connect_race.hpp"
 #include "client/connection_report.hpp"
 #include "client/hosts.hpp"
 #include "client/options.hpp"
@@ -21,6 +22,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace zabd::client {
 
@@ -30,6 +32,8 @@ public:
     Dialer(const boost::asio::any_io_executor& executor, const Options& options, const Protocol& protocol,
            ConnectionReport& report);
 
+    /// Opens TCP to one of the nearest of `hosts`. The next dial() must be for that server, and continues from there.
+    boost::asio::awaitable<std::optional<NearHost>> race(std::vector<Host> hosts);
     /// Returns the login to send if the channel is up now; nullopt if the attempt has failed. If the server has several
     /// addresses, `round` selects the first. `owner` keeps this object alive while a timer waits.
     boost::asio::awaitable<std::optional<Login>> dial(Host host, std::size_t round, std::shared_ptr<void> owner);
@@ -43,13 +47,15 @@ public:
 private:
     boost::asio::awaitable<std::optional<Login>> prepare_login(const Host& host);
     boost::asio::awaitable<bool> connect(const Host& host, std::size_t round, const std::shared_ptr<void>& owner);
+    boost::asio::awaitable<bool> connect_tcp(const Host& host, std::size_t round, const std::shared_ptr<void>& owner);
     void start_timeout(const std::shared_ptr<void>& owner);
     void report_failure(const Host& host, const std::string& why);
 
     const Options& options_;
     const Protocol& protocol_;
     ConnectionReport& report_;
-    Channel channel_;
+    Channel channel_;  // between attempts it is open only after a race
+    std::weak_ptr<ConnectRace> race_;
     boost::asio::steady_timer timer_;
     bool up_ = false;
 };

@@ -32,6 +32,7 @@ constexpr std::size_t kReadsPerTurn = 16;
 constexpr Millis kCloseTimeout{1'000};
 constexpr Millis kProbeTimeout{1'000};
 constexpr Millis kProbePauseMax{60'000};
+constexpr Millis kNearPatience{200};  // on top of the round trips
 
 Instant now() { return instant_of(std::chrono::steady_clock::now()); }
 
@@ -65,6 +66,7 @@ Engine::Engine(Executor executor, std::string_view connection_string, const Opti
       quorum_timer_(executor_),
       close_timer_(executor_),
       move_timer_(executor_),
+      near_timer_(executor_),
       input_(kInputBytes) {
     if (target_.tls && !options_.tls) options_.tls.emplace();
     if (const auto problem = find_config_error(connection_string, options_, dialer_.channel())) {
@@ -248,13 +250,22 @@ void Engine::drop_waiting() {
 asio::awaitable<void> Engine::keep_connected() {
     owner_.claim();  // not earlier: a daemon may make its client before it forks
     while (!config_error_ && !protocol_.terminated()) {
+        ++attempt_;
         if (rotation_.round_has_failed()) {
             const auto duration = rotation_.backoff(now(), protocol_.session_timeout());
             co_await dialer_.pause(duration);
             if (protocol_.terminated()) break;
             rotation_.restore_given();
         }
+        const auto near = co_await choose_near();
+        if (protocol_.terminated()) break;
         const auto host = rotation_.next(now());
+        if (near && rotation_.round() == 0) {
+            auto check = [self = shared_from_this(), near = *near, attempt = attempt_] {
+                return self->leave_unless_serving(near, attempt);
+            };
+            asio::co_spawn(executor_, std::move(check), asio::detached);
+        }
         auto attempt = dialer_.dial(host, rotation_.round(), shared_from_this());
         auto login = co_await std::move(attempt);
         close_if_inherited();
@@ -277,6 +288,29 @@ asio::awaitable<void> Engine::keep_connected() {
     // Calls may still wait for events of a Watch. drop_waiting() releases them when this coroutine is destroyed.
     while (protocol_.state() != State::kClosed) co_await dialer_.pause(kProbePauseMax);
     ended_ = true;
+}
+
+asio::awaitable<std::optional<NearHost>> Engine::choose_near() {
+    auto candidates = rotation_.candidates();
+    if (candidates.empty()) co_return std::nullopt;
+    auto near = co_await dialer_.race(std::move(candidates));
+    near ? rotation_.race_won(near->host) : rotation_.race_failed();
+    co_return near;
+}
+
+/// A near server wins every race, even if it hangs or has no quorum. A short timeout for the connect request would also
+/// hit a server whose leader is far away, so ask it. Only the first round does that, because all servers may be slow.
+asio::awaitable<void> Engine::leave_unless_serving(NearHost near, std::uint64_t attempt) {
+    const auto waits = [&] { return attempt == attempt_ && !protocol_.established() && !protocol_.terminated(); };
+    const auto patience = kNearPatience + 4 * near.round_trip;
+    if (!waits()) co_return;
+    near_timer_.expires_after(patience);
+    const auto [cancelled] = co_await near_timer_.async_wait(kAsValue);
+    if (cancelled || !waits()) co_return;
+    auto question = send_four_letter_word(near.host, "srvr", patience, options_.tls);
+    const auto answer = co_await std::move(question);
+    if (answer.answered() || !waits()) co_return;
+    dialer_.up() ? lose_connection("it hangs, or is not serving requests") : disconnect();
 }
 
 /// Starting afresh does no harm if the server merely lags: the new session comes after all that its ensemble has committed.
@@ -310,6 +344,7 @@ void Engine::disconnect() {
     quorum_timer_.cancel();
     close_timer_.cancel();
     move_timer_.cancel();
+    near_timer_.cancel();
     move_ = Move::kNone;
     finish_waiters();
     set_timer();

@@ -105,6 +105,8 @@ private:
     void run_tasks();
 
     boost::asio::awaitable<void> keep_connected();
+    boost::asio::awaitable<std::optional<NearHost>> choose_near();
+    boost::asio::awaitable<void> leave_unless_serving(NearHost near, std::uint64_t attempt);
     boost::asio::awaitable<void> look_for_quorum();
     boost::asio::awaitable<void> explain_refusal(Host host);
     void follow_members();
@@ -149,6 +151,8 @@ private:
     boost::asio::steady_timer quorum_timer_;  // for the search for a server with a quorum
     boost::asio::steady_timer close_timer_;   // for the server's reply to the end of the session
     boost::asio::steady_timer move_timer_;
+    boost::asio::steady_timer near_timer_;  // for leave_unless_serving()
+    std::uint64_t attempt_ = 0;             // counts the attempts to connect
     Instant timer_at_ = Instant::max();
     std::atomic<SessionId> resumable_ = SessionId::kNone;
     std::atomic<int> grants_ = 0;

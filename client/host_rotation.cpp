@@ -33,6 +33,29 @@ Host HostRotation::next(Instant now) {
     return current_;
 }
 
+void HostRotation::served() {
+    if (std::exchange(attempts_, 0) == 0) return;
+    last_served_ = current_;
+    races_ = true;
+}
+
+std::vector<Host> HostRotation::candidates() const {
+    if (!options_.prefer_near || options_.open_socket || preferred_ || !races_) return {};
+    std::vector<Host> untried;
+    for (std::size_t i = 0; i < hosts_.size() - attempts_ % hosts_.size(); ++i)
+        untried.push_back(hosts_[(next_ + i) % hosts_.size()]);
+    if (last_served_ && attempts_ < hosts_.size()) std::erase(untried, *last_served_);
+    if (untried.size() < 2) untried.clear();
+    return untried;
+}
+
+void HostRotation::race_won(const Host& host) {
+    std::ranges::rotate(hosts_, hosts_.begin() + static_cast<std::ptrdiff_t>(std::exchange(next_, 0)));
+    const auto winner = std::ranges::find(hosts_, host);
+    ZABD_ASSERT(winner != hosts_.end());
+    std::rotate(hosts_.begin(), winner, std::next(winner));
+}
+
 std::size_t HostRotation::round() const {
     ZABD_ASSERT(attempts_ != 0);
     return (attempts_ - 1) / hosts_.size();
@@ -57,6 +80,7 @@ Millis HostRotation::backoff(Instant now, Millis session_timeout) {
 }
 
 void HostRotation::restore_given() {
+    races_ = true;
     for (const auto& host : configured_)
         if (std::ranges::count(hosts_, host) == 0) hosts_.push_back(host);
 }
@@ -65,13 +89,16 @@ bool HostRotation::set_members(std::string_view config_text) {
     ZABD_ASSERT(!configured_.empty());
     auto members = hosts_in(config_text, configured_, options_.tls.has_value());
     if (members.empty()) return false;
-    // A client that is about to move counts as one of its next server.
-    if (auto target = rebalanced(preferred_.value_or(current_), members_, members, random_))
-        preferred_ = std::move(target);
+    if (!options_.prefer_near) {
+        // A client that is about to move counts as one of its next server.
+        if (auto target = rebalanced(preferred_.value_or(current_), members_, members, random_))
+            preferred_ = std::move(target);
+    }
     hosts_ = members_ = std::move(members);
     if (options_.shuffle_hosts) std::ranges::shuffle(hosts_, random_);
     next_ = 0;
-    return preferred_.has_value();
+    // A move for an even load could take the client far away.
+    return options_.prefer_near ? std::ranges::count(hosts_, current_) == 0 : preferred_.has_value();
 }
 
 Millis HostRotation::random_up_to(Millis limit) {

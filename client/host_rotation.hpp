@@ -6,6 +6,8 @@
 //   quarter of its time without a server, and at most a quarter of the session timeout.
 // - The members in /zookeeper/config replace the servers of the connection string. Those are added again after a failed
 //   round, because all known members may have been replaced while the client was disconnected.
+// - With Options::prefer_near, a race decides which of a round's remaining servers is next. The server that the client
+//   has just lost is left out of the first round's races, because it may accept connections and still not answer.
 #pragma once
 
 #include "base/time.hpp"
@@ -31,9 +33,16 @@ public:
     /// Begins an attempt to connect.
     [[nodiscard]] Host next(Instant now);
     /// The server of the last attempt has served the client, so the next attempt is the first again.
-    void served() { attempts_ = 0; }
+    void served();
     /// The next attempt goes to this server, if it is among hosts().
     void prefer(const Host& host) { preferred_ = host; }
+
+    /// The servers that should race for the next attempt; empty: there is no choice.
+    [[nodiscard]] std::vector<Host> candidates() const;
+    /// The next attempt goes to this one of candidates(). The others keep their turn in this round.
+    void race_won(const Host& host);
+    /// No candidate has accepted a connection, so the rest of the round has no races.
+    void race_failed() { races_ = false; }
 
     /// The number of the last attempt's round, from 0. Call it between next() and served().
     [[nodiscard]] std::size_t round() const;
@@ -61,6 +70,8 @@ private:
     Host current_;                   // of the last attempt
     std::size_t attempts_ = 0;       // since a server last served the client
     Instant disconnected_since_{};   // start of the first of these attempts
+    std::optional<Host> last_served_;
+    bool races_ = true;  // in this round
     std::mt19937_64 random_;
 };
 

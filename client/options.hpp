@@ -74,6 +74,8 @@ struct Options {
     /// Gets what has failed in the background while no call waited for it: a node of a recipe that cannot be created
     /// again, or deleted. It runs on the client's executor. If empty, the error is logged to standard error.
     std::function<void(const Failure&)> on_background_error{};
+    /// Connect to one of the nearest servers, by the round trip of TCP's handshake, in place of a random one.
+    bool prefer_near = false;
 };
 
 }  // namespace zabd::client

@@ -65,6 +65,11 @@ asio::awaitable<boost::system::error_code> Channel::connect(std::vector<asio::ip
     co_return error;
 }
 
+void Channel::adopt(Channel& other) {
+    close();
+    socket_ = std::move(other.socket_);
+}
+
 Result<void> Channel::load(const Tls& options) {
     if constexpr (kHasSecurity) {
         tls::Options wanted;

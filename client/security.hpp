@@ -40,6 +40,8 @@ public:
     /// In place of connect(): see Options::open_socket.
     boost::system::error_code open(const std::function<int()>& open_socket,
                                    const boost::asio::ip::tcp& protocol = boost::asio::ip::tcp::v4());
+    /// In place of connect(): takes the connection of `other`, which has not begun TLS.
+    void adopt(Channel& other);
     /// The socket, for async_wait(). The functions below need it to be non-blocking, as it is after connect().
     [[nodiscard]] boost::asio::ip::tcp::socket& socket() { return socket_; }
     /// Reads the files, unless they are unchanged since the last call.

@@ -160,6 +160,8 @@ struct Options {
     std::size_t reply_bytes_max = 64u << 20;    // the client closes the connection on a larger reply
     std::size_t requests_max = 1u << 20;        // unanswered requests
     std::size_t queued_bytes_max = 256u << 20;  // bytes of unanswered requests
+    /// Connect to one of the nearest servers, by the round trip of TCP's handshake, in place of a random one.
+    bool prefer_near = false;
 };
 
 // --- nodes -----------------------------------------------------------------------------------------------------------

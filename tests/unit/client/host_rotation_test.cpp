@@ -22,6 +22,46 @@ TEST_CASE("servers take turns, and a round has failed when none of them has serv
     CHECK(rotation.round() == 0);
 }
 
+TEST_CASE("a server races until it has had its turn in the round", "[client][rotation]") {
+    using Hosts = std::vector<Host>;
+    const Host a{"a"}, b{"b"}, c{"c"};
+    const Options usual, options{.shuffle_hosts = false, .prefer_near = true};
+    CHECK(HostRotation({a, b, c}, usual, 1).candidates().empty());
+    HostRotation rotation({a, b, c}, options, 1);
+    CHECK(rotation.candidates() == Hosts{a, b, c});
+    rotation.race_won(c);
+    CHECK(rotation.next({}) == c);
+
+    SECTION("the winner fails") {
+        CHECK(rotation.candidates() == Hosts{a, b});
+        rotation.race_won(b);
+        CHECK(rotation.next({}) == b);
+        CHECK(rotation.candidates().empty());
+        CHECK(rotation.next({}) == a);
+    }
+    SECTION("the winner serves and is lost, and then nobody accepts") {
+        rotation.served();
+        CHECK(rotation.candidates() == Hosts{a, b});
+        rotation.race_failed();
+        CHECK(rotation.candidates().empty());
+        for (const auto& host : {a, b, c}) CHECK(rotation.next({}) == host);
+    }
+    REQUIRE(rotation.round_has_failed());
+    rotation.restore_given();
+    CHECK(rotation.candidates().size() == 3);
+}
+
+TEST_CASE("a client that prefers near servers moves only if its own is removed", "[client][rotation]") {
+    const Options options{.prefer_near = true};
+    HostRotation rotation({{"a"}}, options, GENERATE(range(1u, 11u)));
+    (void)rotation.next({});
+    rotation.served();
+    const std::string others = "server.2=b:1:2;2181\nserver.3=c:1:2;2181\nversion=100000001";
+    CHECK_FALSE(rotation.set_members("server.1=a:1:2;2181\n" + others));
+    CHECK(rotation.set_members(others));
+    CHECK(rotation.candidates().size() == 2);
+}
+
 TEST_CASE("the time for a handshake doubles with each round, up to a share of the session", "[client][rotation]") {
     const Options options;
     HostRotation rotation({{"a"}, {"b"}}, options, 1);
