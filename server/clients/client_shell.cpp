@@ -11,12 +11,14 @@ void ClientShell::open(boost::asio::io_context& io, const net::ServerOptions& op
     core_.follow_send_buffers(
         [this] { return core::SendBufferUse{server_->queued_bytes_total(), server_->queued_bytes_max()}; });
     listings_.emplace(io, core_, *server_);
+    health_answers_.emplace(io, words_, *server_);
 }
 
 void ClientShell::close() {
     barriers_.clear();
     lookups_.clear();
     listings_.reset();
+    health_answers_.reset();
     core_.follow_send_buffers({});
     server_.reset();
 }
@@ -94,6 +96,8 @@ void ClientShell::on_word(ConnectionId connection, net::Word word, std::string_v
     feed_.execute_outputs();
     if (auto listing = words_.listing(connection, word)) {
         listings_->add(connection, std::move(listing));
+    } else if (word == "hlth") {
+        health_answers_->add(connection);
     } else {
         server_->send(connection, words_.answer(connection, word, argument));
         server_->close_after_send(connection);

@@ -88,7 +88,8 @@ private:
     std::uint64_t words_sent_ = 0;
     std::uint64_t bytes_received_ = 0;  // since start
     std::optional<net::ClientServer> server_;
-    std::optional<Listings> listings_;  // uses server_
+    std::optional<Listings> listings_;             // uses server_
+    std::optional<HealthAnswers> health_answers_;  // likewise
     std::deque<BarrierHandler> barriers_;
     std::map<ConnectionId, LookupHandler> lookups_;
     std::uint64_t lookup_id_last_ = std::uint64_t{1} << 62;  // far above the ids of sockets

@@ -13,6 +13,7 @@
 #include <ctime>
 #include <iterator>
 #include <map>
+#include <ranges>
 #include <utility>
 #include <variant>
 
@@ -172,9 +173,13 @@ std::string srvr_text(const core::Status& status, const ServerStats& stats, std:
     return text.release();
 }
 
-std::string hlth_text(const core::Status& status, const ServerStats& stats, const wire::HealthRecord& health) {
+std::string hlth_text(const core::Status& status, const ServerStats& stats, const wire::HealthRecord& health,
+                      std::string_view configuration) {
     const auto self = health.voters.empty() ? std::nullopt : std::optional(health.id);
-    return (serving(status) ? srvr_text(status, stats, self) : not_serving_text()) + wire::health_lines(health);
+    auto text = serving(status) ? srvr_text(status, stats, self) : not_serving_text();
+    for (const auto line : std::views::split(configuration, '\n'))
+        text.append("Config: ").append(line.begin(), line.end()).append("\n");
+    return text + wire::health_lines(health);
 }
 
 std::string ConnectionsText::lines(const std::vector<core::ConnectionStatus>& connections) const {

@@ -35,9 +35,9 @@ namespace zabd::server {
 /// can tell who answers; the whitelist may forbid `conf`, which has the id too.
 [[nodiscard]] std::string srvr_text(const core::Status& status, const ServerStats& stats,
                                     std::optional<ServerId> self = std::nullopt);
-/// zabd's own four-letter word: the answer to srvr, and the health record.
+/// zabd's own four-letter word: the answer to srvr, the lines of `configuration`, and the health record.
 [[nodiscard]] std::string hlth_text(const core::Status& status, const ServerStats& stats,
-                                    const wire::HealthRecord& health);
+                                    const wire::HealthRecord& health, std::string_view configuration = {});
 /// An answer with a line for each connection.
 struct ConnectionsText {
     std::string begin;

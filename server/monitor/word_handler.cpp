@@ -2,6 +2,7 @@
 
 #include "server/monitor/four_letter_words.hpp"
 #include "server/system/process.hpp"
+#include "znode/path.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -12,6 +13,19 @@ namespace zabd::server {
 namespace {
 
 constexpr std::uint64_t kTraceMask = 306;  // ZooKeeper's default
+constexpr milliseconds kFileCheckAgeMax{1000};
+constexpr milliseconds kFileCheckWaitMax{100};  // the disk may hang
+constexpr milliseconds kFileCheckPoll{2};
+constexpr std::size_t kShownConfigBytesMax = 16 << 10;  // zabctl reads 32 KiB of an answer
+
+/// The text of /zookeeper/config, if whoever can send a word could also read it with a session.
+std::string public_configuration(const core::Inspector& core, const Config& config) {
+    if (!config.ensemble || !config.core.authentication.enforced_schemes.empty()) return {};
+    if (!core.status().serving || !core.is_consistent() || core.residence() != core::Residence::kInMemory) return {};
+    const auto [error, node] = core.node(znode::kConfigPath, {});
+    if (error != wire::ErrorCode::kOk || !node.readable || node.data.size() > kShownConfigBytesMax) return {};
+    return std::string(node.data.view());
+}
 
 std::uint64_t mask_of(std::string_view bytes) {
     std::uint64_t mask = 0;
@@ -110,6 +124,8 @@ Listing WordHandler::listing(ConnectionId asker, std::string_view word) const {
     return answered ? listing_for(word, asker, server_, config_) : Listing();
 }
 
+bool WordHandler::checks_files() const { return server_.health(kFileCheckAgeMax).checking; }
+
 std::string WordHandler::answer(ConnectionId asker, std::string_view word, std::string_view argument) {
     const auto& core = server_.core();
     if (!word_enabled(word, config_.words)) return not_enabled_text(word);
@@ -117,7 +133,8 @@ std::string WordHandler::answer(ConnectionId asker, std::string_view word, std::
     if (word == "ruok") return "imok";
     if (word == "admn") return admn_text(config_.admin, admin_port_);
     if (word == "hlth")
-        return hlth_text(core.inspect().status(), server_.stats(), server_.health(std::chrono::seconds(1)));
+        return hlth_text(core.inspect().status(), server_.stats(), server_.health(kFileCheckAgeMax),
+                         public_configuration(core.inspect(), config_));
     if (word == "isro") return isro_text(core.inspect().status());
     const auto self = config_.ensemble ? std::optional(config_.ensemble->self) : std::nullopt;
     if (word == "srvr") return srvr_text(core.inspect().status(), server_.stats(), self);
@@ -135,6 +152,28 @@ std::string WordHandler::answer(ConnectionId asker, std::string_view word, std::
     const bool connections_only = word == "crst";
     reset_(connections_only);
     return connections_only ? "Connection stats reset.\n" : "Server stats reset.\n";
+}
+
+void HealthAnswers::add(ConnectionId connection) {
+    waiting_.push_back(connection);
+    if (waiting_.size() == 1) send_when_checked(std::chrono::steady_clock::now() + kFileCheckWaitMax);
+}
+
+void HealthAnswers::send_when_checked(std::chrono::steady_clock::time_point deadline) {
+    std::erase_if(waiting_, [&](ConnectionId connection) { return !server_.is_open(connection); });
+    if (waiting_.empty()) return;
+    if (std::chrono::steady_clock::now() < deadline && words_.checks_files()) {
+        timer_.expires_after(kFileCheckPoll);
+        timer_.async_wait([this, deadline](const boost::system::error_code& cancelled) {
+            if (!cancelled) send_when_checked(deadline);
+        });
+        return;
+    }
+    const auto text = words_.answer(ConnectionId::kNone, "hlth", {});
+    for (const auto connection : std::exchange(waiting_, {})) {
+        server_.send(connection, text);
+        server_.close_after_send(connection);
+    }
 }
 
 void Listings::add(ConnectionId connection, Listing listing) {

@@ -9,6 +9,7 @@
 
 #include <boost/asio/steady_timer.hpp>
 
+#include <chrono>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -16,6 +17,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 namespace zabd::server {
 
@@ -59,6 +61,8 @@ public:
     [[nodiscard]] std::optional<std::size_t> argument_bytes(std::string_view word) const;
     /// If this is not empty, it is the answer, and answer() must not be called.
     [[nodiscard]] Listing listing(ConnectionId asker, std::string_view word) const;
+    /// Whether the health record waits for a check of the files. Begins one if it is due.
+    [[nodiscard]] bool checks_files() const;
     /// `asker` marks its own connection in lists.
     [[nodiscard]] std::string answer(ConnectionId asker, std::string_view word, std::string_view argument);
 
@@ -68,6 +72,26 @@ private:
     ResetStatistics reset_;
     std::uint16_t admin_port_ = 0;
     std::uint64_t trace_mask_;  // set by stmk, returned by gtmk; zabd has no traces
+};
+
+/// Holds the answers to hlth briefly while the files are checked. Otherwise the asker would have to connect again for
+/// the result, which takes two or three round trips.
+class HealthAnswers {
+public:
+    /// The references outlive this.
+    HealthAnswers(boost::asio::io_context& io, WordHandler& words, net::ClientServer& server)
+        : words_(words), server_(server), timer_(io) {}
+
+    /// Sends the answer, and then closes the connection.
+    void add(ConnectionId connection);
+
+private:
+    void send_when_checked(std::chrono::steady_clock::time_point deadline);
+
+    WordHandler& words_;
+    net::ClientServer& server_;
+    boost::asio::steady_timer timer_;
+    std::vector<ConnectionId> waiting_;  // the timer runs unless this is empty
 };
 
 }  // namespace zabd::server
