@@ -21,6 +21,7 @@
 #include "znode/path.hpp"
 
 #include <boost/asio/awaitable.hpp>
+#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <nlohmann/json.hpp>
 #include <openssl/rand.h>
 
@@ -89,19 +90,16 @@ MemberStates::MemberStates(Services& services) : services_(services), probes_(se
 }
 
 boost::asio::awaitable<MemberReports> MemberStates::ask_all() {
+    using namespace asio::experimental::awaitable_operators;
     auto& members = services_.members;
     auto asking = members.ask(members.select("all"), StateRequest(), ops::MemberProbes::kAnswerTimeout);
-    const auto gathered = co_await std::move(asking);
-    MemberReports reports;
+    auto asking_vitals = members.ask(members.select("all"), VitalsRequest(), ops::MemberProbes::kAnswerTimeout);
+    auto both = std::move(asking) && std::move(asking_vitals);
+    auto [gathered, vitals] = co_await std::move(both);
+    MemberReports reports{.states = {}, .vitals = std::move(vitals.answers)};
     auto& states = reports.states;
-    std::vector<ServerId> answering;  // so that a member that hangs costs no second timeout
-    for (const auto& [id, answer] : gathered.answers) {
+    for (const auto& [id, answer] : gathered.answers)
         states[id] = {.checked = ops::MemberProbes::Clock::now(), .answer = ops::parse_srvr(answer.text)};
-        answering.push_back(id);
-    }
-    auto asking_vitals = members.ask(std::move(answering), VitalsRequest(), ops::MemberProbes::kAnswerTimeout);
-    auto vitals = co_await std::move(asking_vitals);
-    reports.vitals = std::move(vitals.answers);
     if (gathered.missing.empty()) co_return reports;
 
     auto silent = client_endpoints(*services_.config.ensemble, services_.config.client_port);
