@@ -10,6 +10,7 @@
 
 #include <cstddef>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -32,6 +33,22 @@ struct FourLetterWordReply {
 boost::asio::awaitable<FourLetterWordReply> send_four_letter_word(Host host, std::string word, Millis timeout,
                                                                   std::optional<Tls> tls = {},
                                                                   std::size_t bytes_max = 1 << 20);
+
+/// A connection for one four-letter word. It opens in the background, while the caller finds out which word to send.
+class WordConnection {
+public:
+    WordConnection(const boost::asio::any_io_executor& executor, Host host, Millis timeout, std::optional<Tls> tls);
+    WordConnection(const WordConnection&) = delete;
+    WordConnection& operator=(const WordConnection&) = delete;
+    ~WordConnection();
+
+    /// As send_four_letter_word(). The timeout counts from this call. Call it once at most.
+    boost::asio::awaitable<FourLetterWordReply> send(std::string word, std::size_t bytes_max);
+
+private:
+    struct Query;
+    std::shared_ptr<Query> query_;
+};
 
 /// Parses lines of "key<separator>value". The separator is ": " for "srvr" and "\t" for "mntr".
 [[nodiscard]] std::map<std::string, std::string> fields_of(std::string_view text, std::string_view separator);

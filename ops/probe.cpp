@@ -57,14 +57,61 @@ void parse_field(std::string_view name, std::string_view value, SrvrAnswer& answ
     }
 }
 
-boost::asio::awaitable<Probe> probe_with(const char* word, client::Host host, client::Millis timeout,
-                                         std::optional<client::Tls> tls) {
-    auto question = client::send_four_letter_word(std::move(host), word, timeout, std::move(tls), kProbeBytesMax);
-    const auto reply = co_await std::move(question);
-    if (reply.error) co_return Probe{.error = reply.message()};
+std::string configuration_in(std::string_view text) {
+    constexpr std::string_view kField = "\nConfig: ";
+    std::string lines;
+    for (auto at = text.find(kField); at != std::string_view::npos; at = text.find(kField)) {
+        text.remove_prefix(at + kField.size());
+        lines.append(lines.empty() ? "" : "\n").append(printable(text.substr(0, text.find('\n'))));
+    }
+    return lines;
+}
+
+Probe probe_of(const client::FourLetterWordReply& reply) {
+    if (reply.error) return {.error = reply.message(), .timed_out = reply.error == boost::asio::error::timed_out};
     auto answer = parse_srvr(reply.text);
     if (answer && answer->connections.value_or(0) != 0) --*answer->connections;
-    co_return Probe{.answer = std::move(answer)};
+    return {.answer = std::move(answer)};
+}
+
+bool has_health(const Probe& probe) { return probe.answer && probe.answer->health; }
+
+boost::asio::awaitable<Probe> probe_on(client::WordConnection& connection, const char* word) {
+    auto question = connection.send(word, kProbeBytesMax);
+    const auto reply = co_await std::move(question);
+    co_return probe_of(reply);
+}
+
+boost::asio::awaitable<Probe> probe_with(const char* word, client::Host host, client::Millis timeout,
+                                         std::optional<client::Tls> tls) {
+    const auto executor = co_await boost::asio::this_coro::executor;
+    client::WordConnection connection(executor, std::move(host), timeout, std::move(tls));
+    co_return co_await probe_on(connection, word);
+}
+
+/// Both connections open at once. ZooKeeper gets srvr twice: it would log an unused connection, too, and its first
+/// answer may count that one.
+boost::asio::awaitable<Probe> probe_unknown(const client::Host& host, client::Millis timeout,
+                                            const std::optional<client::Tls>& tls) {
+    const auto executor = co_await boost::asio::this_coro::executor;
+    client::WordConnection first(executor, host, timeout, tls), second(executor, host, timeout, tls);
+    auto found = co_await probe_on(first, "srvr");
+    if (found.timed_out) co_return found;
+    // Near maxClientCnxns, either connection may have been refused because of the other.
+    const char* word = !found.answer || found.answer->is_zookeeper() ? "srvr" : "hlth";
+    auto more = co_await probe_on(second, word);
+    const bool hangs = more.timed_out;
+    if (more.answer) found = std::move(more);
+    if (hangs || !found.answer || found.answer->is_zookeeper() || has_health(found)) co_return found;
+    more = co_await probe_with("hlth", host, timeout, tls);
+    co_return has_health(more) ? more : found;
+}
+
+boost::asio::awaitable<Probe> probe_zabd(const client::Host& host, client::Millis timeout,
+                                         const std::optional<client::Tls>& tls) {
+    auto found = co_await probe_with("hlth", host, timeout, tls);
+    if (has_health(found) || found.timed_out) co_return found;
+    co_return co_await probe(host, timeout, tls);
 }
 
 }  // namespace
@@ -78,6 +125,7 @@ std::string SrvrAnswer::refusal() const {
 std::optional<SrvrAnswer> parse_srvr(std::string_view text) {
     SrvrAnswer answer{.role = {}, .health = wire::parse_health_lines(text)};
     if (answer.health && !answer.health->voters.empty()) answer.id = answer.health->id;
+    if (answer.health) answer.configuration = configuration_in(text);
     if (text.starts_with("This ZooKeeper instance is not currently serving requests")) answer.role = "looking";
     for (const auto& [name, value] : client::fields_of(text, ": ")) parse_field(name, trimmed(value, "\r"), answer);
     if (answer.role.empty()) return std::nullopt;
@@ -97,19 +145,22 @@ boost::asio::awaitable<Probe> probe(client::Host host, client::Millis timeout, s
     return probe_with("srvr", std::move(host), timeout, std::move(tls));
 }
 
-boost::asio::awaitable<Probe> probe_health(client::Host host, client::Millis timeout, std::optional<client::Tls> tls) {
-    auto found = co_await probe(host, timeout, tls);
-    if (!found.answer || found.answer->is_zookeeper()) co_return found;
+boost::asio::awaitable<Probe> probe_health(client::Host host, client::Millis timeout, std::optional<client::Tls> tls,
+                                           ServerKind kind) {
+    auto question = kind == ServerKind::kZabd ? probe_zabd(host, timeout, tls) : probe_unknown(host, timeout, tls);
+    auto found = co_await std::move(question);
     const auto deadline = std::chrono::steady_clock::now() + timeout;
     boost::asio::steady_timer timer(co_await boost::asio::this_coro::executor);
-    for (client::Millis pause{5};; pause = std::min(2 * pause, client::Millis(500))) {
-        auto more = co_await probe_with("hlth", host, timeout, tls);
-        if (!more.answer || !more.answer->health) co_return found;
-        found = std::move(more);
+    for (client::Millis pause{5}; has_health(found) && found.answer->health->checking;
+         pause = std::min(2 * pause, client::Millis(500))) {
         timer.expires_after(pause);
-        if (!found.answer->health->checking || timer.expiry() > deadline) co_return found;
+        if (timer.expiry() > deadline) break;
         co_await timer.async_wait(boost::asio::use_awaitable);
+        auto more = co_await probe_with("hlth", host, timeout, tls);
+        if (!has_health(more)) break;
+        found = std::move(more);
     }
+    co_return found;
 }
 
 }  // namespace zabd::ops

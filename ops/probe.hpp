@@ -35,6 +35,7 @@ struct SrvrAnswer {
     std::optional<std::string> version{};        // its first 80 bytes
     std::optional<ServerId> id{};                // ZooKeeper does not report it
     std::optional<wire::HealthRecord> health{};  // only in an answer to hlth
+    std::string configuration{};                 // likewise: /zookeeper/config, if every client may read it
 
     [[nodiscard]] bool looking() const { return role == "looking"; }
     /// False also if the answer has no version.
@@ -57,13 +58,18 @@ struct SrvrAnswer {
 struct Probe {
     std::string error{};                 // why the server was not reached; empty: it has replied
     std::optional<SrvrAnswer> answer{};  // nullopt: it was not reached, or its reply is not one to srvr
+    bool timed_out = false;
 };
+
+/// What the caller expects at an address.
+enum class ServerKind : std::uint8_t { kUnknown, kZabd };
 
 [[nodiscard]] boost::asio::awaitable<Probe> probe(client::Host host, client::Millis timeout,
                                                   std::optional<client::Tls> tls = {});
-/// As probe(), followed by the four-letter word hlth unless the server is known to be ZooKeeper, which logs unknown
-/// words. Waits for up to `timeout` more while the server checks its files.
+/// As probe(), but with the four-letter word hlth. ZooKeeper logs unknown words, so a server of unknown kind gets srvr
+/// first, which costs one round trip. Waits for up to `timeout` more while the server checks its files.
 [[nodiscard]] boost::asio::awaitable<Probe> probe_health(client::Host host, client::Millis timeout,
-                                                         std::optional<client::Tls> tls);
+                                                         std::optional<client::Tls> tls,
+                                                         ServerKind kind = ServerKind::kUnknown);
 
 }  // namespace zabd::ops

@@ -26,4 +26,11 @@ asio::awaitable<void> all(std::vector<asio::awaitable<void>> operations) {
     }
 }
 
+asio::awaitable<void> both(asio::awaitable<void> first, asio::awaitable<void> second) {
+    std::vector<asio::awaitable<void>> operations;
+    operations.push_back(std::move(first));
+    operations.push_back(std::move(second));
+    return all(std::move(operations));
+}
+
 }  // namespace zabd::zabctl

@@ -17,13 +17,16 @@ namespace zabd::zabctl {
 inline constexpr std::size_t kConcurrent = 64;
 
 boost::asio::awaitable<void> all(std::vector<boost::asio::awaitable<void>> operations);
+boost::asio::awaitable<void> both(boost::asio::awaitable<void> first, boost::asio::awaitable<void> second);
+
+template <class T>
+boost::asio::awaitable<void> store(boost::asio::awaitable<T> operation, T& result) {
+    result = co_await std::move(operation);
+}
 
 /// Returns the results in the order of the operations.
 template <class T>
 boost::asio::awaitable<std::vector<T>> all(std::vector<boost::asio::awaitable<T>> operations) {
-    const auto store = [](boost::asio::awaitable<T> operation, T& result) -> boost::asio::awaitable<void> {
-        result = co_await std::move(operation);
-    };
     std::vector<T> results(operations.size());
     std::vector<boost::asio::awaitable<void>> storing;
     storing.reserve(operations.size());

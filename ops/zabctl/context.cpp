@@ -84,9 +84,11 @@ asio::awaitable<client::Client*> Context::ready(client::Client& client, bool& id
     }
     if (error) throw failure_of(error, settings.server);
     if (!std::exchange(identities_sent, true)) {
-        for (const auto& identity : settings.identities) {
-            co_await at(settings.server, client.add_auth(identity.scheme, identity.credentials));
-        }
+        std::vector<asio::awaitable<void>> adding;
+        adding.reserve(settings.identities.size());
+        for (const auto& identity : settings.identities)
+            adding.push_back(at(settings.server, client.add_auth(identity.scheme, identity.credentials)));
+        co_await all(std::move(adding));
     }
     co_return &client;
 }
@@ -135,6 +137,7 @@ client::Options Context::client_options() const {
     options.tls = settings.tls;
     if (!options.tls && parse_server(settings.server).tls) options.tls.emplace();
     options.sasl = settings.sasl;
+    options.prefer_near = true;
     return options;
 }
 

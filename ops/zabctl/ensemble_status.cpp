@@ -42,11 +42,18 @@ bool is_another(const ops::Probe& member, const ops::Probe& named) {
     return one.role != other.role || (one.health && other.health && one.health->history != other.health->history);
 }
 
-asio::awaitable<std::vector<ServerStatus>> probe_hosts(Context& context, std::vector<client::Host> hosts) {
+/// A health record names no history while ZooKeeper is a member.
+bool reports_only_zabd(const ServerStatus& server) {
+    const auto& answer = server.probe.answer;
+    return answer && answer->in_quorum() && answer->health && answer->health->history != HistoryId::kNone;
+}
+
+asio::awaitable<std::vector<ServerStatus>> probe_hosts(Context& context, std::vector<client::Host> hosts,
+                                                       ops::ServerKind kind) {
     const auto tls = context.client_options().tls;
     std::vector<asio::awaitable<ops::Probe>> questions;
     questions.reserve(hosts.size());
-    for (const auto& host : hosts) questions.push_back(ops::probe_health(host, status_timeout(context), tls));
+    for (const auto& host : hosts) questions.push_back(ops::probe_health(host, status_timeout(context), tls, kind));
     auto probes = co_await all(std::move(questions));
     std::vector<ServerStatus> servers(hosts.size());
     for (std::size_t i = 0; i < hosts.size(); ++i) servers[i] = {std::move(hosts[i]), std::move(probes[i])};
@@ -60,7 +67,7 @@ client::Millis status_timeout(const Context& context) {
 }
 
 asio::awaitable<std::vector<ServerStatus>> probe_named(Context& context) {
-    return probe_hosts(context, parse_server(context.settings.server).hosts);
+    return probe_hosts(context, parse_server(context.settings.server).hosts, ops::ServerKind::kUnknown);
 }
 
 asio::awaitable<bool> any_named_reports(Context& context, bool wire::HealthRecord::* flag) {
@@ -69,6 +76,16 @@ asio::awaitable<bool> any_named_reports(Context& context, bool wire::HealthRecor
         if (const auto& answer = server.probe.answer; answer && answer->health && (*answer->health).*flag)
             co_return true;
     co_return false;
+}
+
+wire::EnsembleLines reported_members(const std::vector<ServerStatus>& servers) {
+    wire::EnsembleLines newest;
+    for (const auto& server : servers) {
+        if (!server.serves()) continue;
+        auto lines = wire::readable_server_lines(server.probe.answer->configuration);
+        if (newest.servers.empty() || lines.version > newest.version) newest = std::move(lines);
+    }
+    return newest;
 }
 
 asio::awaitable<void> probe_others(Context& context, const wire::EnsembleLines& members,
@@ -81,7 +98,9 @@ asio::awaitable<void> probe_others(Context& context, const wire::EnsembleLines& 
         const auto is_it = [&](const auto& one) { return is_at(member.second, one.host); };
         if (host && !wire::is_wildcard(host->name) && std::ranges::none_of(servers, is_it)) hosts.push_back(*host);
     }
-    auto others = co_await probe_hosts(context, std::move(hosts));
+    const auto kind =
+        std::ranges::any_of(servers, reports_only_zabd) ? ops::ServerKind::kZabd : ops::ServerKind::kUnknown;
+    auto others = co_await probe_hosts(context, std::move(hosts), kind);
     // A named server may be a member under another name, or a copy of it.
     std::erase_if(others, [&](const ServerStatus& other) {
         const auto id = member_id(other, members);

@@ -29,6 +29,8 @@ struct ServerStatus {
 boost::asio::awaitable<std::vector<ServerStatus>> probe_named(Context& context);
 /// Whether a server in --server has this flag in its health record.
 boost::asio::awaitable<bool> any_named_reports(Context& context, bool wire::HealthRecord::* flag);
+/// The newest configuration in these servers' answers. If it has no members, only a session can read it.
+[[nodiscard]] wire::EnsembleLines reported_members(const std::vector<ServerStatus>& servers);
 /// Probes and appends the members that are not in `servers`, if their server lines have a client address.
 boost::asio::awaitable<void> probe_others(Context& context, const wire::EnsembleLines& members,
                                           std::vector<ServerStatus>& servers);

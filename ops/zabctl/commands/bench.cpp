@@ -70,7 +70,9 @@ class Bench : public Command {
     }
 
     asio::awaitable<void> load(Context& context, Clock::time_point end) {
-        auto client = co_await client::Client::connect(context.settings.server, context.client_options());
+        auto of_client = context.client_options();
+        of_client.prefer_near = false;  // the load is meant for all servers
+        auto client = co_await client::Client::connect(context.settings.server, of_client);
         for (const auto& [scheme, credentials] : context.settings.identities) {
             co_await at(scheme, client.add_auth(scheme, credentials));
         }

@@ -3,6 +3,7 @@
 #include "client/as_value.hpp"
 #include "ops/scaling/membership_change.hpp"
 #include "ops/zabctl/command.hpp"
+#include "ops/zabctl/concurrently.hpp"
 #include "ops/zabctl/ensemble_status.hpp"
 #include "ops/zabctl/input.hpp"
 #include "wire/server_lines.hpp"
@@ -91,10 +92,7 @@ class Status : public Command {
         auto servers = co_await probe_named(context);
         const bool serving = std::ranges::any_of(servers, &ServerStatus::serves);
         wire::EnsembleLines lines;
-        if (!named_only_ && needs_configuration(servers)) {
-            lines = co_await read_configuration(context);
-            co_await probe_others(context, lines, servers);
-        }
+        if (!named_only_ && needs_configuration(servers)) lines = co_await probe_members(context, servers);
         co_await compare_node_counts(context, servers);
         const auto survey = survey_of(lines, servers);
         auto members = named_only_ ? std::nullopt : survey.membership();
@@ -107,7 +105,7 @@ class Status : public Command {
         co_return Report{std::move(servers), std::move(summary), survey.is_healthy(members), serving};
     }
 
-    /// Reading the configuration needs a session. Opening one would block on a stalled disk, or use up the reserved
+    /// Reading the configuration may need a session. Opening one would block on a stalled disk, or use up the reserved
     /// space of a full one.
     static bool needs_configuration(const std::vector<ServerStatus>& servers) {
         bool in_ensemble = false;
@@ -121,17 +119,22 @@ class Status : public Command {
         return in_ensemble;
     }
 
-    /// Returns no members if the configuration cannot be read.
-    static asio::awaitable<wire::EnsembleLines> read_configuration(Context& context) {
+    /// Appends the other members to `servers`. Returns no members if the configuration cannot be read.
+    static asio::awaitable<wire::EnsembleLines> probe_members(Context& context, std::vector<ServerStatus>& servers) {
+        auto lines = reported_members(servers);
+        if (!lines.servers.empty()) {
+            co_await probe_others(context, lines, servers);
+            co_return lines;
+        }
         auto options = context.client_options();
         options.operation_timeout = status_timeout(context);
         options.allow_read_only = true;
-        const auto servers = parse_server(context.settings.server).servers();
-        client::Client client(context.executor(), servers, options);
+        client::Client client(context.executor(), parse_server(context.settings.server).servers(), options);
         const client::ReadOptions read;
         const auto [error, node] = co_await client.get(kConfigPath, read, kAsValue);
-        co_await client.close();
-        co_return wire::readable_server_lines(node.data);
+        lines = wire::readable_server_lines(node.data);
+        co_await both(client.close(), probe_others(context, lines, servers));
+        co_return lines;
     }
 
     /// Scripts read columns by their number, or the last one. So the wide form adds its column before the last.

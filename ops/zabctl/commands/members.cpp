@@ -1,6 +1,7 @@
 #include "ops/probe.hpp"
 #include "ops/scaling/membership_change.hpp"
 #include "ops/zabctl/command.hpp"
+#include "ops/zabctl/concurrently.hpp"
 #include "ops/zabctl/ensemble_status.hpp"
 #include "ops/zabctl/http_lists.hpp"
 #include "wire/server_lines.hpp"
@@ -55,12 +56,17 @@ class MembersCommand : public Command {
         return action_ == "list" && servers_.empty() ? list(context) : make_change(context);
     }
 
-    static boost::asio::awaitable<void> list(Context& context) {
+    static boost::asio::awaitable<wire::EnsembleLines> read_members(Context& context) {
         auto* client = co_await context.root_client();
         const std::string path(znode::kConfigPath);
         const auto node = co_await at(path, client->get(path));
-        const auto lines = wire::readable_server_lines(node.data);
-        auto servers = co_await probe_named(context);
+        co_return wire::readable_server_lines(node.data);
+    }
+
+    static boost::asio::awaitable<void> list(Context& context) {
+        wire::EnsembleLines lines;
+        std::vector<ServerStatus> servers;
+        co_await both(store(read_members(context), lines), store(probe_named(context), servers));
         co_await probe_others(context, lines, servers);
         const auto survey = survey_of(lines, servers);
         auto members = Json::array();

@@ -66,7 +66,7 @@ class StepDown : public Command {
         const auto tls = context.client_options().tls;
         const auto deadline = std::chrono::steady_clock::now() + context.settings.timeout;
         while (std::chrono::steady_clock::now() < deadline) {
-            const auto probe = co_await ops::probe_health(host, status_timeout(context), tls);
+            const auto probe = co_await ops::probe_health(host, status_timeout(context), tls, ops::ServerKind::kZabd);
             if (probe.answer && probe.answer->health && probe.answer->health->leader.value_or(former) != former)
                 co_return *probe.answer->health->leader;
             co_await recipes::pause_for(client::Millis(50));
