@@ -44,17 +44,18 @@ def line(title: str, kind: str, outcome: Outcome | None) -> str:
     return f"| {title} | {kind} | {counts} | {outcome.figure} |"
 
 
-def parse() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--rows", type=lambda text: text.split(","), default=list(ROWS),
-                        help=f"with commas; default: all of {', '.join(ROWS)}")
+def prepare(description: str, rows: list[str]) -> argparse.Namespace:
+    """Parses the command line, and sets this process up for ensembles in network namespaces."""
+    parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--rows", type=lambda text: text.split(","), default=rows,
+                        help=f"with commas; default: all of {', '.join(rows)}")
     parser.add_argument("--kind", choices=KINDS, action="append", help="default: both")
     parser.add_argument("--zabd", metavar="PROGRAM", default=os.environ.get("ZABD_BINARY", ""),
                         help="measure this server, and build nothing")
     parser.add_argument("--logs", metavar="DIR", type=pathlib.Path, help="keep the members' logs there")
     arguments = parser.parse_args()
-    if unknown := [name for name in arguments.rows if name not in ROWS]:
-        parser.error(f"no row is called '{unknown[0]}': choose from {', '.join(ROWS)}")
+    if unknown := [name for name in arguments.rows if name not in rows]:
+        parser.error(f"no row is called '{unknown[0]}': choose from {', '.join(rows)}")
     if not (os.path.isfile(arguments.zabd) and os.access(arguments.zabd, os.X_OK)):
         parser.error(f"--zabd: '{arguments.zabd}' is not a program")
     if not namespaces.available():
@@ -63,15 +64,15 @@ def parse() -> argparse.Namespace:
         ctypes.CDLL(os.environ.setdefault("ZABD_SLOW_DISK_SHIM", "libzabd_slow_disk_shim.so"))
     except OSError as error:
         parser.error(f"{error}: run once without --zabd to build it, or add its directory to LD_LIBRARY_PATH")
-    return arguments
-
-
-def main() -> int:
-    arguments = parse()
     os.environ["ZABD_BINARY"] = arguments.zabd
     signal.signal(signal.SIGTERM, signal.default_int_handler)       # clean up, as after Ctrl-C
     if arguments.logs:
         arguments.logs.mkdir(parents=True, exist_ok=True)
+    return arguments
+
+
+def main() -> int:
+    arguments = prepare(__doc__, list(ROWS))
     lines, reasons = [], []
     for name in arguments.rows:
         outcomes = {}

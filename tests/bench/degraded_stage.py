@@ -46,6 +46,9 @@ class DegradedEnsemble(namespaces.NamespaceEnsemble, contestants.BenchEnsemble):
         time.sleep(seconds)
         self.resume(leader)
 
+    def save_logs(self, file: pathlib.Path) -> None:
+        file.write_text("".join(f"--- {n}:\n{member.log_text()}" for n, member in self.members.items()))
+
     def _member(self, directory: pathlib.Path, number: int, port: int, common: dict[str, Any]) -> harness.Server:
         member = super()._member(directory, number, port, common)
         member.add_environment(LD_PRELOAD=os.environ["ZABD_SLOW_DISK_SHIM"],
@@ -120,9 +123,13 @@ class Stage:
         return Outcome(sum((client.harm for client in self._clients), Harm()), elections, figure)
 
     def close(self) -> None:
+        self.ensemble.kill_all()        # wakes the threads that wait on a socket
+        self.dismiss_clients()
+
+    def dismiss_clients(self) -> None:
+        """Ends the stage without the clients' last writes, and leaves the ensemble running."""
         self._deadline.cancel()
         self._aborted.set()
-        self.ensemble.kill_all()        # wakes the threads that wait on a socket
         self._threads.shutdown()
         for client in self._clients:
             client.disconnect()
@@ -149,4 +156,4 @@ def play(row: Row, kind: str, logs: pathlib.Path | None) -> Outcome | None:
         finally:
             ensemble.close()
             if logs:
-                logs.write_text("".join(f"--- {n}:\n{member.log_text()}" for n, member in ensemble.members.items()))
+                ensemble.save_logs(logs)
