@@ -70,6 +70,7 @@ struct CoreImpl {
     void on(const SnapshotInstalled& installed, Outputs& out);
     void on(const Backpressure& pressure, Outputs&) { router_.on(pressure); }
     void on(const FilesChecked& checked, Outputs&) { election_.on(checked); }
+    void on(const PlaintextPort& port, Outputs&) { election_.on(port); }
     // The operator.
     void on(const ResetStatistics& reset, Outputs& out) { clients_.on(reset, out); }
     void on(const RotateKey& rotate, Outputs& out);

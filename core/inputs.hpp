@@ -206,6 +206,10 @@ struct LineChecked {
     std::uint64_t number = 0;
     std::string_view objection{};  // empty: none
 };
+/// Whether clients on other machines can connect without TLS. This member reports it to the others.
+struct PlaintextPort {
+    bool open = false;
+};
 
 using zab::DialFailed;
 using zab::ElectionLink;
@@ -216,8 +220,8 @@ using zab::SnapshotStreamed;
 /// Comes with the clients of a hot restart. Without it, a member cannot prove that their sessions are still its own.
 using zab::Inherited;
 
-using PeerInputs = TypeGroup<PeerOpened, PeerBytes, PeerClosed, ElectionFrame, LineChecked, DialFailed, ElectionLink,
-                             LinkDrained, SnapshotOpened, SnapshotStreamed, Inherited>;
+using PeerInputs = TypeGroup<PeerOpened, PeerBytes, PeerClosed, ElectionFrame, LineChecked, PlaintextPort, DialFailed,
+                             ElectionLink, LinkDrained, SnapshotOpened, SnapshotStreamed, Inherited>;
 
 // --- the operator ----------------------------------------------------------------------------------------------------
 

@@ -110,7 +110,6 @@ void Shells::open_peers() {
                    [this](wire::MemberMessage message) {
                        if (observer_ && config_.ensemble) observer_->on_message(std::move(message));
                    });
-    peers_->messages().set_plaintext(exposes_plain_port(config_));
 }
 
 void Shells::open_clients() {
@@ -140,6 +139,7 @@ Result<void> Shells::listen(bool inherits_plain) {
 void Shells::update_time() {
     finish_batch();
     submit(core::FilesChecked{found_corruption() && !storage_.watch().alarmed()});
+    if (peers_) submit(core::PlaintextPort{exposes_plain_port(config_)});
     finish_batch();
 }
 

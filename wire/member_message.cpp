@@ -35,7 +35,7 @@ bool is_piece(std::string_view frame) { return frame.starts_with(kPieceMark); }
 std::optional<MessagePiece> decode_piece(std::string_view frame) {
     using enum MemberMessage::Kind;
     const auto record = is_piece(frame) ? decoded<PieceRecord>(frame.substr(kPieceMark.size())) : std::nullopt;
-    if (!record || record->kind < kQuestion || record->kind > kPlaintext) return std::nullopt;
+    if (!record || record->kind < kQuestion || record->kind > kTicketKeys) return std::nullopt;
     const auto from = server_id(record->from);
     const auto to = server_id(record->to);
     if (!from || !to) return std::nullopt;

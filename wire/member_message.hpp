@@ -19,8 +19,6 @@ struct MemberMessage {
         // In one piece, and never passed on. 0.3.0 ignores them.
         kTicketKeyNames = 4,  // of the TLS ticket keys that the sender has. It asks for the others
         kTicketKeys = 5,
-        // Likewise, and ignored up to 0.5.0.
-        kPlaintext = 6,  // `number` is 1 if the sender has a plaintext client port for other machines, else 0
     } kind = Kind::kQuestion;
     ServerId from{};
     ServerId to{};

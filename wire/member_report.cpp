@@ -21,6 +21,7 @@ std::string report_trailer(const MemberReport& report) {
         add_id(report.ids->receiver);
         bytes += encoded(static_cast<std::int32_t>(report.with_keeper_operations.size()));
         std::ranges::for_each(report.with_keeper_operations, add_id);
+        bytes += encoded(report.plaintext);
     }
     return bytes + encoded(static_cast<std::int32_t>(bytes.size())) + std::string(kReportMark);
 }
@@ -42,6 +43,7 @@ std::optional<MemberReport> cut_report(std::string_view& frame) {
     if (!in.failed()) report.ids = ids;
     for (auto left = in.get_count(sizeof(std::int32_t)).value_or(0); left != 0; --left)
         report.with_keeper_operations.push_back(static_cast<ServerId>(in.get_int()));
+    decode(in, report.plaintext);
     frame = frame.substr(0, end - length);
     return report;
 }

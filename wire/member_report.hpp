@@ -53,6 +53,7 @@ struct MemberReport {
     std::optional<Ids> ids{};
     /// The members that the sender knows to have the operations of keeper.hpp, itself included. Only after `ids`.
     std::vector<ServerId> with_keeper_operations{};
+    bool plaintext = false;  // clients on other machines can connect without TLS. Releases up to 0.5.0 do not say
 
     static void fields(auto& self, auto&& visit) {
         visit(self.receiver, self.sender, self.digest, self.sample_zxid, self.sample_digest, self.confirmed,

@@ -50,7 +50,9 @@ void ElectionMessages::send(const zab::SendHeartbeat& send, Outputs& out) {
 
 void ElectionMessages::send_frame(ServerId to, std::string_view notification, Outputs& out) const {
     const auto begin = out.bytes.size();
-    out.bytes.append(notification).append(wire::report_trailer(core_.zab().peer_reports().report_for(to)));
+    auto report = core_.zab().peer_reports().report_for(to);
+    report.plaintext = plaintext_;
+    out.bytes.append(notification).append(wire::report_trailer(report));
     out.items.emplace_back(SendElection{to, begin, out.bytes.size() - begin, notification.empty()});
 }
 

@@ -26,6 +26,7 @@ public:
 
     void on(const ElectionFrame& frame, Outputs& out);
     void on(const FilesChecked& checked) { corrupt_ = checked.corrupt; }
+    void on(const PlaintextPort& port) { plaintext_ = port.open; }
     void send(const zab::SendNotification& send, Outputs& out) const;
     void send(const zab::SendReport& send, Outputs& out) const { send_frame(send.to, {}, out); }
     static void send(const zab::SendHeartbeat& send, Outputs& out);
@@ -38,6 +39,7 @@ private:
     EnsembleContext core_;
     Instant report_at_;
     bool corrupt_ = false;  // this server's files
+    bool plaintext_ = false;
 };
 
 }  // namespace zabd::core

@@ -24,7 +24,6 @@ wire::MemberMessage refusal_of_question(const wire::MemberMessage& question, std
 void MemberMessages::on_link(ServerId peer, bool up) {
     incomplete_.erase(peer);
     announced_.erase(peer);
-    plaintext_sent_.erase(peer);
     plaintext_peers_.erase(peer);
     if (up) announced_[peer] = false;
 }
@@ -33,10 +32,9 @@ bool MemberMessages::on_frame(ServerId peer, std::string_view frame) {
     if (!wire::is_piece(frame)) {
         if (const auto report = wire::cut_report(frame)) {
             announced_[peer] = report->takes_messages;
-            if (report->takes_messages) {
-                ask_for_keys(peer);
-                announce_plaintext(peer);
-            }
+            if (report->takes_messages) ask_for_keys(peer);
+            plaintext_peers_.erase(peer);
+            if (report->plaintext) plaintext_peers_.insert(peer);
         }
         return false;
     }
@@ -45,9 +43,6 @@ bool MemberMessages::on_frame(ServerId peer, std::string_view frame) {
     announced_[peer] = true;  // its answer must not wait for its next report
     if (piece->message.kind == MessageKind::kTicketKeyNames || piece->message.kind == MessageKind::kTicketKeys) {
         exchange_keys(peer, piece->message);
-    } else if (piece->message.kind == MessageKind::kPlaintext) {
-        plaintext_peers_.erase(peer);
-        if (piece->message.number != 0) plaintext_peers_.insert(peer);
     } else if (piece->message.to == self_) {
         assemble(*std::move(piece));
     } else {
@@ -109,12 +104,6 @@ void MemberMessages::assemble(wire::MessagePiece piece) {
     if (incomplete_.size() == kIncompleteMax) incomplete_.erase(incomplete_.begin());
     const auto sender = message.from;
     incomplete_[sender] = std::move(message);
-}
-
-void MemberMessages::announce_plaintext(ServerId peer) {
-    if (plaintext_sent_[peer] == plaintext_) return;
-    if (post_(peer, wire::encoded_piece({{MessageKind::kPlaintext, self_, peer, plaintext_ ? 1 : 0}})))
-        plaintext_sent_[peer] = plaintext_;
 }
 
 void MemberMessages::ask_for_keys(ServerId peer) {

@@ -6,7 +6,6 @@
 //   dialled for a message.
 // - After each report of a peer, a member asks it for the TLS ticket keys that it lacks. So keys reach all members, and
 //   return to one that has restarted. They travel only on links that `KeysFor` allows.
-// - After a report, a member also tells the peer if its plaintext client port has opened or closed.
 //
 // Errors    A message may get lost, but it never arrives in part. If it is known that a question cannot arrive, its
 //           sender gets a refusal with the reason.
@@ -45,8 +44,7 @@ public:
     [[nodiscard]] bool on_frame(ServerId peer, std::string_view frame);
     [[nodiscard]] bool takes_messages(ServerId peer) const { return obstacle_of(peer).empty(); }
 
-    void set_plaintext(bool open) { plaintext_ = open; }
-    /// The connected peers that have announced a plaintext client port.
+    /// The connected peers that report a plaintext client port.
     [[nodiscard]] const std::set<ServerId>& plaintext_peers() const { return plaintext_peers_; }
 
     /// `message.from` is set here.
@@ -57,7 +55,6 @@ private:
     [[nodiscard]] std::string_view obstacle_of(ServerId peer) const;
     void forward(ServerId peer, const wire::MessagePiece& piece, std::string_view frame);
     void assemble(wire::MessagePiece piece);
-    void announce_plaintext(ServerId peer);
     void ask_for_keys(ServerId peer);
     void exchange_keys(ServerId peer, const wire::MemberMessage& message);
 
@@ -67,8 +64,6 @@ private:
     const KeysFor keys_for_;
     std::map<ServerId, bool> announced_;                  // of each peer that is connected
     std::map<ServerId, wire::MemberMessage> incomplete_;  // by sender, which sends one message after the other
-    bool plaintext_ = false;
-    std::map<ServerId, bool> plaintext_sent_;  // on the current connection, which begins with false
     std::set<ServerId> plaintext_peers_;
 };
 

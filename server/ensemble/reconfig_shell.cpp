@@ -48,7 +48,6 @@ bool ReconfigShell::follow(const zab::ConfigurationTracker& members, PeerShell& 
     const auto& committed = members.committed();
     follow_members(config_, committed);
     peers.set_members(*config_.ensemble, members.proposed());
-    peers.messages().set_plaintext(exposes_plain_port(config_));
     if (std::exchange(version_, committed.version()) == committed.version()) return false;
     if (withholds_plain_port(config_)) {  // with this line in its files, the next start would open the port
         log_warning("{}", kWithheldPortWarning);

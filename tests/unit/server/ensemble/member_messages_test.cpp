@@ -63,20 +63,15 @@ Messages refusal_by(int server, std::string reason) {
     return {{MessageKind::kRefusal, ServerId(server), ServerId{1}, 7, std::move(reason)}};
 }
 
-TEST_CASE("a plaintext port is announced once per change and connection", "[server][messages]") {
+TEST_CASE("the last report on a connection tells whether the peer has a plaintext port", "[server][messages]") {
     Talkers talkers;
-    talkers[1].set_plaintext(true);
-    for (int connection = 0; connection < 2; ++connection) {
-        talkers.connect(1, 2);
-        CHECK(talkers[2].plaintext_peers().empty());
-        REQUIRE_FALSE(talkers[1].on_frame(ServerId{2}, wire::report_trailer({})));
-        CHECK(talkers.frames.size() == 1);
-        talkers.travel();
-        CHECK(talkers[2].plaintext_peers().contains(ServerId{1}));
+    talkers.connect(1, 2);
+    for (const bool open : {true, false, true}) {
+        const wire::MemberReport report{.ids = {{ServerId{1}, ServerId{2}}}, .plaintext = open};
+        REQUIRE_FALSE(talkers[2].on_frame(ServerId{1}, wire::report_trailer(report)));
+        CHECK(talkers[2].plaintext_peers().contains(ServerId{1}) == open);
     }
-    talkers[1].set_plaintext(false);
-    REQUIRE_FALSE(talkers[1].on_frame(ServerId{2}, wire::report_trailer({})));
-    talkers.travel();
+    talkers[2].on_link(ServerId{1}, false);
     CHECK(talkers[2].plaintext_peers().empty());
 }
 
