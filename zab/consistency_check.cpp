@@ -50,31 +50,6 @@ void ConsistencyCheck::on(const ReportReceived& received, Outputs& out) {
              out);
 }
 
-void ConsistencyCheck::on(const ElectionMessage& message, Outputs& out) {
-    const auto& received = message.notification;
-    const auto& state = replica_.hard_state();
-    const auto& ours = replica_.members().latest();
-    const auto self = replica_.options().self;
-    // After a reconfig or a recovery, former members may have come back.
-    const bool always_alone = ours.membership.voters().size() == 1 && ours.membership.votes(self) &&
-                              ours.version().counter() == 0 && !state.lineage.restored();
-    if (distrusts_ || !always_alone || !state.has_history || !received.zabd || !received.zabd->established) return;
-    if (server_id(received.leader) == self || (message.unauthenticated && !ours.membership.observers().empty())) return;
-    const auto theirs = Configuration::parse(received.config);
-    if (!theirs || !(theirs->membership.votes(self) || theirs->membership.observers().contains(self))) return;
-    auto others = theirs->membership.voters();
-    others.erase(self);
-    if (!theirs->membership.has_quorum(others)) return;  // an old message: they cannot serve without us
-    distrusts_ = true;
-    claim_ = "this server is configured as the only voter, but " + server_name(message.from) +
-             " serves another history in an ensemble that has it as a member. So it does not serve, and keeps its data "
-             "up to " +
-             branch_text(replica_.identity().branch) +
-             ". To join that ensemble, stop this server, list all members in its zoo.cfg, and move zabd/ out of its "
-             "dataDir and dataLogDir. If these data are the right ones, empty the other members instead.";
-    out.emplace_back(Alarm{claim_});
-}
-
 void ConsistencyCheck::on(Instant now, const LocalDigests& own, bool serving, Outputs& out) {
     ZABD_ASSERT(!own.digests.empty());
     const auto before = reports_.differing();

@@ -3,8 +3,6 @@
 // - Whatever a member has reported is committed and on its disk. If it starts with less than a peer remembers, its data
 //   directory was rolled back and may have lost acknowledged writes (hazard Z-15). A report precedes its notification,
 //   so the member finds out before it counts that peer's vote.
-// - A sole voter asks nobody before it leads. If it has always been alone, and an ensemble with another leader has it
-//   as a member, then it has lost or rolled back its data and runs on an outdated zoo.cfg: see claim().
 // - Corrupt files or a diverged tree are repaired at most once a day, because the cause may persist and each repair
 //   uses disk space.
 // - DistrustData comes once at most. From then on the member takes part in no election.
@@ -18,7 +16,6 @@
 
 #include <optional>
 #include <set>
-#include <string>
 
 namespace zabd::zab {
 
@@ -30,15 +27,12 @@ public:
     /// The log is recovered.
     void start();
     void on(const ReportReceived& received, Outputs& out);
-    void on(const ElectionMessage& message, Outputs& out);
     /// Another kind of server may be at the end of the next link.
     void on(const ElectionLink& link) { reporting_.erase(link.peer); }
     /// Compares the reports of this interval, and sends ours to the members that send theirs.
     void on(Instant now, const LocalDigests& own, bool serving, Outputs& out);
 
     [[nodiscard]] bool distrusts() const { return distrusts_; }
-    /// Why this member must stop serving at once and keep its data untouched, or "".
-    [[nodiscard]] const std::string& claim() const { return claim_; }
     [[nodiscard]] const PeerReports& peer_reports() const { return reports_; }
 
 private:
@@ -53,7 +47,6 @@ private:
     };
     std::optional<AtStart> start_;  // if this member had a history, until it has served
     std::set<ServerId> reporting_;
-    std::string claim_;
     bool distrusts_ = false;
 };
 

@@ -110,9 +110,7 @@ struct QuorumPeer::Impl {
     [[nodiscard]] bool partitioned() const {
         return leader ? leader->learners().partitioned() : learner && learner->misses_leader();
     }
-    [[nodiscard]] bool stands_aside() const {
-        return !consistency_check.claim().empty() || (succession.stands_aside() && !standalone);
-    }
+    [[nodiscard]] bool stands_aside() const { return succession.stands_aside() && !standalone; }
     void on_storage_progress(Outputs& out);
     void after_step(Outputs& out);
     [[gnu::cold]] void begin_role(ServerId winner, Outputs& out);
@@ -299,7 +297,6 @@ void QuorumPeer::Impl::on(const RotateKey& rotate, Outputs& out) {
 // --- election --------------------------------------------------------------------------------------------------------
 
 void QuorumPeer::Impl::on(const ElectionMessage& message, Outputs& out) {
-    consistency_check.on(message, out);
     succession.on(message, out);
     if ((voter.looking() || voter.has_role()) && succession.answer_due(message))
         out.emplace_back(SendNotification{{message.from}, voter.election().notification(), message.unauthenticated});
@@ -322,6 +319,7 @@ bool QuorumPeer::Impl::compare_members(const ElectionMessage& message, Outputs& 
     const bool is_candidate = received.leader == static_cast<std::int64_t>(message.from);
     if (is_candidate && voter.looking() && replica.members().supersedes(received.config)) return true;
     if (learner || (leader && leader->epoch().established())) return false;
+    if (succession.may_have_replaced_members(received)) return false;
     auto members = voter.newer_members(received);
     if (!members) return false;
     if (leader) end_role(server_name(message.from) + " has a newer membership", out);
@@ -373,7 +371,6 @@ void QuorumPeer::Impl::on(const Tick& tick, Outputs& out) {
 
 std::string QuorumPeer::Impl::why_not_serving() const {
     ZABD_ASSERT(!serving);
-    if (!leader && !learner && !consistency_check.claim().empty()) return consistency_check.claim();
     if (succession.stands_aside()) return succession.why_aside();
     auto why = leader ? leader->why_not_serving() : learner ? learner->why_not_serving() : voter.why_no_leader(now);
     for (const auto& list : replica.members().lists().all())

@@ -22,6 +22,8 @@ bool written_by_ensemble(const Branch& branch) {
     return writer != nullptr && !writer->alone;
 }
 
+bool is_empty(const HardState& state) { return state.accepted_epoch == 0 && !state.has_history; }
+
 }  // namespace
 
 void Succession::start(Outputs& out) {
@@ -33,6 +35,10 @@ void Succession::start(Outputs& out) {
 void Succession::on(const ElectionMessage& message, Outputs& out) {
     const auto& received = message.notification;
     if (!received.zabd || fenced()) return;
+    if (!claimed_by_ && claims_sole_voter(message)) {
+        claimed_by_ = message.from;
+        out.emplace_back(Alarm{why_aside()});
+    }
     if (received.zabd->archived && !message.unauthenticated) peer_has_archive_ = true;
     const bool serves = received.zabd->established && received.state != wire::PeerState::kLooking;
     if (!has_other_history(received)) return;
@@ -51,6 +57,33 @@ void Succession::on(const ElectionMessage& message, Outputs& out) {
         awaits_restart_ = awaits_restart_ || (inquires_ && has_other_quorums(received));
         if (is_news && inquires_) out.emplace_back(Alarm{why_aside()});
     }
+}
+
+bool Succession::claims_sole_voter(const ElectionMessage& message) const {
+    const auto& received = message.notification;
+    const auto& state = replica_.hard_state();
+    const auto& ours = replica_.members().latest();
+    const auto self = replica_.options().self;
+    // After a reconfig or a recovery, former members may have come back.
+    const bool always_alone = ours.membership.voters().size() == 1 && ours.membership.votes(self) &&
+                              ours.version().counter() == 0 && !state.lineage.restored();
+    if (!always_alone || !state.has_history || !received.zabd->established) return false;
+    if (server_id(received.leader) == self || (message.unauthenticated && !ours.membership.observers().empty()))
+        return false;
+    const auto theirs = Configuration::parse(received.config);
+    if (!theirs || !theirs->lines.servers.contains(self)) return false;
+    auto others = theirs->membership.voters();
+    others.erase(self);
+    return theirs->membership.has_quorum(others);  // else the message is old: they cannot serve without us
+}
+
+/// An empty server must not carry the members of a replaced history to its successor. So it takes none from an observer
+/// without a leader, and a restored server takes none from an empty one.
+bool Succession::may_have_replaced_members(const wire::Notification& received) const {
+    const auto& state = replica_.hard_state();
+    if (is_empty(state)) return received.leader == wire::kNoVote;
+    return state.lineage.restored() && !state.mixed() && received.zabd && received.zabd->ensemble == 0 &&
+           !received.zabd->established;
 }
 
 /// Neither a sibling's history nor a fork of ours counts.
@@ -122,8 +155,14 @@ std::string Succession::why_aside() const {
     if (fenced())
         return "this server is fenced: a restore or recovery on other members has replaced its history. It keeps its "
                "data. To join them, stop this server and move zabd/ out of its dataDir and dataLogDir. To continue "
-               "with "
-               "these data instead, stop all servers and run zabd recover here.";
+               "with these data instead, stop all servers and run zabd recover here.";
+    if (claimed_by_)
+        return "this server is configured as the only voter, but " + server_name(*claimed_by_) +
+               " serves another history in an ensemble that has it as a member. So it does not serve, and keeps its "
+               "data up to " +
+               branch_text(replica_.identity().branch) +
+               ". To join that ensemble, stop this server, list all members in its zoo.cfg, and move zabd/ out of its "
+               "dataDir and dataLogDir. If these data are the right ones, empty the other members instead.";
     if (!rival_) return "these data were restored or recovered, so this server first listens for the former ensemble.";
     return server_name(*rival_) +
            " has the history of another ensemble, which has this server as a member and was still serving. So the "

@@ -11,6 +11,9 @@
 //    history that has served. It keeps its data. The address tells a successor from a clone. For this, a successor
 //    answers every server of an earlier history, and voters also send their votes to their observers.
 //
+// A sole voter asks nobody before it leads. If it has always been alone, and an ensemble with another leader has it as
+// a member, then it has lost or rolled back its data and runs on an outdated zoo.cfg. So it stands aside.
+//
 // Effects   none. Time is Replica::uptime().
 #pragma once
 
@@ -40,11 +43,13 @@ public:
 
     /// True: the sender has an earlier history than our restored one, and shall get our notification now.
     [[nodiscard]] bool answer_due(const ElectionMessage& message);
+    /// True: the sender's members may be those of a replaced history, so their version says nothing.
+    [[nodiscard]] bool may_have_replaced_members(const wire::Notification& received) const;
     /// We begin to lead. Returns the epoch that ours must exceed, or 0.
     [[nodiscard, gnu::cold]] Epoch begin_leading(Outputs& out);
 
     [[nodiscard]] bool stands_aside() const {
-        return fenced() || (inquires_ && (awaits_restart_ || rival_is_recent()));
+        return fenced() || claimed_by_ || (inquires_ && (awaits_restart_ || rival_is_recent()));
     }
     /// In complete sentences. Requires stands_aside().
     [[nodiscard, gnu::cold]] std::string why_aside() const;
@@ -54,6 +59,7 @@ public:
 private:
     [[nodiscard]] bool fenced() const { return replica_.hard_state().fenced && replica_.hard_state().has_history; }
     [[nodiscard]] bool rival_is_recent() const { return replica_.uptime() - rival_heard_at_ < kInquiry; }
+    [[nodiscard]] bool claims_sole_voter(const ElectionMessage& message) const;
     [[nodiscard]] bool has_left_its_quorum() const;
     [[nodiscard]] bool has_other_history(const wire::Notification& received) const;
     [[nodiscard]] bool has_other_quorums(const wire::Notification& received) const;
@@ -65,6 +71,7 @@ private:
     bool awaits_restart_ = false;
     std::map<ServerId, Instant> answered_at_;
     bool peer_has_archive_ = false;
+    std::optional<ServerId> claimed_by_;  // see claims_sole_voter()
     std::optional<ServerId> rival_;
     Instant rival_heard_at_{};  // or our start
 };

@@ -165,13 +165,6 @@ std::optional<Configuration> Voter::newer_members(const wire::Notification& rece
     if (replica_.history().last() != Zxid{} &&
         match_history(replica_.identity(), replica_.hard_state().current_epoch, received) != HistoryMatch::kSame)
         return std::nullopt;
-    // An empty server must not carry the members of a replaced history to its successor. So it takes none from an
-    // observer without a leader, and a restored server takes none from an empty one.
-    const auto& state = replica_.hard_state();
-    if (state.accepted_epoch == 0 && !state.has_history && received.leader == wire::kNoVote) return std::nullopt;
-    if (state.lineage.restored() && !state.mixed() && received.zabd && received.zabd->ensemble == 0 &&
-        !received.zabd->established)
-        return std::nullopt;
     auto members = Configuration::parse(received.config);
     if (!members || members->version() != theirs) return std::nullopt;
     return std::move(*members);
