@@ -6,6 +6,7 @@
 #include "zab/epoch_floor.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace zabd::zab {
@@ -24,6 +25,14 @@ bool written_by_ensemble(const Branch& branch) {
 
 bool is_empty(const HardState& state) { return state.accepted_epoch == 0 && !state.has_history; }
 
+bool may_be_same_server(const wire::EnsembleServer& one, const wire::EnsembleServer& other) {
+    const auto ours = one.election_endpoints(), theirs = other.election_endpoints();
+    const auto matches = [](const wire::Endpoint& a, const wire::Endpoint& b) {
+        return a.port == b.port && (a.host == b.host || wire::is_wildcard(a.host) || wire::is_wildcard(b.host));
+    };
+    return std::ranges::find_first_of(ours, theirs, matches) != ours.end();
+}
+
 }  // namespace
 
 void Succession::start(Outputs& out) {
@@ -34,6 +43,7 @@ void Succession::start(Outputs& out) {
 
 void Succession::on(const ElectionMessage& message, Outputs& out) {
     const auto& received = message.notification;
+    if (is_empty(replica_.hard_state()) && !message.unauthenticated) check_lines(message, out);
     if (!received.zabd || fenced()) return;
     if (!claimed_by_ && claims_sole_voter(message)) {
         claimed_by_ = message.from;
@@ -57,6 +67,25 @@ void Succession::on(const ElectionMessage& message, Outputs& out) {
         awaits_restart_ = awaits_restart_ || (inquires_ && has_other_quorums(received));
         if (is_news && inquires_) out.emplace_back(Alarm{why_aside()});
     }
+}
+
+/// A machine that replaces a dead one differs only in its own line, or shares a quorum. If the sender's line differs
+/// too, the lists only spell the addresses differently. Without reconfiguration, nobody adopts another's members.
+void Succession::check_lines(const ElectionMessage& message, Outputs& out) {
+    if (replica_.members().fixed()) return;
+    const auto& ours = replica_.members().committed();
+    if (ours.version() != wire::version_in(replica_.options().config_text)) return;  // adopted: no edit would help
+    const auto theirs = wire::readable_server_lines(message.notification.config);
+    std::set<ServerId> same, elsewhere;
+    for (const auto& [id, line] : ours.lines.servers)
+        if (theirs.servers.contains(id))
+            (may_be_same_server(line, theirs.servers.at(id)) ? same : elsewhere).insert(id);
+    const auto self = replica_.options().self;
+    if (same.contains(self) && message.notification.state == wire::PeerState::kLeading) stray_line_.reset();
+    if (stray_line_ || theirs.version <= ours.version() || !same.contains(message.from)) return;
+    if (!elsewhere.contains(self) || elsewhere.size() == 1 || ours.membership.has_quorum(same)) return;
+    stray_line_ = message.from;
+    out.emplace_back(Alarm{why_aside()});
 }
 
 bool Succession::claims_sole_voter(const ElectionMessage& message) const {
@@ -156,6 +185,11 @@ std::string Succession::why_aside() const {
         return "this server is fenced: a restore or recovery on other members has replaced its history. It keeps its "
                "data. To join them, stop this server and move zabd/ out of its dataDir and dataLogDir. To continue "
                "with these data instead, stop all servers and run zabd recover here.";
+    if (stray_line_)
+        return server_name(*stray_line_) +
+               " belongs to an ensemble that has this server's id and other members at other addresses, so this empty "
+               "server does not join it. Correct the server lines here, and restart. A clone needs addresses of its "
+               "own in every line. A member needs the lines of zabctl config.";
     if (claimed_by_)
         return "this server is configured as the only voter, but " + server_name(*claimed_by_) +
                " serves another history in an ensemble that has it as a member. So it does not serve, and keeps its "

@@ -14,6 +14,9 @@
 // A sole voter asks nobody before it leads. If it has always been alone, and an ensemble with another leader has it as
 // a member, then it has lost or rolled back its data and runs on an outdated zoo.cfg. So it stands aside.
 //
+// An empty server has no history by which to tell its ensemble from another, so it compares addresses. If a line of its
+// file leads to an ensemble that has its id and other members elsewhere, it stands aside until its own ensemble calls.
+//
 // Effects   none. Time is Replica::uptime().
 #pragma once
 
@@ -49,7 +52,7 @@ public:
     [[nodiscard, gnu::cold]] Epoch begin_leading(Outputs& out);
 
     [[nodiscard]] bool stands_aside() const {
-        return fenced() || claimed_by_ || (inquires_ && (awaits_restart_ || rival_is_recent()));
+        return fenced() || claimed_by_ || stray_line_ || (inquires_ && (awaits_restart_ || rival_is_recent()));
     }
     /// In complete sentences. Requires stands_aside().
     [[nodiscard, gnu::cold]] std::string why_aside() const;
@@ -59,6 +62,7 @@ public:
 private:
     [[nodiscard]] bool fenced() const { return replica_.hard_state().fenced && replica_.hard_state().has_history; }
     [[nodiscard]] bool rival_is_recent() const { return replica_.uptime() - rival_heard_at_ < kInquiry; }
+    void check_lines(const ElectionMessage& message, Outputs& out);
     [[nodiscard]] bool claims_sole_voter(const ElectionMessage& message) const;
     [[nodiscard]] bool has_left_its_quorum() const;
     [[nodiscard]] bool has_other_history(const wire::Notification& received) const;
@@ -72,6 +76,7 @@ private:
     std::map<ServerId, Instant> answered_at_;
     bool peer_has_archive_ = false;
     std::optional<ServerId> claimed_by_;  // see claims_sole_voter()
+    std::optional<ServerId> stray_line_;  // our line for this server leads to another ensemble
     std::optional<ServerId> rival_;
     Instant rival_heard_at_{};  // or our start
 };

@@ -8,8 +8,10 @@ import pytest
 import harness
 import wire
 from backups import create, run, zabd, zxid_of
+from changing import ChangingEnsemble
 from ensemble import Ensemble
 from every_kind import tree_of
+from mixed import ZABD
 from test_start_checks import without
 from waiting import eventually
 from wire import Op
@@ -67,6 +69,24 @@ def test_one_file_changes_no_voters_even_if_its_server_leads(tmp_path):
             ensemble.await_all_in()
             restart_without(ensemble, number, 5)
         await_in_status(ensemble[4], "the ensemble has the voters server.1 server.2 server.3 server.4.")
+
+
+@pytest.mark.parametrize(("number", "leftover"), [(2, 3), (3, 1)])
+def test_an_empty_member_of_a_clone_with_a_line_of_production_stays_out(tmp_path, number, leftover):
+    kinds = dict.fromkeys((1, 2, 3), ZABD)
+    with ChangingEnsemble(tmp_path / "production", kinds) as production:
+        clone = ChangingEnsemble(tmp_path / "clone", kinds)
+        clone[number].write_config(**dict([production.lines()[leftover].split("=")]))
+        clone.launch(number)
+        try:
+            clone[number].await_in_log(f"server={leftover} belongs to an ensemble that has this server's id")
+            production.kill_all()
+            production.launch(number, leftover)
+            production.await_all_in()
+            create(production[number], "/served")
+            assert clone.mode(number) is None
+        finally:
+            clone.kill(number)
 
 
 def test_tokens_rise_if_a_standalone_server_starts_empty_beside_its_archive(tmp_path):
