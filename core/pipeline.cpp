@@ -199,7 +199,7 @@ void Pipeline::apply_next(Outputs& out) {
 // --- the state and the checkpoint ------------------------------------------------------------------------------------
 
 void Pipeline::set_config(WallTime time) {
-    const auto& members = zab_.members().committed();
+    const auto members = zab_.members().in_force();
     if (members.version() > std::max(zxid_applied(), start_of(zab_.hard_state().current_epoch)))
         return;  // their transaction is still to be applied
     machine_.set_config(members.text, time);

@@ -130,7 +130,9 @@ void Shells::open_clients() {
 
 Result<void> Shells::listen(bool inherits_plain) {
     ZABD_TRY(client_ports_.open(clients_.server(), inherits_plain));
-    return peers_ ? peers_->listen() : Result<void>();
+    if (peers_) ZABD_TRY(peers_->listen());
+    if (config_.ensemble) peers_->follow_lists(*config_.ensemble, core_->inspect().members());
+    return {};
 }
 
 // --- time ------------------------------------------------------------------------------------------------------------
@@ -264,6 +266,7 @@ void Shells::execute(core::Event& output) {
     if (output.kind == core::Event::Kind::kUnserved) owner_.show_status("clients are not served: " + output.detail);
     if (output.kind == core::Event::Kind::kCompacted) memory_.on_compacted();
     if (output.kind != core::Event::Kind::kRole) return;
+    if (config_.ensemble) peers_->follow_lists(*config_.ensemble, core_->inspect().members());
     report_quorum();
     owner_.show_status(output.detail);
     core_.stages().cancel();
@@ -299,7 +302,7 @@ ServerStats Shells::stats() const {
     ServerStats stats;
     stats.recovery = recovery_;
     stats.steps = core_.stages().steps();
-    stats.voters = core_->inspect().members().committed().membership.voters().size();
+    stats.voters = core_->inspect().members().in_force().membership.voters().size();
     stats.learners = core_->inspect().learners();
     stats.proposals = proposals_;
     stats.limit_hits = event_log_.limit_hits();

@@ -4,6 +4,7 @@
 #include "zab/configuration.hpp"
 #include "zab/options.hpp"
 
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -76,6 +77,20 @@ Membership ConfigurationTracker::establishing() const {
     for (const auto& list : lists_.all())
         if (!list.membership.has_quorums_of(committed_.membership)) all = Membership::joint(all, list.membership);
     return all;
+}
+
+Configuration ConfigurationTracker::in_force() const {
+    const auto* list = lists_.overruling(committed_.membership);
+    return list != nullptr ? Configuration{list->lines, list->membership, config_text_of(list->lines)} : committed_;
+}
+
+std::map<ServerId, wire::EnsembleServer> ConfigurationTracker::further_servers() const {
+    std::map<ServerId, wire::EnsembleServer> servers;
+    if (proposed_) servers = proposed_->lines.servers;
+    for (const auto& list : lists_.all() | std::views::reverse)
+        for (const auto voter : list.membership.voters())
+            if (!has_wildcard(list.lines, voter)) servers.emplace(voter, list.lines.servers.at(voter));
+    return servers;
 }
 
 void ConfigurationTracker::note_file(ServerId server, std::string_view config_text) {

@@ -21,6 +21,7 @@
 #include "zab/membership.hpp"
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -51,6 +52,10 @@ public:
     /// members_conflict() decides instead.
     [[nodiscard]] Membership establishing() const;
     [[nodiscard]] const MemberLists& lists() const { return lists_; }
+    /// committed(), unless that is from a file which the stored list overrules.
+    [[nodiscard]] Configuration in_force() const;
+    /// The proposed members, and the voters of the stored lists. They need links even if committed() lacks them.
+    [[nodiscard]] std::map<ServerId, wire::EnsembleServer> further_servers() const;
     /// Grows with every change of committed() or proposed().
     [[nodiscard]] std::uint64_t revision() const { return revision_; }
     /// For the hard state: all that a start cannot find in the log. Fixed members have version 0.

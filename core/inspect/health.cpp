@@ -68,7 +68,7 @@ std::optional<HealthRecord::Refusal> write_refusal(const Status& status, const P
 }
 
 void add_members(HealthRecord& record, const zab::QuorumPeer& zab) {
-    const auto& membership = zab.members().committed().membership;
+    const auto membership = zab.members().in_force().membership;
     record.voters = membership.voters();
     record.observers = membership.observers();
     for (const auto& learner : zab.learners()) {
@@ -78,10 +78,10 @@ void add_members(HealthRecord& record, const zab::QuorumPeer& zab) {
     }
     for (const auto& [server, zxid] : zab.peer_reports().differing()) record.differing.insert(server);
     record.unheard = zab.unheard();
-    if (const auto* in_force = zab.members().lists().overruling(membership); in_force != nullptr && zab.serving())
+    if (zab.serving() && !membership.has_quorums_of(zab.members().committed().membership))
         record.warnings.push_back(
             {wire::WarningKind::kMembers, "this server's lines are not in force, because the ensemble has the voters " +
-                                              zab::voters_text(in_force->membership) +
+                                              zab::voters_text(membership) +
                                               ". Restart each member with the same server lines"});
     if (const auto server = zab.serves_replaced_history(); server && zab.serving())
         record.warnings.push_back(

@@ -19,11 +19,10 @@ constexpr int kLeaderAttempts = 20;
 constexpr std::chrono::seconds kObstacleAge{60};
 
 /// A server listens at its former address until the change is committed.
-std::vector<net::PeerAddress> addresses_of(const Ensemble& ensemble,
-                                           const std::optional<zab::Configuration>& proposed) {
+std::vector<net::PeerAddress> addresses_of(const Ensemble& ensemble, std::map<ServerId, wire::EnsembleServer> further) {
     auto servers = ensemble.servers;
     servers.emplace(ensemble.self, ensemble.own());
-    if (proposed) servers.insert(proposed->lines.servers.begin(), proposed->lines.servers.end());
+    servers.merge(further);
     std::vector<net::PeerAddress> addresses;
     addresses.reserve(servers.size());
     for (const auto& [id, server] : servers)
@@ -75,9 +74,16 @@ PeerShell::PeerShell(boost::asio::io_context& io, const Ensemble& ensemble, cons
 
 Result<void> PeerShell::listen() { return links_->listen(); }
 
-void PeerShell::set_members(const Ensemble& ensemble, const std::optional<zab::Configuration>& proposed) {
-    if (links_) links_->set_peers(addresses_of(ensemble, proposed));
+void PeerShell::set_members(const Ensemble& ensemble, const zab::ConfigurationTracker& members) {
+    if (links_) links_->set_peers(addresses_of(ensemble, members.further_servers()));
     track_members(ensemble);
+}
+
+void PeerShell::follow_lists(const Ensemble& ensemble, const zab::ConfigurationTracker& members) {
+    if (!links_ || !members.fixed()) return;
+    auto omitted = members.further_servers();
+    std::erase_if(omitted, [&](const auto& line) { return ensemble.servers.contains(line.first); });
+    if (std::exchange(omitted_voters_, omitted) != omitted) links_->set_peers(addresses_of(ensemble, omitted));
 }
 
 void PeerShell::track_members(const Ensemble& ensemble) {

@@ -14,6 +14,7 @@
 #include "server/feed/server_stats.hpp"
 #include "server/monitor/rate_limited_log.hpp"
 #include "server/policy/leader_throttle.hpp"
+#include "zab/configuration_tracker.hpp"
 
 #include <boost/asio/steady_timer.hpp>
 
@@ -36,7 +37,10 @@ public:
 
     /// Listens on the quorum port and on the election port.
     Result<void> listen();
-    void set_members(const Ensemble& ensemble, const std::optional<zab::Configuration>& proposed);
+    void set_members(const Ensemble& ensemble, const zab::ConfigurationTracker& members);
+    /// Without reconfiguration, also admits the stored voters that the file omits. They change only with an epoch,
+    /// so call it after listen() and with each role.
+    void follow_lists(const Ensemble& ensemble, const zab::ConfigurationTracker& members);
     /// Closes all links. From now on the core gets no more inputs from here, not even PeerClosed for these links.
     void stop();
 
@@ -100,6 +104,7 @@ private:
     MemberMessages messages_;
     CertificateProbes certificate_probes_;
     MembersHeard heard_;  // has an entry for each member, and for no guest
+    std::map<ServerId, wire::EnsembleServer> omitted_voters_;
     std::map<LinkId, Snapshot> snapshots_;
     LeaderThrottle throttle_;
     boost::asio::steady_timer hold_timer_{io_};

@@ -47,7 +47,7 @@ void ReconfigShell::answer(const core::CheckLine& check, std::string objection) 
 bool ReconfigShell::follow(const zab::ConfigurationTracker& members, PeerShell& peers) {
     const auto& committed = members.committed();
     follow_members(config_, committed);
-    peers.set_members(*config_.ensemble, members.proposed());
+    peers.set_members(*config_.ensemble, members);
     if (std::exchange(version_, committed.version()) == committed.version()) return false;
     if (withholds_plain_port(config_)) {  // with this line in its files, the next start would open the port
         log_warning("{}", kWithheldPortWarning);

@@ -95,6 +95,22 @@ def test_a_member_with_a_certificate_for_another_host(only_zabd: None, authority
         ensemble.await_converged()
 
 
+def test_a_stale_file_does_not_keep_a_stored_voter_out(only_zabd: None, authority: Authority,
+                                                       tmp_path: pathlib.Path) -> None:
+    ensemble = Ensemble(tmp_path, voters=4, config={**stores(authority, "three"), **ONLY_TLS})
+    line = f"127.0.0.2:{harness.free_port()}:{harness.free_port()}"
+    for member in ensemble.members.values():
+        member.write_config(**{"server.4": line})
+    ensemble[4].write_config(clientPort=ensemble[4].port, **stores(authority, "fourth", host="127.0.0.2"))
+    with ensemble:
+        ensemble.kill_all()
+        ensemble[1].write_config(**{"server.4": None, "zabd.leaderPriority": 1})
+        ensemble.launch(1, 2, 4)
+        ensemble.await_all_in()
+        with wire.open_session(ensemble[1]) as link:
+            assert line.encode() in link.result(Op.GET_DATA, wire.get_data("/zookeeper/config"))[0]
+
+
 def test_check_fails_for_a_certificate_with_which_the_member_cannot_join(only_zabd: None, authority: Authority,
                                                                          tmp_path: pathlib.Path) -> None:
     member = Ensemble(tmp_path, config={**stores(authority, "shared", host="elsewhere.example"), **ONLY_TLS})[1]
