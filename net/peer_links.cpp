@@ -91,8 +91,11 @@ struct PeerLinks::Impl : std::enable_shared_from_this<Impl> {
         std::erase(handshakes, accepted.descriptor);
         accepted.tls = handshake.stream;
         const auto error = accepted.tls ? accepted.tls->host_mismatch(options.hosts()) : handshake.error;
-        if (!error.empty()) warn(accepted, "TLS: " + printable(error));
         accepted.stranger = accepted.tls && !error.empty();
+        const auto* advice = accepted.stranger ? ". That is normal for a server that is not a member yet, or no "
+                                                 "longer. A member needs a certificate for the host in its line"
+                                               : "";
+        if (!error.empty()) warn(accepted, "TLS: " + printable(error) + advice);
         if (accepted.stranger ? to == PeerPort::kElection : handshake.plain || accepted.tls)
             return check_login(accepted, to);
         ::close(accepted.descriptor);

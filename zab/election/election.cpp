@@ -122,7 +122,7 @@ void Election::on(Instant now, const ElectionMessage& message, std::vector<Outpu
     if (membership_.votes(message.from))
         ranking_.note(message.from, {.has_disk_space = !extension.disk_full, .priority = extension.priority});
     if (received == data_notice()) {
-        if (membership_.votes(message.from)) availability_.note_misconfigured(message.from);
+        if (membership_.votes(message.from)) availability_.note_data_notice(message.from);
         return;
     }
     if (received.state == PeerState::kLooking && received.leader == wire::kNoVote && membership_.votes(message.from)) {

@@ -30,6 +30,7 @@ void VoterAvailability::note_activity(ServerId server) {
     abstaining_.erase(server);
     yielding_.erase(server);
     misconfigured_.erase(server);
+    apart_.erase(server);
 }
 
 void VoterAvailability::note_abstains(ServerId voter) {
@@ -67,7 +68,10 @@ std::string VoterAvailability::why_no_leader(Instant now, std::string_view confi
     const auto misconfigured = [&](ServerId voter) {
         return misconfigured_.contains(voter) && !unreachable_.contains(voter);
     };
-    const auto absent = voters_that([&](ServerId voter) { return unheard(now, voter) && !misconfigured(voter); });
+    const auto is_apart = [&](ServerId voter) { return apart_.contains(voter) && !unreachable_.contains(voter); };
+    const auto apart = voters_that(is_apart);
+    const auto absent =
+        voters_that([&](ServerId voter) { return unheard(now, voter) && !misconfigured(voter) && !is_apart(voter); });
     const auto empty = voters_that(
         [&](ServerId voter) { return !unheard(now, voter) && heard_.messages().at(voter).notification.zxid == -1; });
     const auto others = voters_that([&](ServerId voter) {
@@ -83,6 +87,9 @@ std::string VoterAvailability::why_no_leader(Instant now, std::string_view confi
         text += " elected, but could not lead: " + names_of({yielding_.begin(), yielding_.end()}) + ".";
     if (!empty.empty()) text += " without a history: " + names_of(empty) + ".";
     if (!others.empty()) text += " with other server lines than ours: " + names_of(others) + ".";
+    if (!apart.empty())
+        text += " with data, but not voting with us: " + names_of(apart) +
+                ". Their status says if they stand aside. Otherwise compare the server lines.";
     if (text.empty()) text += " all voters are heard, but no quorum agrees.";
     if (!absent.empty()) text += " Start the voters that are not heard, or open their election ports.";
     if (!others.empty()) text += " Restart each member with the same server lines.";
@@ -95,7 +102,7 @@ std::string VoterAvailability::why_not_new(std::string_view config_text) const {
         if (!membership_.votes(server) || lines.empty() || !same_members(lines, config_text)) servers.push_back(server);
     if (servers.empty()) return {};
     return " It founds no new ensemble, because there are data at " + names_of(servers) +
-           ". It joins once they have restarted with the same server lines as this one.";
+           ". It joins once they serve with the same server lines as this one.";
 }
 
 Note VoterAvailability::bootstrap_warning(Instant now) const {

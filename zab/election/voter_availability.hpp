@@ -31,6 +31,8 @@ public:
     void note_abstains(ServerId voter);
     void note_yields(ServerId voter) { yielding_.insert(voter); }
     void note_misconfigured(ServerId voter);
+    /// The notice does not tell whether the voter stands aside, or has other lines.
+    void note_data_notice(ServerId voter) { apart_.insert(voter); }
     /// True: the server was unreachable until now.
     bool link_up(ServerId server) { return unreachable_.erase(server) != 0; }
     void link_down(ServerId server) { unreachable_.insert(server); }
@@ -59,6 +61,7 @@ private:
     std::set<ServerId> abstaining_;
     std::set<ServerId> yielding_;
     std::set<ServerId> misconfigured_;
+    std::set<ServerId> apart_;  // they have answered with a data notice
 };
 
 }  // namespace zabd::zab

@@ -25,6 +25,16 @@ TEST_CASE("a voter is excused until it is heard again", "[zab][election]") {
     CHECK_FALSE(availability.link_up(kTwo));
 }
 
+TEST_CASE("a data notice is not taken for other server lines", "[zab][election]") {
+    TestElection node;
+    node.begin(Zxid::of(1, 5));
+    std::vector<Output> out;
+    node.election.on(node.now, ElectionMessage{kTwo, data_notice()}, out);
+    const auto why = node.election.why_no_leader(node.now);
+    CHECK(why.contains("not heard: server=3. with data, but not voting with us: server=2."));
+    CHECK_FALSE(why.contains("other server lines"));
+}
+
 TEST_CASE("a voter that was never heard is said to be unheard, also early in the first round", "[zab][election]") {
     TestElection node;
     node.begin(Zxid::of(1, 5));
