@@ -68,7 +68,8 @@ Result<RecoveryCandidates> RecoveryCandidates::find(const std::vector<std::strin
 Result<storage::Layout> RecoveryCandidates::place_of(const std::string& member) {
     if (std::error_code ignored; !fs::is_regular_file(member, ignored)) return storage::Layout(member);
     const auto config = ZABD_TRY(server::read_config(member));
-    archived_ = std::max(archived_, server::RollbackCheck(config).highest_archived());
+    if (archives_.insert(config.backup.archive_directory).second)
+        archived_ = std::max(archived_, server::RollbackCheck(config).highest_archived());
     return config.layout();
 }
 

@@ -12,6 +12,7 @@
 #include "server/maintenance/stored_state.hpp"
 #include "zab/repair.hpp"
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -47,6 +48,7 @@ private:
     server::StoredState best_;
     std::filesystem::path best_place_;
     Epoch epoch_highest_ = 0;
+    std::set<std::filesystem::path> archives_;  // that were read
     Zxid archived_{};
 };
 
