@@ -160,48 +160,55 @@ int demand_floors(const Totals& totals) {
     return found.empty() ? kPassed : kTame;
 }
 
-}  // namespace
-
-int main(int argc, char** argv) {
-    CLI::App app("Runs zabd's core and storage in a simulated world, and checks that its promises hold.");
+struct Sweep {
     WorldOptions options;
     std::uint64_t seeds = 0, from = 1;
     double minutes = 0;
-    bool prints_report = false, prints_hashes = false, no_faults = false, fresh = false, keeps_going = false;
-    bool wants_floors = false, restores = false, degrades = false, mishandles = false, changes = false, slips = false;
-    std::string planted, case_name, only_change;
-    app.add_option("--seed", options.seed, "run this one");
-    app.add_option("--seeds", seeds, "run so many");
-    app.add_option("--from", from, "the first of them");
-    app.add_option("--minutes", minutes, "go on with further ones for so long");
-    app.add_flag("--fresh", fresh, "begin with a seed that nobody has run, made of the time");
-    app.add_flag("--keep-going", keeps_going, "run the other seeds though one has failed");
-    app.add_flag("--trace", options.trace, "print what happens");
-    app.add_flag("--report", prints_report, "print counts at the end");
-    app.add_flag("--floors", wants_floors, "fail if a kind of fault was too rare; of 800 seeds or more");
-    app.add_flag("--hashes", prints_hashes, "print each seed and its hash");
+    bool fresh = false, keeps_going = false;
+    bool prints_report = false, prints_hashes = false, wants_floors = false;
+    bool restores = false, degrades = false, mishandles = false, slips = false;
+    std::string case_name;
+};
+
+/// An exit code, if there is nothing to run.
+std::optional<int> parse(int argc, char** argv, Sweep& sweep) {
+    CLI::App app("Runs zabd's core and storage in a simulated world, and checks that its promises hold.");
+    bool no_faults = false, changes = false;
+    std::string planted, only_change;
+    app.add_option("--seed", sweep.options.seed, "run this one");
+    app.add_option("--seeds", sweep.seeds, "run so many");
+    app.add_option("--from", sweep.from, "the first of them");
+    app.add_option("--minutes", sweep.minutes, "go on with further ones for so long");
+    app.add_flag("--fresh", sweep.fresh, "begin with a seed that nobody has run, made of the time");
+    app.add_flag("--keep-going", sweep.keeps_going, "run the other seeds though one has failed");
+    app.add_flag("--trace", sweep.options.trace, "print what happens");
+    app.add_flag("--report", sweep.prints_report, "print counts at the end");
+    app.add_flag("--floors", sweep.wants_floors, "fail if a kind of fault was too rare; of 800 seeds or more");
+    app.add_flag("--hashes", sweep.prints_hashes, "print each seed and its hash");
     app.add_flag("--no-faults", no_faults, "let nothing go wrong");
-    app.add_option("--servers", options.voters, "so many voters: 1, 3, 5 or 7; else drawn for each seed")
+    app.add_option("--servers", sweep.options.voters, "so many voters: 1, 3, 5 or 7; else drawn for each seed")
         ->check(CLI::IsMember({1, 3, 5, 7}));
-    app.add_flag("--restore", restores, "restore or recover further worlds from each")
-        ->excludes(app.add_flag("--reconfigure", options.reconfigures, "change the members at random"));
-    app.add_flag("--crowded", options.crowded, "large sessions, fan-outs and listings, slow readers, and small steps");
-    app.add_flag("--aged", options.aged, "versions, sequence counters and xids begin near their ends")
+    app.add_flag("--restore", sweep.restores, "restore or recover further worlds from each")
+        ->excludes(app.add_flag("--reconfigure", sweep.options.reconfigures, "change the members at random"));
+    app.add_flag("--crowded", sweep.options.crowded,
+                 "large sessions, fan-outs and listings, slow readers, and small steps");
+    app.add_flag("--aged", sweep.options.aged, "versions, sequence counters and xids begin near their ends")
         ->excludes("--restore", "--reconfigure", "--floors");
     app.add_option("--planted", planted, "plant this bug");
-    app.add_flag("--degraded", degrades, "slow disks, thin links, stalls and saturating clients, with stricter checks")
+    app.add_flag("--degraded", sweep.degrades,
+                 "slow disks, thin links, stalls and saturating clients, with stricter checks")
         ->excludes("--servers", "--restore", "--reconfigure", "--crowded", "--aged", "--planted", "--floors");
-    app.add_option("--case", case_name, "this kind of degraded run; else chosen by the seed")
+    app.add_option("--case", sweep.case_name, "this kind of degraded run; else chosen by the seed")
         ->needs("--degraded")
         ->check(CLI::IsMember(degraded::case_names()));
-    app.add_flag("--mishandled", mishandles,
+    app.add_flag("--mishandled", sweep.mishandles,
                  "an operator copies, rolls back, empties and swaps disks, and starts members alone")
         ->excludes("--servers", "--restore", "--reconfigure", "--crowded", "--aged", "--degraded", "--no-faults",
                    "--floors");
     app.add_flag("--changes", changes, "an administrator changes settings, voters, addresses, ports and disks")
         ->excludes("--servers", "--restore", "--reconfigure", "--crowded", "--aged", "--degraded", "--mishandled",
                    "--no-faults", "--floors");
-    app.add_flag("--careless", slips,
+    app.add_flag("--careless", sweep.slips,
                  "an operator skips, repeats and swaps the steps of procedures, and follows remedies")
         ->excludes("--servers", "--restore", "--reconfigure", "--crowded", "--aged", "--degraded", "--mishandled",
                    "--changes", "--no-faults", "--floors");
@@ -212,36 +219,52 @@ int main(int argc, char** argv) {
     app.footer("Exit codes: 1 a broken invariant, 3 I-LIVE, 4 a failed assertion, 5 a fault was too rare (--floors)");
     CLI11_PARSE(app, argc, argv);
     for (const auto& [bug, name] : kBugs)
-        if (planted == name) options.planted.bug = bug;
-    if (!planted.empty() && options.planted.is(Bug::kNone)) return kUsage;
-    options.faults = !no_faults;
-    if (changes) options.changes = only_change;
-    if (wants_floors && (no_faults || options.voters != 0 || options.reconfigures || options.crowded || restores))
+        if (planted == name) sweep.options.planted.bug = bug;
+    if (!planted.empty() && sweep.options.planted.is(Bug::kNone)) return kUsage;
+    sweep.options.faults = !no_faults;
+    if (changes) sweep.options.changes = only_change;
+    if (sweep.wants_floors && (no_faults || sweep.options.voters != 0 || sweep.options.reconfigures ||
+                               sweep.options.crowded || sweep.restores))
         return kUsage;  // they are those of the usual mixture
+    if (sweep.seeds == 0 && sweep.minutes == 0) {
+        sweep.seeds = 1;
+        sweep.from = sweep.options.seed;
+    }
+    return std::nullopt;
+}
 
+int run_one(const Sweep& sweep, Totals& totals) {
+    if (sweep.degrades) return run_degraded(sweep.options, sweep.case_name, sweep.prints_hashes, totals);
+    if (sweep.mishandles)
+        return run_own_world<mishandled::World>("--mishandled", sweep.options, sweep.prints_hashes, totals);
+    if (sweep.slips) return run_own_world<careless::World>("--careless", sweep.options, sweep.prints_hashes, totals);
+    return run(sweep.options, sweep.restores, sweep.prints_hashes, totals);
+}
+
+int run_sweep(Sweep sweep) {
     std::signal(SIGABRT, on_abort);
     const auto start = std::chrono::steady_clock::now();
     const auto took = [&] { return std::chrono::duration<double>(std::chrono::steady_clock::now() - start); };
     Totals totals;
     int first_failure = kPassed;
-    if (seeds == 0 && minutes == 0) {
-        seeds = 1;
-        from = options.seed;
-    }
-    if (fresh) from = fresh_seed();
-    if (fresh) fmt::print("from seed {}\n", from);
+    if (sweep.fresh) sweep.from = fresh_seed();
+    if (sweep.fresh) fmt::print("from seed {}\n", sweep.from);
     std::fflush(stdout);
-    for (auto seed = from; seed < from + seeds || took().count() < minutes * 60; ++seed) {
-        options.seed = seed;
-        const auto exit = degrades ? run_degraded(options, case_name, prints_hashes, totals)
-                          : mishandles
-                              ? run_own_world<mishandled::World>("--mishandled", options, prints_hashes, totals)
-                          : slips ? run_own_world<careless::World>("--careless", options, prints_hashes, totals)
-                                  : run(options, restores, prints_hashes, totals);
-        if (exit != kPassed && !keeps_going) return exit;
+    for (auto seed = sweep.from; seed < sweep.from + sweep.seeds || took().count() < sweep.minutes * 60; ++seed) {
+        sweep.options.seed = seed;
+        const auto exit = run_one(sweep, totals);
+        if (exit != kPassed && !sweep.keeps_going) return exit;
         if (first_failure == kPassed) first_failure = exit;
     }
-    if (prints_report) report(totals, took());
+    if (sweep.prints_report) report(totals, took());
     if (first_failure != kPassed) return first_failure;
-    return wants_floors ? demand_floors(totals) : static_cast<int>(kPassed);
+    return sweep.wants_floors ? demand_floors(totals) : static_cast<int>(kPassed);
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+    Sweep sweep;
+    if (const auto exit = parse(argc, argv, sweep)) return *exit;
+    return run_sweep(sweep);
 }
