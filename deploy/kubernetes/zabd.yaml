@@ -289,13 +289,10 @@ spec:
                   echo "$1"
               }
               wanted_members_key() { echo "zabd.wantedMembersFile=$wanted_file"; }
-              comparable() { sed -nE '/^$/q; s/(:participant)?;.*//p' | sort; }
               propose() {
                   local lines
                   lines=$(server_lines $(seq 0 $(($1 - 1))))
-                  if [[ -e $record && $(comparable <<<"$lines") == "$(comparable <$record)" ]]; then
-                      rm -f $wanted_file
-                  else
+                  if [[ ! -e $wanted_file || $lines != "$(<$wanted_file)" ]]; then
                       echo "$lines" >$wanted_file.new && mv $wanted_file.new $wanted_file
                   fi
               }

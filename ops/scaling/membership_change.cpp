@@ -27,6 +27,7 @@ using client::Millis;
 using wire::server_key;
 using Clock = std::chrono::steady_clock;
 
+constexpr const char* kConcurrentChange = "another client has changed the membership concurrently";
 constexpr const char* kConfigPath = "/zookeeper/config";
 constexpr int kAttemptsMax = 3;  // of one step, if the connection is lost
 constexpr Millis kAnswerMax{2000};
@@ -234,8 +235,7 @@ asio::awaitable<std::optional<Zxid>> apply_step(const Step& step, Zxid version, 
         const auto [error, node] = co_await session.reconfig(request, call, kAsValue);
         if (!error) co_return wire::version_in(node.data);
         if (error == client::Errc::kNewConfigNoQuorum) co_return std::nullopt;
-        if (error == client::Errc::kBadVersion)
-            throw PreconditionFailed("another client has changed the membership concurrently");
+        if (error == client::Errc::kBadVersion) throw PreconditionFailed(kConcurrentChange);
         if (error == client::Errc::kBadArguments && step.after.membership.voters().size() == 1)
             throw PreconditionFailed("a single participant needs standaloneEnabled=false");
         if (error == client::Errc::kBadArguments && !step.joining.empty())
@@ -274,6 +274,7 @@ asio::awaitable<std::optional<Zxid>> promote_by_rejoining(const Step& step, cons
 
 asio::awaitable<std::string> apply_membership_change(client::Client& session, MemberChange change, Options options) {
     const auto members = co_await read_members(session);
+    if (options.version && options.version != members.version()) throw PreconditionFailed(kConcurrentChange);
     const auto steps = plan(members.lines, change);
     if (!steps) throw PreconditionFailed(steps.error().where);
     if (steps->empty()) {
@@ -290,8 +291,12 @@ asio::awaitable<std::string> apply_membership_change(client::Client& session, Me
         if (step.needs_joiner && !options.dry_run) co_await wait_until_synchronised(*change.add, version, options);
         options.report("step " + std::to_string(++number) + (options.dry_run ? " would " : ": ") + step.text);
         if (options.dry_run) continue;
+        if (options.still_wanted) {
+            const bool wanted = co_await options.still_wanted();
+            if (!wanted) throw PreconditionFailed("the change was given up");
+        }
         auto next = co_await apply_step(step, version, session);
-        if (!next && step.needs_joiner && !step.joining.empty())
+        if (!next && options.may_rejoin && step.needs_joiner && !step.joining.empty())
             next = co_await promote_by_rejoining(step, *change.add, version, session, options);
         if (!next)
             throw PreconditionFailed("the leader finds no quorum of the new members. Its log names those that lag");

@@ -37,12 +37,15 @@ struct Options {
     std::optional<client::Tls> tls{};  // to ask servers at their secure ports
     std::uint16_t secure_port = 0;     // of a new server whose line has no client port
     bool attended = true;              // an operator asks for the change, so the report begins with warnings
+    bool may_rejoin = true;            // remove and add an observer whose promotion is refused, as ZooKeeper needs
+    std::optional<Zxid> version{};     // of the members for which the change was decided
+    std::function<boost::asio::awaitable<bool>()> still_wanted{};  // asked before each step
 };
 
 /// For an operator who changes the members of a server with HealthRecord::declared_members.
 inline constexpr const char* kDeclaredMembersWarning =
-    "warning: the leader undoes changes that zabd.wantedMembersFile does not ask for. Update that file on every "
-    "member, or the values of the Helm chart";
+    "warning: the members are declared in zabd.wantedMembersFile, and status warns while they differ. Update that file "
+    "on every member, or the values of the Helm chart";
 
 /// `session` has no chroot. Returns the lines of the members afterwards.
 boost::asio::awaitable<std::string> apply_membership_change(client::Client& session, MemberChange change,

@@ -11,6 +11,8 @@
 #include "server/admin/reply.hpp"
 #include "server/config/dynamic_files.hpp"
 #include "server/system/server_log.hpp"
+#include "zab/quorum_peer.hpp"
+#include "znode/path.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
@@ -63,6 +65,15 @@ std::string refusal_prefix(const ops::scaling::MemberChange& change) {
 
 }  // namespace
 
+/// The ensemble at one moment, as this server knows it.
+struct WantedMembers::View {
+    bool leads = false;
+    bool mixed = false;
+    wire::EnsembleLines members;
+    wire::AclList members_acl;
+    std::optional<core::NodeView> record{};
+};
+
 WantedMembers::WantedMembers(Services& services) : services_(services), timer_(services.io) {
     if (is_configured())
         services.members.serve<WantedFileRequest>([this](WantedFileRequest) { return answer_wanted_file(wanted_); });
@@ -90,17 +101,18 @@ void WantedMembers::set_objection(std::string text) {
 asio::awaitable<void> WantedMembers::run() {
     while (!stopped_) {
         const auto file = co_await read();
-        const auto previous = std::exchange(wanted_, file.value_or(wire::EnsembleLines{}));
-        if (wanted_ != previous) logged_.clear();
-        const auto members = wire::readable_server_lines(services_.config.ensemble->config_text);
-        was_in_force_ = members.servers == wanted_.servers || (was_in_force_ && wanted_ == previous);
-        const bool leading = co_await leads();
-        if (leading && !file) warn_once(file.error().where);
+        const auto previous = std::exchange(last_read_, file.value_or(wire::EnsembleLines{}));
+        wanted_ = last_read_ == previous ? previous : wire::EnsembleLines{};
+        if (last_read_ != previous) logged_.clear();
+        if (stopped_) break;
+        const auto view = co_await look();
+        const auto record = record_in(view);
         bool changed = false;
-        if (leading && wanted_ == previous) {
-            changed = co_await approach();
+        if (view.leads) {
+            if (!file) warn_once(file.error().where);
+            changed = co_await approach(view, record);
         } else {
-            set_objection({});
+            set_objection(record.why_superseded(wanted_));
         }
         if (changed || stopped_) continue;
         timer_.expires_after(kWantedMembersInterval);
@@ -118,11 +130,58 @@ asio::awaitable<Result<wire::EnsembleLines>> WantedMembers::read() {
     co_return std::move(*lines);
 }
 
+asio::awaitable<WantedMembers::View> WantedMembers::look() {
+    const auto caller = server_itself(services_.config);
+    auto query = [&caller](server::QueryContext& context) {
+        const auto& core = context.core().inspect();
+        View view{.leads = core.status().serving && core.zab().role() == zab::Role::kLeading,
+                  .mixed = core.zab().hard_state().mixed(),
+                  .members = core.members().committed().lines,
+                  .members_acl = core.node(znode::kConfigPath, caller.identities).node.acl};
+        if (auto found = core.node(server::kWantedRecordPath, caller.identities); found.error == wire::ErrorCode::kOk)
+            view.record = std::move(found.node);
+        return view;
+    };
+    auto view = co_await ask(services_.queries, query);
+    co_return view;
+}
+
 asio::awaitable<bool> WantedMembers::leads() {
     if (stopped_) co_return false;
-    auto query = [](server::QueryContext& context) { return context.core().inspect().status(); };
-    const auto status = co_await ask(services_.queries, query);
-    co_return status.serving&& status.leader == services_.config.ensemble->self;
+    const auto view = co_await look();
+    co_return view.leads;
+}
+
+/// A reconfig may come before any leader has stored a record. Then this server's memory stands in.
+server::WantedRecord WantedMembers::record_in(const View& view) {
+    if (view.members.servers == last_read_.servers) fulfilled_ = view.members;
+    if (view.record || (fulfilled_ && fulfilled_->servers != last_read_.servers)) fulfilled_.reset();
+    auto record = server::WantedRecord::parse(view.record ? view.record->data.view() : "")
+                      .value_or(server::WantedRecord(fulfilled_.value_or(view.members)));
+    record.follow(view.members);
+    return record;
+}
+
+/// Fails if another leader has written since `view`.
+asio::awaitable<bool> WantedMembers::store(const View& view, std::string text) {
+    const auto refusal = "cannot write " + std::string(server::kWantedRecordPath) + " yet: ";
+    const auto caller = server_itself(services_.config);
+    try {
+        const auto session = co_await services_.sessions.shared(caller);
+        if (view.record) {
+            const client::VersionOptions options{.version = view.record->stat.version};
+            co_await session->set(server::kWantedRecordPath, text, options);
+        } else {
+            const client::CreateOptions options{.acl = &view.members_acl};
+            co_await session->create(server::kWantedRecordPath, text, options);
+        }
+        co_return true;
+    } catch (const RequestFailed&) {
+        warn_once(refusal + "this server accepts no writes");
+    } catch (const std::exception& obstacle) {
+        warn_once(refusal + obstacle.what());
+    }
+    co_return false;
 }
 
 /// A refusal has no code. If it is for a voter that follows and has an election link, that voter does not know the
@@ -140,18 +199,25 @@ asio::awaitable<server::WantedFiles> WantedMembers::poll(std::set<ServerId> vote
     co_return found;
 }
 
-asio::awaitable<bool> WantedMembers::approach() {
-    const auto members = wire::readable_server_lines(services_.config.ensemble->config_text);
-    const auto changes = ops::scaling::changes_towards(members, wanted_);
-    std::string first_objection;
+asio::awaitable<bool> WantedMembers::approach(const View& view, server::WantedRecord record) {
+    auto polling = poll(view.members.voters());
+    const auto files = co_await std::move(polling);
+    record.accept(files);
+    if (stopped_) co_return false;
+    if (const auto text = record.text(); view.record ? view.record->data.view() != text : !wanted_.servers.empty()) {
+        const bool stored = co_await store(view, text);
+        if (!stored) co_return false;
+        fulfilled_.reset();
+    }
+    const auto changes = ops::scaling::changes_towards(view.members, wanted_);
+    auto first_objection = record.why_superseded(wanted_);
+    if (!first_objection.empty()) warn_once("the leader " + first_objection);
     bool applied = false;
     for (const auto& change : changes) {
-        auto polling = poll(members.voters());
-        const auto files = co_await std::move(polling);
         const auto line = change.add ? std::optional(change.add->server) : std::nullopt;
         const auto why = objection_to_change(files, changed_server(change), line);
         if (why.empty()) {
-            applied = co_await apply(change);
+            if (record.is_pending(changed_server(change), wanted_)) applied = co_await apply(view, change);
         } else if (first_objection.empty()) {
             first_objection = refusal_prefix(change) + why;
             warn_once(first_objection);
@@ -162,7 +228,8 @@ asio::awaitable<bool> WantedMembers::approach() {
     co_return applied;
 }
 
-asio::awaitable<bool> WantedMembers::apply(const ops::scaling::MemberChange& change) {
+/// To the record, a rejoin or the late step of a former leader would look like an operator's reconfig.
+asio::awaitable<bool> WantedMembers::apply(const View& view, const ops::scaling::MemberChange& change) {
     const auto& config = services_.config;
     const auto name = wire::server_key(changed_server(change));
     const auto refusal = refusal_prefix(change);
@@ -172,14 +239,15 @@ asio::awaitable<bool> WantedMembers::apply(const ops::scaling::MemberChange& cha
         .report = [](const std::string& line) { server::log_debug("wanted members: {}", line); },
         .tls = own_client_tls(config),
         .secure_port = config.secure_port.value_or(0),
-        .attended = false};
+        .attended = false,
+        .may_rejoin = view.mixed,
+        .version = view.members.version,
+        .still_wanted = [this] { return leads(); }};
     try {
         const auto session = co_await services_.sessions.shared(caller);
         auto work = apply_membership_change(*session, change, options);
         co_await std::move(work);
         server::log_info("wanted members: {} {}", change.add ? "added" : "removed", name);
-        if (was_in_force_)
-            server::log_warning("wanted members: undid a reconfig of {}. Change zabd.wantedMembersFile instead", name);
         co_return true;
     } catch (const RequestFailed&) {
         warn_once(refusal + "this server accepts no writes");

@@ -1,9 +1,9 @@
 // Moves the ensemble towards the members in zabd.wantedMembersFile, with the checks and steps of `zabctl members`.
 //
-// - Only the leader acts, and only on lines that it has read twice in a row. So a half-written file does not count.
-//   While the file is missing, nothing changes.
-// - Before each change, the leader asks the voters for their files (config/wanted_quorum.hpp).
-// - A change that fails is logged once, and tried again in each round. No state is kept: the next leader continues.
+// - Lines count once a server has read them twice in a row. So a half-written file does not count.
+// - In each round, the leader asks the voters for their files, and updates the record (config/wanted_record.hpp). Then
+//   it makes a pending change that its own file and a quorum still ask for.
+// - A change that fails is logged once, and tried again in each round. The next leader continues from the record.
 // - The server acts as the super user, because whoever can write its files controls it anyway.
 //
 // Threads   The admin thread. Another thread reads the file, because its disk may hang.
@@ -11,12 +11,13 @@
 
 #include "ops/scaling/plan.hpp"
 #include "server/admin/services.hpp"
-#include "server/config/wanted_quorum.hpp"
+#include "server/config/wanted_record.hpp"
 
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/steady_timer.hpp>
 
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -30,25 +31,31 @@ public:
     [[nodiscard]] bool is_configured() const { return !services_.config.wanted_members_file.empty(); }
     void start();
     void stop();
-    /// Why the voters' files keep this leader from a change; empty if they do not. Thread-safe.
+    /// Why the leader does not follow this server's file; empty if unknown. Thread-safe.
     [[nodiscard]] std::string objection() const;
 
 private:
+    struct View;
+
     boost::asio::awaitable<void> run();
     boost::asio::awaitable<Result<wire::EnsembleLines>> read();
+    boost::asio::awaitable<View> look();
     boost::asio::awaitable<bool> leads();
+    server::WantedRecord record_in(const View& view);
+    boost::asio::awaitable<bool> store(const View& view, std::string text);
     boost::asio::awaitable<server::WantedFiles> poll(std::set<ServerId> voters);
     /// Makes the first change that is possible. False: there was none.
-    boost::asio::awaitable<bool> approach();
-    boost::asio::awaitable<bool> apply(const ops::scaling::MemberChange& change);
+    boost::asio::awaitable<bool> approach(const View& view, server::WantedRecord record);
+    boost::asio::awaitable<bool> apply(const View& view, const ops::scaling::MemberChange& change);
     void warn_once(const std::string& obstacle);
     void set_objection(std::string text);
 
     Services& services_;
     boost::asio::steady_timer timer_;
-    wire::EnsembleLines wanted_;    // as last read. No servers: the file is missing or invalid
-    std::set<std::string> logged_;  // since the wanted lines have last changed
-    bool was_in_force_ = false;     // likewise
+    wire::EnsembleLines last_read_;                 // no servers: the file is missing or invalid
+    wire::EnsembleLines wanted_;                    // the same, or no servers while it changes
+    std::set<std::string> logged_;                  // since the wanted lines have last changed
+    std::optional<wire::EnsembleLines> fulfilled_;  // members that have matched the file, while there is no record
     bool stopped_ = false;
     mutable std::mutex mutex_;
     std::string objection_;  // guarded by mutex_

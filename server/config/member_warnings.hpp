@@ -16,7 +16,7 @@ namespace zabd::server {
 /// `file`: the lines of zoo.cfg or its dynamic file.
 [[nodiscard]] std::string overruled_lines_warning(const wire::EnsembleLines& members, const wire::EnsembleLines& file);
 
-/// `wanted`: the result of read_wanted_members(). `objection`: of the voters' files, which only the leader knows.
+/// `wanted`: the result of read_wanted_members(). `objection`: why the leader does not act, if known.
 [[nodiscard]] std::string wanted_file_warning(const wire::EnsembleLines& members,
                                               const Result<wire::EnsembleLines>& wanted,
                                               const std::string& objection = {});

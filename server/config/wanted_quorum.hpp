@@ -4,7 +4,7 @@
 //           that a change has outvoted are too few to reverse it.
 //           The vote is on one server's line, not on the whole file: files may differ in other lines for long, as in
 //           a rolling upgrade of the Helm chart.
-//           A voter whose file is missing or invalid objects, because the chart removes a file that is in force.
+//           A voter whose file is missing or invalid objects, because the chart removes its file when in doubt.
 // Effects   none.
 #pragma once
 

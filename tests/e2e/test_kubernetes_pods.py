@@ -109,15 +109,23 @@ def test_an_outdated_size_does_not_undo_a_newer_one(network: Network, tmp_path: 
     """A larger size waits until the DNS caches have expired. A smaller one waits for the deletion of the pods."""
     def voters() -> int:
         return ensemble.pods[0].execute("cat", "/data/zabd/members").stdout.split("\n\n")[0].count(":participant")
+
+    def proposes() -> bool:
+        return ensemble.pods[0].execute("test", "-e", "/data/wanted-members").returncode == 0
     need("helm")
     ensemble = StatefulSet(network, tmp_path, manifests=pods.manifests(render({"config": {"skipACL": "yes"}})))
     ensemble.create(*ensemble.numbers)
     ensemble.await_ready(*ensemble.numbers)
-    # As by a leader that has seen replicas=2 before all other pods.
+    eventually(lambda: ensemble.pods[0].execute("zabctl", "get", "/zookeeper/wanted").returncode == 0, ensemble.logs)
     removal = ensemble.pods[0].execute("zabctl", "members", "remove", "3")
     assert removal.returncode == 0, removal
     eventually(lambda: voters() == 2, ensemble.logs)
-    throughout(STALE_SECONDS - 2, lambda: voters() == 2, ensemble.logs)
-    eventually(lambda: voters() == 3, ensemble.logs)        # a fresh answer has confirmed it
+    eventually(lambda: not proposes(), ensemble.logs)
+    throughout(STALE_SECONDS - 2, lambda: voters() == 2 and not proposes(), ensemble.logs)
+    eventually(lambda: "a reconfig is newer" in ensemble.pods[0].execute("sh", "-c", "zabctl status 2>&1").stdout,
+               ensemble.logs)
+    assert voters() == 2
+    assert ensemble.pods[0].execute("zabctl", "delete", "/zookeeper/wanted").returncode == 0
+    eventually(lambda: voters() == 3, ensemble.logs)
     network.names["zabd-size.default.svc.cluster.local"] = ["1.voters.invalid."]
     throughout(STALE_SECONDS + 8, lambda: voters() == 3, ensemble.logs)

@@ -86,12 +86,26 @@ def test_voters_that_cannot_tell_their_files_block_nothing(release: str, tmp_pat
         ensemble[1].await_in_log("removed server.3")
 
 
-def test_the_files_undo_no_change_silently(tmp_path: pathlib.Path) -> None:
-    file = tmp_path / "wanted"
-    with ChangingEnsemble(tmp_path, {1: ZABD}, config={KEY: file}) as ensemble:
-        file.write_text(f"{ensemble.lines()[1]}\n{as_observer(ensemble.newcomer(2))}")
-        ensemble[1].await_in_log("added server.2")
-        assert "undid" not in ensemble[1].log_text()
-        for words in (("members", "remove", "2", "--dry-run"), ("reconfig", "--remove", "2")):
-            assert "warning: the leader undoes" in ensemble.zabctl(*words, at=ensemble[1].address)
-        ensemble[1].await_in_log("undid a reconfig of server.2")
+def test_unchanged_files_undo_no_reconfig(tmp_path: pathlib.Path) -> None:
+    def await_warning(*numbers: int) -> None:
+        reason = "does not change server.4, because a reconfig is newer"
+        ensemble.eventually(lambda: all(reason in ensemble[one].word("hlth") for one in numbers), "no reason")
+        assert 4 not in ensemble.lines()
+
+    with OwnFiles(tmp_path) as ensemble:
+        ensemble.await_mode(1, "leader")
+        lines = [*ensemble.lines().values(), as_observer(ensemble.newcomer(4))]
+        ensemble.want(lines, 1, 2, 3)
+        ensemble[1].await_in_log("added server.4")
+        for words in (("members", "remove", "4", "--dry-run"), ("reconfig", "--remove", "4")):
+            assert f"warning: the members are declared in {KEY}" in ensemble.zabctl(*words, at=ensemble[1].address)
+        await_warning(1, 2, 3)
+
+        ensemble.kill(1, 2, 3)
+        ensemble.want(lines, 1, 2, 3)
+        ensemble.launch(2, 3)
+        ensemble.await_mode(2, "leader")
+        ensemble.await_all_in()
+        await_warning(2, 3)
+        ensemble.zabctl("delete", "/zookeeper/wanted", at=ensemble[2].address)
+        ensemble[2].await_in_log("added server.4")

@@ -52,17 +52,12 @@ with_undeleted() {
 
 wanted_members_key() { echo "zabd.wantedMembersFile=$wanted_file"; }
 
-# Filters the first list of server lines down to ids, addresses and roles.
-comparable() { sed -nE '/^$/q; s/(:participant)?;.*//p' | sort; }
-
-# propose SIZE. Lines that are in force are withdrawn, so a new leader does not find them after a later change.
+# propose SIZE. Lines that are in force stay, so the leader knows that a later `zabctl members` is newer.
 propose() {
     local lines
     # shellcheck disable=SC2046  # splits on purpose
     lines=$(server_lines $(seq 0 $(($1 - 1))))
-    if [[ -e $record && $(comparable <<<"$lines") == "$(comparable <$record)" ]]; then
-        rm -f $wanted_file
-    else
+    if [[ ! -e $wanted_file || $lines != "$(<$wanted_file)" ]]; then
         echo "$lines" >$wanted_file.new && mv $wanted_file.new $wanted_file
     fi
 }
