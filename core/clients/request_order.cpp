@@ -88,10 +88,12 @@ bool RequestOrder::may_queue_read(const Client& client, std::size_t bytes) const
 
 /// Each client has a small reserve of its own. Beyond that, it must leave as much spare memory as it takes.
 bool RequestOrder::may_reserve(const Client& client, Reserve reserve) const {
+    const auto& options = core_.options;
     const auto own = client.pending.promised_bytes() + reserve.more;
-    if (own <= core_.options.large_answer_bytes) return true;
-    return Work::of_bytes(reserve.at_once) <= core_.options.work_per_step / 2 &&
-           promised_bytes_ + reserve.more + own <= replies_.buffers().spare_bytes();
+    if (own <= options.large_answer_bytes) return true;
+    const bool fits_a_step = reserve.at_once <= options.send_buffer_bytes + options.large_answer_bytes &&
+                             Work::of_bytes(reserve.at_once) <= options.work_per_step / 2;
+    return fits_a_step && promised_bytes_ + reserve.more + own <= replies_.buffers().spare_bytes();
 }
 
 void RequestOrder::add_read(Client& client, const Request& request, Outputs& out) {

@@ -240,6 +240,27 @@ TEST_CASE("a client's reads are executed as fast as it takes their answers, also
     CHECK_FALSE(server.closed(slow));
 }
 
+TEST_CASE("large reads between writes take their reserves from spare buffers, and keep them", "[core][neighbours]") {
+    const auto [buffer_bytes, writes_in_flight] =
+        GENERATE(table<std::size_t, std::uint64_t>({{20'000, 1}, {140'000, 4}, {1'000'000, 10}}));
+    Server server(small_steps());
+    const auto session = server.connect();
+    REQUIRE(server.create(session, "/" + std::string(5000, 'x')) == ErrorCode::kOk);
+    server.set_disk_syncs(false);
+    server.set_send_buffers({.bytes = 0, .bytes_max = buffer_bytes});
+    for (Xid xid = 1; xid < 20; xid += 2) {
+        server.ask(session, xid, OpCode::kSetData, wire::SetDataRequest{"/", "", -1});
+        ask_read(server, session, xid + 1, OpCode::kGetChildren, "/");
+    }
+    CHECK(server.core().inspect().zab().in_flight() == writes_in_flight);
+
+    server.set_send_buffers({.bytes = buffer_bytes, .bytes_max = buffer_bytes});
+    server.set_disk_syncs(true);
+    CHECK_FALSE(server.closed(session));
+    server.set_send_buffers({});
+    CHECK(server.pending(session) == 20);
+}
+
 TEST_CASE("while the send buffers are full, large answers wait and small ones do not", "[core][neighbours]") {
     Server server(small_steps());
     const auto large = server.connect(), small = server.connect();
