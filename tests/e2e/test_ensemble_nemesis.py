@@ -7,6 +7,7 @@ import time
 import pytest
 
 import liveness
+import releases
 from bad_disks import DISK_FAULTS, BadDiskEnsemble
 from ensemble import DEFAULT_TIMES
 from fault_lengths import FaultLengths
@@ -178,11 +179,15 @@ class Nemesis:
         self._ensemble.spoil_disk(number, self._rng.choice(DISK_FAULTS))
 
 
-def play_some_rounds(directory, rounds, rng, fault_seconds, **members):
-    """Short histories: the judge's work grows faster than they do."""
+def play_some_rounds(directory, rounds, rng, fault_seconds, release, **members):
+    """Short histories: the judge's work grows faster than they do. Two members run the `release`, if there is one."""
     times = {**DEFAULT_TIMES, "syncLimit": rng.choice((2, 5))}
     print(times)
-    with StrickenEnsemble(directory, config=times, **members) as ensemble:
+    ensemble = StrickenEnsemble(directory, config=times, **members)
+    if release:
+        for number in rng.sample(list(ensemble.members), 2):
+            ensemble[number].use_program(releases.program_of(release))
+    with ensemble:
         doors = {n: ensemble.door(n) for n in ensemble.members}
         servers = list(doors.values())
         clients = {n: [door] for n, door in doors.items()}
@@ -203,14 +208,24 @@ def play_some_rounds(directory, rounds, rng, fault_seconds, **members):
             finish(ensemble, load)
 
 
-@pytest.mark.parametrize("voters, observers", [(3, 0), (5, 0), (3, 2)])
-@pytest.mark.timed
-def test_what_clients_saw_is_linearizable_whatever_is_done(only_zabd, request, tmp_path, seed, voters, observers):
+def play_all_rounds(request, tmp_path, seed, release=None, **members):
     rng = random.Random(seed)
     asked = request.config.getoption("--rounds")
     left = asked or ROUNDS
     while left > 0:
         directory = tmp_path / f"with{left}left"
-        play_some_rounds(directory, min(ROUNDS, left), rng, math.inf if asked else FAULT_SECONDS, voters=voters,
-                         observers=observers)
+        play_some_rounds(directory, min(ROUNDS, left), rng, math.inf if asked else FAULT_SECONDS, release, **members)
         left -= ROUNDS
+
+
+@pytest.mark.parametrize("voters, observers", [(3, 0), (5, 0), (3, 2)])
+@pytest.mark.timed
+def test_what_clients_saw_is_linearizable_whatever_is_done(only_zabd, request, tmp_path, seed, voters, observers):
+    play_all_rounds(request, tmp_path, seed, voters=voters, observers=observers)
+
+
+@pytest.mark.parametrize("release", releases.since("0.5.0"))
+@pytest.mark.parametrize("voters", [3, 5])
+@pytest.mark.timed
+def test_histories_are_linearizable_beside_an_earlier_release(only_zabd, request, tmp_path, seed, voters, release):
+    play_all_rounds(request, tmp_path, seed, release, voters=voters, observers=1)
