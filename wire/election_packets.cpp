@@ -22,6 +22,7 @@ constexpr std::int32_t kFlagNamesHistory = 16;
 constexpr std::int32_t kFlagNamesBranch = 32;
 constexpr std::int32_t kFlagRestored = 64;
 constexpr std::int32_t kFlagArchived = 128;
+constexpr int kRemotenessShift = 24;
 
 constexpr std::int64_t kHelloOneAddress = -65536;
 constexpr std::int64_t kHelloAddresses = -65535;
@@ -45,6 +46,7 @@ std::optional<NotificationExtension> read_extension(const Decoder& in) {
     zabd.restored = (flags & kFlagRestored) != 0;
     zabd.archived = (flags & kFlagArchived) != 0;
     zabd.priority = static_cast<std::uint8_t>(flags >> kPriorityShift);
+    zabd.remoteness = static_cast<std::uint8_t>(flags >> kRemotenessShift);
     if ((flags & kFlagNamesHistory) != 0) decode(extension, zabd.history);
     if ((flags & kFlagNamesBranch) != 0) {
         decode(extension, zabd.branch);
@@ -111,7 +113,8 @@ std::string encoded_notification(const Notification& notification) {
                         (zabd->asks ? kFlagAsks : 0) | (zabd->disk_full ? kFlagDiskFull : 0) |
                         (zabd->restored ? kFlagRestored : 0) | (zabd->archived ? kFlagArchived : 0) |
                         (zabd->branch.timelines.empty() ? 0 : kFlagNamesBranch) |
-                        (zabd->history != HistoryId::kNone ? kFlagNamesHistory : 0) | zabd->priority << kPriorityShift);
+                        (zabd->history != HistoryId::kNone ? kFlagNamesHistory : 0) | zabd->priority << kPriorityShift |
+                        zabd->remoteness << kRemotenessShift);
         if (zabd->history != HistoryId::kNone) encode(encoder, zabd->history);
         if (!zabd->branch.timelines.empty()) encode(encoder, zabd->branch);
     }

@@ -25,16 +25,17 @@ inline constexpr std::int64_t kNoVote = std::numeric_limits<std::int64_t>::min()
 
 /// Sent by zabd servers only.
 struct NotificationExtension {
-    std::uint64_t ensemble = 0;  // ensemble of the sender's history. 0: it has no history, or does not know
-    bool established = false;    // the sender follows or leads in an epoch that a quorum has accepted
-    bool misses_leader = false;  // the sender has not heard the leader that it follows for a while
-    bool asks = false;           // the sender wants to know whether the receiver hears its leader
-    bool disk_full = false;      // of the sender
-    std::uint8_t priority = 0;   // the sender's zabd.leaderPriority
-    HistoryId history{};         // stored in the sender's hard state
-    Branch branch{};             // the sender's own, whomever it votes for. Sent only if it has timelines
-    bool restored = false;       // a restore or recovery began its history
-    bool archived = false;       // it is empty, and its archive has an earlier history
+    std::uint64_t ensemble = 0;   // ensemble of the sender's history. 0: it has no history, or does not know
+    bool established = false;     // the sender follows or leads in an epoch that a quorum has accepted
+    bool misses_leader = false;   // the sender has not heard the leader that it follows for a while
+    bool asks = false;            // the sender wants to know whether the receiver hears its leader
+    bool disk_full = false;       // of the sender
+    std::uint8_t priority = 0;    // the sender's zabd.leaderPriority
+    HistoryId history{};          // stored in the sender's hard state
+    Branch branch{};              // the sender's own, whomever it votes for. Sent only if it has timelines
+    bool restored = false;        // a restore or recovery began its history
+    bool archived = false;        // it is empty, and its archive has an earlier history
+    std::uint8_t remoteness = 0;  // above 0: the sender is farther from a quorum than another voter
 
     friend bool operator==(const NotificationExtension&, const NotificationExtension&) = default;
 };

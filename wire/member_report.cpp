@@ -22,6 +22,7 @@ std::string report_trailer(const MemberReport& report) {
         bytes += encoded(static_cast<std::int32_t>(report.with_keeper_operations.size()));
         std::ranges::for_each(report.with_keeper_operations, add_id);
         bytes += encoded(report.plaintext);
+        if (report.timing) bytes += encoded(*report.timing);
     }
     return bytes + encoded(static_cast<std::int32_t>(bytes.size())) + std::string(kReportMark);
 }
@@ -44,6 +45,8 @@ std::optional<MemberReport> cut_report(std::string_view& frame) {
     for (auto left = in.get_count(sizeof(std::int32_t)).value_or(0); left != 0; --left)
         report.with_keeper_operations.push_back(static_cast<ServerId>(in.get_int()));
     decode(in, report.plaintext);
+    decode(in, report.timing.emplace());
+    if (in.failed()) report.timing.reset();
     frame = frame.substr(0, end - length);
     return report;
 }

@@ -33,6 +33,21 @@ struct MemoryShares {
     friend bool operator==(const MemoryShares&, const MemoryShares&) = default;
 };
 
+/// Measures the round trips between members (zab/round_trips.hpp).
+struct ReportTiming {
+    struct RoundTrip {
+        std::int32_t server = 0;
+        std::int32_t ms = 0;
+        static void fields(auto& self, auto&& visit) { visit(self.server, self.ms); }
+    };
+    std::int64_t clock_ms = 0;
+    bool echoes = false;
+    std::int64_t echo_ms = 0;              // the clock in the receiver's last report, plus the time since that arrived
+    std::vector<RoundTrip> round_trips{};  // of the sender
+
+    static void fields(auto& self, auto&& visit) { visit(self.clock_ms, self.echoes, self.echo_ms, self.round_trips); }
+};
+
 struct MemberReport {
     HistoryPosition receiver{};  // as the receiver last reported it
     HistoryPosition sender{};    // applied; empty while it does not serve
@@ -54,6 +69,7 @@ struct MemberReport {
     /// The members that the sender knows to have the operations of keeper.hpp, itself included. Only after `ids`.
     std::vector<ServerId> with_keeper_operations{};
     bool plaintext = false;  // clients on other machines can connect without TLS. Releases up to 0.5.0 do not say
+    std::optional<ReportTiming> timing{};  // only after `ids`. Releases up to 0.5.0 send none
 
     static void fields(auto& self, auto&& visit) {
         visit(self.receiver, self.sender, self.digest, self.sample_zxid, self.sample_digest, self.confirmed,

@@ -95,6 +95,7 @@ struct QuorumPeer::Impl {
     void on(const ReportReceived& received, Outputs& out) {
         failure_detector.note_activity(received.from);
         consistency_check.on(received, out);
+        replica.round_trips().on_report(now, received.from, received.report.timing);
     }
     void on(const HeartbeatReceived& received, Outputs& out);
     void on(const ReportTouches& report, Outputs& out) { learner->on(now, report, out); }
@@ -334,6 +335,7 @@ void QuorumPeer::Impl::notify(ServerId server, Outputs& out) const {
 void QuorumPeer::Impl::on(const ElectionLink& link, Outputs& out) {
     if (standalone) return;
     consistency_check.on(link);
+    replica.round_trips().on_link_changed(link.peer);
     failure_detector.on(link);
     voter.on(now, link, out);
     // A ZooKeeper server with quorum.auth.enableSasl sends nothing until it sees whether our first bytes begin SASL
@@ -520,6 +522,7 @@ std::optional<ServerId> QuorumPeer::leader() const {
 
 const ConfigurationTracker& QuorumPeer::members() const { return impl_->replica.members(); }
 const PeerReports& QuorumPeer::peer_reports() const { return impl_->consistency_check.peer_reports(); }
+const RoundTrips& QuorumPeer::round_trips() const { return impl_->replica.round_trips(); }
 std::string QuorumPeer::why_cannot_reconfigure(const Membership& next) const {
     return impl_->leader->learners().why_cannot_reconfigure(impl_->now, next);
 }

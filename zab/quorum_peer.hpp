@@ -20,6 +20,7 @@
 #include "zab/learner_status.hpp"
 #include "zab/options.hpp"
 #include "zab/peer_reports.hpp"
+#include "zab/round_trips.hpp"
 
 #include <cstddef>
 #include <memory>
@@ -86,6 +87,7 @@ public:
     [[nodiscard]] const LogRecord* record_after(Zxid zxid) const;
     [[nodiscard]] const ConfigurationTracker& members() const;
     [[nodiscard]] const PeerReports& peer_reports() const;
+    [[nodiscard]] const RoundTrips& round_trips() const;
     /// Leader: why this membership would have no working quorum now, or "".
     [[nodiscard]] std::string why_cannot_reconfigure(const Membership& next) const;
     /// Leader: a learner that does not support reconfiguration.

@@ -20,6 +20,7 @@
 #include "zab/history.hpp"
 #include "zab/lag.hpp"
 #include "zab/options.hpp"
+#include "zab/round_trips.hpp"
 #include "zab/unreachable_winners.hpp"
 
 #include <algorithm>
@@ -108,6 +109,12 @@ public:
     [[nodiscard]] DiskState& disk() { return disk_; }  // for the shell's reports. Writes begin in this class
     [[nodiscard]] const UnreachableWinners& unreachable() const { return unreachable_; }
     [[nodiscard]] UnreachableWinners& unreachable() { return unreachable_; }
+    [[nodiscard]] const RoundTrips& round_trips() const { return round_trips_; }
+    [[nodiscard]] RoundTrips& round_trips() { return round_trips_; }
+    /// See RoundTrips. ZooKeeper would ignore it.
+    [[nodiscard]] std::uint8_t remoteness(ServerId voter) const {
+        return hard_state_.mixed() ? 0 : round_trips_.remoteness(voter, members_.committed().membership);
+    }
 
     void recover(const Logged& logged);
     /// Drops durable records, delivered or not, until the window is within its limit. The log still has them.
@@ -200,6 +207,7 @@ private:
     DiskState disk_;
     Lag lag_;
     UnreachableWinners unreachable_;
+    RoundTrips round_trips_{options_.self};
     bool deliveries_held_ = false;
     bool delivers_early_ = false;
     Epoch epoch_noted_ = 0;

@@ -52,6 +52,7 @@ void ElectionMessages::send_frame(ServerId to, std::string_view notification, Ou
     const auto begin = out.bytes.size();
     auto report = core_.zab().peer_reports().report_for(to);
     report.plaintext = plaintext_;
+    report.timing = core_.zab().round_trips().timing_for(core_.now.monotonic, to);
     out.bytes.append(notification).append(wire::report_trailer(report));
     out.items.emplace_back(SendElection{to, begin, out.bytes.size() - begin, notification.empty()});
 }

@@ -59,7 +59,9 @@ void Election::begin(Instant now, const Begin& own, std::vector<Output>& out) {
     state_ = PeerState::kLooking;
     ranking_.begin(now);
     stands_from_ = own.yields_for > Millis(0) ? std::optional(now + own.yields_for) : std::nullopt;
-    ranking_.note(self_, {.has_disk_space = !own.disk_full, .priority = stands_from_ ? std::uint8_t{0} : own.priority});
+    ranking_.note(self_, {.has_disk_space = !own.disk_full,
+                          .priority = stands_from_ ? std::uint8_t{0} : own.priority,
+                          .remoteness = own.remoteness});
     established_ = false;
     tally_.begin_round();
     eligibility_ = own.zxid ? Eligibility::kHistory : Eligibility::kNone;
@@ -120,7 +122,9 @@ void Election::on(Instant now, const ElectionMessage& message, std::vector<Outpu
     const auto& received = message.notification;
     const auto extension = received.zabd.value_or(wire::NotificationExtension{});
     if (membership_.votes(message.from))
-        ranking_.note(message.from, {.has_disk_space = !extension.disk_full, .priority = extension.priority});
+        ranking_.note(message.from, {.has_disk_space = !extension.disk_full,
+                                     .priority = extension.priority,
+                                     .remoteness = extension.remoteness});
     if (received == data_notice()) {
         if (membership_.votes(message.from)) availability_.note_data_notice(message.from);
         return;
@@ -434,22 +438,23 @@ void Election::send_to_all(std::vector<Output>& out) const {
 Notification Election::notification() const {
     const auto preference = ranking_.preference_of(self_);
     const auto& identity = peer_timelines_.identity();
-    return {.state = state_,
-            .leader = vote_.leader,
-            .zxid = vote_.zxid,
-            .round = tally_.round(),
-            .epoch = vote_.epoch,
-            .version = 2,
-            .config = established_ && !lines_in_use_.empty() ? lines_in_use_ : config_text_,
-            .zabd = wire::NotificationExtension{
-                .ensemble = identity.ensemble,
-                .established = established_,
-                .disk_full = !preference.has_disk_space,
-                .priority = preference.priority,
-                .history = identity.history,
-                .branch = identity.branch,
-                .restored = identity.restored,
-                .archived = !established_ && own_.zxid <= 0 && forming_.archived != Zxid{}}};
+    return {
+        .state = state_,
+        .leader = vote_.leader,
+        .zxid = vote_.zxid,
+        .round = tally_.round(),
+        .epoch = vote_.epoch,
+        .version = 2,
+        .config = established_ && !lines_in_use_.empty() ? lines_in_use_ : config_text_,
+        .zabd = wire::NotificationExtension{.ensemble = identity.ensemble,
+                                            .established = established_,
+                                            .disk_full = !preference.has_disk_space,
+                                            .priority = preference.priority,
+                                            .history = identity.history,
+                                            .branch = identity.branch,
+                                            .restored = identity.restored,
+                                            .archived = !established_ && own_.zxid <= 0 && forming_.archived != Zxid{},
+                                            .remoteness = preference.remoteness}};
 }
 
 // --- for the operator ------------------------------------------------------------------------------------------------

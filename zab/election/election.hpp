@@ -7,7 +7,7 @@
 //           2. We vote only for a server that we heard ourselves in this round. Other voters may have a connection to
 //              it while we have none (hazard Z-56). A zabd server that has been silent for a second counts as not
 //              heard.
-//           3. Between equal histories, free disk space and priority count before the server id (ranking.hpp).
+//           3. Between equal histories, disk space, priority and distance count before the server id (ranking.hpp).
 // Effects   none. Time is an argument.
 //
 // - A vote counts only in its own round (tally.hpp). After a decision our vote stays until the next round.
@@ -66,6 +66,7 @@ public:
         std::uint8_t priority = 0;
         std::optional<ServerId> designated{};  // named by a leader that has left: it wins without votes
         Millis yields_for{0};
+        std::uint8_t remoteness = 0;
     };
     /// Begins a new round.
     void begin(Instant now, const Begin& own, std::vector<Output>& out);

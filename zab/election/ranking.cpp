@@ -22,8 +22,9 @@ bool Ranking::beats(const Vote& vote, const Vote& other) const {
     if (!leader || !membership_.may_lead(*leader)) return false;
     const auto rank = [this](const Vote& one) {
         const auto server = server_id(one.leader);
+        const auto preference = counts_until_ && server ? preference_of(*server) : Preference{};
         return std::tuple(one.zxid >= 0 && !(server && unlisted_.contains(*server)), one.epoch, one.zxid,
-                          counts_until_ && server ? preference_of(*server) : Preference{}, one.leader);
+                          preference.has_disk_space, preference.priority, -preference.remoteness, one.leader);
     };
     return rank(vote) > rank(other);
 }

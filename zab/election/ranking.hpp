@@ -3,8 +3,9 @@
 // Order     The higher epoch wins, then the higher zxid, then the preference, then the higher server id. So a
 //           preference decides only between equal histories, and never costs a transaction. An unlisted server
 //           (peer_members.hpp) ranks last. If the quorum needs its history, discovery stops the winner.
-// Rules     A voter with free disk space is preferred to one without, and then the higher priority wins. After 1 s
-//           without a decision preferences are ignored, because ZooKeeper does not know them.
+// Rules     A voter with free disk space is preferred to one without, then the higher priority wins, and then the lower
+//           remoteness (round_trips.hpp). Each voter declares its own preference for a whole round, so all rank alike.
+//           After 1 s without a decision preferences are ignored, because ZooKeeper does not know them.
 // Effects   none. Time is an argument.
 #pragma once
 
@@ -13,7 +14,6 @@
 #include "zab/election/bootstrap.hpp"
 #include "zab/membership.hpp"
 
-#include <compare>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -27,7 +27,8 @@ public:
     struct Preference {
         bool has_disk_space = true;
         std::uint8_t priority = 0;
-        friend auto operator<=>(const Preference&, const Preference&) = default;
+        std::uint8_t remoteness = 0;
+        friend bool operator==(const Preference&, const Preference&) = default;
     };
 
     /// `membership` outlives this, and may change.

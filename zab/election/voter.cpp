@@ -71,7 +71,8 @@ void Voter::begin_round(Instant now, Outputs& out) {
                      .disk_full = replica_.disk().full(),
                      .priority = replica_.options().priority,
                      .designated = next_leader.designated,
-                     .yields_for = now < yields_until_ ? yield_time_ : Millis(0)},
+                     .yields_for = now < yields_until_ ? yield_time_ : Millis(0),
+                     .remoteness = replica_.remoteness(replica_.options().self)},
                     out);
 }
 

@@ -165,12 +165,12 @@ bool Learners::quorum_lags_less(Millis lag) const {
     return membership().has_quorum(ahead);
 }
 
-/// Free disk space counts first, then low lag, then priority, then the server id.
+/// Free disk space counts first, then low lag, then priority, then the distance to a quorum, then the server id.
 std::optional<ServerId> Learners::best_successor(std::uint8_t priority_min) const {
     const LearnerHandler* best = nullptr;
-    const auto rank = [](const LearnerHandler& learner) {
+    const auto rank = [this](const LearnerHandler& learner) {
         return std::tuple(!learner.liveness().disk_full(), learner.lag().recent() <= Lag::kSlow,
-                          learner.info().priority, learner.server());
+                          learner.info().priority, -replica_.remoteness(learner.server()), learner.server());
     };
     for (const auto& [link, learner] : by_link_) {
         if (!learner.could_lead() || learner.feed().acked() != replica_.history().last()) continue;
