@@ -67,6 +67,9 @@ void parse_health_field(std::string_view name, std::string_view value, HealthRec
                                    Millis(cut_health_number<Millis::rep>(value))});
     if (name == "Differs from") record.differing = parse_id_list(value);
     if (name == "Unheard") record.unheard = parse_id_list(value);
+    if (name == "Round trip")
+        record.round_trips.insert({cut_server_id(value), Millis(cut_health_number<Millis::rep>(value))});
+    if (name == "Advice") record.advice = ascii_line(value);
     if (name == "Warning") record.warnings.push_back(parse_finding<WarningKind>(kWarningNames, value));
     if (name == "Members") record.declared_members = value == "declared";
     if (name == "Plaintext") record.plaintext_too = value == "open";
@@ -114,6 +117,9 @@ std::string health_lines(const HealthRecord& record) {
         add("Learner", id_list({id}) + " " + std::to_string(lag_txns) + " " + std::to_string(lag.count()));
     add("Differs from", id_list(record.differing));
     add("Unheard", id_list(record.unheard));
+    for (const auto& [id, time] : record.round_trips)
+        add("Round trip", id_list({id}) + " " + std::to_string(time.count()));
+    add("Advice", record.advice);
     if (record.declared_members) add("Members", "declared");
     if (record.plaintext_too) add("Plaintext", "open");
     if (record.locks_delayed) add("Locks", "delayed");

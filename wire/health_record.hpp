@@ -13,6 +13,7 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -83,6 +84,9 @@ struct HealthRecord {
     bool declared_members = false;     // it has zabd.wantedMembersFile
     bool plaintext_too = false;        // it serves TLS, but other machines can also connect without
     bool locks_delayed = false;        // see core::LockDelay
+
+    std::map<ServerId, Millis> round_trips{};  // to other members
+    std::string advice{};  // how a healthy ensemble could be faster. Unlike a warning, it raises no alert
 
     /// Each returns nullptr if there is none.
     [[nodiscard]] const Learner* learner(ServerId server) const;

@@ -78,6 +78,8 @@ void add_members(HealthRecord& record, const zab::QuorumPeer& zab) {
     }
     for (const auto& [server, zxid] : zab.peer_reports().differing()) record.differing.insert(server);
     record.unheard = zab.unheard();
+    for (const auto& [server, time] : zab.round_trips().measured())
+        if (membership.votes(server) || membership.observers().contains(server)) record.round_trips[server] = time;
     if (zab.serving() && !membership.has_quorums_of(zab.members().committed().membership))
         record.warnings.push_back(
             {wire::WarningKind::kMembers, "this server's lines are not in force, because the ensemble has the voters " +
@@ -95,6 +97,19 @@ void add_members(HealthRecord& record, const zab::QuorumPeer& zab) {
                                        " was elected but could not lead: its quorum port cannot be reached. Check the "
                                        "firewall and its server line"});
     }
+}
+
+/// Only a leader has learners, so only it advises.
+std::string placement_advice(const HealthRecord& record, const zab::QuorumPeer& zab) {
+    const auto& membership = zab.members().committed().membership;
+    const auto nearer = zab.round_trips().nearer_than(record.id, membership);
+    if (!nearer || record.learner(*nearer) == nullptr) return {};
+    const auto time_of = [&](ServerId voter) {
+        return std::to_string(zab.round_trips().to_quorum(voter, membership).value().count()) + " ms";
+    };
+    return "the leader reaches a quorum in " + time_of(record.id) + ", and " + zab::server_name(*nearer) +
+           " would in " + time_of(*nearer) +
+           ". For faster writes, run zabctl step-down, or give that member a higher zabd.leaderPriority";
 }
 
 void add_node_warnings(HealthRecord& record, const znode::Tree& tree, const auto& shown) {
@@ -129,6 +144,7 @@ HealthRecord Inspector::health(bool admits_anonymous) const {
     if (core_.clients_.backlogged()) record.refusal = {wire::RefusalKind::kNotServing, unserved_text(current, zab)};
     if (!zab.hard_state().mixed()) record.history = zab::lineage_of(zab.hard_state(), zab.zxid_proposed()).id;
     if (!pipeline.standalone()) add_members(record, zab);
+    if (core_.options_.zab.priority == 0) record.advice = placement_advice(record, zab);
 
     if (const auto& delay = core_.clients_.lock_delay(); delay.active()) {
         record.locks_delayed = true;

@@ -15,6 +15,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <sstream>
 
 namespace zabd::zabctl {
@@ -49,6 +50,26 @@ StatusTexts texts_of(const ServerStatus& server) {
             .nodes = text(reported.nodes),
             .outstanding = text(reported.outstanding),
             .version = reported.version.value_or("")};
+}
+
+/// The round trips between members, if some are in different regions, and the leader's advice.
+std::string placement_lines(const std::vector<ServerStatus>& servers, bool wide) {
+    constexpr Millis kWorthShowing{5};
+    std::map<std::pair<ServerId, ServerId>, Millis> pairs;
+    std::string advice;
+    for (const auto& server : servers) {
+        if (!server.probe.answer || !server.probe.answer->health) continue;
+        const auto& record = *server.probe.answer->health;
+        for (const auto& [peer, time] : record.round_trips) pairs.emplace(std::minmax(record.id, peer), time);
+        if (!record.advice.empty()) advice = "\nadvice: " + record.advice;
+    }
+    if (!wide || std::ranges::none_of(pairs, [&](const auto& pair) { return pair.second >= kWorthShowing; }))
+        return advice;
+    std::string text;
+    for (const auto& [ids, time] : pairs)
+        text += fmt::format("{} {}-{} {} ms", text.empty() ? "\nround trips:" : ",", std::to_underlying(ids.first),
+                            std::to_underlying(ids.second), time.count());
+    return text + advice;
 }
 
 class Status : public Command {
@@ -148,7 +169,7 @@ class Status : public Command {
             values.push_back(json_of(server));
             rows.push_back(row_of(server));
         }
-        output.show(values, table_text(rows) + summary);
+        output.show(values, table_text(rows) + placement_lines(servers, wide_) + summary);
     }
 
     [[nodiscard]] std::vector<std::string> row_of(const ServerStatus& server) const {
@@ -173,6 +194,9 @@ class Status : public Command {
         if (record.leader) value["leader"] = std::to_underlying(*record.leader);
         value["lag_ms"] = record.lag.count();
         for (const auto server : record.differing) value["differs_from"].push_back(std::to_underlying(server));
+        for (const auto& [server, time] : record.round_trips)
+            value["round_trips_ms"][std::to_string(std::to_underlying(server))] = time.count();
+        if (!record.advice.empty()) value["advice"] = record.advice;
         value["warnings"] = Json::array();
         for (const auto& [kind, text] : record.warnings)
             value["warnings"].push_back({{"kind", wire::kind_name(kind)}, {"text", text}});
