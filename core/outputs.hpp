@@ -129,6 +129,7 @@ struct CheckLine {
 using zab::AwaitDrained;
 using zab::CloseLink;
 using zab::DialLeader;
+using zab::KeepStandby;
 using zab::MembersChanged;
 
 // To a learner: OpenSnapshot takes a view of the newest checkpoint and holds it until it is streamed or the link is
@@ -137,7 +138,7 @@ using zab::OpenSnapshot;
 using zab::StreamSnapshot;
 
 using PeerOutputs = TypeGroup<SendToPeer, AwaitDrained, SendElection, WrongPeer, CheckLine, CloseLink, DialLeader,
-                              MembersChanged, OpenSnapshot, StreamSnapshot>;
+                              KeepStandby, MembersChanged, OpenSnapshot, StreamSnapshot>;
 
 // --- the operator ----------------------------------------------------------------------------------------------------
 

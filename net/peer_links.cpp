@@ -178,6 +178,8 @@ bool PeerLinks::is_verified_member(ServerId peer) const { return impl_->election
 
 void PeerLinks::dial_leader(ServerId leader) { impl_->quorum.dial(leader); }
 
+void PeerLinks::keep_standby(ServerId server) { impl_->quorum.keep_standby(server); }
+
 void PeerLinks::send(LinkId link, std::string_view bytes) { impl_->quorum.send(link, bytes); }
 
 bool PeerLinks::exposed(LinkId link) const { return impl_->options.tls.dials && !impl_->quorum.encrypted(link); }

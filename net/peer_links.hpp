@@ -96,6 +96,8 @@ struct PeerLinksOptions {
     std::chrono::milliseconds redial_max{1'000};
     std::chrono::milliseconds mistaken_pause{10'000};  // see PeerLinks::disown()
     std::chrono::milliseconds leader_retry_pause{50};
+    std::chrono::milliseconds standby_lifetime{3'000};  // see standby_link.hpp
+    std::chrono::milliseconds standby_renewal{8'000};
     int leader_attempts = 5;
     PeerTls tls{};
     PeerSasl sasl{};
@@ -189,6 +191,8 @@ public:
 
     /// Ends in on_peer_opened or on_peer_unreachable. Cancels an earlier attempt that is still running.
     void dial_leader(ServerId leader);
+    /// Keeps a connection ready for dial_leader(), until standby_lifetime after the last call. It causes no event here.
+    void keep_standby(ServerId server);
     /// Here and below, a link that no longer exists is ignored.
     void send(LinkId link, std::string_view bytes);
     /// Whether a learner's link is plain although this server dials with TLS.

@@ -3,6 +3,7 @@
 #include "base/assert.hpp"
 #include "net/peer_dial.hpp"
 #include "net/peer_socket.hpp"
+#include "net/standby_link.hpp"
 #include "net/timer.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -54,6 +55,7 @@ struct PeerQuorum::Impl {
     int attempts = 0;
     std::unique_ptr<PeerDial> dialling;
     Timer retry_timer;
+    std::map<ServerId, StandbyLink> standbys;
 };
 
 class PeerQuorum::Impl::Link final : public PeerSocketEvents {
@@ -260,7 +262,18 @@ void PeerQuorum::dial(ServerId leader) {
     impl_->leader = *found;
     impl_->link_to_leader = LinkId::kNone;
     impl_->attempts = 0;
-    impl_->attempt();
+    if (!impl_->standbys.contains(leader)) return impl_->attempt();
+    impl_->dialling.reset();
+    impl_->retry_timer.start({}, [&impl = *impl_] {  // no event may come from within this call
+        if (const auto socket = impl.standbys.at(impl.leader.server).take(impl.leader)) return impl.open(*socket, true);
+        impl.attempt();
+    });
+}
+
+void PeerQuorum::keep_standby(ServerId server) {
+    const auto& peers = impl_->options.peers;
+    if (const auto found = std::ranges::find(peers, server, &PeerAddress::server); found != peers.end())
+        impl_->standbys.try_emplace(server, impl_->io, impl_->options, impl_->known).first->second.keep(*found);
 }
 
 const PeerAddress* PeerQuorum::leader() const {

@@ -22,6 +22,7 @@ public:
     /// Handles a connection that was accepted on the quorum port.
     void accept(const Accepted& accepted);
     void dial(ServerId leader);
+    void keep_standby(ServerId server);
     /// The server to which a dialled link is open; null: there is none.
     [[nodiscard]] const PeerAddress* leader() const;
     void send(LinkId link, std::string_view bytes);

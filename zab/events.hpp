@@ -234,6 +234,10 @@ struct Deliver {
 struct DialLeader {
     ServerId leader{};
 };
+/// For the next few seconds, keep an idle connection to this server's quorum port, for a later DialLeader. No answer.
+struct KeepStandby {
+    ServerId server{};
+};
 struct SendPacket {
     LinkId link{};
     wire::QuorumPacket packet;
@@ -354,9 +358,9 @@ struct Alarm {
 };
 
 using Output =
-    std::variant<AppendToLog, TruncateLog, ReadLog, SaveHardState, Deliver, DialLeader, SendPacket, AwaitDrained,
-                 CloseLink, SendNotification, SendReport, SendHeartbeat, DistrustData, OpenSnapshot, StreamSnapshot,
-                 ReceiveSnapshot, InstallSnapshot, DropSnapshot, AnswerPing, PacketForCore, Confirmed, Revoked,
-                 RoleChanged, LearnerChanged, MembersChanged, Unserved, Note, Alarm>;
+    std::variant<AppendToLog, TruncateLog, ReadLog, SaveHardState, Deliver, DialLeader, KeepStandby, SendPacket,
+                 AwaitDrained, CloseLink, SendNotification, SendReport, SendHeartbeat, DistrustData, OpenSnapshot,
+                 StreamSnapshot, ReceiveSnapshot, InstallSnapshot, DropSnapshot, AnswerPing, PacketForCore, Confirmed,
+                 Revoked, RoleChanged, LearnerChanged, MembersChanged, Unserved, Note, Alarm>;
 
 }  // namespace zabd::zab

@@ -96,6 +96,7 @@ struct QuorumPeer::Impl {
         failure_detector.note_activity(received.from);
         consistency_check.on(received, out);
         replica.round_trips().on_report(now, received.from, received.report.timing);
+        if (wants_standby(received)) out.emplace_back(KeepStandby{received.from});
     }
     void on(const HeartbeatReceived& received, Outputs& out);
     void on(const ReportTouches& report, Outputs& out) { learner->on(now, report, out); }
@@ -112,6 +113,11 @@ struct QuorumPeer::Impl {
         return leader ? leader->learners().partitioned() : learner && learner->misses_leader();
     }
     [[nodiscard]] bool stands_aside() const { return succession.stands_aside() && !standalone; }
+    /// The sender serves, and might lead next.
+    [[nodiscard]] bool wants_standby(const ReportReceived& received) const {
+        return replica.round_trips().is_distant(received.from) && received.report.sender.epoch != 0 && serving &&
+               replica.members().joint().may_lead(received.from) && (leader || learner->leader() != received.from);
+    }
     void on_storage_progress(Outputs& out);
     void after_step(Outputs& out);
     [[gnu::cold]] void begin_role(ServerId winner, Outputs& out);
@@ -230,9 +236,8 @@ void QuorumPeer::Impl::on(const LogRead& read, Outputs& out) {
 
 void QuorumPeer::Impl::on(const LinkOpened& opened, Outputs& out) {
     if (leader && !opened.dialled) return leader->on(now, opened);
-    // Others may hear before us that a reconfig makes us their leader.
+    if (learner && opened.dialled) return learner->on(now, opened, out);
     const auto& membership = replica.members().joint();
-    if (learner && (opened.dialled || membership.may_lead(learner->leader()))) return learner->on(now, opened, out);
     const auto members = membership.voters().size() + membership.observers().size();
     if (opened.dialled || voter.abstains() || early_learners.size() >= 4 * members) {
         out.emplace_back(CloseLink{opened.link, "this server does not lead"});
@@ -263,6 +268,9 @@ void QuorumPeer::Impl::on(const LinkDrained& drained, Outputs& out) {
 void QuorumPeer::Impl::on(const Packet& packet, Outputs& out) {
     if (leader) return leader->on(now, packet, out);
     if (learner && packet.link == learner->link().id()) return learner->on(now, packet, out);
+    // Others may hear before us that a reconfig makes us their leader.
+    if (learner && replica.members().joint().may_lead(learner->leader()))
+        return early_learners.refuse(packet.link, learner->leader(), out);
     early_learners.on(packet, out);
 }
 

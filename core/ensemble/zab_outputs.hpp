@@ -18,7 +18,8 @@ public:
     ZabOutputs(const EnsembleContext& core, const ElectionMessages& election, Peers& peers, RequestRouter& router)
         : core_(core), election_(election), peers_(peers), router_(router) {}
 
-    using ForShells = TypeGroup<DialLeader, AwaitDrained, OpenSnapshot, StreamSnapshot, MembersChanged, DistrustData>;
+    using ForShells =
+        TypeGroup<DialLeader, KeepStandby, AwaitDrained, OpenSnapshot, StreamSnapshot, MembersChanged, DistrustData>;
     using ForElectionLinks = TypeGroup<zab::SendNotification, zab::SendReport, zab::SendHeartbeat>;
     void execute(OneOf<ForShells> auto& output, Outputs& out) { out.items.emplace_back(std::move(output)); }
     void execute(OneOf<ForElectionLinks> auto& output, Outputs& out) { election_.send(output, out); }

@@ -132,6 +132,10 @@ void PeerShell::execute(const core::DialLeader& output) {
     if (links_) links_->dial_leader(output.leader);
 }
 
+void PeerShell::execute(const core::KeepStandby& output) {
+    if (links_) links_->keep_standby(output.server);
+}
+
 void PeerShell::execute(const core::CloseLink& output) {
     if (!links_) return;
     if (!output.reason.empty())

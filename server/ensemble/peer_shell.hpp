@@ -62,6 +62,7 @@ public:
     void add_warnings(wire::HealthRecord& record) const { certificate_probes_.add_warnings(record); }
     void execute(const core::WrongPeer& output);
     void execute(const core::DialLeader& output);
+    void execute(const core::KeepStandby& output);
     void execute(const core::CloseLink& output);
     void execute(const core::OpenSnapshot& output);
     void execute(const core::AwaitDrained& output);

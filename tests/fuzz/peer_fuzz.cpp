@@ -519,6 +519,7 @@ private:
                 [] {}};
     }
     void execute(const core::DialLeader&, const std::string&) { dialling_ = true; }
+    void execute(const core::KeepStandby&, const std::string&) {}
     void execute(const core::SendToPeer& send, const std::string& bytes) {
         ZABD_ASSERT(send.begin + send.size <= bytes.size());
         auto& link = links_.at(send.link);

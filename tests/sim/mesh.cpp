@@ -13,6 +13,8 @@ constexpr Duration kPeerDelayMax = milliseconds(3);
 // As in net/peer_links.hpp, and as TCP repeats a SYN.
 constexpr Duration kElectionDialMax = seconds(5);
 constexpr Duration kLeaderDialMax = seconds(2);
+constexpr Duration kStandbyLifetime = seconds(3);
+constexpr Duration kStandbyRenewal = seconds(8);
 constexpr Duration kMistakenPause = seconds(10);
 constexpr Duration kDialAgain = seconds(1);
 constexpr Duration kRefusedAgain = milliseconds(50);
@@ -63,7 +65,39 @@ Duration Mesh::latency(ServerId from, ServerId to, std::uint64_t bytes) {
 void Mesh::dial(ServerId from, ServerId to) {
     Dialling dialling{.from = from, .to = to, .number = ++machines_[from].dials, .begun = stage_.queue.now()};
     dialling.until = stage_.queue.now() + kLeaderDialMax;
+    const auto standby = std::exchange(machines_[from].standbys[to], {});
+    if (is_open(standby.id) && standby.ready <= dialling.begun && dialling.begun < standby.until) {
+        stage_.queue.after(Duration(1), [this, dialling, id = standby.id] {
+            is_open(id) ? announce(dialling, id) : try_dial(dialling);
+        });
+        return;
+    }
+    close(standby.id);
     stage_.queue.after(latency(from, to, 0), [this, dialling] { try_dial(dialling); });
+}
+
+void Mesh::keep_standby(ServerId from, ServerId to) {
+    const auto now = stage_.queue.now();
+    auto& standby = machines_[from].standbys[to];
+    standby.until = now + kStandbyLifetime;
+    if (is_open(standby.id) && now < standby.ready + kStandbyRenewal) return;
+    close(standby.id);
+    const auto& machine = machines_[to];
+    if (now < blocked_until_ || machine.firewall != Firewall::kOpen || machine.address_leads_to.value_or(to) != to)
+        return;
+    if (!passes(from, to) || !passes(to, from) || !machine.end->takes_learners()) return;
+    const auto& ends = links_.at(make_link(from, to, false)).ends;
+    const auto there = latency(from, to, 0);
+    standby.id = ends[0].id;
+    standby.ready = now + there + latency(to, from, 0);
+    stage_.queue.after(there, [this, from, to, id = ends[1].id] {
+        if (is_open(id)) machines_[to].end->on_peer_opened(id, false, from);
+    });
+}
+
+bool Mesh::is_open(LinkId id) const {
+    const auto found = ends_.find(id);
+    return found != ends_.end() && links_.at(found->second.first).ends[found->second.second].open;
 }
 
 bool Mesh::given_up(const Dialling& dialling) {
@@ -149,11 +183,14 @@ void Mesh::connect(const Dialling& dialling) {
     auto& ends = links_.at(link).ends;
     ends[1].sent.arrival = stage_.queue.now() + back;
     stage_.queue.after(back, [this, dialling, id = ends[0].id] {
-        if (!ends_.contains(id)) return;
-        if (given_up(dialling)) return close(id);
-        machines_[dialling.from].end->on_peer_opened(id, true, dialling.to);
+        if (ends_.contains(id)) announce(dialling, id);
     });
     machines_[to].end->on_peer_opened(ends[1].id, false, dialling.from);
+}
+
+void Mesh::announce(const Dialling& dialling, LinkId id) {
+    if (given_up(dialling)) return close(id);
+    machines_[dialling.from].end->on_peer_opened(id, true, dialling.to);
 }
 
 Mesh::LinkNumber Mesh::make_link(ServerId from, ServerId to, bool election) {

@@ -53,6 +53,8 @@ public:
     // --- the servers' ---
     /// Answered by on_peer_opened() or on_peer_unreachable(). Cancels an earlier attempt.
     void dial(ServerId from, ServerId to);
+    /// As net::PeerLinks::keep_standby().
+    void keep_standby(ServerId from, ServerId to);
     void send(LinkId link, std::string_view bytes);
     /// Answered by on_peer_drained().
     void await_drained(LinkId link);
@@ -109,12 +111,19 @@ public:
     void heal();
 
 private:
+    /// A link that the dialling server does not know of yet.
+    struct Standby {
+        LinkId id{};
+        Time ready{0};
+        Time until{0};
+    };
     struct Machine {
         MeshEnd* end = nullptr;
         bool powered = true;
         std::uint64_t dials = 0;
         Firewall firewall = Firewall::kOpen;
         std::optional<ServerId> address_leads_to;
+        std::map<ServerId, Standby> standbys;
     };
     struct Path {
         Duration distance{0};
@@ -186,6 +195,8 @@ private:
     [[nodiscard]] ServerId reached_by(const Dialling& dialling);
     [[nodiscard]] bool dropped(const Dialling& dialling);
     void connect(const Dialling& dialling);
+    void announce(const Dialling& dialling, LinkId id);
+    [[nodiscard]] bool is_open(LinkId id) const;
     void connect_election(const Dialling& dialling);
     void fail(const Dialling& dialling);
 

@@ -240,6 +240,7 @@ private:
     void execute(core::ReadLog& output);
     void execute(core::SaveHardState& output);
     void execute(core::DialLeader& output);
+    void execute(core::KeepStandby& output);
     void execute(core::SendToPeer& output);
     void execute(core::CloseLink& output);
     void execute(core::SendElection& output);

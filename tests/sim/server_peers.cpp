@@ -101,6 +101,7 @@ void Server::hear_of_leader() {
 // --- out -------------------------------------------------------------------------------------------------------------
 
 void Server::execute(core::DialLeader& output) { mesh_.dial(id(), output.leader); }
+void Server::execute(core::KeepStandby& output) { mesh_.keep_standby(id(), output.server); }
 
 void Server::execute(core::SendToPeer& output) {
     const auto found = peers_.find(output.link);

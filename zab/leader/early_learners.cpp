@@ -1,6 +1,7 @@
 #include "zab/leader/early_learners.hpp"
 
 #include "base/assert.hpp"
+#include "zab/membership.hpp"
 
 namespace zabd::zab {
 
@@ -23,13 +24,21 @@ void EarlyLearners::on(const Packet& packet, std::vector<Output>& out) {
 void EarlyLearners::tick(Instant now, std::vector<Output>& out) {
     std::erase_if(waiting_, [&](const auto& entry) {
         const bool late = now - entry.second.since > timeout_;
-        if (late) out.emplace_back(CloseLink{entry.first, "no leader was elected within initLimit"});
+        if (late)
+            out.emplace_back(
+                CloseLink{entry.first, entry.second.first_packet ? "no leader was elected within initLimit" : ""});
         return late;
     });
 }
 
 void EarlyLearners::refuse(std::vector<Output>& out) {
-    for (const auto& [link, waiting] : take()) out.emplace_back(CloseLink{link, "this server does not lead"});
+    for (const auto& [link, waiting] : take())
+        out.emplace_back(CloseLink{link, waiting.first_packet ? "this server does not lead" : ""});
+}
+
+void EarlyLearners::refuse(LinkId link, ServerId leader, std::vector<Output>& out) {
+    if (waiting_.erase(link) != 0)
+        out.emplace_back(CloseLink{link, "this server follows " + server_name(leader) + " and does not lead"});
 }
 
 }  // namespace zabd::zab

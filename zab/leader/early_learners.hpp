@@ -2,6 +2,7 @@
 // wait until our election is decided.
 //
 // A learner sends FOLLOWERINFO and then waits for LEADERINFO. We keep that one packet; a second closes the link.
+// A link without a packet may be a standby (KeepStandby). It also waits while we follow, and is closed without a word.
 //
 // Bounds    A link waits for init_limit ticks at most. The caller limits how many there are.
 #pragma once
@@ -38,6 +39,8 @@ public:
 
     /// We shall not lead: closes all links.
     void refuse(std::vector<Output>& out);
+    /// Closes this link if it waits, because we follow `leader`.
+    void refuse(LinkId link, ServerId leader, std::vector<Output>& out);
     /// We lead: returns all waiting links and forgets them.
     [[nodiscard]] std::map<LinkId, Waiting> take() { return std::exchange(waiting_, {}); }
     [[nodiscard]] std::size_t size() const { return waiting_.size(); }

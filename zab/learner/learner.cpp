@@ -25,7 +25,7 @@ void Learner::end(Outputs& out) const {
 // --- the link --------------------------------------------------------------------------------------------------------
 
 void Learner::on(Instant now, const LinkOpened& opened, Outputs& out) {
-    if (!opened.dialled || !dialling()) {
+    if (!dialling()) {
         out.emplace_back(CloseLink{opened.link, "this server follows " + server_name(leader()) + " and does not lead"});
         return;
     }

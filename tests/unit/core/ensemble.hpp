@@ -176,6 +176,7 @@ private:
         running_ = false;
     }
 
+    void execute(Number, KeepStandby&, const std::string&) {}
     void execute(Number from, DialLeader& dial, const std::string&) {
         const auto to = number_of(dial.leader);
         if (!reach(from, to)) {
