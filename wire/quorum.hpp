@@ -102,6 +102,7 @@ struct LearnerInfo {
     bool checks_lines = false;         // it answers CHECKLINE, and reads lines with secure ports
     bool keeps_former_lists = false;   // NEWLEADER may begin with them: see zab/member_lists.hpp
     std::optional<ServerId> leader{};  // whom it has dialled; sent only with `recorded`
+    bool early_up_to_date = false;     // it wants UPTODATE before it has acknowledged NEWLEADER
 };
 /// LEADERINFO.
 struct LeaderInfo {

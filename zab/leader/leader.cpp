@@ -126,7 +126,8 @@ void Leader::handle(Instant now, LearnerHandler& learner, const wire::QuorumPack
         case PacketType::kFollowerInfo:
         case PacketType::kObserverInfo: return handle_info(now, learner, packet, out);
         case PacketType::kAckEpoch:
-            return handle_rejection(now, discovery_.handle_ack_epoch(now, learner, packet, out), learner, out);
+            handle_rejection(now, discovery_.handle_ack_epoch(now, learner, packet, out), learner, out);
+            return send_early_up_to_dates(now, out);
         case PacketType::kAck: return handle_ack(now, learner, packet.zxid, out);
         case PacketType::kAlive:
             learner.liveness().on_alive(packet.data.view());
@@ -198,17 +199,30 @@ void Leader::handle_newleader_ack(Instant now, LearnerHandler& learner, Zxid zxi
     learner.acknowledge_newleader();
     epoch_.note_progress(now);
     if (learner.establishes()) epoch_.count_newleader_ack(learner.server());
-    if (!epoch_.established()) return establish(now, out);
+    if (!epoch_.established()) {
+        establish(now, out);
+        // Another save of our hard state has come between. We would lose the requests that follow this ACK.
+        if (learner.ahead_of_us()) drop(now, learner, "serves before our disk is ready", out);
+        return;
+    }
     broadcast_.add(now, learner, out);
     commit(now, out);
 }
 
 /// Begins the broadcast, if a quorum has our history by now.
 void Leader::establish(Instant now, Outputs& out) {
-    if (!epoch_.establish()) return;
-    learners_.count_confirmations(now);
-    broadcast_.begin(now, out);
-    commit(now, out);
+    if (epoch_.established()) return;
+    if (epoch_.establish()) {
+        learners_.count_confirmations(now);
+        broadcast_.begin(now, out);
+        commit(now, out);
+    }
+    send_early_up_to_dates(now, out);
+}
+
+void Leader::send_early_up_to_dates(Instant now, Outputs& out) {
+    if (failure_) return;
+    for (auto& [link, learner] : learners_) learner.send_early_up_to_date(now, learners_.confirmed_at(), out);
 }
 
 // --- broadcast -------------------------------------------------------------------------------------------------------

@@ -76,6 +76,7 @@ private:
     void handle_ack(Instant now, LearnerHandler& learner, Zxid zxid, Outputs& out);
     void handle_newleader_ack(Instant now, LearnerHandler& learner, Zxid zxid, Outputs& out);
     void establish(Instant now, Outputs& out);
+    void send_early_up_to_dates(Instant now, Outputs& out);
     void commit(Instant now, Outputs& out);
 
     void check_learners(Instant now, Outputs& out);

@@ -49,8 +49,18 @@ void LeaderEpoch::count_newleader_ack(ServerId voter) {
     newleader_acks_.insert(voter);
 }
 
+bool LeaderEpoch::entered_durably() const {
+    return phase_ == Phase::kSyncing && !replica_.disk().saving() && replica_.durable() >= history_initial_;
+}
+
+/// Other ACKs do not count, because we forget them if their links close.
+bool LeaderEpoch::established_with(ServerId server) const {
+    return established() ||
+           (entered_durably() && replica_.members().establishing().has_quorum({replica_.options().self, server}));
+}
+
 bool LeaderEpoch::establish() {
-    if (phase_ != Phase::kSyncing || replica_.disk().saving() || replica_.durable() < history_initial_) return false;
+    if (!entered_durably()) return false;
     ZABD_ASSERT(replica_.hard_state().current_epoch == number_);
     ZABD_ASSERT(replica_.history().last() == history_initial_);  // nothing is proposed before
     newleader_acks_.insert(replica_.options().self);

@@ -56,6 +56,8 @@ public:
     [[nodiscard]] bool standalone() const { return standalone_; }
     [[nodiscard]] Phase phase() const { return phase_; }
     [[nodiscard]] bool established() const { return phase_ == Phase::kServing; }
+    /// The epoch is established, or lacks only this server's ACK of NEWLEADER beside our own disk.
+    [[nodiscard]] bool established_with(ServerId server) const;
     /// The whole history that we began with has been delivered.
     [[nodiscard]] bool may_serve() const { return established() && replica_.delivered() >= history_initial_; }
     /// The epoch, or 0 until it is chosen.
@@ -81,6 +83,8 @@ public:
     [[nodiscard]] Instant progress_at() const { return progress_at_; }
 
 private:
+    [[nodiscard]] bool entered_durably() const;
+
     const Replica& replica_;
     bool standalone_;
     Phase phase_;

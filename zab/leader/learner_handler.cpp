@@ -167,6 +167,14 @@ void LearnerHandler::measure_ack(Instant now) {
     ack_ms_.add(static_cast<std::uint64_t>((now - timed_since_).count()));
 }
 
+void LearnerHandler::send_early_up_to_date(Instant now, Instant confirmed_at, Outputs& out) {
+    if (!info_.early_up_to_date || phase_ != Phase::kNewLeader || up_to_date_sent_) return;
+    if (establishes() ? !epoch_.established_with(server()) : !epoch_.established()) return;
+    up_to_date_sent_ = true;
+    send_alive(now, {confirmed_at}, out);
+    send(PacketType::kUpToDate, kZxidUnknown, {}, out);
+}
+
 void LearnerHandler::acknowledge_newleader() {
     ZABD_ASSERT(phase_ == Phase::kNewLeader);
     phase_ = Phase::kAcked;
@@ -179,7 +187,7 @@ void LearnerHandler::finish_sync(Instant now, Instant confirmed_at, Outputs& out
     finished_at_ = replica_.uptime();
     lag_.note_peak(replica_.uptime(), Lag::kUnproven);
     send_alive(now, {confirmed_at}, out);  // so that it may answer its clients at once
-    send(PacketType::kUpToDate, kZxidUnknown, {}, out);
+    if (!std::exchange(up_to_date_sent_, true)) send(PacketType::kUpToDate, kZxidUnknown, {}, out);
     feed_.go_live();
     feed_.send_commits(out);
     send_records(now, out);
@@ -189,6 +197,8 @@ void LearnerHandler::finish_sync(Instant now, Instant confirmed_at, Outputs& out
 
 void LearnerHandler::ping(Outputs& out) {
     ZABD_ASSERT(phase_ >= Phase::kCatchingUp);  // no packet may get into a snapshot
+    // Answers are matched by their count, and we cannot know whether it would answer this one.
+    if (ahead_of_us()) return;
     // To a zabd learner, data in a PING mean that a ZooKeeper server is a member.
     const bool mixed = info_.zabd && replica_.hard_state().mixed();
     send(PacketType::kPing, epoch_.proposed(), mixed ? Bytes::copy_of("m") : Bytes{}, out);

@@ -7,7 +7,8 @@
 // - LearnerFeed has the learner's records and ACKs, and LearnerLiveness its heartbeats.
 //
 // Order     A learner hears of the epoch after our own promise is on disk. It is synchronised after a quorum has
-//           promised, and gets UPTODATE after the epoch is established.
+//           promised, and gets UPTODATE after the epoch is established. If it asks, it gets UPTODATE as soon as only
+//           its own ACK of NEWLEADER is missing, which saves a round trip.
 #pragma once
 
 #include "base/bytes.hpp"
@@ -39,7 +40,7 @@ public:
         kCatchingUp,  // is being sent the records after its history or snapshot
         kNewLeader,   // was sent NEWLEADER
         kAcked,       // ACKed NEWLEADER
-        kUpToDate,    // was sent UPTODATE
+        kUpToDate,    // ACKed NEWLEADER, and was sent UPTODATE
     };
 
     /// `replica` and `epoch` outlive this.
@@ -59,6 +60,11 @@ public:
     void acknowledge_newleader();
     /// Sends UPTODATE, and then the COMMITs that had to wait for it.
     void finish_sync(Instant now, Instant confirmed_at, Outputs& out);
+
+    /// Does nothing unless the learner has asked for it, and it is due. The phase stays.
+    void send_early_up_to_date(Instant now, Instant confirmed_at, Outputs& out);
+    /// The learner has an early UPTODATE, so it may serve although it is not up_to_date() here.
+    [[nodiscard]] bool ahead_of_us() const { return up_to_date_sent_ && !up_to_date(); }
 
     // In any phase from kCatchingUp on.
     /// Sends the records after the cursor, and NEWLEADER when the learner has caught up. Does nothing before
@@ -128,6 +134,7 @@ private:
     wire::LearnerInfo info_;
     bool votes_ = false;
     bool promised_before_ = false;
+    bool up_to_date_sent_ = false;
     Zxid last_;  // of its log. kZxidUnknown: it has none that it may keep
     Lag lag_;
     Zxid finished_;          // the learner's position at the last tick

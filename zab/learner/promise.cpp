@@ -17,6 +17,7 @@ using wire::PacketType;
 void Promise::send_info(bool observes, Outputs& out) {
     ZABD_ASSERT(phase_ == Phase::kDialling);
     phase_ = Phase::kInfoSent;
+    early_up_to_date_ = replica_.round_trips().is_distant(link_.leader());
     const auto self = static_cast<std::int64_t>(replica_.options().self);
     const auto last = replica_.history().last();
     const auto identity = last == Zxid{} ? HistoryIdentity{} : replica_.identity();
@@ -38,7 +39,8 @@ void Promise::send_info(bool observes, Outputs& out) {
         .keeps_timelines = replica_.options().timeline_seed != 0,
         .checks_lines = replica_.options().reconfigurable(),
         .keeps_former_lists = true,
-        .leader = link_.leader()};
+        .leader = link_.leader(),
+        .early_up_to_date = early_up_to_date_};
     link_.send(observes ? PacketType::kObserverInfo : PacketType::kFollowerInfo,
                start_of(replica_.hard_state().accepted_epoch), encoded_info(info), out);
 }

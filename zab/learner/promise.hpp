@@ -63,6 +63,8 @@ public:
     [[nodiscard]] Epoch epoch() const { return epoch_; }
     [[nodiscard]] bool zabd_leader() const { return zabd_; }
     [[nodiscard]] bool has_leaders_key() const { return secret_.has_value(); }
+    /// We have asked for UPTODATE ahead of our ACK of NEWLEADER.
+    [[nodiscard]] bool early_up_to_date() const { return early_up_to_date_; }
     /// See Conditions.
     [[nodiscard]] bool no_history() const { return no_history_; }
 
@@ -75,6 +77,7 @@ private:
     bool forms_new_;
     bool newer_leader_;
     bool zabd_;  // the leader is zabd
+    bool early_up_to_date_ = false;
     Phase phase_ = Phase::kDialling;
     Epoch epoch_ = 0;
     bool counts_ = false;                  // it is our first promise for that epoch

@@ -196,6 +196,10 @@ void ReplicationReceiver::handle_newleader(const wire::QuorumPacket& packet, Out
 }
 
 void ReplicationReceiver::handle_up_to_date(Outputs& out) {
+    if (promise_.early_up_to_date() && (phase_ == Phase::kFlushing || phase_ == Phase::kSavingEpoch)) {
+        up_to_date_waits_ = true;
+        return;
+    }
     if (phase_ != Phase::kAcked) return link_.reject("UPTODATE");
     ZABD_ASSERT(replica_.hard_state().current_epoch == promise_.epoch());
     phase_ = Phase::kUpToDate;
@@ -220,6 +224,7 @@ void ReplicationReceiver::on_storage_progress(Instant now, Outputs& out) {
         phase_ = Phase::kAcked;
         link_.send(PacketType::kAck, start_of(promise_.epoch()), {}, out);
         send_acks(out);
+        if (up_to_date_waits_) handle_up_to_date(out);
     } else if (phase_ >= Phase::kAcked) {
         send_acks(out);
     }

@@ -5,6 +5,7 @@
 // - Nothing received before UPTODATE counts as committed, whatever COMMITs say, because a ZooKeeper leader sends its
 //   uncommitted tail with COMMITs. The log and the commit index are the same in every phase; only COMMIT and ALIVE move
 //   the index (hazard Z-03).
+// - If we have asked for an early UPTODATE, it takes effect only with our ACK of NEWLEADER.
 // - A server that is not a member follows without a vote. Under a zabd leader an observer becomes a follower on the
 //   same link, by getting proposals. Under a ZooKeeper leader it connects again.
 //
@@ -93,6 +94,7 @@ private:
     Promise& promise_;
     Phase phase_ = Phase::kWaiting;
     bool observes_;
+    bool up_to_date_waits_ = false;  // for our ACK of NEWLEADER
     std::optional<Snapshot> snapshot_;
     Zxid commit_seen_;  // highest zxid that the leader named as committed
     Zxid acked_;        // up to here the leader expects no ACK, or has got it
