@@ -241,7 +241,7 @@ void CoreImpl::change_role(const zab::RoleChanged& changed, Outputs& out) {
     if (!pipeline_.standalone()) pipeline_.set_config(now_.wall);
     upkeep_.begin_serving(seen, out);
     clients_.lock_delay().begin_serving(out);
-    clients_.handshakes().leader_found(seen, out);
+    clients_.handshakes().leader_found(seen, changed.confirmed_before, out);
 }
 
 void CoreImpl::applied(const Applied& applied, Outputs& out) {

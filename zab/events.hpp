@@ -18,6 +18,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -332,6 +333,8 @@ struct RoleChanged {
     Epoch epoch = 0;              // if serving
     LinkId link = LinkId::kNone;  // learner: to the leader
     std::string reason{};         // kLooking: why the last role ended
+    /// If serving, and this process has last served in an earlier epoch: QuorumPeer::confirmed_at() of that role.
+    std::optional<Instant> confirmed_before{};
 };
 /// Leader: a learner has become up to date, or is gone.
 struct LearnerChanged {

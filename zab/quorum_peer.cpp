@@ -145,6 +145,7 @@ struct QuorumPeer::Impl {
     bool lagging = false;
     Instant now{};
     Instant confirmed_at{};
+    Epoch epoch_served = 0;
 };
 
 QuorumPeer::QuorumPeer(const Options& options, const Recovered& recovered)
@@ -462,6 +463,8 @@ void QuorumPeer::Impl::begin_serving(Outputs& out) {
     ZABD_ASSERT(standalone || changed.epoch == replica.hard_state().current_epoch);
     ZABD_ASSERT(standalone || changed.epoch == replica.hard_state().accepted_epoch);
     ZABD_ASSERT(standalone || changed.epoch >= replica.history().last().epoch());
+    if (epoch_served != 0 && epoch_served < changed.epoch) changed.confirmed_before = confirmed_at;
+    epoch_served = changed.epoch;
     replica.confirm_history(out);
     voter.serve(changed.epoch);
     out.emplace_back(std::move(changed));

@@ -107,8 +107,9 @@ public:
         return std::exchange(waiting_, {});
     }
 
-private:
     [[nodiscard]] static Millis lease_length(Millis timeout) { return std::max(kLeaseMin, timeout / 4); }
+
+private:
     /// A client with this timeout may be answered now, if the member serves.
     [[nodiscard]] bool lease_covers(Millis timeout) const {
         return core_.now.monotonic - core_.zab().confirmed_at() <= lease_length(timeout);

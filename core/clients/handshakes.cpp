@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <utility>
 #include <vector>
 
 namespace zabd::core {
@@ -185,11 +186,27 @@ void Handshakes::open_read_only(Client& client, const wire::ConnectRequest& requ
 // --- the leader's answer ---------------------------------------------------------------------------------------------
 
 /// A revalidation would renew a session that misses heartbeats, so it waits until the client is heard again.
-void Handshakes::resume(Client& client, Outputs& out) {
+void Handshakes::resume(Client& client, std::optional<Instant> confirmed_before, Outputs& out) {
     const bool idle = client.phase == Client::Phase::kResuming && client.queued() == 0 && !client.dropped;
     const bool silent = core_.sessions.own().misses_heartbeats(client.session, core_.sessions.clock());
-    if (!idle || !needs_confirmation(client) || !silent) return revalidate(client, out);
-    client.phase = Client::Phase::kOpen;
+    if (idle && needs_confirmation(client) && silent) {
+        client.phase = Client::Phase::kOpen;
+        return;
+    }
+    revalidate(client, out);
+    if (client.phase != Client::Phase::kResuming || !confirmed_before || silent || needs_confirmation(client)) return;
+    const auto until = *confirmed_before + Availability::lease_length(client.timeout);
+    if (core_.now.monotonic >= until) return;
+    validated(client, true, out);
+    on_former_lease_.insert(client.id);
+    former_lease_until_ = std::min(former_lease_until_, until);
+}
+
+void Handshakes::end_former_lease() {
+    former_lease_until_ = Instant::max();
+    for (const auto id : std::exchange(on_former_lease_, {}))
+        if (auto* client = connections_.find(id); client && client->phase == Client::Phase::kOpen)
+            client->phase = Client::Phase::kResuming;
 }
 
 void Handshakes::revalidate(Client& client, Outputs& out) {
@@ -197,6 +214,7 @@ void Handshakes::revalidate(Client& client, Outputs& out) {
     if (client.phase == kNew || client.phase == kClosing) return;
     ZABD_ASSERT(client.session != SessionId::kNone);
     if (client.phase == kOpen) client.phase = kResuming;
+    if (on_former_lease_.erase(client.id) != 0) return;  // its revalidation is on the way
     const bool resumes = client.phase != kValidating;
     const bool needs_no_record =
         core_.pipeline.standalone() && !core_.sessions.would_raise(client.session, client.timeout);
@@ -214,6 +232,7 @@ void Handshakes::handle_revalidations(Outputs& out) {
 void Handshakes::validated(Client& client, bool valid, Outputs& out) {
     using enum Client::Phase;
     order_.drop_suspect(out);
+    if (on_former_lease_.erase(client.id) != 0 && client.phase == kOpen) client.phase = kResuming;
     const bool open = valid && core_.sessions.table().is_open(client.session);
     switch (client.phase) {
         case kOpening: return order_.resume(client, out);
@@ -332,15 +351,16 @@ void Handshakes::leader_lost() {
     ZABD_ASSERT(!availability_.read_only().active());
     for (auto& [id, client] : connections_.all())
         if (client.phase == Client::Phase::kOpen) client.phase = Client::Phase::kResuming;
+    end_former_lease();
     order_.leader_lost();
 }
 
-void Handshakes::leader_found(AttachmentsSeen seen, Outputs& out) {
+void Handshakes::leader_found(AttachmentsSeen seen, std::optional<Instant> confirmed_before, Outputs& out) {
     ZABD_ASSERT(role_.serving());
     begin_session_ids();
     end_read_only(out);
     if (seen != AttachmentsSeen::kAll) drop_unproven(seen == AttachmentsSeen::kNotAll, out);
-    for (const auto id : connections_.in_order()) resume(connections_.at(id), out);
+    for (const auto id : connections_.in_order()) resume(connections_.at(id), confirmed_before, out);
 }
 
 /// A session that is just being opened is known to no client yet. Requests to reconnect stay after a start, when all
@@ -372,6 +392,7 @@ void Handshakes::resume_waiting(Outputs& out) {
 // --- without a leader ------------------------------------------------------------------------------------------------
 
 void Handshakes::time_passed(Outputs& out) {
+    if (core_.now.monotonic >= former_lease_until_) end_former_lease();
     const bool evicted = core_.pipeline.residence() != Residence::kInMemory;
     const bool unreadable = evicted || core_.zab().diverged();
     if (availability_.read_only().active() && unreadable) {

@@ -27,6 +27,8 @@
 //      leader's whole history; what reached the same leader over an earlier link was committed before the answer of
 //      step 2; and the leader takes nothing more from that link (hazard Z-44).
 //   4. It handles the frames that were kept.
+// In a new epoch there was no earlier link. Then steps 3 and 4 do not wait for the answer of step 2, as long as the
+// lease from the former epoch lasts: the new leader has given the session a full timeout since that lease began.
 // Frames are also kept while the leader does not confirm this server. availability.hpp says when that is, and when
 // connections are closed. After Options::hold_max, clients that accept read-only mode may connect again to read.
 #pragma once
@@ -47,6 +49,8 @@
 #include "session/passwords.hpp"
 #include "wire/connect.hpp"
 
+#include <optional>
+#include <set>
 #include <string_view>
 
 namespace zabd::core {
@@ -85,8 +89,8 @@ public:
 
     /// The member has just stopped serving. Afterwards no client is in the phase kOpen.
     void leader_lost();
-    /// The member has just begun to serve. Ends read-only mode, and does steps 1 and 2.
-    void leader_found(AttachmentsSeen seen, Outputs& out);
+    /// The member has just begun to serve. Ends read-only mode, and does steps 1 and 2. See zab::RoleChanged.
+    void leader_found(AttachmentsSeen seen, std::optional<Instant> confirmed_before, Outputs& out);
     /// A leader's snapshot has replaced the state, so transactions were skipped.
     void state_replaced(Outputs& out);
     /// Closes the clients whose wait has expired, or begins read-only mode.
@@ -123,7 +127,9 @@ private:
     void begin_rotation(Millis time, std::string_view which, Outputs& out);
 
     /// This member serves again.
-    void resume(Client& client, Outputs& out);
+    void resume(Client& client, std::optional<Instant> confirmed_before, Outputs& out);
+    /// The clients that are open on the former lease wait for their revalidation after all.
+    void end_former_lease();
     void drop_unproven(bool connecting_too, Outputs& out);
     void close_expired_waiters(Outputs& out);
     void begin_read_only(Outputs& out);
@@ -140,7 +146,9 @@ private:
     session::IdSource session_ids_;
     session::Passwords passwords_;
     session::PasswordRotation rotation_;
-    Instant next_expiry_check_{};  // of close_expired_waiters()
+    Instant next_expiry_check_{};                  // of close_expired_waiters()
+    std::set<ConnectionId> on_former_lease_;       // open, although their revalidation is not answered yet
+    Instant former_lease_until_ = Instant::max();  // the earliest end for any of them
 };
 
 }  // namespace zabd::core
