@@ -321,3 +321,34 @@ TEST_CASE("a port in use is told", "[net][peers]") {
     REQUIRE_FALSE(outcome);
     CHECK(outcome.error().code == ErrorKind::kInUse);
 }
+
+TEST_CASE("a standby connection becomes the link to the leader, unless that has closed it", "[net][peers]") {
+    const bool closed = GENERATE(false, true);
+    PeerMesh mesh{{.standby_lifetime = 1h}};
+    auto &follower = mesh.heard[1], &leader = mesh.heard[2];
+    mesh.start(2);
+    mesh.start(1).keep_standby(ServerId{2});
+    REQUIRE(mesh.until([&] { return !leader.opened.empty(); }));
+    mesh[1].send_election(ServerId{2}, "vote");  // its link takes longer than the rest of the standby's dial
+    REQUIRE(mesh.until([&] { return !leader.frames.empty(); }));
+    CHECK(follower.opened.empty());
+    if (closed) mesh[2].close(leader.link(false));
+
+    mesh[1].dial_leader(ServerId{2});
+    REQUIRE(mesh.until([&] { return !follower.opened.empty(); }));
+    mesh[1].send(follower.link(true), "info");
+    REQUIRE(mesh.until([&] { return leader.bytes.at(leader.opened.back().first) == "info"; }));
+    CHECK(leader.opened.size() == (closed ? 2 : 1));
+}
+
+TEST_CASE("a standby connection closes unless it is kept", "[net][peers]") {
+    PeerMesh mesh{{.standby_lifetime = 20ms}};
+    mesh.start(2);
+    mesh.start(1);
+    REQUIRE(mesh.until([&] {
+        mesh[1].keep_standby(ServerId{2});
+        return !mesh.heard[2].opened.empty();
+    }));
+    CHECK(mesh.until([&] { return !mesh.heard[2].closed.empty(); }));
+    CHECK(mesh.heard[1].closed.empty());
+}

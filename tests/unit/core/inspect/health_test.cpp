@@ -96,5 +96,26 @@ TEST_CASE("a voter is unheard while its election link is blocked", "[core][healt
     CHECK(unheard_later().empty());
 }
 
+TEST_CASE("a remote leader stays and advises, unless it has a priority", "[core][health]") {
+    auto options = default_options();
+    options.zab.priority = GENERATE(as<std::uint8_t>{}, 0, 1);
+    Ensemble ensemble(3, options);
+    REQUIRE(ensemble.elect());
+    const auto leader = ensemble.leader(), one = ensemble.follower(), other = ensemble.follower(one);
+    for (int step = 0; step < 60; ++step) {  // the leader's links open once per report, in each direction in turn
+        ensemble.pass(Millis(step % 2 == 0 ? 200 : 300));
+        for (const auto follower : {one, other})
+            for (const bool on : {false, true})
+                step % 2 == 0 ? ensemble.delay(leader, follower, on) : ensemble.delay(follower, leader, on);
+    }
+    REQUIRE(ensemble.leader() == leader);
+    const auto record = ensemble[leader].core().inspect().health();
+    CHECK(record.round_trips.size() == 2);
+    CHECK(record.advice.contains("zabd.leaderPriority") == (options.zab.priority == 0));
+    CHECK(record.warnings.empty());
+    CHECK(wire::parse_health_lines(health_lines(record)) == record);
+    CHECK(ensemble[one].core().inspect().health().advice.empty());
+}
+
 }  // namespace
 }  // namespace zabd::core::test

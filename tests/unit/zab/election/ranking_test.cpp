@@ -23,5 +23,16 @@ TEST_CASE("a preference decides only between equal histories, and only for a sec
     CHECK(ranking.beats({3, 7, 1}, {1, 7, 1}));
 }
 
+TEST_CASE("distance counts after history and priority, and before the id", "[zab][election]") {
+    const Membership membership({kOne, kTwo, kThree});
+    Ranking ranking(membership);
+    ranking.begin(Instant{});
+    ranking.note(kTwo, {.priority = 1, .remoteness = 15});
+    ranking.note(kThree, {.remoteness = 7});
+    CHECK(ranking.beats({1, 7, 1}, {3, 7, 1}));
+    CHECK(ranking.beats({2, 7, 1}, {1, 7, 1}));
+    CHECK(ranking.beats({3, 8, 1}, {1, 7, 1}));
+}
+
 }  // namespace
 }  // namespace zabd::zab

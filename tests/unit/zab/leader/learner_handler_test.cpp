@@ -64,5 +64,28 @@ TEST_CASE("a follower that speaks and acknowledges nothing is lost after syncLim
     CHECK(why_lost_after(Millis(50)).starts_with("has not acknowledged the records after 0x100000005"));
 }
 
+TEST_CASE("an early UPTODATE needs our epoch on disk and a voter that asks, and stops the pings", "[zab][leader]") {
+    using enum wire::PacketType;
+    const bool asks = GENERATE(false, true);
+    LeaderBench bench;
+    (void)bench.discovery.begin(bench.out);
+    auto& voter = bench.connect({.server = 2, .zabd = true, .early_up_to_date = asks});
+    auto& observer = bench.connect({.server = 4, .zabd = true, .early_up_to_date = true}, true);
+    for (auto* learner : {&voter, &observer}) (void)bench.discovery.admit(bench.now, *learner, 1, bench.out);
+    bench.finish_saves();
+    bench.discovery.on_storage_progress(bench.now, bench.out);
+    for (auto* learner : {&voter, &observer}) (void)bench.promise(*learner, 1, Bench::kHistoryEnd);
+    bench.out.clear();
+    const auto sent_to = [&](LearnerHandler& learner) {
+        learner.send_early_up_to_date(bench.now, bench.now, bench.out);
+        learner.ping(bench.out);
+        return bench.sent();
+    };
+    CHECK(sent_to(voter) == Types{kPing});
+    bench.finish_saves();
+    CHECK(sent_to(observer) == Types{kPing});
+    CHECK(sent_to(voter) == Types{asks ? kUpToDate : kPing});
+}
+
 }  // namespace
 }  // namespace zabd::zab

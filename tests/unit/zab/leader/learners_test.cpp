@@ -27,5 +27,17 @@ TEST_CASE("an ensemble is mixed until every member is there and is zabd", "[zab]
     CHECK_FALSE(bench.replica.hard_state().mixed());
 }
 
+TEST_CASE("the successor is near a quorum, unless priorities or ZooKeeper say otherwise", "[zab][leader]") {
+    const auto priority = GENERATE(as<std::uint8_t>{}, 0, 1);
+    const bool mixed = GENERATE(false, true);
+    LeaderBench bench;
+    bench.join({.server = 2, .zabd = true});
+    bench.join({.server = 3, .zabd = true, .priority = priority});
+    bench.replica.set_mixed(mixed, bench.out);
+    bench.replica.round_trips().on_report(bench.now, ServerId{2}, wire::ReportTiming{.round_trips = {{1, 2}}});
+    bench.replica.round_trips().on_report(bench.now, ServerId{3}, wire::ReportTiming{.round_trips = {{1, 70}}});
+    CHECK(bench.learners.best_successor(0) == (priority != 0 || mixed ? ServerId{3} : ServerId{2}));
+}
+
 }  // namespace
 }  // namespace zabd::zab
