@@ -11,7 +11,6 @@
 #include "server/admin/reply.hpp"
 #include "server/config/dynamic_files.hpp"
 #include "server/system/server_log.hpp"
-#include "zab/quorum_peer.hpp"
 #include "znode/path.hpp"
 
 #include <boost/asio/co_spawn.hpp>
@@ -132,10 +131,10 @@ asio::awaitable<Result<wire::EnsembleLines>> WantedMembers::read() {
 
 asio::awaitable<WantedMembers::View> WantedMembers::look() {
     const auto caller = server_itself(services_.config);
-    auto query = [&caller](server::QueryContext& context) {
+    auto query = [&caller, self = services_.config.ensemble->self](server::QueryContext& context) {
         const auto& core = context.core().inspect();
-        View view{.leads = core.status().serving && core.zab().role() == zab::Role::kLeading,
-                  .mixed = core.zab().hard_state().mixed(),
+        View view{.leads = core.status().leader == self,
+                  .mixed = core.has_zookeeper_member(),
                   .members = core.members().committed().lines,
                   .members_acl = core.node(znode::kConfigPath, caller.identities).node.acl};
         if (auto found = core.node(server::kWantedRecordPath, caller.identities); found.error == wire::ErrorCode::kOk)

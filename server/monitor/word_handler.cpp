@@ -2,7 +2,6 @@
 
 #include "server/monitor/four_letter_words.hpp"
 #include "server/system/process.hpp"
-#include "znode/path.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -22,7 +21,7 @@ constexpr std::size_t kShownConfigBytesMax = 16 << 10;  // zabctl reads 32 KiB o
 std::string public_configuration(const core::Inspector& core, const Config& config) {
     if (!config.ensemble || !config.core.authentication.enforced_schemes.empty()) return {};
     if (!core.status().serving || !core.is_consistent() || core.residence() != core::Residence::kInMemory) return {};
-    const auto [error, node] = core.node(znode::kConfigPath, {});
+    const auto [error, node] = core.node("/zookeeper/config", {});
     if (error != wire::ErrorCode::kOk || !node.readable || node.data.size() > kShownConfigBytesMax) return {};
     return std::string(node.data.view());
 }

@@ -134,6 +134,7 @@ void Server::execute(core::CloseLink& output) {
 }
 
 void Server::execute(const core::MembersChanged&) {
+    after(Duration(0), [this] { input([this] { step(core::PlaintextPort{!options_.certificates}); }); });
     const auto& members = core().inspect().members();
     stage_.trace.event("server {} has the members {:#x}, latest {}", number(id()), members.committed().version().value,
                        fmt::format("{}", fmt::join(wire::list_items(members.latest().text), " ")));
