@@ -124,7 +124,7 @@ def bulk_writes(stage: Stage) -> float:
         client.drain(BULK_DEPTH - 1)
     writer = stage.client(FAR, roams=False)
     stage.keep(writer, refill, pause_seconds=0)
-    time.sleep(5)       # TCP's windows open
+    time.sleep(20)      # TCP's windows open, and the JVM compiles
     before, began = writer.successes, time.monotonic()
     time.sleep(6)
     return (writer.successes - before) / (time.monotonic() - began)
