@@ -10,6 +10,7 @@
 #include "znode/prefetch.hpp"
 #include "znode/quota.hpp"
 #include "znode/sequence_counter.hpp"
+#include "znode/wanted_path.hpp"
 #include "znode/write_requests.hpp"
 
 #include <algorithm>
@@ -275,10 +276,10 @@ bool OperationPreparer::may(std::int32_t permission, const PendingNode& node) {
     return permissions_.allow(overlay_.acl_of(node), permission);
 }
 
-/// The limits bind other clients, so changing them needs the permission to reconfigure. The ACL of /zookeeper cannot
-/// protect them, because it is open to all.
+/// The limits bind other clients, and the wanted record steers the members. So changing them needs the permission to
+/// reconfigure. The ACL of /zookeeper cannot protect them, because it is open to all.
 bool OperationPreparer::may_change(std::string_view path) {
-    if (path != kLimitsPath) return true;
+    if (path != kLimitsPath && path != kWantedRecordPath) return true;
     const auto members = overlay_.find(kConfigPath);
     return members && may(wire::kWrite, *members);
 }

@@ -12,6 +12,7 @@
 #include "server/config/dynamic_files.hpp"
 #include "server/system/server_log.hpp"
 #include "znode/path.hpp"
+#include "znode/wanted_path.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
@@ -137,7 +138,7 @@ asio::awaitable<WantedMembers::View> WantedMembers::look() {
                   .mixed = core.has_zookeeper_member(),
                   .members = core.members().committed().lines,
                   .members_acl = core.node(znode::kConfigPath, caller.identities).node.acl};
-        if (auto found = core.node(server::kWantedRecordPath, caller.identities); found.error == wire::ErrorCode::kOk)
+        if (auto found = core.node(znode::kWantedRecordPath, caller.identities); found.error == wire::ErrorCode::kOk)
             view.record = std::move(found.node);
         return view;
     };
@@ -163,16 +164,16 @@ server::WantedRecord WantedMembers::record_in(const View& view) {
 
 /// Fails if another leader has written since `view`.
 asio::awaitable<bool> WantedMembers::store(const View& view, std::string text) {
-    const auto refusal = "cannot write " + std::string(server::kWantedRecordPath) + " yet: ";
+    const auto refusal = "cannot write " + std::string(znode::kWantedRecordPath) + " yet: ";
     const auto caller = server_itself(services_.config);
     try {
         const auto session = co_await services_.sessions.shared(caller);
         if (view.record) {
             const client::VersionOptions options{.version = view.record->stat.version};
-            co_await session->set(server::kWantedRecordPath, text, options);
+            co_await session->set(znode::kWantedRecordPath, text, options);
         } else {
             const client::CreateOptions options{.acl = &view.members_acl};
-            co_await session->create(server::kWantedRecordPath, text, options);
+            co_await session->create(znode::kWantedRecordPath, text, options);
         }
         co_return true;
     } catch (const RequestFailed&) {

@@ -1,5 +1,7 @@
 #include "server/config/wanted_record.hpp"
 
+#include "znode/wanted_path.hpp"
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -93,7 +95,7 @@ std::string WantedRecord::why_superseded(const wire::EnsembleLines& file) const 
     return fmt::format(
         "does not change {}, because a reconfig is newer than the files. Give every file the lines of zabctl config. "
         "To enforce the files instead, run zabctl delete {}",
-        fmt::join(names, ", "), kWantedRecordPath);
+        fmt::join(names, ", "), znode::kWantedRecordPath);
 }
 
 }  // namespace zabd::server

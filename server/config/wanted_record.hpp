@@ -21,8 +21,6 @@
 
 namespace zabd::server {
 
-inline constexpr std::string_view kWantedRecordPath = "/zookeeper/wanted";
-
 class WantedRecord {
 public:
     /// As if the files had asked for these members, and got them.

@@ -188,6 +188,15 @@ TEST_CASE("only who may change the members may set rules, and those replace the 
     CHECK(server.next(slowed).header.error == ErrorCode::kNoAuth);
 }
 
+TEST_CASE("only who may change the members may create or delete the wanted record", "[core][tenants]") {
+    Server server(with_rule("requests=1000 for address *"));
+    const auto anonymous = server.connect(), super = log_in(server, "super:secret");
+    CHECK(server.create(anonymous, "/zookeeper/wanted") == ErrorCode::kNoAuth);
+    REQUIRE(server.create(super, "/zookeeper/wanted") == ErrorCode::kOk);
+    server.ask(anonymous, 1, OpCode::kDelete, wire::VersionedRequest{"/zookeeper/wanted", -1});
+    CHECK(server.next(anonymous).header.error == ErrorCode::kNoAuth);
+}
+
 TEST_CASE("a write beyond a quota is reported, whether or not it is refused", "[core][tenants]") {
     auto options = default_options();
     options.prepare.enforce_quota = true;
