@@ -74,6 +74,16 @@ void Handshakes::preview(Client& client, std::string_view frame) const {
     // If it also asks for compression, our answer 0 makes ClickHouse connect again without that.
     if (request && request->protocol_version == wire::kProtocolXid64 && !request->compression)
         client.wide_xids = std::make_unique<WideXids>();
+    if (request && (!role_.serving() || availability_.backlogged())) note_attempt(*request);
+}
+
+/// We cannot take the client before we have caught up. It may know no other member, so its attempts count as pings.
+void Handshakes::note_attempt(const wire::ConnectRequest& request) const {
+    auto& sessions = core_.sessions;
+    const auto session = request.session;
+    const bool is_ours = sessions.own().contains(session) && sessions.table().is_open(session);
+    if (is_ours && core_.zab().reports_touches() && passwords_.matches(session, request.password.value_or("")))
+        sessions.touch(session, sessions.table().all().at(session));
 }
 
 void Handshakes::handle(Client& client, std::string_view frame, Outputs& out) {
@@ -86,7 +96,7 @@ void Handshakes::handle(Client& client, std::string_view frame, Outputs& out) {
     }
     const auto request = wire::decode_connect_request(frame);
     if (!request) return replies_.close(client, out);
-    if (availability_.backlogged()) return turn_away(client, *request, out);
+    if (availability_.backlogged()) return replies_.close(client, out);  // the leader's answer would come too late
     const auto& state = core_.zab().hard_state();
     if (ahead(request->last_zxid_seen, core_.zxid_applied(), state) ||
         (was_skipped(request->last_zxid_seen, state.timelines) && core_.sessions.table().is_open(request->session))) {
@@ -105,17 +115,6 @@ void Handshakes::handle(Client& client, std::string_view frame, Outputs& out) {
     } else {
         reattach(client, *request, out);
     }
-}
-
-/// The leader's answer would come after the backlog. The client may know no other member, so each of its attempts keeps
-/// its session alive.
-void Handshakes::turn_away(Client& client, const wire::ConnectRequest& request, Outputs& out) {
-    auto& sessions = core_.sessions;
-    const auto session = request.session;
-    const bool is_ours = sessions.own().contains(session) && sessions.table().is_open(session);
-    if (is_ours && passwords_.matches(session, request.password.value_or("")))
-        sessions.touch(session, sessions.table().all().at(session));
-    replies_.close(client, out);
 }
 
 void Handshakes::open_session(Client& client, Outputs& out) {

@@ -110,7 +110,7 @@ private:
     }
     /// Asks the leader, which may be this server, about the client's session. Its frames wait for the answer.
     void revalidate(Client& client, Outputs& out);
-    void turn_away(Client& client, const wire::ConnectRequest& request, Outputs& out);
+    void note_attempt(const wire::ConnectRequest& request) const;
     void open_session(Client& client, Outputs& out);
     void create_session(Client& client, Outputs& out);
     void reattach(Client& client, const wire::ConnectRequest& request, Outputs& out);

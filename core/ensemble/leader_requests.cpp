@@ -129,6 +129,11 @@ void LeaderRequests::on(zab::PacketForCore&& from, Outputs& out) {
 
 void LeaderRequests::handle_report(const zab::PacketForCore& from, Outputs& out) {
     const auto report = wire::decode_touches(from.packet.data.view());
+    if (!learners_.contains(from.link)) {  // it is still catching up, so it has answered nobody
+        for (const auto& touch : report)
+            if (touch.timeout_ms > 0) core_.sessions.extend(touch.session, Millis(touch.timeout_ms));
+        return;
+    }
     core_.sessions.note_report(from.link, report);
     if (!role_.serving() || learners_.is_zookeeper(from.link)) return;
     if (auto revocations = revocations_.of(report, core_.sessions, core_.zxid_applied()); !revocations.empty())

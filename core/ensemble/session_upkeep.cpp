@@ -28,7 +28,9 @@ void SessionUpkeep::applied(const wire::TxnHeader& header, Outputs& out) {
 }
 
 Millis SessionUpkeep::time_passed(Outputs& out) {
-    if (role_.serving() && core_.zab().reports_touches() && core_.now.monotonic >= report_at_) {
+    // A learner that takes long to catch up reports too, so that its waiting clients keep their sessions.
+    const bool reports = role_.serving() || core_.now.monotonic - role_.unserved_since() > kLeaseMin;
+    if (reports && core_.zab().reports_touches() && core_.now.monotonic >= report_at_) {
         report_at_ = core_.now.monotonic + std::min(core_.options.zab.tick / 2, session::Tracker::kReportIntervalMax);
         core_.pipeline.step_zab(zab::ReportTouches{core_.sessions.take_report()}, out);
     }

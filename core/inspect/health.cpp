@@ -99,11 +99,11 @@ void add_members(HealthRecord& record, const zab::QuorumPeer& zab) {
     }
 }
 
-/// Only a leader has learners, so only it advises.
+/// Only a leader has learners, so only it advises. The round trips assume that all voters are up.
 std::string placement_advice(const HealthRecord& record, const zab::QuorumPeer& zab) {
     const auto& membership = zab.members().committed().membership;
     const auto nearer = zab.round_trips().nearer_than(record.id, membership);
-    if (!nearer || record.learner(*nearer) == nullptr) return {};
+    if (!nearer || zab.synced_voters() + 1 < membership.voters().size()) return {};
     const auto time_of = [&](ServerId voter) {
         return std::to_string(zab.round_trips().to_quorum(voter, membership).value().count()) + " ms";
     };
@@ -141,7 +141,7 @@ HealthRecord Inspector::health(bool admits_anonymous) const {
                         .leader = current.leader,
                         .lag = current.lag,
                         .refusal = write_refusal(current, pipeline, core_.router_, core_.progress_.stalled())};
-    if (core_.clients_.backlogged()) record.refusal = {wire::RefusalKind::kNotServing, unserved_text(current, zab)};
+    if (backlogged()) record.refusal = {wire::RefusalKind::kNotServing, unserved_text(current, zab)};
     if (!zab.hard_state().mixed()) record.history = zab::lineage_of(zab.hard_state(), zab.zxid_proposed()).id;
     if (!pipeline.standalone()) add_members(record, zab);
     if (core_.options_.zab.priority == 0) record.advice = placement_advice(record, zab);

@@ -115,6 +115,8 @@ public:
     /// The log must keep its records after this zxid, because a learner needs them. The highest zxid: no learner does.
     [[nodiscard]] Zxid log_needed() const;
     [[nodiscard]] bool has_zookeeper_member() const;
+    /// See Availability.
+    [[nodiscard]] bool backlogged() const;
     /// The log must allocate its next segment now, because writes may wait for it. Ask after each batch.
     [[nodiscard]] bool wants_log_segment() const;
     /// The state at zxid_applied(). O(n).

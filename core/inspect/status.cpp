@@ -74,6 +74,7 @@ std::size_t Inspector::outstanding() const { return core_.clients_.outstanding()
 std::size_t Inspector::write_bytes() const { return core_.clients_.write_bytes(); }
 Zxid Inspector::zxid_applied() const { return core_.pipeline_.zxid_applied(); }
 bool Inspector::has_zookeeper_member() const { return core_.pipeline_.zab().hard_state().mixed(); }
+bool Inspector::backlogged() const { return core_.clients_.backlogged(); }
 Zxid Inspector::log_needed() const { return core_.pipeline_.zab().log_needed(); }
 bool Inspector::wants_log_segment() const { return core_.pipeline_.proposer().wants_log_segment(); }
 const zab::QuorumPeer& Inspector::zab() const { return core_.pipeline_.zab(); }

@@ -8,7 +8,8 @@ namespace zabd::server::hot_restart {
 
 bool HotRestartShell::serves() const {
     const auto status = core_.inspect().status();
-    return status.serving && status.state != core::ServerState::kReadOnly && server_.listens();
+    return status.serving && status.state != core::ServerState::kReadOnly && !core_.inspect().backlogged() &&
+           server_.listens();
 }
 
 void HotRestartShell::cancel() {

@@ -11,7 +11,8 @@ import pytest
 
 import harness
 import wire
-from ensemble import Ensemble
+from ensemble import DEFAULT_TIMES, Ensemble
+from split import SplitEnsemble
 from status_judge import status
 from test_zabctl import PATIENT, binary, environment
 from waiting import SECONDS, eventually
@@ -145,3 +146,18 @@ def test_hlth_waits_for_its_check_of_the_files(tmp_path):
         return "Checking" not in server.word("hlth")
     with harness.zabd(tmp_path) as server:
         eventually(complete_at_once)
+
+
+def test_status_shows_round_trips_and_advises_only_while_all_voters_are_up(tmp_path):
+    def shown():
+        words = [binary(), "--server", ensemble[leader].address, "status", "--wide", "--named"]
+        return subprocess.run(words, capture_output=True, text=True, env=environment(), timeout=SECONDS).stdout
+
+    with SplitEnsemble(tmp_path, config=DEFAULT_TIMES) as ensemble:
+        leader = ensemble.await_all_in()
+        for other in ensemble.others(leader):
+            ensemble.delay(leader, other, 0.1)
+        eventually(lambda: "run zabctl step-down" in shown(), shown)
+        assert "round trips:" in shown()
+        ensemble.kill(ensemble.others(leader)[0])
+        eventually(lambda: "advice" not in shown(), shown)

@@ -213,7 +213,7 @@ void LearnerHandler::send_alive(Instant now, const QuorumContact& quorum, Output
 void LearnerHandler::process_heartbeats(Instant now, Outputs& out) {
     while (const auto alive = liveness_.next_alive(now)) {
         lag_.note_peak(replica_.uptime(), Millis(alive->lag_ms));
-        if (alive->touches && up_to_date())
+        if (alive->touches && phase_ >= Phase::kWaiting)
             out.emplace_back(
                 PacketForCore{link_, server(), {PacketType::kPing, Zxid{}, Bytes::copy_of(*alive->touches)}});
     }
