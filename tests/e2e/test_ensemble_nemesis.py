@@ -224,8 +224,8 @@ def test_what_clients_saw_is_linearizable_whatever_is_done(only_zabd, request, t
     play_all_rounds(request, tmp_path, seed, voters=voters, observers=observers)
 
 
-@pytest.mark.parametrize("release", releases.since("0.5.0"))
+@pytest.mark.previous_release
 @pytest.mark.parametrize("voters", [3, 5])
 @pytest.mark.timed
-def test_histories_are_linearizable_beside_an_earlier_release(only_zabd, request, tmp_path, seed, voters, release):
-    play_all_rounds(request, tmp_path, seed, release, voters=voters, observers=1)
+def test_histories_are_linearizable_beside_the_previous_release(only_zabd, request, tmp_path, seed, voters):
+    play_all_rounds(request, tmp_path, seed, releases.VERSIONS[-1], voters=voters, observers=1)

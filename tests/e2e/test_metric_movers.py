@@ -404,15 +404,20 @@ def test_nobody_reads_the_log(meter, tmp_path):
     requests_in_session_queue_sum pending_session_queue_size_sum session_queues_drained_sum
     reads_issued_from_session_queue_sum""", reads_after_write_in_session_queue_sum=2)
 def test_requests_wait_for_the_disks(meter, tmp_path):
-    with Members(tmp_path, voters=2, config={"fsync.warningthresholdms": 20}) as ensemble:
+    with Members(tmp_path, voters=2, config={"fsync.warningthresholdms": 20, "zabd.silenceMs": 0}) as ensemble:
         leader = ensemble.admin(ensemble.await_leader())
+        [follower] = ensemble.others(ensemble.await_leader())
         meter.read(leader)
         with wire.open_session(leader) as link:
             leader.word("srst")
             for number in ensemble.members:
                 ensemble.spoil_disk(number, "hung")
-            write, read = (Op.SET_DATA, wire.set_data("/", bytes(900))), (Op.EXISTS, wire.exists("/"))
+            ensemble.pause(follower)
+            # The first write fills the window, so the second one is held.
+            write, read = (Op.SET_DATA, wire.set_data("/", bytes(300_000))), (Op.EXISTS, wire.exists("/"))
             send_together(link, write, read, read, (Op.SYNC, wire.sync("/")), write)
+            eventually(lambda: meter.read(leader)["pending_syncs"])
+            ensemble.resume(follower)
             eventually(lambda: meter.read(leader)["zabd_log_sync_running_seconds"] > 0.2)
             eventually(lambda: meter.read(leader)["zabd_lag_seconds"])
             ensemble.mend_disks()
