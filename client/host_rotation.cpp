@@ -42,6 +42,7 @@ void HostRotation::served() {
 std::vector<Host> HostRotation::candidates() const {
     if (!options_.prefer_near || options_.open_socket || preferred_ || !races_) return {};
     std::vector<Host> untried;
+    untried.reserve(hosts_.size());
     for (std::size_t i = 0; i < hosts_.size() - attempts_ % hosts_.size(); ++i)
         untried.push_back(hosts_[(next_ + i) % hosts_.size()]);
     if (last_served_ && attempts_ < hosts_.size()) std::erase(untried, *last_served_);

@@ -6,8 +6,8 @@
 //             of the client's timeout. No leader expires an active client's session within its timeout from then
 //             (session/tracker.hpp). A client trusts an answer for two thirds of the timeout, so it never trusts an
 //             expired session. A lease lasts at least a second, so timeouts below 4 s have no such guarantee.
-//           - A member that serves, but lags by more than syncLimit, is backlogged. It answers only pings, and accepts no
-//             connection. Beyond zab::Options::backlog_max() it closes the connections that it has.
+//           - A member that serves, but lags by more than syncLimit, is backlogged. It answers only pings, and accepts
+//             no connection. Beyond zab::Options::backlog_max() it closes the connections that it has.
 // Time      A client waits until half of its timeout is over, which leaves it the other half to find another member. A
 //           client that is still connecting loses nothing by leaving, and a client of a lagging member gains. Both wait
 //           only for Options::hold_max, except that an election among ZooKeeper servers may take seconds.

@@ -8,7 +8,7 @@
 // - A read waits for the requests before it, and is answered before the client's next write is applied. So it sees
 //   every earlier write of its session, no later one, and no half-applied transaction. A refusal waits likewise.
 // - A barrier is a sync, or a read that must not be stale. It also waits for its group (syncs.hpp). A later write of
-//   its session confirms it too: that was proposed after the barrier arrived, so it follows all that the barrier must see.
+//   its session confirms it too: that was proposed after the barrier arrived, so it follows all earlier commits.
 // - So a reply may be due although the send buffers are full by then. Its size is reserved on admission.
 // - A client is sent all its events before any reply that could show the change.
 // - When the leader is lost, the writes and barriers in flight keep their places, and resume() submits them again in
@@ -53,8 +53,8 @@ public:
           audit_(core) {}
 
     // --- a client's next request ---
-    /// Whether a read of this ReadSize, or a write, may queue after the client's pending requests. If not, the client is
-    /// woken as those are answered.
+    /// Whether a read of this ReadSize, or a write, may queue after the client's pending requests. If not, the client
+    /// is woken as those are answered.
     [[nodiscard]] bool may_queue_read(const Client& client, std::size_t bytes) const;
     [[nodiscard]] bool may_queue_write(const Client& client) const {
         return !client.pending.has_barrier() || may_reserve(client, {.at_once = client.pending.promised_since_write()});

@@ -28,7 +28,8 @@ public:
     /// For the transactions of all members.
     void committed(std::size_t bytes) { sample_.bytes += bytes; }
     void complete_oldest() {
-        if (sample_.position == 0 || --sample_.position != 0) return;
+        if (sample_.position == 0) return;
+        if (--sample_.position != 0) return;
         const auto took = now_ - sample_.since;
         estimate_ = sample_.bytes <= calm_bytes_ ? took : std::min(estimate_, took);
     }

@@ -1,8 +1,8 @@
 // Tells a learner with a backlog which of its clients may have lost a lock.
 //
-// Why       Such a learner still answers pings, but its clients get their events late. Leases rule out that their sessions
-//           expire meanwhile. But an operator may close a session, or delete its node.
-// Rules     The leader answers each report of such a session with a wire::Revocation, which travels with its heartbeats.
+// Why       Such a learner still answers pings, but its clients get their events late. Leases rule out that their
+//           sessions expire meanwhile. But an operator may close a session, or delete its node.
+// Rules     The leader answers each report of such a session with a wire::Revocation, inside its next heartbeat.
 //           A lost one is repeated after the client's next ping. The learner closes the client's connection.
 // Bounds    One entry for each open session at most.
 #pragma once

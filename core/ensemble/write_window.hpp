@@ -7,7 +7,7 @@
 //             credit comes back only within the next second, which acts like more latency.
 //           - A write passes if any credit is left, so no write is too large for the window.
 // Why       A member that fills its window gets the rate size / latency, which settles at K / (queueing delay)^2. All
-//           members have the same queue. So they get equal rates without a packet, at any distance and under any leader.
+//           members have the same queue. So they get equal rates without a packet, at any distance, under any leader.
 // Bounds    Options::outstanding_max writes are in flight at most. Opening or closing a session needs no credit, and
 //           may go up to twice that count.
 #pragma once

@@ -3,8 +3,8 @@
 //
 // - We keep only the cursor: the last zxid that the learner was sent. Later records come from the window in memory, or
 //   from the log. They go out in order and without a gap.
-// - Records use up the link's credit, which is renewed when the link has drained. So a slow learner costs little memory,
-//   and no step sends it much (hazard Z-49).
+// - Records use up the link's credit, which is renewed when the link has drained. So a slow learner costs little
+//   memory, and no step sends it much (hazard Z-49).
 // - The learner gets the records that it lacks, then NEWLEADER, and after UPTODATE each new record. Between the two
 //   packets it gets no COMMIT, because ZooKeeper's learners fail on one there (hazards Z-03, Z-25).
 // - A ZooKeeper follower that joins an established leader without a snapshot gets its last COMMITs after UPTODATE.

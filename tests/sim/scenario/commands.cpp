@@ -12,8 +12,8 @@
 namespace zabd::sim::scenario {
 
 const std::string_view kGrammar =
-    R"(  ensemble N [observers N] [tick TIME] [hold TIME] [short|large log] [counter max N] [applies late] [linearizable]
-             [java N [java N...] [before 3.8.5] [window N] [node TIME]] [up]
+    R"(  ensemble N [observers N] [tick TIME] [hold TIME] [short|large log] [counter max N] [applies late]
+             [linearizable] [java N [java N...] [before 3.8.5] [window N] [node TIME]] [up]
   start|crash N... or all; power cut N... or all; wipe N; take image N; put image back N
   cut A B; cut A->B; isolate A; break A B; heal
   link A B TIME [N kB/s]        their round trip, and the bandwidth each way
