@@ -71,9 +71,13 @@ private:
 /// Effects   none. Time is an argument.
 class ClockEcho {
 public:
+    /// A clock from a peer may be any number. Differences between the results cannot overflow.
+    [[nodiscard]] static Instant bounded(std::int64_t clock_ms) {
+        return Instant(Millis(std::clamp(clock_ms, -kClockMax, kClockMax)));
+    }
+
     void on(Instant now, const wire::Alive& alive) {
-        // Numbers from a peer may be anything.
-        peer_clock_ = std::clamp<std::int64_t>(alive.clock_ms, -kClockMax, kClockMax);
+        peer_clock_ = bounded(alive.clock_ms).time_since_epoch().count();
         received_at_ = now;
         if (alive.echoes && alive.echo_ms >= -kClockMax)
             confirmed_at_ = std::max(confirmed_at_, std::optional(std::min(Instant(Millis(alive.echo_ms)), now)));

@@ -1,5 +1,7 @@
 #include "zab/round_trips.hpp"
 
+#include "zab/heartbeats.hpp"
+
 #include <algorithm>
 #include <set>
 #include <utility>
@@ -13,12 +15,6 @@ constexpr std::size_t kSamplesMax = 20;
 constexpr Millis kSampleSpacing{400};
 constexpr Millis kRoundTripMax{10'000};
 constexpr Millis kDistant{10};
-constexpr std::int64_t kPeerClockMax = std::int64_t{1} << 60;
-
-/// Numbers from a peer may be anything.
-Instant instant_of(std::int64_t clock_ms) {
-    return Instant(Millis(std::clamp(clock_ms, -kPeerClockMax, kPeerClockMax)));
-}
 
 }  // namespace
 
@@ -40,8 +36,8 @@ void RoundTrips::on_report(Instant now, ServerId from, const std::optional<wire:
         peer = {};
         return;
     }
-    peer.clock_offset = instant_of(timing->clock_ms) - now;
-    if (timing->echoes) peer.add_sample(now, now - instant_of(timing->echo_ms));
+    peer.clock_offset = ClockEcho::bounded(timing->clock_ms) - now;
+    if (timing->echoes) peer.add_sample(now, now - ClockEcho::bounded(timing->echo_ms));
     peer.reported.emplace();
     for (const auto& [to, ms] : timing->round_trips)
         if (const auto server = server_id(to)) peer.reported->emplace(*server, std::max(ms, 0));
