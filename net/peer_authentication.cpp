@@ -33,7 +33,7 @@ void PeerAuthentication::set_deadline(std::chrono::milliseconds time) {
 
 void PeerAuthentication::log_in(const std::string& host, std::string_view hello) {
     dialled_ = true;
-    socket_->send(hello);
+    hello_ = hello;
     exchange_ = sasl::client_exchange(*options_.sasl.login, host);
     step({});
 }
@@ -46,10 +46,11 @@ void PeerAuthentication::on_bytes(std::string_view bytes) {
     if (!stepping_) handle_input();
 }
 
-/// A server closes at once after it has asked, or been asked, to dial back.
+/// A server closes at once after it has asked, or been asked, to dial back. It abandons its own dial when ours arrives
+/// first. If it has rejected us instead, it logs that itself.
 void PeerAuthentication::on_lost() {
     if (admitted_) return;  // our last step decides
-    if (exchange_) return fail("the connection was closed during authentication");
+    if (exchange_) return fail(dialled_ ? "the connection was closed during authentication" : "");
     connection_.unread.empty() ? fail({}) : handle_without_sasl();
 }
 
@@ -127,7 +128,7 @@ void PeerAuthentication::on_server_step(const Result<sasl::Step>& step) {
 }
 
 void PeerAuthentication::send(const wire::QuorumAuth& packet) {
-    socket_->send(wire::encoded_auth(packet));
+    socket_->send(std::exchange(hello_, {}) + wire::encoded_auth(packet));
     socket_->flush();
 }
 

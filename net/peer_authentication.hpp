@@ -58,6 +58,7 @@ private:
     Timer deadline_;
     OnDone done_;
     std::shared_ptr<sasl::Exchange> exchange_;  // null: authentication has not begun
+    std::string hello_;  // waits for our first token: alone, it would look like that of a server without SASL
     std::string input_;
     bool dialled_ = false;
     bool awaits_hello_ = false;

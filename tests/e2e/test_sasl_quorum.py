@@ -11,6 +11,7 @@ from ensemble import DEFAULT_SILENCE, Ensemble
 from mixed import ZABD, ZOOKEEPER, MixedEnsemble
 from realm import Realm
 from secured import JAAS, digest_section, written
+from split import SplitEnsemble
 from writers import Writer, lost
 
 STEPS = ("quorum.auth.enableSasl", "quorum.auth.learnerRequireSasl", "quorum.auth.serverRequireSasl")
@@ -58,6 +59,19 @@ def test_turned_on_in_a_running_ensemble(first: str, tmp_path: pathlib.Path) -> 
         writer.stop()
         assert ensemble.between_elections(lost, [writer], ensemble[2]) == []
         assert len(writer.sessions) == 1
+
+
+def test_dials_that_cross_at_a_start_cause_no_warning(tmp_path: pathlib.Path) -> None:
+    with SplitEnsemble(tmp_path / "ensemble", config={**passwords(tmp_path), **REQUIRED, **DEFAULT_SILENCE}) as ensemble:
+        for source in ensemble.voters:
+            for target in ensemble.others(source):
+                ensemble.delay(source, target, 0.03 * source)
+        for _ in range(3):
+            ensemble.kill_all()
+            ensemble.launch(*ensemble.voters)
+            ensemble.await_all_in()
+        for number in ensemble.voters:
+            assert "refused a connection" not in ensemble[number].log_text()
 
 
 def assert_kept_out(directory: pathlib.Path, right: dict[str, str], wrong: dict[str, str], why: str) -> None:
