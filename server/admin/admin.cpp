@@ -151,6 +151,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
         const bool answers_members = config.admin.enabled && config.ensemble;  // even if our HTTP port was in use
         if (!endpoint && !config.metrics.enabled && !answers_members && !wanted_members.is_configured()) return;
         asio::post(io, [this] {
+            member_queries.update_members_soon();
             slow_requests.open();
             sampler.start();
             wanted_members.start();
@@ -183,7 +184,11 @@ struct Admin::Impl final : public server::RuntimeObserver {
     void on_event(const core::Event& event, WallTime time) override {
         role_changes.on_event(event, time);
         slow_requests.on_event(event, time);
-        if (endpoint && event.role) asio::post(io, [this] { role_waiters.wake_all(); });
+        if (!event.role || !thread.joinable()) return;
+        asio::post(io, [this] {
+            member_queries.update_members_soon();
+            role_waiters.wake_all();
+        });
     }
     void on_quorum(bool has_quorum) override {
         if (!thread.joinable()) return;
@@ -199,6 +204,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
     void on_members(const zab::Configuration& members) override {
         asio::post(io, [this, members] {
             follow_members(config, members);
+            member_queries.update_members_soon();
             access.update_config(config);
         });
     }

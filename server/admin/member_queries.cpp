@@ -2,7 +2,10 @@
 
 #include "base/text.hpp"
 #include "client/as_value.hpp"
+#include "core/inspect/inspect.hpp"
+#include "server/admin/ask.hpp"
 #include "server/admin/body.hpp"
+#include "zab/configuration_tracker.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
@@ -47,11 +50,31 @@ MemberQueries::MemberQueries(asio::io_context& io, server::Queries& queries, con
       answers_(config.admin.enabled || !config.wanted_members_file.empty()),
       next_number_(std::chrono::system_clock::now().time_since_epoch().count()) {}
 
+asio::awaitable<void> MemberQueries::update_members() {
+    if (!config_.ensemble) co_return;
+    auto query = [](server::QueryContext& context) { return context.core().inspect().members().in_force(); };
+    const auto members = co_await admin::ask(queries_, std::move(query));
+    overruling_.reset();
+    if (members.membership.has_quorums_of(config_.ensemble->membership)) co_return;
+    overruling_ = server::Ensemble{.self = self_,
+                                   .servers = config_.ensemble->localized(members.lines).servers,
+                                   .membership = members.membership,
+                                   .config_text = members.text};
+}
+
+void MemberQueries::update_members_soon() { asio::co_spawn(io_, update_members(), asio::detached); }
+
+std::set<ServerId> MemberQueries::known() const {
+    std::set<ServerId> all{self_};
+    if (!config_.ensemble) return all;
+    for (const auto& [id, line] : config_.ensemble->servers) all.insert(id);
+    for (const auto& [id, line] : in_force()->servers) all.insert(id);
+    return all;
+}
+
 std::vector<ServerId> MemberQueries::select(const std::optional<std::string>& servers) const {
     if (servers && servers != "all" && servers != "this") throw BadRequest{"the parameter servers must be all or this"};
-    std::set<ServerId> all{self_};
-    if (servers == "all" && config_.ensemble)
-        for (const auto& [id, line] : config_.ensemble->servers) all.insert(id);
+    const auto all = servers == "all" ? known() : std::set{self_};
     return {all.begin(), all.end()};
 }
 
@@ -87,7 +110,7 @@ void MemberQueries::receive(wire::MemberMessage message) {
 
 void MemberQueries::handle(wire::MemberMessage message) {
     if (message.kind == MessageKind::kQuestion) {
-        if (!config_.ensemble->servers.contains(message.from))
+        if (!known().contains(message.from))
             return reply(message, MessageKind::kRefusal, "it does not know this server as a member");
         if (in_flight_ == kInFlightMax)
             return reply(message, MessageKind::kRefusal, "it has too many requests in flight");

@@ -70,6 +70,13 @@ public:
 
     /// 0 on a standalone server.
     [[nodiscard]] ServerId self() const { return self_; }
+    /// The members as configured, unless the stored list overrules our file. nullopt on a standalone server.
+    [[nodiscard]] const std::optional<server::Ensemble>& in_force() const {
+        return overruling_ ? overruling_ : config_.ensemble;
+    }
+    /// Asks the core for in_force(), which can change with the role and by a reconfiguration.
+    boost::asio::awaitable<void> update_members();
+    void update_members_soon();
     /// The members that the parameter `servers` selects: "all", or by default "this". Throws BadRequest.
     [[nodiscard]] std::vector<ServerId> select(const std::optional<std::string>& servers) const;
 
@@ -110,6 +117,8 @@ private:
         const auto answered = co_await std::move(task);
         co_return wire::encoded(answered);
     }
+    /// Includes servers that only our file lists, because they may have clients too.
+    [[nodiscard]] std::set<ServerId> known() const;
     boost::asio::awaitable<Gathered<std::string>> gather(std::vector<ServerId> servers, std::string request,
                                                          std::chrono::milliseconds timeout);
     /// `request` begins with its topic, and must outlive the coroutine.
@@ -124,6 +133,7 @@ private:
     const server::Config& config_;
     const ServerId self_;
     const bool answers_;
+    std::optional<server::Ensemble> overruling_;
     std::map<Topic, std::function<boost::asio::awaitable<std::string>(std::string_view)>> topics_;
     std::map<std::int64_t, std::weak_ptr<Round>> rounds_;  // by request number
     std::int64_t next_number_;

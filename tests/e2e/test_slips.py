@@ -7,6 +7,7 @@ import pytest
 
 import harness
 import wire
+from admin_ensemble import AdminEnsemble
 from backups import create, run, zabd, zxid_of
 from changing import ChangingEnsemble
 from ensemble import Ensemble
@@ -56,6 +57,32 @@ def test_status_names_lines_that_are_not_in_force(tmp_path):
         edited, removed = ensemble.followers()
         restart_without(ensemble, edited, removed)
         await_in_status(ensemble[edited], "the ensemble has the voters server.1 server.2 server.3")
+
+
+def test_the_http_api_shows_the_members_in_force(tmp_path):
+    def roles(seen):
+        return {row["id"]: row["role"] for row in seen["servers"] if row["vitals"]}
+
+    with AdminEnsemble(tmp_path) as ensemble:
+        edited, removed = ensemble.followers()
+        restart_without(ensemble, edited, removed)
+        ensemble.await_all_in()
+        for number in (removed, edited):
+            ensemble.await_overview(number, lambda seen: roles(seen) == ensemble.modes())
+        seen = ensemble.overview(edited)
+        assert seen["quorum"]["voters"] == 3
+        assert [row["client_port"] for row in seen["servers"]] == [ensemble[n].port for n in (1, 2, 3)]
+
+
+def test_the_http_api_omits_a_voter_that_only_its_own_file_has(tmp_path):
+    with AdminEnsemble(tmp_path) as ensemble:
+        edited, _ = ensemble.followers()
+        ensemble.stop(edited)
+        ensemble[edited].write_config(**{"server.4": f"{harness.HOST}:{harness.free_port()}:{harness.free_port()}"})
+        ensemble.launch(edited)
+        ensemble.await_all_in()
+        seen = ensemble.overview(edited)
+        assert [row["id"] for row in seen["servers"]] == [1, 2, 3] and seen["quorum"]["needed"] == 2
 
 
 def test_one_file_changes_no_voters_even_if_its_server_leads(tmp_path):

@@ -102,7 +102,7 @@ boost::asio::awaitable<MemberReports> MemberStates::ask_all() {
         states[id] = {.checked = ops::MemberProbes::Clock::now(), .answer = ops::parse_srvr(answer.text)};
     if (gathered.missing.empty()) co_return reports;
 
-    auto silent = client_endpoints(*services_.config.ensemble, services_.config.client_port);
+    auto silent = client_endpoints(*members.in_force(), services_.config.client_port);
     std::erase_if(silent, [&](const auto& member) { return states.contains(member.first); });
     probes_.set_members(std::move(silent));
     states.merge(co_await probes_.probe_results());
@@ -171,29 +171,29 @@ void set_lag(json& row, ServerId id, const ops::Survey& survey) {
     }
 }
 
-/// What the configuration says of each server.
-json configured_rows(const server::Config& config) {
+/// What its line says of each server.
+json configured_rows(const server::Config& config, const std::optional<server::Ensemble>& ensemble) {
     auto rows = json::array();
     const auto own = main_client_listener(config).value_or(server::Listener{});
-    if (!config.ensemble) {
+    if (!ensemble) {
         wire::EnsembleServer server;
         server.host = own.address;
         rows.push_back(blank_row(ServerId{}, server, {server.host, own.port}));
         rows[0]["quorum_port"] = rows[0]["election_port"] = nullptr;
         return rows;
     }
-    const auto known = client_endpoints(*config.ensemble, config.client_port);
-    for (const auto& [id, server] : config.ensemble->servers) {
+    const auto known = client_endpoints(*ensemble, config.client_port);
+    for (const auto& [id, server] : ensemble->servers) {
         const auto& secure = server.secure_client;
         rows.push_back(blank_row(id, server, client_endpoint(server, secure ? secure->port : own.port)));
-        if (id != config.ensemble->self && !known.contains(id) && !secure) rows.back()["client_port"] = nullptr;
+        if (id != ensemble->self && !known.contains(id) && !secure) rows.back()["client_port"] = nullptr;
     }
     return rows;
 }
 
 json rows_of(const Services& services, const core::Status& status, const MemberReports& reports,
              const ops::Survey& survey) {
-    auto rows = configured_rows(services.config);
+    auto rows = configured_rows(services.config, services.members.in_force());
     for (auto& row : rows) {
         const ServerId id{row["id"].get<std::uint32_t>()};
         row["self"] = id == services.members.self();
@@ -224,8 +224,8 @@ ops::Survey survey_of(const ops::ProbeResults& reports) {
     return ops::Survey(std::move(asked));
 }
 
-ops::EnsembleHealth health_of(const server::Config& config, const ops::Survey& survey) {
-    auto health = survey.verdict(config.ensemble ? std::optional(config.ensemble->membership) : std::nullopt);
+ops::EnsembleHealth health_of(const std::optional<server::Ensemble>& ensemble, const ops::Survey& survey) {
+    auto health = survey.verdict(ensemble ? std::optional(ensemble->membership) : std::nullopt);
     if (health.text.empty()) health.text = ops::kStandaloneText;
     return health;
 }
@@ -253,9 +253,9 @@ json health_json(const ops::EnsembleHealth& health, const RoleChanges& changes) 
 
 // --- response --------------------------------------------------------------------------------------------------------
 
-json quorum_of(const server::Config& config, const core::Status& status) {
-    if (!config.ensemble) return {{"voters", 1}, {"needed", 1}, {"in_touch", 1}, {"has", true}};
-    const auto voters = config.ensemble->membership.voters().size();
+json quorum_of(const std::optional<server::Ensemble>& ensemble, const core::Status& status) {
+    if (!ensemble) return {{"voters", 1}, {"needed", 1}, {"in_touch", 1}, {"has", true}};
+    const auto voters = ensemble->membership.voters().size();
     return {{"voters", voters},
             {"needed", voters / 2 + 1},
             {"in_touch", leads(status) ? json(status.followers_synced + 1) : json()},
@@ -278,6 +278,7 @@ json elections_of(const RoleChanges& changes) {
 asio::awaitable<http::Response> show_ensemble(Services& services, std::shared_ptr<MemberStates> states, Call call) {
     Parameters(call.request).finish();
     const auto& config = services.config;
+    co_await services.members.update_members();
     const auto reports = co_await states->ask_all();
     const auto survey = survey_of(reports.states);
     auto query = [](server::QueryContext& context) { return context.core().inspect().status(); };
@@ -291,11 +292,11 @@ asio::awaitable<http::Response> show_ensemble(Services& services, std::shared_pt
               {"zxid_proposed", hex(status.zxid_proposed)},
               {"uptime_ms", status.uptime.count()},
               {"version", server::zabd_version_text()}};
-    body["health"] = health_json(health_of(config, survey), services.role_changes);
+    body["health"] = health_json(health_of(services.members.in_force(), survey), services.role_changes);
     body["warnings"] = survey.warnings();
     if (const auto slow = slow_disk_warning(reports.vitals)) body["warnings"].push_back(*slow);
     body["reconfigurable"] = config.ensemble && config.core.zab.reconfig_enabled;
-    body["quorum"] = quorum_of(config, status);
+    body["quorum"] = quorum_of(services.members.in_force(), status);
     body["servers"] = rows_of(services, status, reports, survey);
     body["elections"] = elections_of(services.role_changes);
     co_return json_reply(body);
