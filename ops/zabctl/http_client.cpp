@@ -222,10 +222,10 @@ std::vector<client::Host> servers_to_ask(Context& context) {
 }
 
 /// nullopt: the server cannot be reached. Empty: it does not know the word, and has closed the connection.
-asio::awaitable<std::optional<std::string>> ask_admn(const Context& context, client::Host host) {
+asio::awaitable<std::optional<std::string>> ask_admn(const Context& context, client::Host host,
+                                                     client::Millis timeout) {
     const std::string word = "admn";
     const auto tls = context.client_options().tls;
-    const auto timeout = context.settings.timeout;
     const auto answer = co_await client::send_four_letter_word(host, word, timeout, tls, kAdmnBytesMax);
     if (!answer.error || answer.error == asio::error::connection_reset) co_return answer.text;
     if (tls && answer.error != asio::error::timed_out) {
@@ -252,6 +252,33 @@ HttpEndpoint advertised_endpoint(const Context& context, const client::Host& ser
     if (protocols == "https" || (protocols.contains("https") && tls)) endpoint.tls = tls.value_or(client::Tls{});
     endpoint.loopback_only = fields["Loopback only"] == "true";
     return endpoint;
+}
+
+/// Why another server would be a better choice, by this one's answer to admn. Empty: none would.
+std::string_view drawback_of(const client::Host& server, const std::optional<std::string>& answer) {
+    if (!answer) return "does not answer";
+    auto fields = client::fields_of(*answer, ": ");
+    if (!fields.contains("Port") || (fields["Loopback only"] == "true" && !is_loopback(server.name)))
+        return "offers no HTTP endpoint";
+    return fields["Serving"] == "false" ? "does not serve" : "";
+}
+
+/// Gives each server as much time as a client that connects.
+asio::awaitable<std::optional<HttpEndpoint>> first_healthy_endpoint(const Context& context,
+                                                                    const std::vector<client::Host>& servers) {
+    const auto timeout = std::min(context.settings.timeout, context.client_options().connect_timeout);
+    std::string_view first_drawback;
+    for (const auto& server : servers) {
+        const auto answer = co_await ask_admn(context, server, timeout);
+        const auto drawback = drawback_of(server, answer);
+        if (first_drawback.empty()) first_drawback = drawback;
+        if (!drawback.empty()) continue;
+        if (!first_drawback.empty())
+            context.output.message(
+                fmt::format("zabctl: {} {}; asking {}", text_of(servers.front()), first_drawback, text_of(server)));
+        co_return advertised_endpoint(context, server, *answer);
+    }
+    co_return std::nullopt;
 }
 
 }  // namespace
@@ -306,8 +333,12 @@ CLI::Option* http_option(CLI::App& app, std::string& given) {
 asio::awaitable<HttpEndpoint> http_endpoint(Context& context, std::string given, std::vector<client::Host> servers) {
     if (!given.empty()) co_return given_endpoint(context.settings, given);
     if (servers.empty()) servers = servers_to_ask(context);
+    if (servers.size() > 1) {
+        const auto healthy = co_await first_healthy_endpoint(context, servers);
+        if (healthy) co_return *healthy;
+    }
     for (const auto& server : servers) {
-        const auto answer = co_await ask_admn(context, server);
+        const auto answer = co_await ask_admn(context, server, context.settings.timeout);
         if (!answer) continue;
         if (server != servers.front())
             context.output.message(

@@ -33,9 +33,9 @@ struct HttpEndpoint {
 };
 
 CLI::Option* http_option(CLI::App& app, std::string& given);
-/// `given` is the value of --http. If it is empty, asks the shell's server, or else the first reachable one, for its
-/// HTTP port. The host is always one that the user has named, so no server can redirect credentials elsewhere.
-/// `servers` are asked in place of those, unless it is empty.
+/// `given` is the value of --http. If it is empty, takes the endpoint of the first server that serves, or else of the
+/// first that answers. The shell's server comes first. The host is always one that the user has named, so no server can
+/// redirect credentials elsewhere. `servers` are asked in place of those, unless it is empty.
 boost::asio::awaitable<HttpEndpoint> http_endpoint(Context& context, std::string given,
                                                    std::vector<client::Host> servers);
 inline auto http_endpoint(Context& context, std::string given) { return http_endpoint(context, std::move(given), {}); }

@@ -158,11 +158,11 @@ std::string isro_text(const core::Status& status) {
     return status.serving ? "rw" : "null";
 }
 
-std::string admn_text(const AdminConfig& admin, std::uint16_t port) {
+std::string admn_text(const AdminConfig& admin, std::uint16_t port, bool serving) {
     if (port == 0) return "Protocols: none\n";
     const auto* const secure = admin.plain_too ? "http https" : "https";
-    return fmt::format("Protocols: {}\nPort: {}\nLoopback only: {}\n", admin.tls ? secure : "http", port,
-                       is_loopback(admin.address));
+    return fmt::format("Protocols: {}\nPort: {}\nLoopback only: {}\nServing: {}\n", admin.tls ? secure : "http", port,
+                       is_loopback(admin.address), serving);
 }
 
 std::string srvr_text(const core::Status& status, const ServerStats& stats, std::optional<ServerId> self) {

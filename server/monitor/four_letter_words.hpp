@@ -56,7 +56,7 @@ struct ConnectionsText {
 [[nodiscard]] ConnectionsText cons_text(ConnectionId asker);
 [[nodiscard]] std::string mntr_text(const core::Status& status, const ServerStats& stats);
 /// zabd's own four-letter word, by which zabctl finds the HTTP endpoint. `port`: where that listens; 0: it does not.
-[[nodiscard]] std::string admn_text(const AdminConfig& admin, std::uint16_t port);
+[[nodiscard]] std::string admn_text(const AdminConfig& admin, std::uint16_t port, bool serving);
 [[nodiscard]] std::string isro_text(const core::Status& status);
 [[nodiscard]] std::string conf_text(const Config& config, const ServerStats& stats);
 [[nodiscard]] std::string envi_text(const Environment& environment);

@@ -107,6 +107,11 @@ Listing listing_for(std::string_view word, ConnectionId asker, const QueryContex
     return word == "wchp" ? by_path_listing() : Listing();
 }
 
+bool serves_current_data(const core::Inspector& core) {
+    const auto status = core.status();
+    return status.serving && status.state != core::ServerState::kReadOnly && !core.backlogged();
+}
+
 }  // namespace
 
 WordHandler::WordHandler(const Config& config, const QueryContext& server, ResetStatistics reset)
@@ -123,17 +128,20 @@ Listing WordHandler::listing(ConnectionId asker, std::string_view word) const {
     return answered ? listing_for(word, asker, server_, config_) : Listing();
 }
 
-bool WordHandler::checks_files() const { return server_.health(kFileCheckAgeMax).checking; }
+wire::HealthRecord WordHandler::health() const { return server_.health(kFileCheckAgeMax); }
+
+std::string WordHandler::answer_hlth(const wire::HealthRecord& record) const {
+    const auto& core = server_.core();
+    return hlth_text(core.inspect().status(), server_.stats(), record, public_configuration(core.inspect(), config_));
+}
 
 std::string WordHandler::answer(ConnectionId asker, std::string_view word, std::string_view argument) {
     const auto& core = server_.core();
     if (!word_enabled(word, config_.words)) return not_enabled_text(word);
     if (!word_answerable(word, core.inspect().status())) return not_serving_text();
     if (word == "ruok") return "imok";
-    if (word == "admn") return admn_text(config_.admin, admin_port_);
-    if (word == "hlth")
-        return hlth_text(core.inspect().status(), server_.stats(), server_.health(kFileCheckAgeMax),
-                         public_configuration(core.inspect(), config_));
+    if (word == "admn") return admn_text(config_.admin, admin_port_, serves_current_data(core.inspect()));
+    if (word == "hlth") return answer_hlth(health());
     if (word == "isro") return isro_text(core.inspect().status());
     const auto self = config_.ensemble ? std::optional(config_.ensemble->self) : std::nullopt;
     if (word == "srvr") return srvr_text(core.inspect().status(), server_.stats(), self);
@@ -161,14 +169,15 @@ void HealthAnswers::add(ConnectionId connection) {
 void HealthAnswers::send_when_checked(std::chrono::steady_clock::time_point deadline) {
     std::erase_if(waiting_, [&](ConnectionId connection) { return !server_.is_open(connection); });
     if (waiting_.empty()) return;
-    if (std::chrono::steady_clock::now() < deadline && words_.checks_files()) {
+    const auto health = words_.health();
+    if (health.checking && std::chrono::steady_clock::now() < deadline) {
         timer_.expires_after(kFileCheckPoll);
         timer_.async_wait([this, deadline](const boost::system::error_code& cancelled) {
             if (!cancelled) send_when_checked(deadline);
         });
         return;
     }
-    const auto text = words_.answer(ConnectionId::kNone, "hlth", {});
+    const auto text = words_.answer_hlth(health);
     for (const auto connection : std::exchange(waiting_, {})) {
         server_.send(connection, text);
         server_.close_after_send(connection);

@@ -61,8 +61,9 @@ public:
     [[nodiscard]] std::optional<std::size_t> argument_bytes(std::string_view word) const;
     /// If this is not empty, it is the answer, and answer() must not be called.
     [[nodiscard]] Listing listing(ConnectionId asker, std::string_view word) const;
-    /// Whether the health record waits for a check of the files. Begins one if it is due.
-    [[nodiscard]] bool checks_files() const;
+    /// Begins a check of the files, if one is due.
+    [[nodiscard]] wire::HealthRecord health() const;
+    [[nodiscard]] std::string answer_hlth(const wire::HealthRecord& record) const;
     /// `asker` marks its own connection in lists.
     [[nodiscard]] std::string answer(ConnectionId asker, std::string_view word, std::string_view argument);
 

@@ -236,6 +236,18 @@ def test_members_are_listed(three: AdminEnsemble, ask: Ask) -> None:
     assert re.search(rf"^3 +participant +{harness.HOST}:\d+:\d+ ", ask("members", "list").out, re.MULTILINE)
 
 
+def test_a_silent_server_or_one_without_a_quorum_is_asked_last(three: AdminEnsemble, ask: Ask,
+                                                               tmp_path: pathlib.Path) -> None:
+    with socket.create_server((harness.HOST, 0)) as silent:
+        servers = f"{harness.HOST}:{silent.getsockname()[1]},{three[3].address}"
+        assert "does not answer; asking" in ask("locks", server=servers).err
+    with AdminEnsemble(tmp_path) as broken:
+        broken.kill(2, 3)
+        broken.await_mode(1, None)
+        assert "does not serve; asking" in ask("locks", server=f"{broken[1].address},{three[3].address}").err
+        assert ask("locks", server=broken.hosts(2, 1)).out == "no locks\n"
+
+
 def test_the_endpoint_is_found_at_the_next_server_and_with_https(three: AdminEnsemble, ask: Ask,
                                                                  tmp_path: pathlib.Path) -> None:
     assert "does not answer" in ask("top", server=f"{harness.HOST}:{harness.free_port()},{three[3].address}").err
