@@ -194,6 +194,10 @@ Handle::executor_type Handle::get_executor() const {
     const auto engine = engine_.lock();
     return engine ? engine->executor() : started(asio::system_executor());
 }
+void Handle::ping() const {
+    if (const auto engine = engine_.lock()) engine->ping();
+}
+
 void Handle::drop_connection() const {
     if (const auto engine = engine_.lock()) engine->drop_connection();
 }

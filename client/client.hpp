@@ -363,6 +363,8 @@ public:
 
     // --- for the recipes ---
 
+    /// Pings now, if the client is connected and awaits no other ping's reply. The reply advances session_deadline().
+    void ping() const;
     /// Passes it to Options::on_background_error.
     void report(const Failure& failure) const;
     /// The object that keeps this client's node at `path`. If none lives, `make` makes it.

@@ -218,6 +218,10 @@ void Engine::drop_connection() {
     post([this] { dialer_.up() ? lose_connection("dropped by the program") : disconnect(); });
 }
 
+void Engine::ping() {
+    post([this] { protocol_.ping(now()); });
+}
+
 Session Engine::resumable_session() {
     const auto session = protocol_.session();
     resumable_ = session.id;

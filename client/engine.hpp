@@ -69,6 +69,7 @@ public:
     [[nodiscard]] std::shared_ptr<EventQueue> make_queue(std::size_t capacity);
     void drop(std::shared_ptr<EventQueue> queue);
     void drop_connection();
+    void ping();
 
     /// The session, for another client that may resume it. From then on stop() leaves it to its timeout.
     [[nodiscard]] Session resumable_session();

@@ -39,6 +39,7 @@ public:
     void answered(Instant asked) { last_acknowledged_ = std::max(last_acknowledged_.load(), asked); }
 
     [[nodiscard]] bool ping_due(Instant now) const { return !pinged_ && now >= ping_at(); }
+    [[nodiscard]] bool awaits_ping_reply() const { return pinged_.has_value(); }
     void pinged(Instant now) {
         ZABD_ASSERT(!pinged_);
         pinged_ = now;

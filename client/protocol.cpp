@@ -330,13 +330,18 @@ void Protocol::sent(std::size_t bytes, Instant now) {
     queue_.sent(bytes - of_preface);
 }
 
+void Protocol::ping(Instant now) {
+    if (!established() || closing_ || heartbeat_.awaits_ping_reply()) return;
+    queue_.add_unmatched(frame_of(wire::kXidPing, OpCode::kPing));
+    heartbeat_.pinged(now);
+}
+
 void Protocol::tick(Instant now) {
     if (established()) {
         if (heartbeat_.server_is_silent(now)) {
             fault_ = "nothing received for two thirds of the session timeout";
-        } else if (!closing_ && heartbeat_.ping_due(now)) {
-            queue_.add_unmatched(frame_of(wire::kXidPing, OpCode::kPing));
-            heartbeat_.pinged(now);
+        } else if (heartbeat_.ping_due(now)) {
+            ping(now);
         }
     }
     if (now < first_deadline_) return;

@@ -79,6 +79,8 @@ public:
     [[nodiscard]] std::string_view to_send() const;
     void sent(std::size_t bytes, Instant now);
     void tick(Instant now);
+    /// See Client::ping().
+    void ping(Instant now);
     /// Why the connection must be closed; nullptr if it need not.
     [[nodiscard]] const char* fault() const { return fault_; }
     /// When tick() must be called at the latest. Instant::max() if nothing waits and there is no connection.

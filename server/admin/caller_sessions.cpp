@@ -55,15 +55,26 @@ std::string framed(const auto& record) {
     return frame;
 }
 
-/// Sends the handshake and closeSession in one write. A client would wait for the connect reply in between, and by then
-/// a quick owner has taken its session back. Returns that reply, if there was one, once the server has disconnected.
-asio::awaitable<std::optional<wire::ConnectReply>> resume_and_close(server::Queries& queries, const Caller& caller,
-                                                                    SessionSecret secret) {
+std::string handshake_of(const SessionSecret& secret) {
     wire::ConnectRequest handshake;
     handshake.timeout_ms = static_cast<std::int32_t>(secret.timeout.count());
     handshake.session = secret.session.id;
     handshake.password = std::string_view(secret.session.password.data(), secret.session.password.size());
-    const auto frames = framed(handshake) + framed(wire::RequestHeader{1, wire::OpCode::kCloseSession});
+    return framed(handshake);
+}
+
+/// Sends the handshake, and hangs up. A learner that catches up counts that as a ping (core/clients/handshakes.cpp).
+void attempt_to_resume(server::Queries& queries, const Caller& caller, const SessionSecret& secret) {
+    const Descriptor socket(socket_to_core(queries, caller));
+    const auto frame = handshake_of(secret);
+    if (socket.get() >= 0) ::send(socket.get(), frame.data(), frame.size(), MSG_NOSIGNAL);
+}
+
+/// Sends the handshake and closeSession in one write. A client would wait for the connect reply in between, and by then
+/// a quick owner has taken its session back. Returns that reply, if there was one, once the server has disconnected.
+asio::awaitable<std::optional<wire::ConnectReply>> resume_and_close(server::Queries& queries, const Caller& caller,
+                                                                    SessionSecret secret) {
+    const auto frames = handshake_of(secret) + framed(wire::RequestHeader{1, wire::OpCode::kCloseSession});
 
     const auto executor = co_await asio::this_coro::executor;
     const int descriptor = socket_to_core(queries, caller);
@@ -234,6 +245,12 @@ asio::awaitable<CallerClient> CallerSessions::open(const Call& call, client::Mil
 
 asio::awaitable<CallerClient> CallerSessions::attach(const Call& call) {
     const auto secret = require_session(call.request);
+    try {
+        co_await require_serving();
+    } catch (const RequestFailed&) {
+        attempt_to_resume(queries_, call.caller, secret);
+        throw;
+    }
     const auto attachment = std::make_shared<Attachment>();
     attachment->slot = co_await slot_to_resume(call, secret.session.id);
     attachment->client =
@@ -251,6 +268,7 @@ asio::awaitable<bool> CallerSessions::close(const Call& call, SessionSecret secr
     constexpr client::Millis kPause{20};
     bool resumed = false;
     for (const auto deadline = Clock::now() + kOperationMax; Clock::now() < deadline;) {
+        co_await require_serving();
         const auto slot = co_await slot_to_resume(call, secret.session.id);
         const auto reply = co_await resume_and_close(queries_, call.caller, secret);
         if (reply && reply->session == SessionId::kNone) co_return resumed;
@@ -265,7 +283,6 @@ asio::awaitable<bool> CallerSessions::close(const Call& call, SessionSecret secr
 }
 
 asio::awaitable<std::shared_ptr<void>> CallerSessions::slot_to_resume(const Call& call, SessionId id) {
-    co_await require_serving();
     auto slot = co_await acquire_slot(id, call.caller.address);
     // The caller may have retried at another member long ago, so this request may be stale.
     if (call.request.exchange->hung_up()) fail_not_serving("the caller has closed its connection; nothing was done");

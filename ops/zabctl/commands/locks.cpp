@@ -1,6 +1,5 @@
 // `lock` and `elect`: run a user's program while a lock or the leadership is held.
 #include "base/text.hpp"
-#include "client/as_value.hpp"
 #include "ops/zabctl/command.hpp"
 #include "ops/zabctl/ensemble_status.hpp"
 #include "ops/zabctl/job/job.hpp"
@@ -32,14 +31,19 @@ JobLease lease_of(const client::Client& client) {
     return JobLease::confirmed(instant_of(client.session_deadline()) - timeout, timeout);
 }
 
-/// Sends one request, after a pause. The client's own pings are too infrequent to renew the lease, and it would leave
-/// an unresponsive server only after the lease has expired.
+/// Sends one ping, and pauses. The client's own pings are too infrequent to renew the lease, and it would leave an
+/// unresponsive server only after the lease has expired. A read would prove no more, and waits at a backlogged member.
 asio::awaitable<void> probe_session(const client::Client& client, const Grant& grant) {
-    asio::steady_timer pause(client.get_executor(), client.session_timeout() / 10);
-    co_await pause.async_wait(asio::use_awaitable);
-    const client::ReadOptions options{.timeout = client.session_timeout() / 4};
-    const auto [error, stat] = co_await client.exists(grant.path(), options, client::kAsValue);
-    if (error == client::Errc::kOperationTimeout && grant.held()) client.drop_connection();
+    const auto before = client.session_deadline();
+    const auto sent = std::chrono::steady_clock::now();
+    client.ping();
+    asio::steady_timer pause(client.get_executor());
+    for (const auto wait : {client.session_timeout() / 10, client.session_timeout() / 4}) {
+        pause.expires_at(sent + wait);
+        co_await pause.async_wait(asio::use_awaitable);
+        if (client.session_deadline() != before) co_return;
+    }
+    if (grant.held()) client.drop_connection();
 }
 
 /// Renews the job's lease until the grant is lost, and reports when the connection is lost and restored.
@@ -90,6 +94,11 @@ asio::awaitable<int> run_under(const client::Client& client, const Grant& grant,
 asio::awaitable<void> release_in_time(const client::Client& client, Grant& grant, const Context& context) {
     const auto left = std::chrono::ceil<Millis>(client.session_deadline() - std::chrono::steady_clock::now());
     const auto limit = std::clamp(left, Millis(0), context.settings.timeout);
+    // A backlogged member would hold the release, and the next holder would wait for the session to expire.
+    asio::steady_timer patience(client.get_executor(), limit / 3);
+    patience.async_wait([handle = client::Handle(client)](const boost::system::error_code& cancelled) {
+        if (!cancelled) handle.drop_connection();
+    });
     std::string cause = "no server confirmed the release";
     try {
         const bool released = co_await recipes::within(limit, grant.release());
