@@ -7,6 +7,7 @@
 
 #include <array>
 #include <cstddef>
+#include <map>
 #include <string>
 
 namespace zabd {
@@ -14,6 +15,10 @@ namespace zabd {
 /// The key of session passwords. All members of an ensemble have the same one.
 inline constexpr std::size_t kClusterSecretBytes = 32;
 using ClusterSecret = std::array<unsigned char, kClusterSecretBytes>;
+
+/// Whether a server has the operations of wire/keeper.hpp. Without an entry, that is unknown.
+using KeeperSupport = std::map<ServerId, bool>;
+inline constexpr std::size_t kKeeperSupportMax = 120;  // entries that can be stored
 
 struct HardState {
     Epoch accepted_epoch = 0;  // highest that this server promised to take part in; it refuses lower ones
@@ -34,6 +39,8 @@ struct HardState {
     Lineage lineage{};      // without an id if the key's number says all: see zab::lineage_of()
     Timelines timelines{};
     bool fenced = false;  // this history has met its successor (zab/succession.hpp)
+    /// Of the other members (zab/peer_reports.hpp). It may be lost, for example in a downgrade.
+    KeeperSupport keeper_support{};
 
     [[nodiscard]] bool mixed() const { return mixed_until == kZxidUnknown; }
     /// A ZooKeeper server was a member at this zxid, or later.

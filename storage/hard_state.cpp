@@ -18,7 +18,8 @@ constexpr std::string_view kHardStateMagic = "zabdhard";
 constexpr std::size_t kCrcAt = 8;
 constexpr std::size_t kSlotBytesUsed = 100;
 
-constexpr std::size_t kLineageBytes = 36;  // with its checksum
+constexpr std::size_t kLineageBytes = 36;       // with its checksum
+constexpr std::size_t kKeeperSupportAt = 3472;  // after the most timelines, where releases up to 0.5.0 do not read
 constexpr std::size_t kFenceAt = kHardStateSlotBytes - 10;
 
 /// At the end of a slot, which releases up to 0.5.0 do not read.
@@ -75,6 +76,30 @@ bool decode_timelines(std::string_view slot, Timelines& timelines) {
     return static_cast<std::uint32_t>(in.get_int()) == sum && !in.failed() && timelines.size() <= kTimelinesMax;
 }
 
+void append_keeper_support(const KeeperSupport& support, std::string& slot) {
+    ZABD_ASSERT(slot.size() <= kKeeperSupportAt);
+    slot.resize(kKeeperSupportAt);
+    wire::Encoder out(slot);
+    out.put_int(static_cast<std::int32_t>(support.size()));
+    for (const auto& [server, supports] : support)
+        wire::encode_fields(out, static_cast<std::int32_t>(server), supports);
+    out.put_int(static_cast<std::int32_t>(crc32c(std::string_view(slot).substr(kKeeperSupportAt))));
+}
+
+/// Empty if it is missing or corrupt. The slot stays valid, because the members will report again.
+KeeperSupport decode_keeper_support(std::string_view slot) {
+    const auto bytes = slot.substr(std::min(slot.size(), kKeeperSupportAt));
+    wire::Decoder in(bytes);
+    KeeperSupport support;
+    for (auto left = in.get_count(sizeof(ServerId) + 1).value_or(0); left != 0; --left) {
+        const auto server = static_cast<ServerId>(in.get_int());
+        wire::decode(in, support[server]);
+    }
+    const auto sum = crc32c(bytes.substr(0, bytes.size() - in.rest().size()));
+    const bool intact = static_cast<std::uint32_t>(in.get_int()) == sum && !in.failed();
+    return intact && support.size() <= kKeeperSupportMax ? support : KeeperSupport();
+}
+
 /// The first line of the file of the members.
 std::string members_heading(std::string_view members) { return "crc32c " + hex(crc32c(members)) + "\n"; }
 
@@ -115,6 +140,7 @@ std::string encode_slot(const HardStateSlot& slot) {
         wire::encode(sealed, slot.state.timelines);
         sealed.put_int(static_cast<std::int32_t>(crc32c(out)));
     }
+    if (!slot.state.keeper_support.empty()) append_keeper_support(slot.state.keeper_support, out);
     ZABD_ASSERT(out.size() <= kFenceAt);
     out.resize(kFenceAt);
     if (slot.state.fenced) out += fence_mark(out);
@@ -149,6 +175,7 @@ std::optional<HardStateSlot> decode_slot(std::string_view bytes) {
     const auto sum = crc32c(bytes.substr(0, kSlotBytesUsed + kLineageBytes - sizeof crc));
     if (slot.copied && static_cast<std::uint32_t>(in.get_int()) != sum) return std::nullopt;
     if (slot.copied && !decode_timelines(bytes, slot.state.timelines)) return std::nullopt;
+    slot.state.keeper_support = decode_keeper_support(bytes);
     slot.state.fenced = bytes.ends_with(fence_mark(bytes));
     return slot;
 }

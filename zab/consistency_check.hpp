@@ -22,11 +22,13 @@ namespace zabd::zab {
 class ConsistencyCheck {
 public:
     /// `replica` outlives this.
-    explicit ConsistencyCheck(const Replica& replica) : replica_(replica), reports_(replica.options().self) {}
+    explicit ConsistencyCheck(const Replica& replica)
+        : replica_(replica), reports_(replica.options().self, replica.hard_state().keeper_support) {}
 
     /// The log is recovered.
     void start();
     void on(const ReportReceived& received, Outputs& out);
+    void on_leaders_report(const wire::MemberReport& report) { reports_.on_leaders_report(report); }
     /// Another kind of server may be at the end of the next link.
     void on(const ElectionLink& link) { reporting_.erase(link.peer); }
     /// Compares the reports of this interval, and sends ours to the members that send theirs.

@@ -1,8 +1,13 @@
 #include "zab/peer_reports.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace zabd::zab {
+
+PeerReports::PeerReports(ServerId self, KeeperSupport stored) : self_(self), keeper_support_(std::move(stored)) {
+    keeper_support_[self] = true;
+}
 
 void PeerReports::on_report(ServerId from, const wire::MemberReport& report) {
     auto& peer = peers_[from];
@@ -15,9 +20,15 @@ void PeerReports::on_report(ServerId from, const wire::MemberReport& report) {
     peer.age_rounds = 0;
     if (const auto& memory = report.memory; memory.smallest != 0)
         relayed_budgets_[static_cast<ServerId>(memory.smallest_voter)] = static_cast<std::uint64_t>(memory.smallest);
-    with_keeper_operations_.erase(from);
-    for (const auto server : report.with_keeper_operations)
-        if (server == from || !peers_.contains(server)) with_keeper_operations_.insert(server);
+    keeper_support_[from] = std::ranges::count(report.with_keeper_operations, from) != 0;
+    for (const auto server : report.with_keeper_operations) keeper_support_.try_emplace(server, true);
+}
+
+void PeerReports::on_leaders_report(const wire::MemberReport& report) {
+    if (report.with_keeper_operations.empty()) return;  // its release knows nothing of them
+    for (auto& [server, supports] : keeper_support_)
+        if (server != self_ && !peers_.contains(server))
+            supports = std::ranges::count(report.with_keeper_operations, server) != 0;
 }
 
 void PeerReports::next_round(Own own) {
@@ -60,7 +71,8 @@ bool PeerReports::is_majority(bool (*counts)(const Peer&), std::size_t own_votes
 wire::MemberReport PeerReports::report_for(ServerId receiver) const {
     wire::MemberReport report{.sender = own_.position, .damaged = own_.corrupt, .memory = own_.memory};
     report.ids = {self_, receiver};
-    report.with_keeper_operations.assign(with_keeper_operations_.begin(), with_keeper_operations_.end());
+    for (const auto& [server, supports] : keeper_support_)
+        if (supports) report.with_keeper_operations.push_back(server);
     if (const auto peer = peers_.find(receiver); peer != peers_.end()) report.receiver = peer->second.remembered;
     if (own_.digests.empty()) return report;
     const auto& sample = own_.digests[own_.digests.size() - std::min<std::size_t>(own_.digests.size(), 2)];
@@ -89,6 +101,11 @@ bool PeerReports::all_check_czxids(const std::set<ServerId>& servers) const {
         const auto peer = peers_.find(server);
         return server == self_ || (peer != peers_.end() && peer->second.report.checks_czxids);
     });
+}
+
+bool PeerReports::has_keeper_operations(ServerId server) const {
+    const auto known = keeper_support_.find(server);
+    return known != keeper_support_.end() && known->second;
 }
 
 std::size_t PeerReports::count(bool agreeing) const {

@@ -5,10 +5,13 @@
 // - An address may have passed to another member. So a position counts only if its member has said who it is: in its
 //   report, or in the hello that the server with the larger id sends.
 // - If a majority with the same history agrees on a digest and this member has another, its tree has diverged.
+// - Whether a server has Keeper's operations follows from its own last report. If this process has had none, the
+//   leader's word counts, then the hard state, and last the word of any other member, which may have been down for long.
 //
 // Effects   none. Time passes in rounds.
 #pragma once
 
+#include "base/hard_state.hpp"
 #include "base/ids.hpp"
 #include "wire/member_report.hpp"
 #include "zab/events.hpp"
@@ -34,9 +37,11 @@ public:
         wire::MemoryShares memory{};
     };
 
-    explicit PeerReports(ServerId self) : self_(self), with_keeper_operations_{self} {}
+    explicit PeerReports(ServerId self, KeeperSupport stored = {});
 
     void on_report(ServerId from, const wire::MemberReport& report);
+    /// After on_report(), if the report is from the leader under which this member serves.
+    void on_leaders_report(const wire::MemberReport& report);
     void next_round(Own own);
     [[nodiscard]] wire::MemberReport report_for(ServerId receiver) const;
 
@@ -56,9 +61,9 @@ public:
     [[nodiscard]] std::uint64_t memory_capacity_of(ServerId server) const;
     /// Whether each of `servers` has announced czxid conditions in its last report, however long ago.
     [[nodiscard]] bool all_check_czxids(const std::set<ServerId>& servers) const;
-    /// Whether the server has announced the operations of wire/keeper.hpp in its last report, however long ago. If this
-    /// process has never heard from it, whether others say so.
-    [[nodiscard]] bool has_keeper_operations(ServerId server) const { return with_keeper_operations_.contains(server); }
+    /// Whether the server is known to have the operations of wire/keeper.hpp.
+    [[nodiscard]] bool has_keeper_operations(ServerId server) const;
+    [[nodiscard]] const KeeperSupport& keeper_support() const { return keeper_support_; }
     /// This member is corrupt or has diverged, and a majority without it is healthy.
     [[nodiscard]] bool needs_repair() const { return rounds_to_repair_ <= 0; }
 
@@ -79,7 +84,7 @@ private:
     Own own_;
     std::map<ServerId, Peer> peers_;
     std::map<ServerId, std::uint64_t> relayed_budgets_;  // memory budgets
-    std::set<ServerId> with_keeper_operations_;
+    KeeperSupport keeper_support_;
     int rounds_to_repair_ = kRepairDelayRounds;
 };
 

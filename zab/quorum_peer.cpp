@@ -95,6 +95,9 @@ struct QuorumPeer::Impl {
     void on(const ReportReceived& received, Outputs& out) {
         failure_detector.note_activity(received.from);
         consistency_check.on(received, out);
+        if (serving && learner && learner->leader() == received.from)
+            consistency_check.on_leaders_report(received.report);
+        if (serving) replica.save_keeper_support(consistency_check.peer_reports().keeper_support(), out);
         replica.round_trips().on_report(now, received.from, received.report.timing);
         if (wants_standby(received)) out.emplace_back(KeepStandby{received.from});
     }
@@ -466,6 +469,7 @@ void QuorumPeer::Impl::begin_serving(Outputs& out) {
     if (epoch_served != 0 && epoch_served < changed.epoch) changed.confirmed_before = confirmed_at;
     epoch_served = changed.epoch;
     replica.confirm_history(out);
+    replica.save_keeper_support(consistency_check.peer_reports().keeper_support(), out);
     voter.serve(changed.epoch);
     out.emplace_back(std::move(changed));
 }

@@ -220,6 +220,19 @@ void Replica::set_mixed(bool mixed, Outputs& out) {
                                 : "no ZooKeeper server is a member any more: new sessions get keyed passwords"});
 }
 
+void Replica::save_keeper_support(const KeeperSupport& known, Outputs& out) {
+    const auto& members = members_.joint();
+    KeeperSupport kept;
+    for (const auto& [server, supports] : known) {
+        const bool is_member = members.votes(server) || members.observers().contains(server);
+        if (is_member && server != options_.self && kept.size() < kKeeperSupportMax) kept.emplace(server, supports);
+    }
+    if (kept == hard_state_.keeper_support || disk_.full()) return;
+    auto state = hard_state_;
+    state.keeper_support = std::move(kept);
+    save(state, out);
+}
+
 bool Replica::assign_history_id(Outputs& out) {
     if (std::exchange(history_id_checked_, history_.last() != Zxid{})) return false;
     const auto id = id_to_assign(hard_state_, history_.last());

@@ -146,6 +146,8 @@ public:
     void save_members(Outputs& out);
     /// Records whether a ZooKeeper server is a member, for the transactions from here on.
     void set_mixed(bool mixed, Outputs& out);
+    /// Saves the entries of the other members, if they have changed and the disk has space.
+    void save_keeper_support(const KeeperSupport& known, Outputs& out);
     /// Gives a migrated history its id, if that is due. Only while we serve, with the key that a quorum has. Returns
     /// whether it did.
     bool assign_history_id(Outputs& out);

@@ -71,6 +71,23 @@ TEST_CASE("a fence is stored where earlier releases do not read", "[storage][har
     CHECK(decode_slot(encode_slot(slot)).value().state == slot.state);
 }
 
+TEST_CASE("the members' operations are stored after the timelines, and are forgotten if corrupt",
+          "[storage][hard_state]") {
+    HardStateSlot slot{.write = 9, .state = state_of(5)};
+    slot.state.timelines.resize(kTimelinesMax);
+    const auto without = slot.state;
+    const auto before = encode_slot(slot).substr(0, 144 + 26 * kTimelinesMax);
+    for (std::uint32_t n = 0; n < kKeeperSupportMax; ++n) slot.state.keeper_support[ServerId{1000 + n}] = n % 2 == 0;
+    const auto bytes = encode_slot(slot);
+    CHECK(bytes.starts_with(before));
+    CHECK(decode_slot(bytes).value().state == slot.state);
+    for (std::size_t at = 0; at < 8 + 5 * kKeeperSupportMax; ++at) {
+        auto changed = bytes;
+        changed[before.size() + at] ^= 1;
+        CHECK(decode_slot(changed).value().state == without);
+    }
+}
+
 TEST_CASE("what was saved last is there after a power cut", "[storage][hard_state]") {
     MemoryFileSystem files;
     std::mt19937 random(1);

@@ -1,6 +1,7 @@
 #include "zab/peer_reports.hpp"
 
 #include "tests/catch.hpp"
+#include "tests/unit/zab/bench.hpp"
 #include "wire/election_packets.hpp"
 
 namespace zabd::zab {
@@ -52,6 +53,30 @@ TEST_CASE("a member's own report of Keeper's operations overrules what others re
     CHECK(hear(three, {}) == std::vector{one, two});                 // and was rolled back
     CHECK(hear(two, {two, three}) == std::vector{one, two});
     CHECK(hear(three, {three}) == std::vector{one, two, three});
+}
+
+TEST_CASE("what is stored of a member's operations gives way only to that member and to the leader", "[zab]") {
+    const ServerId one{1}, two{2}, three{3};
+    const bool stored = GENERATE(false, true);
+    PeerReports reports(one, {{three, stored}});
+    const wire::MemberReport contrary{.with_keeper_operations = stored ? std::vector{two} : std::vector{two, three}};
+    reports.on_report(two, contrary);
+    reports.on_leaders_report({});  // of 0.4.0
+    CHECK(reports.has_keeper_operations(three) == stored);
+    reports.on_leaders_report(contrary);
+    CHECK(reports.keeper_support() == KeeperSupport{{one, true}, {two, true}, {three, !stored}});
+    reports.on_report(three, {.with_keeper_operations = {stored ? three : two}});
+    reports.on_leaders_report(contrary);
+    CHECK(reports.has_keeper_operations(three) == stored);
+}
+
+TEST_CASE("only the operations of the other members are saved, and only once", "[zab]") {
+    const KeeperSupport known{{ServerId{1}, true}, {ServerId{2}, false}, {ServerId{4}, true}};
+    Bench bench;
+    bench.replica.save_keeper_support(known, bench.out);
+    bench.replica.save_keeper_support(known, bench.out);
+    CHECK(bench.replica.hard_state().keeper_support == KeeperSupport{{ServerId{2}, false}});
+    CHECK(bench.count<SaveHardState>() == 1);
 }
 
 TEST_CASE("a member repairs itself only if a majority without it is well", "[zab]") {
