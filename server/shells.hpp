@@ -141,6 +141,7 @@ private:
         void connect(const LocalClient& client, Descriptor socket) override {
             shells_.clients_.connect(client, std::move(socket));
         }
+        void disconnect(ConnectionId connection) override { shells_.clients_.server().close_after_send(connection); }
         void look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler) override {
             shells_.clients_.look_up(client, std::move(query), continues, std::move(handler));
         }

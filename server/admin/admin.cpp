@@ -69,6 +69,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
 
     void add_routes() {
         add_command_routes(router, services);
+        add_shed_routes(router, services);
         add_snapshot_routes(router, services);
         add_backup_routes(router, services);
         add_past_routes(router, services);

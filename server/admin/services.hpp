@@ -52,6 +52,7 @@ struct Services {
 // Each function adds the routes of one part; their answers are described in api/openapi.json. `services` must outlive
 // the router.
 void add_command_routes(Router& router, Services& services);       // commands.cpp: ZooKeeper's /commands
+void add_shed_routes(Router& router, Services& services);          // commands/shed.cpp
 void add_snapshot_routes(Router& router, Services& services);      // commands/snapshot.cpp
 void add_backup_routes(Router& router, Services& services);        // api/backup.cpp
 void add_past_routes(Router& router, Services& services);          // api/past.cpp

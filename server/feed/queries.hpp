@@ -45,6 +45,8 @@ public:
     /// Serves the socket like one that the client port has accepted, whatever the limits on connections. Closes it if
     /// the server is in a shutdown or a hot restart.
     virtual void connect(const LocalClient& client, Descriptor socket) = 0;
+    /// Closes the connection, if it still exists, after its queued replies. Its session stays open.
+    virtual void disconnect(ConnectionId connection) = 0;
     /// See core::Lookup. The handler is called on the core thread, and must not use the server. A stop drops it.
     virtual void look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler) = 0;
     /// See core::ReadBarrier. The handler is treated likewise.

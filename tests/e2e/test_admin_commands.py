@@ -300,3 +300,17 @@ def test_members_of_an_ensemble(tmp_path):
         observers = ask(leader, "observers")
         assert observers["synced_observers"] == 1
         assert observers["observers"][0]["sid"] == 4
+
+
+def test_shed_connections_disconnects_a_share_and_keeps_the_sessions(tmp_path):
+    with admin.admin_server(tmp_path, config={"maxClientCnxns": 0}, maxSessionTimeout=IDLE_MS) as server:
+        assert server.http("POST", "/api/v1/sessions", body={}).status == 201       # does not count
+        links = [wire.open_session(server, timeout_ms=IDLE_MS) for _ in range(680)]     # more than one slice
+        links[0].result(Op.CREATE, wire.create("/held", flags=Mode.EPHEMERAL))
+        assert server.http("POST", "/commands/shed_connections", body={"percentage": 75}).json() == {
+            "connections_shed": 510, "percentage_requested": 75, "command": "shed_connections", "error": None}
+        kept = links[3::4]
+        assert all(link.closed_by_server() for link in links if link not in kept)
+        assert all(link.result(Op.EXISTS, wire.exists("/held")) for link in kept)
+        for link in links:
+            link.close()

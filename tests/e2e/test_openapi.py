@@ -184,6 +184,8 @@ CASES = {
     "archiveNow": [("/api/v1/archive", 400)],
     "takeSnapshot": [("/commands/snapshot", 200), ("/commands/snapshot", 429)],
     "restoreSnapshot": [("/commands/restore", 400)],
+    "shedConnections": [("/commands/shed_connections", {"percentage": 0}, 200), ("/commands/shed", {}, 400),
+                        ("/commands/shed", {"percentage": 101}, 400)],
     "readConfig": [("/api/v1/config", 200)],
     "readTop": [("/api/v1/top", 200), ("/api/v1/top?by=writes&limit=1", 200), ("/api/v1/top?by=x", 400)],
     "readLoad": [("/api/v1/load?servers=all", 200), ("/api/v1/load?group=address&by=bytes&seconds=60&at=12:00", 200),

@@ -23,6 +23,7 @@ struct MuteRuntime final : CoreFeed, QueryContext {
     void reset_statistics(bool) override {}
     void send(wire::MemberMessage) override {}
     void connect(const LocalClient&, Descriptor) override {}
+    void disconnect(ConnectionId) override {}
     void look_up(const LocalClient&, core::TreeQuery, bool, LookupHandler) override {}
     void add_read_barrier(BarrierHandler) override {}
 
