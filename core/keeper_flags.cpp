@@ -4,7 +4,9 @@
 #include "wire/keeper.hpp"
 #include "zab/membership.hpp"
 
+#include <bit>
 #include <cstddef>
+#include <cstdint>
 #include <string>
 
 namespace zabd::core {
@@ -24,6 +26,12 @@ std::string why_unsupported(const Pipeline& pipeline) {
     return {};
 }
 
+std::string announcement_at(std::string_view path, std::uint16_t flags) {
+    if (path == wire::kFeatureFlagsPath) return {static_cast<char>(flags >> 8), static_cast<char>(flags)};
+    const auto leading = std::countl_one(flags);
+    return leading < 2 ? std::to_string(leading) : std::string(wire::kApiVersion);
+}
+
 bool has_flags_beyond(std::string_view flags, std::string_view supported) {
     for (std::size_t i = 0; i < flags.size(); ++i)
         if ((flags[i] & ~(i < supported.size() ? supported[i] : 0)) != 0) return true;
@@ -32,10 +40,10 @@ bool has_flags_beyond(std::string_view flags, std::string_view supported) {
 
 }  // namespace
 
-std::optional<std::string_view> keeper_node(std::string_view path, const CoreContext& core, Outputs& out) {
-    if (!wire::is_keeper_node(path) || !core.options.keeper_flags) return std::nullopt;
+std::optional<std::string> keeper_node(std::string_view path, const CoreContext& core, Outputs& out) {
+    if (!wire::is_keeper_node(path) || core.options.keeper_flags == 0) return std::nullopt;
     const auto why = why_unsupported(core.pipeline);
-    if (why.empty()) return path == wire::kFeatureFlagsPath ? wire::kFeatureFlags : wire::kApiVersion;
+    if (why.empty()) return announcement_at(path, core.options.keeper_flags);
     core.log(Event::Kind::kPeerLacksFeature, "Keeper's operations are hidden from a client, because " + why, out);
     return std::nullopt;
 }

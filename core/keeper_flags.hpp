@@ -10,12 +10,13 @@
 #include "core/pipeline.hpp"
 
 #include <optional>
+#include <string>
 #include <string_view>
 
 namespace zabd::core {
 
 /// The data of such a node, or nullopt if it is not shown. If a member is the reason, that is logged.
-[[nodiscard]] std::optional<std::string_view> keeper_node(std::string_view path, const CoreContext& core, Outputs& out);
+[[nodiscard]] std::optional<std::string> keeper_node(std::string_view path, const CoreContext& core, Outputs& out);
 
 /// The path of a stored node from which ClickHouse would learn of an operation that some member lacks.
 [[nodiscard]] std::optional<std::string_view> misleading_keeper_node(const Pipeline& pipeline);

@@ -4,6 +4,7 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "session/options.hpp"
+#include "wire/keeper.hpp"
 #include "zab/options.hpp"
 #include "znode/limit_rules.hpp"
 #include "znode/prepare.hpp"
@@ -18,15 +19,8 @@
 
 namespace zabd::core {
 
-/// A request is answered in one step, which these limit: the results of a multiRead, and the children that all
-/// listWithContents of a request look at and return.
+/// Of the results of a multiRead. ClickHouse never splits a batch, so only the send buffers limit its answers.
 inline constexpr std::size_t kMultiReadBytesMax = 32 << 20;
-inline constexpr std::size_t kListedChildrenMax = 50'000;
-inline constexpr std::size_t kListedBytesMax = 8 << 20;
-/// Once it has seen the feature flags, ClickHouse puts up to 65,536 reads into a multiRead, and never splits one. So
-/// these limits take the place of Options::request_bytes_max there.
-inline constexpr std::size_t kKeeperMultiReadRequestBytesMax = 16 << 20;
-inline constexpr std::size_t kKeeperMultiReadsMax = 70'000;
 
 /// How clients get their identities (clients/authentication.hpp).
 struct AuthenticationOptions {
@@ -64,7 +58,8 @@ struct Options {
     bool audit = false;      // report clients' changes as Audited
     Millis slow_request{0};  // report requests that take at least this long, with their stages (Event); 0: none
     bool linearizable_reads = false;  // a quorum confirms every read, as if the client had sent a sync before it
-    bool keeper_flags = true;         // see keeper_flags.hpp
+
+    std::uint16_t keeper_flags = wire::kAllFeatures;  // that this server may announce: see keeper_flags.hpp
 
     // The disk.
     std::uint64_t log_overhead_bytes_max = 4096 + 80;  // what a record takes in the log beyond its transaction, at most

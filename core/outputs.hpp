@@ -160,6 +160,8 @@ struct Event {
         kOtherEnsemble,   // the client expects an ensemble of another name
         kTracingRefused,  // see wire::kProtocolTracing
         kRequestTooLong,  // see Options::request_bytes_max
+        /// Not a refusal. `detail` is the address of a client that has sent a password for a new session.
+        kPasswordIgnored,
         kEpochAdvanced,
         kReaped,
         kRole,

@@ -268,8 +268,10 @@ void Connection::handle_frames(std::string_view bytes) {
 
 std::optional<std::string_view> Connection::next_frame() {
     const auto frame = splitter_.next();
-    const bool raised = splitter_.failed() && splitter_.raise_limit(server_.events.raised_frame_bytes_max(id_));
-    return raised ? splitter_.next() : frame;
+    const auto bytes = splitter_.failed_bytes();
+    if (!bytes) return frame;
+    const auto limit = std::min(*bytes, server_.events.raised_frame_bytes_max(id_));
+    return splitter_.raise_limit(limit) ? splitter_.next() : frame;
 }
 
 void Connection::refuse(std::size_t frame_bytes) {

@@ -100,8 +100,8 @@ public:
     virtual void on_unread(ConnectionId /*connection*/) {}
     /// The bytes of delivered frames that the owner still holds. They count against read_bytes_total_max.
     [[nodiscard]] virtual std::size_t frame_bytes_held() const { return 0; }
-    /// Asked when a frame exceeds ServerOptions::frame_bytes_max. If it is within the result, that is the connection's
-    /// limit from now on.
+    /// The most that the connection may send now. Asked when a frame exceeds ServerOptions::frame_bytes_max, and all of
+    /// the connection's earlier frames.
     [[nodiscard]] virtual std::size_t raised_frame_bytes_max(ConnectionId /*connection*/) const { return 0; }
     virtual void on_buffers_full(bool /*full*/) {}
     /// Called once for every on_open. The id is invalid from now on.

@@ -21,6 +21,8 @@
 #include "wire/requests.hpp"
 #include "wire/stat.hpp"
 
+#include <array>
+#include <cstddef>
 #include <cstdint>
 #include <string_view>
 #include <vector>
@@ -31,6 +33,16 @@ namespace zabd::wire {
 inline constexpr std::string_view kFeatureFlagsPath = "/keeper/feature_flags";
 /// Flags 0 to 10: the operations above, multiRead and its watches, persistent watches, and create2.
 inline constexpr std::string_view kFeatureFlags = "\xff\xe0";
+/// The same as a big-endian number, and Keeper's name of each flag.
+inline constexpr std::uint16_t kAllFeatures = 0xffe0;
+inline constexpr std::array<std::string_view, 11> kFeatureNames{
+    "filtered_list",          "multi_read", "check_not_exists",   "create_if_not_exists", "remove_recursive",
+    "multi_watches",          "check_stat", "persistent_watches", "create_with_stats",    "try_remove",
+    "list_with_stat_and_data"};
+[[nodiscard]] constexpr std::uint16_t feature_bit(std::size_t flag) {
+    return static_cast<std::uint16_t>(0x8000U >> flag);
+}
+
 /// Read if there are no flags. The number n means the first n flags, and at most three.
 inline constexpr std::string_view kApiVersionPath = "/keeper/api_version";
 inline constexpr std::string_view kApiVersion = "2";  // as Keeper

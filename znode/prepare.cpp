@@ -350,6 +350,8 @@ public:
     void finish() { wire::InPlaceEncoder(&txn_[count_at_]).put_int(count_); }
 
 private:
+    static constexpr std::int64_t kDeleteBytes = 12;  // besides its path
+
     /// An operation that fails leaves no trace.
     ErrorCode add_plain(RequestedOperation& operation);
     ErrorCode add_as(OpCode op, WriteRecord request, std::initializer_list<ErrorCode> ignored = {});
@@ -366,7 +368,7 @@ private:
     const std::size_t count_at_;
     const std::size_t end_max_;
     std::int32_t count_ = 0;
-    std::int64_t removable_nodes_ = kRemovedNodesMax;
+    std::int64_t removable_nodes_ = static_cast<std::int64_t>(end_max_ - count_at_) / kDeleteBytes;
 };
 
 ErrorCode MultiPreparer::add_plain(RequestedOperation& operation) {
@@ -428,7 +430,6 @@ ErrorCode MultiPreparer::check_stat(const wire::CheckStatRequest& request) {
 /// A subtree that is too large for us gets NotEmpty too, because ClickHouse then deletes it node by node. So that the
 /// transaction does not overflow later, it leaves space for the operations that follow, at twice their requests' size.
 ErrorCode MultiPreparer::remove_recursive(const wire::RemoveRecursiveRequest& request, std::size_t bytes_after) {
-    constexpr std::int64_t kDeleteBytes = 12;  // besides its path
     constexpr std::int64_t kCheckBytes = 17;
     if (special_path(request.path)) return ErrorCode::kBadArguments;
     if (!parent_permits(wire::kDelete, request.path)) return ErrorCode::kNoAuth;

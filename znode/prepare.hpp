@@ -25,9 +25,6 @@
 
 namespace zabd::znode {
 
-/// The removeRecursive operations of one request delete at most so many nodes, because they take one step.
-inline constexpr std::int64_t kRemovedNodesMax = 10'000;
-
 struct PrepareOptions {
     bool extended_types = false;  // TTL nodes
     bool enforce_quota = false;

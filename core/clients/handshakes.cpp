@@ -34,6 +34,12 @@ Millis timeout_to_keep(const Client& client, const session::Table& sessions) {
     return std::max(client.timeout, std::min(client.timeout_requested, sessions.all().at(client.session)));
 }
 
+/// ClickHouse's <password> is text, padded with zeros. Other clients send zeros, or the password of a former session.
+bool is_keeper_password(std::string_view password) {
+    const auto text = password.substr(0, password.find_last_not_of('\0') + 1);
+    return !text.empty() && std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; });
+}
+
 }  // namespace
 
 Handshakes::Handshakes(const CoreContext& core, const MemberRole& role, RequestRouter& router,
@@ -111,6 +117,8 @@ void Handshakes::handle(Client& client, std::string_view frame, Outputs& out) {
     tenants_.enroll(client);
     if (availability_.read_only().active()) return open_read_only(client, *request, out);
     if (request->session == SessionId::kNone) {
+        if (is_keeper_password(request->password.value_or("")))
+            core_.log(Event::Kind::kPasswordIgnored, client.status.address, out);
         open_session(client, out);
     } else {
         reattach(client, *request, out);

@@ -8,7 +8,9 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace zabd::core {
@@ -20,10 +22,13 @@ using wire::OpCode;
 using znode::Node;
 using znode::WatchKind;
 
-/// The error of a multiRead that is too large. ZooKeeper sends the reply, and the client drops the connection for its
-/// size. So this is the error on which applications split their batch. Closing the connection would not do: a library
-/// that retries reads would send the same batch for ever.
-constexpr ErrorCode kConnectionLoss{-4};
+/// For a multiRead that is too large, ZooKeeper sends the reply, and the client drops the connection for its size. So
+/// ConnectionLoss is the error on which applications split their batch. Closing the connection would not do: a library
+/// that retries reads would send the same batch for ever. ClickHouse would too, each time in a new session.
+ErrorCode batch_too_large(const Client& client) {
+    constexpr ErrorCode kConnectionLoss{-4};
+    return client.expects_keeper ? ErrorCode::kSystemError : kConnectionLoss;
+}
 
 // --- requests --------------------------------------------------------------------------------------------------------
 
@@ -45,25 +50,20 @@ NodeRead next_read(OpCode op, wire::Decoder& in) {
     return read;
 }
 
-struct MultiRead {
-    enum class Fault : std::uint8_t { kNone, kMalformed, kBeginsWithWrite, kTooMany };
-    std::vector<NodeRead> reads{};  // none after a fault
-    Fault fault = Fault::kNone;
-};
+enum class BatchFault : std::uint8_t { kNone, kMalformed, kBeginsWithWrite };
 
-MultiRead decode_multi_read(std::string_view body, const Options& options) {
-    using enum MultiRead::Fault;
-    const bool oversized = body.size() > options.request_bytes_max;
+/// Visits the reads of a multiRead, up to a fault. A list of them could take more memory than the request.
+BatchFault for_each_read(std::string_view body, auto visit) {
+    using enum BatchFault;
     wire::Decoder in(body);
-    MultiRead multi;
-    while (const auto op = wire::next_in_multi(in)) {
-        if (op != OpCode::kGetData && op != OpCode::kExists && (!is_listing(*op) || op == OpCode::kGetChildren2))
-            return {.fault = multi.reads.empty() ? kBeginsWithWrite : kMalformed};
-        if (oversized && multi.reads.size() == kKeeperMultiReadsMax) return {.fault = kTooMany};
-        multi.reads.push_back(next_read(*op, in));
+    for (bool first = true; const auto op = wire::next_in_multi(in); first = false) {
+        if (op != OpCode::kGetData && op != OpCode::kExists && !is_listing(*op))
+            return first ? kBeginsWithWrite : kMalformed;
+        const auto read = next_read(*op, in);
+        if (in.failed()) break;
+        visit(read);
     }
-    if (in.failed()) return {.fault = kMalformed};
-    return multi;
+    return in.failed() ? kMalformed : kNone;
 }
 
 // --- sizes -----------------------------------------------------------------------------------------------------------
@@ -83,28 +83,34 @@ std::size_t listed_bytes(const NodeRead& read, const Node& child) {
            (read.request.with_data ? kCountBytes + child.data.size() : 0);
 }
 
-/// What the rest of a request may list with contents.
-struct ContentsBudget {
-    std::size_t children = kListedChildrenMax;
-    std::size_t bytes = kListedBytesMax;
+/// Sizes the results of one request. Listing a node again and again costs no further walk.
+class ResultSizes {
+public:
+    explicit ResultSizes(const znode::State& state) : state_(state) {}
+
+    /// At most, and without what kStatAndHeaderBytes covers. Children that a filter drops count too, except for their
+    /// data, so the size also bounds the time to build the result.
+    std::size_t of(const NodeRead& read, const Node& node) {
+        auto bytes = result_bytes(read.op, node, state_);
+        if (read.request.with_stats) bytes += node.child_count() * wire::encoded_bytes_min<wire::Stat>();
+        if (read.request.with_data) bytes += listed_data_bytes(node, read.request.filter);
+        return bytes;
+    }
+
+private:
+    std::size_t listed_data_bytes(const Node& node, ChildFilter filter) {
+        if (node.child_count() == 0 || filter > ChildFilter::kEphemeral) return 0;
+        const auto [entry, is_new] = walked_.try_emplace({node.first_child(), filter});
+        auto& bytes = entry->second;
+        if (is_new)
+            for_each_listed(state_.tree, node, filter,
+                            [&](const Node& child) { bytes += sizeof(std::int32_t) + child.data.size(); });
+        return bytes;
+    }
+
+    const znode::State& state_;
+    std::map<std::pair<znode::Slot, ChildFilter>, std::size_t> walked_;
 };
-
-/// False: there is less left.
-bool spend(std::size_t& left, std::size_t amount) {
-    if (amount > left) return false;
-    left -= amount;
-    return true;
-}
-
-/// At most, and without what kStatAndHeaderBytes covers.
-std::size_t bytes_of(const NodeRead& read, const Node& node, const znode::State& state, ContentsBudget& budget) {
-    if (read.op != OpCode::kListWithContents) return result_bytes(read.op, node, state);
-    std::size_t bytes = 0;
-    if (spend(budget.children, node.child_count()))
-        for_each_listed(state.tree, node, read.request.filter,
-                        [&](const Node& child) { bytes += listed_bytes(read, child); });
-    return std::min(bytes, kListedBytesMax);
-}
 
 // --- listings --------------------------------------------------------------------------------------------------------
 
@@ -153,14 +159,8 @@ ReadOutcome put_names(const ReadContext& context, ChildFilter filter, const Node
 }
 
 /// A wire::ContentsReply, without a copy in between.
-ReadOutcome put_contents(const ReadContext& context, const NodeRead& read, const Node& node, ContentsBudget& budget,
-                         wire::Encoder& out) {
+ReadOutcome put_contents(const ReadContext& context, const NodeRead& read, const Node& node, wire::Encoder& out) {
     const auto& request = read.request;
-    const auto too_large = [&] {
-        context.out.items.emplace_back(context.client.hit(Limit::kListingSize, request.path));
-        return ReadOutcome{ErrorCode::kSystemError};
-    };
-    if (!spend(budget.children, node.child_count())) return too_large();
     context.core.work.add(Work::of_bytes(node.child_count() * sizeof(Node)));
     std::vector<const Node*> children;
     std::size_t bytes = 0;
@@ -171,7 +171,6 @@ ReadOutcome put_contents(const ReadContext& context, const NodeRead& read, const
     const auto permitted = [&](const Node* child) { return context.permits(*child); };
     if ((request.with_stats || request.with_data) && !std::ranges::all_of(children, permitted))
         return {ErrorCode::kNoAuth};
-    if (!spend(budget.bytes, bytes)) return too_large();
     if (!context.reserve_body(bytes)) return {.error = ErrorCode::kSystemError, .refused_bytes = bytes};
 
     const auto put_each = [&](bool wanted, auto value_of) {
@@ -186,13 +185,12 @@ ReadOutcome put_contents(const ReadContext& context, const NodeRead& read, const
     return {};
 }
 
-ReadOutcome list_children(const ReadContext& context, const NodeRead& read, ContentsBudget& budget,
-                          wire::Encoder& out) {
+ReadOutcome list_children(const ReadContext& context, const NodeRead& read, wire::Encoder& out) {
     const auto& request = read.request;
     if (request.filter > ChildFilter::kEphemeral) return {ErrorCode::kBadArguments};
     const auto found = context.readable(request.path);
     if (!found.node) return {found.error};
-    const auto outcome = read.op == OpCode::kListWithContents ? put_contents(context, read, *found.node, budget, out)
+    const auto outcome = read.op == OpCode::kListWithContents ? put_contents(context, read, *found.node, out)
                                                               : put_names(context, request.filter, *found.node, out);
     if (outcome.error != ErrorCode::kOk) return outcome;
     if (request.watch && !context.add_watch(request.path, WatchKind::kChild)) return {ErrorCode::kSystemError};
@@ -216,7 +214,7 @@ ErrorCode read_unstored(const ReadContext& context, OpCode op, std::string_view 
         return get_owner(context, path.substr(wire::kOwnerPrefix.size()), out);
     const auto data = keeper_node(path, context.core, context.out);
     if (!data) return ErrorCode::kNoNode;
-    if (op == OpCode::kGetData) wire::encode(out, *data);
+    if (op == OpCode::kGetData) wire::encode(out, std::string_view(*data));
     wire::encode(out, znode::stat_of({}, {}, data->size()));
     return ErrorCode::kOk;
 }
@@ -246,56 +244,55 @@ ErrorCode get_data(const ReadContext& context, const wire::ReadRequest& request,
 ReadOutcome list(const ReadContext& context, OpCode op, std::string_view body, wire::Encoder& out) {
     wire::Decoder in(body);
     const auto read = next_read(op, in);
-    ContentsBudget budget;
-    return in.failed() ? ReadOutcome{ErrorCode::kMarshallingError} : list_children(context, read, budget, out);
+    return in.failed() ? ReadOutcome{ErrorCode::kMarshallingError} : list_children(context, read, out);
 }
 
 ReadOutcome multi_read(const ReadContext& context, std::string_view body, wire::Encoder& out) {
-    using enum MultiRead::Fault;
-    const auto [reads, fault] = decode_multi_read(body, context.core.options);
-    if (fault == kMalformed) return {ErrorCode::kMarshallingError};
-    if (fault == kTooMany) return {.error = kConnectionLoss, .refused_bytes = body.size()};
+    using enum BatchFault;
+    ResultSizes sizes(context.state);
+    std::size_t reads = 0;
     std::size_t results = 0;
-    ContentsBudget budget;
-    for (const auto& read : reads)
-        if (const auto* node = context.readable(read.request.path).node)
-            results += bytes_of(read, *node, context.state, budget);
-    const auto total = results + reads.size() * kStatAndHeaderBytes;
-    if (results > kMultiReadBytesMax || !context.reserve_body(total))
-        return {.error = kConnectionLoss, .refused_bytes = total};
+    const auto fault = for_each_read(body, [&](const NodeRead& read) {
+        ++reads;
+        if (const auto* node = context.readable(read.request.path).node) results += sizes.of(read, *node);
+    });
+    if (fault == kMalformed) return {ErrorCode::kMarshallingError};
+    const auto total = results + reads * kStatAndHeaderBytes;
+    if ((results > kMultiReadBytesMax && !context.client.expects_keeper) || !context.reserve_body(total))
+        return {.error = batch_too_large(context.client), .refused_bytes = total};
 
-    budget = {};
-    for (const auto& read : reads) {
+    for_each_read(body, [&](const NodeRead& read) {
         const auto begin = context.out.bytes.size();
         wire::encode(out, wire::MultiHeader{read.op, false, ErrorCode::kOk});
         const wire::ReadRequest request{read.request.path, read.request.watch};
         const auto error = read.op == OpCode::kGetData  ? get_data(context, request, out)
                            : read.op == OpCode::kExists ? exists(context, request, out)
-                                                        : list_children(context, read, budget, out).error;
-        if (error == ErrorCode::kOk) continue;
+                                                        : list_children(context, read, out).error;
+        if (error == ErrorCode::kOk) return;
         context.out.bytes.resize(begin);
         const bool keeps_type = context.client.expects_keeper;
         wire::encode(out, wire::MultiHeader{keeps_type ? read.op : OpCode::kError, false, error});
         if (!keeps_type) wire::encode(out, wire::ErrorReply{error});
-    }
+    });
     wire::encode(out, wire::kMultiEnd);
     return fault == kBeginsWithWrite ? ReadOutcome{ErrorCode::kMarshallingError, true} : ReadOutcome{};
 }
 
 std::size_t answer_bytes(OpCode op, std::string_view body, const CoreContext& core,
                          const std::function<void(const Node&)>& visit) {
-    wire::Decoder in(body);
-    const auto reads =
-        op == OpCode::kMultiRead ? decode_multi_read(body, core.options).reads : std::vector{next_read(op, in)};
     const auto& state = core.pipeline.state();
-    std::size_t bytes = reads.size() * kStatAndHeaderBytes;
-    ContentsBudget budget;
-    for (const auto& read : reads) {
+    ResultSizes sizes(state);
+    std::size_t bytes = 0;
+    const auto add = [&](const NodeRead& read) {
+        bytes += kStatAndHeaderBytes;
         const auto* node = state.tree.find(read.request.path);
-        if (!node) continue;
-        bytes += bytes_of(read, *node, state, budget);
+        if (!node) return;
+        bytes += sizes.of(read, *node);
         visit(*node);
-    }
+    };
+    if (op == OpCode::kMultiRead) return for_each_read(body, add) == BatchFault::kNone ? bytes : 0;
+    wire::Decoder in(body);
+    add(next_read(op, in));
     return bytes;
 }
 

@@ -2,8 +2,8 @@
 //
 // Use       Each appends the reply's body to `out`. After an error, the caller discards that.
 // Rules     A listing with contents needs READ on every child that it lists, and fails as a whole otherwise.
-// Bounds    See core/options.hpp. A listing or a multiRead is sized before it is built, because a
-//           small request must not cause an unlimited reply.
+// Bounds    The send buffers, and kMultiReadBytesMax. A listing or a multiRead is sized before it is built, because a
+//           small request must not cause an unlimited reply. It is built in one step, so it shows one state.
 #pragma once
 
 #include "core/clients/read_context.hpp"

@@ -187,7 +187,8 @@ void Reader::answer(Client& client, const Request& request, std::size_t reserved
     const auto op = request.header.op;
     const auto space =
         std::max(replies_.reply_bytes_allowed(client), std::min(reserved_bytes, replies_.buffers().answer_bytes_max()));
-    const auto too_large = [&] { return client.hit(Limit::kAnswerBytes, wire::name_of(op)); };
+    const auto limit = op == OpCode::kListWithContents ? Limit::kListingSize : Limit::kAnswerBytes;
+    const auto too_large = [&] { return client.hit(limit, wire::name_of(op)); };
     if (space == 0) return close_at(too_large(), client, out);
     znode::Permissions permissions(client.identities);
     const ReadContext context{core_, core_.pipeline.state(), watches_, client, permissions, out, space};

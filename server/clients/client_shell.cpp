@@ -3,6 +3,8 @@
 #include "base/assert.hpp"
 #include "wire/frame.hpp"
 
+#include <algorithm>
+
 namespace zabd::server {
 
 void ClientShell::open(boost::asio::io_context& io, const net::ServerOptions& options) {
@@ -79,6 +81,13 @@ void ClientShell::on_certificate(ConnectionId connection, std::string_view subje
 void ClientShell::on_frame(ConnectionId connection, std::string_view frame) {
     bytes_received_ += wire::kFramePrefixBytes + frame.size();
     core_.submit_frame({connection, frame});
+}
+
+/// ClickHouse never splits a multiRead. Its limit follows the free memory as the send buffers do, but leaves space for
+/// the copies of a request that waits.
+std::size_t ClientShell::raised_frame_bytes_max(ConnectionId connection) const {
+    constexpr std::size_t kLeast = 16 << 20;
+    return core_->inspect().brief_of(connection).expects_keeper ? std::max(kLeast, server_->queued_bytes_max() / 4) : 0;
 }
 
 void ClientShell::on_sent(ConnectionId connection, std::size_t bytes) {

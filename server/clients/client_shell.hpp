@@ -68,9 +68,7 @@ private:
     void on_refused(const net::Refusal& refusal) override { event_log_.write(refusal); }
     void on_sent(ConnectionId connection, std::size_t bytes) override;
     [[nodiscard]] std::size_t frame_bytes_held() const override { return core_->inspect().write_bytes(); }
-    [[nodiscard]] std::size_t raised_frame_bytes_max(ConnectionId connection) const override {
-        return core_->inspect().brief_of(connection).expects_keeper ? core::kKeeperMultiReadRequestBytesMax : 0;
-    }
+    [[nodiscard]] std::size_t raised_frame_bytes_max(ConnectionId connection) const override;
     void on_unread(ConnectionId connection) override { core_.submit(core::ClientUnread{connection}); }
     void on_buffers_full(bool full) override { core_.submit(core::SendBuffersFull{full}); }
     void on_closed(ConnectionId connection) override;

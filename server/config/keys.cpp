@@ -314,8 +314,9 @@ void add_ensemble_keys(KeyTable& keys, ConfigDraft& draft) {
         {.derived = true, .default_text = "half the session timeout"});
     keys.add("zabd.linearizableReads", as_bool(core.linearizable_reads),
              "a quorum confirms every read, as after `sync`, except in read-only mode");
-    keys.add("zabd.keeperFeatureFlags", as_bool(core.keeper_flags),
-             "tell ClickHouse that it may use [Keeper's operations](compatibility.md#clickhouse)");
+    keys.add("zabd.keeperFeatureFlags", as_keeper_flags(core.keeper_flags),
+             "which of Keeper's operations ClickHouse may use: `true`, `false`, or [single "
+             "flags](compatibility.md#feature-flags)");
     keys.add("zabd.log.retainMiB", as_number(config.log.retain_bytes, {.unit = "MiB"}),
              "transaction log to retain, so that members that were down can catch up without a snapshot");
     keys.add("zabd.epochCounterMax",
@@ -395,8 +396,9 @@ void add_monitoring_keys(KeyTable& keys, Config& config) {
              "credentials");
     keys.add("metricsProvider.httpHost", as_host(config.metrics.address, "metricsProvider.httpPort"),
              "address to bind the metrics port to", {.default_text = "all addresses"});
-    keys.add("metricsProvider.httpPort", as_port(config.metrics.port), "port for Prometheus");
-    keys.add("metricsProvider.httpsPort", as_port(config.metrics.https_port),
+    keys.add("metricsProvider.httpPort", as_metrics_port(config.metrics.port, config.metrics.plain),
+             "port for Prometheus; -1: none");
+    keys.add("metricsProvider.httpsPort", as_metrics_port(config.metrics.https_port),
              "a port for HTTPS. Without its stores it stays closed, with a warning. With this key or a "
              "`metricsProvider.ssl.keyStore.location`, the plain port opens only if set too",
              {.as_given = true});

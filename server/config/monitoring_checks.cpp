@@ -142,7 +142,7 @@ void complete_metrics(const std::string& name, ConfigDraft& draft) {
     metrics.tls = with_stores_of(draft.config.client_tls, metrics.tls);
     const bool needed = flag_of(draft.value("metricsProvider.ssl.need.client.auth", "true")).on;
     metrics.tls.client_certificate = needed ? tls::ClientCertificate::kNeed : tls::ClientCertificate::kNone;
-    metrics.plain = draft.given.contains("metricsProvider.httpPort");
+    metrics.plain = metrics.plain && draft.given.contains("metricsProvider.httpPort");
     if (!metrics.tls.key_store.location.empty() && (!needed || !metrics.tls.trust_store.location.empty())) return;
     metrics.https_port.reset();
     draft.note_closed("metricsProvider.httpsPort", name,

@@ -3,6 +3,7 @@
 #include "base/config_number.hpp"
 #include "base/system/text_file.hpp"
 #include "server/config/config.hpp"
+#include "wire/keeper.hpp"
 #include "znode/acl_rules.hpp"
 
 #include <fmt/format.h>
@@ -23,6 +24,28 @@ constexpr const char* kNullProvider = "org.apache.zookeeper.metrics.impl.NullMet
 
 bool is_host_byte(unsigned char c) {
     return std::isalnum(c) != 0 || c == '-' || c == '.' || c == '_' || c == ':' || c == '[' || c == ']';
+}
+
+/// nullopt: a name is unknown, or only some have a minus.
+std::optional<std::uint16_t> parse_keeper_flags(std::string_view value) {
+    if (const auto all = boolean(value)) return *all ? wire::kAllFeatures : std::uint16_t{0};
+    const bool hides = value.starts_with('-');
+    std::uint16_t named = 0;
+    for (const auto& item : comma_list(lowered(value))) {
+        const auto* name = std::ranges::find(wire::kFeatureNames, item.substr(hides ? 1 : 0));
+        if (name == wire::kFeatureNames.end() || item.starts_with('-') != hides) return std::nullopt;
+        named |= wire::feature_bit(static_cast<std::size_t>(name - wire::kFeatureNames.begin()));
+    }
+    if (named == 0) return std::nullopt;
+    return hides ? static_cast<std::uint16_t>(wire::kAllFeatures & ~named) : named;
+}
+
+std::string keeper_flags_text(std::uint16_t flags) {
+    if (flags == 0 || flags == wire::kAllFeatures) return boolean_text(flags != 0);
+    std::vector<std::string_view> names;
+    for (std::size_t flag = 0; flag < wire::kFeatureNames.size(); ++flag)
+        if ((flags & wire::feature_bit(flag)) != 0) names.push_back(wire::kFeatureNames[flag]);
+    return fmt::format("{}", fmt::join(names, ","));
 }
 
 }  // namespace
@@ -56,6 +79,19 @@ KeyValue as_four_letter_words(std::set<std::string>& field) {
         return unknown.empty() ? accepted() : warning("has four-letter words that do not exist:" + unknown);
     };
     return {parse, [&field] { return fmt::format("{}", fmt::join(field, ",")); }};
+}
+
+KeyValue as_keeper_flags(std::uint16_t& field) {
+    const auto parse = [&field](KeyInput input) {
+        const auto flags = parse_keeper_flags(input.value);
+        if (!flags)
+            return error(fmt::format(
+                "must be true, false, the flags to announce, or those to hide, each after a minus. The flags are {}",
+                fmt::join(wire::kFeatureNames, ", ")));
+        field = *flags;
+        return accepted();
+    };
+    return {parse, [&field] { return keeper_flags_text(field); }};
 }
 
 KeyValue as_limit_rule(znode::LimitRules& field) {
@@ -178,6 +214,22 @@ KeyValue as_metrics_provider(bool& prometheus) {
         return warning("has no effect: zabd cannot load Java classes");
     };
     return {parse, [&prometheus] { return prometheus ? kPrometheusProvider : kDefaultProvider; }};
+}
+
+KeyValue as_metrics_port(std::uint16_t& port, bool& open) {
+    const auto parse = [&port, &open](KeyInput input) {
+        open = input.value != "-1";
+        return open ? as_port(port).parse(input) : accepted();
+    };
+    return {parse, [&port, &open] { return open ? std::to_string(port) : "-1"; }};
+}
+
+KeyValue as_metrics_port(std::optional<std::uint16_t>& port) {
+    const auto parse = [&port](KeyInput input) {
+        port.reset();
+        return input.value == "-1" ? accepted() : as_port(port).parse(input);
+    };
+    return {parse, as_port(port).show};
 }
 
 KeyValue as_log_format(bool& is_json) {

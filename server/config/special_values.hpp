@@ -13,6 +13,7 @@ namespace zabd::server {
 [[nodiscard]] KeyValue as_client_address(std::string& field);
 [[nodiscard]] KeyValue as_io_threads(std::optional<std::size_t>& field);
 [[nodiscard]] KeyValue as_four_letter_words(std::set<std::string>& field);
+[[nodiscard]] KeyValue as_keeper_flags(std::uint16_t& field);
 [[nodiscard]] KeyValue as_limit_rule(znode::LimitRules& field);
 [[nodiscard]] KeyValue as_skip_acl(bool& check_acls);
 [[nodiscard]] KeyValue as_digest_algorithm(std::string& field);
@@ -23,6 +24,9 @@ namespace zabd::server {
 [[nodiscard]] KeyValue as_observer_master_port(std::uint16_t& field);
 [[nodiscard]] KeyValue as_host_names(std::vector<std::string>& field);
 [[nodiscard]] KeyValue as_metrics_provider(bool& prometheus);
+/// A port, or -1 for none.
+[[nodiscard]] KeyValue as_metrics_port(std::uint16_t& port, bool& open);
+[[nodiscard]] KeyValue as_metrics_port(std::optional<std::uint16_t>& port);
 [[nodiscard]] KeyValue as_log_format(bool& is_json);
 
 [[nodiscard]] KeyOutcome check_connection_factory(std::string_view value);

@@ -33,6 +33,7 @@ void log_event(const core::Event& event) {
         case kOtherEnsemble:
         case kTracingRefused:
         case kRequestTooLong:
+        case kPasswordIgnored:
         case kReconfigRefused:
         case kPeerLacksFeature:
         case kAuthenticationRefused: return;  // at a limited rate
@@ -58,6 +59,11 @@ void EventLog::write(const core::Event& event, Zxid applied) {
                        [&] { return "refused a reconfig of session=" + hex(event.session) + ": " + event.detail; });
     if (event.kind == core::Event::Kind::kPeerLacksFeature)
         warnings_.warn(LogTopic::kPeerLacksFeature, event.detail, [&] { return event.detail; });
+    if (event.kind == core::Event::Kind::kPasswordIgnored)
+        warnings_.warn(LogTopic::kClientPasswordIgnored, event.detail, [&] {
+            return "ignored the password of client address=" + printable(event.detail) +
+                   ": ClickHouse's <password> protects nothing here. Use <identity> or mTLS";
+        });
     if (const auto refusal = refusal_of(event))
         warnings_.warn(*refusal, event.detail,
                        [&] { return refusal_text(event, applied, config_.ensemble.has_value()); });

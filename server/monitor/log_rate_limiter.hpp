@@ -26,6 +26,7 @@ enum class LogTopic : std::uint8_t {
     kClientProtocol,  // TLS, HTTP or an invalid frame on the client port
     kClientAhead,     // the client has seen a newer zxid than this server has
     kClientPassword,  // wrong password for a session
+    kClientPasswordIgnored,
     kClientAuthentication,
     kClientLogin,  // by SASL
     kClientLoginLimit,

@@ -67,18 +67,17 @@ std::string consequence_of(Limit limit, const std::string& detail) {
             return fmt::format("the paths of its ephemerals are too long together: {} is refused", detail);
         case kMultiReadBytes:
             return fmt::format(
-                "its multiRead gets ConnectionLoss: the answer may have {} MiB and must fit into the send buffers, and "
-                "a request above jute.maxbuffer may have {} reads. With zabd.keeperFeatureFlags=false, ClickHouse "
-                "sends none",
-                core::kMultiReadBytesMax >> 20, core::kKeeperMultiReadsMax);
-        case kListingSize:
-            return fmt::format("its listing of {} with contents is refused: a request may list {} children, and {} MiB",
-                               detail, core::kListedChildrenMax, core::kListedBytesMax >> 20);
+                "its multiRead is refused: the answer must fit into the send buffers, and into {} MiB unless the "
+                "client "
+                "is ClickHouse. With zabd.keeperFeatureFlags=-multi_read, ClickHouse sends none",
+                core::kMultiReadBytesMax >> 20);
         case kSubtreeSize:
             return fmt::format(
-                "its removeRecursive of {} gets NotEmpty: a request may remove {} nodes, whose paths must fit into one "
-                "transaction. ClickHouse then removes them in parts",
-                detail, znode::kRemovedNodesMax);
+                "its removeRecursive of {} gets NotEmpty, because the paths do not fit into one transaction. If "
+                "ClickHouse "
+                "does not remove them in parts, set zabd.keeperFeatureFlags=-remove_recursive",
+                detail);
+        case kListingSize:
         case kAnswerBytes:
             return fmt::format("the answer to its {} does not fit into the send buffers. Raise zabd.memoryMaxMiB",
                                detail);

@@ -15,7 +15,7 @@ from wire import Filter, Mode, Op, WatcherType, WatchMode
 
 FRAME_BYTES = 1_000_000     # just below the default of jute.maxbuffer
 SUPER_DIGEST = "super:lK75jTNcA+U9vtVEw5vB51mj/w4="     # of super:secret
-TOO_LARGE = ((Op.MULTI_READ, -4), (Op.LIST_WITH_CONTENTS, wire.Err.SYSTEM_ERROR))
+TOO_LARGE = (Op.MULTI_READ, -4)
 Request = tuple[Op, bytes]
 
 
@@ -38,7 +38,7 @@ class Scene:
             self.client.send_bytes(b"".join(wire.frame(wire.header(1, op) + body) for op, body in some))
             for op, _ in some:
                 reply = self.client.receive_reply()
-                assert reply.err in (wire.Err.OK, wire.Err.NO_NODE) or (op, reply.err) in TOO_LARGE, reply
+                assert reply.err in (wire.Err.OK, wire.Err.NO_NODE) or (op, reply.err) == TOO_LARGE, reply
                 assert op != Op.MULTI or not reply.body.startswith(wire.int32(Op.ERROR)), "a multi has failed"
             self.client.events.clear()
 
@@ -104,7 +104,7 @@ def children(scene: Scene, n: int, mode: Mode = Mode.PERSISTENT) -> None:
 
 
 def contents(scene: Scene, n: int) -> None:
-    """Children whose data fill a listing with contents."""
+    """Children with data, for a listing with contents."""
     keeper.create_all(scene.client, (f"{scene.node}/{number:07}" for number in range(n)), bytes(80))
 
 
@@ -167,7 +167,7 @@ def create_and_delete(scene: Scene, op: Op = Op.CREATE2, mode: Mode = Mode.PERSI
 def remove_subtree(scene: Scene) -> None:
     """Its creates go one by one, so that the removal is the longest step."""
     top = scene.node + "/new"
-    nodes = min(scene.batch, 9999, FRAME_BYTES // (len(top) + 20))
+    nodes = min(scene.batch, FRAME_BYTES // (len(top) + 20))
     scene.pipeline((Op.CREATE, wire.create(path)) for path in (top, *(f"{top}/{number}" for number in range(nodes))))
     scene.call(Op.REMOVE_RECURSIVE, wire.remove_recursive(top))
 
@@ -201,9 +201,9 @@ def set_watches(scene: Scene, kind: str) -> None:
 
 
 def clickhouse_batch(scene: Scene) -> None:
-    """The most reads that ClickHouse may put into a multiRead, as far as the batch goes."""
+    """A block of rows, as far as the batch goes. 400 of the largest nodes fill the send buffers."""
     read = (Op.GET_DATA, wire.get_data(scene.node))
-    count = min(70_000 * scene.batch // 50_000, 16 * FRAME_BYTES // (len(read[1]) + 9))
+    count = min(max(400, 70_000 * scene.batch // 50_000), 16 * FRAME_BYTES // (len(read[1]) + 9))
     with keeper.connect(scene.server) as link:
         link.call(Op.MULTI_READ, wire.multi([read] * count))
         link.result(Op.CLOSE_SESSION)

@@ -32,6 +32,10 @@ class ClickHouse:
         """How many it has sent to its ensemble, without pings."""
         return int(self.query("SELECT sum(value) FROM system.events WHERE event = 'ZooKeeperTransactions'"))
 
+    def sessions(self) -> int:
+        """How many it has opened."""
+        return int(self.query("SELECT sum(value) FROM system.events WHERE event = 'ZooKeeperInit'"))
+
 
 @contextlib.contextmanager
 def clickhouse(directory: pathlib.Path, servers: Iterable[harness.Server], *settings: str) -> Iterator[ClickHouse]:

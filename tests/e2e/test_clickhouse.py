@@ -64,6 +64,34 @@ def test_a_map_is_read_in_batches_beyond_jute_maxbuffer(tmp_path):
         for first in range(0, 70_000, 5000):
             engine.query(f"INSERT INTO map SELECT number, 1 FROM numbers({first}, 5000)")
         assert engine.query("SELECT sum(value) FROM map") == "70000"
+        engine.query("DROP TABLE map SYNC")
+        assert engine.sessions() == 1
+
+
+def fill_with_rows_of_10_kb(engine, rows):
+    engine.query(CREATE_MAP.replace("value UInt64", "value String"))
+    for first in range(0, rows, 90):
+        engine.query(f"INSERT INTO map SELECT number, repeat('x', 10000) FROM numbers({first}, 90)")
+
+
+def test_rows_are_deleted_from_a_map_of_more_than_32_mib(tmp_path):
+    with harness.zabd(tmp_path / "server") as server, clickhouse(tmp_path / "engine", [server]) as engine:
+        fill_with_rows_of_10_kb(engine, 3600)
+        engine.query("ALTER TABLE map DELETE WHERE key < 10")
+        assert (engine.query("SELECT count() FROM map"), engine.sessions()) == ("3590", 1)
+
+
+def test_a_block_beyond_the_send_buffers_costs_no_session_and_is_read_without_multi_read(tmp_path):
+    with (harness.zabd(tmp_path / "server", {"zabd.memoryMaxMiB": 256}) as server,
+          clickhouse(tmp_path / "engine", [server]) as engine):
+        fill_with_rows_of_10_kb(engine, 7200)
+        with pytest.raises(QueryFailed):
+            engine.query("ALTER TABLE map DELETE WHERE key < 10")
+        assert (engine.query("SELECT count() FROM map SETTINGS max_block_size = 1000"), engine.sessions()) == ("7200", 1)
+        server.write_config(**{"zabd.keeperFeatureFlags": "-multi_read"})
+        server.restart()
+        engine.query("ALTER TABLE map DELETE WHERE key < 10")
+        assert engine.query("SELECT count() FROM map") == "7190"
 
 
 def test_tracing_is_refused_with_its_remedy(tmp_path):

@@ -127,15 +127,15 @@ def test_a_subtree_goes_as_a_whole_and_fires_every_watch(link):
     assert stat_of(link, "/").cversion == before.cversion + 1
 
 
-@pytest.mark.parametrize("children, name", ((10_000, ""), (5, "n" * 500_000)), ids=("nodes", "bytes"))
+@pytest.mark.parametrize("children, name", ((20_971, "n" * 80), (5, "n" * 500_000)), ids=("nodes", "bytes"))
 def test_a_subtree_beyond_one_transaction_is_refused_whole(server, link, children, name):
-    paths = ["/t", *(f"/t/{name}{n}" for n in range(children))]
+    paths = ["/t", *(f"/t/{name}{n:05}" for n in range(children))]
     create_all(link, paths)
     removal = (Op.REMOVE_RECURSIVE, wire.remove_recursive("/t"))
     assert link.call(*removal).err == Err.NOT_EMPTY
     assert errors_of(link, Op.MULTI, removal) == [Err.NOT_EMPTY]
     assert stat_of(link, "/t").num_children == children
-    server.await_in_log("limit=subtree_size .* removeRecursive of /t .* 10000 nodes")
+    server.await_in_log("limit=subtree_size .* removeRecursive of /t .*=-remove_recursive")
     link.result(Op.DELETE, wire.delete(paths[-1]))
     link.result(*removal)
     assert not has(link, "/t")
@@ -191,17 +191,39 @@ def test_a_listing_shows_nothing_that_an_acl_hides(link):
     assert link.result(Op.FILTERED_LIST, wire.filtered_list("/d"))[0] == ["open", "hidden"]
 
 
-@pytest.mark.parametrize("children, data", ((50_001, b""), (9, bytes(1_000_000))), ids=("children", "bytes"))
-def test_a_listing_with_too_many_contents_is_refused(server, link, children, data):
+@pytest.mark.parametrize("children, data", ((50_001, b""), (20, bytes(1_000_000))), ids=("children", "bytes"))
+def test_a_listing_with_contents_has_no_fixed_limit(server, link, children, data):
     create_all(link, ["/d"])
     create_all(link, (f"/d/{n}" for n in range(children)), data)
-    assert link.call(Op.LIST_WITH_CONTENTS, wire.list_with_contents("/d")).err == Err.SYSTEM_ERROR
-    server.await_in_log("limit=listing_size .* 50000 children, and 8 MiB")
-    assert len(link.result(Op.FILTERED_LIST, wire.filtered_list("/d", Filter.NOT_EPHEMERAL))[0]) == children
-    link.result(Op.DELETE, wire.delete("/d/0"))
-    assert len(link.result(Op.LIST_WITH_CONTENTS, wire.list_with_contents("/d"))[3]) == children - 1
-    twice = [(Op.LIST_WITH_CONTENTS, wire.list_with_contents("/d"))] * 2
-    assert errors_of(link, Op.MULTI_READ, *twice) == [Err.OK, Err.SYSTEM_ERROR]
+    listing = (Op.LIST_WITH_CONTENTS, wire.list_with_contents("/d"))
+    assert link.result(*listing)[3] == [data] * children
+    with keeper.connect(server) as clickhouse:
+        assert errors_of(clickhouse, Op.MULTI_READ, listing, listing) == [Err.OK, Err.OK]
+        assert clickhouse.call(Op.MULTI_READ, wire.multi([listing] * 500_000)).err == Err.SYSTEM_ERROR
+
+
+def test_only_clickhouse_gets_more_than_32_mib_from_a_multi_read(server, link):
+    create_all(link, ["/large"], bytes(1_000_000))
+    reads = [(Op.GET_DATA, wire.get_data("/large"))] * 40
+    assert link.call(Op.MULTI_READ, wire.multi(reads)).err == CONNECTION_LOSS
+    with keeper.connect(server) as clickhouse:
+        assert errors_of(clickhouse, Op.MULTI_READ, *reads) == [Err.OK] * 40
+
+
+def test_memory_limits_clickhouses_answers_and_requests(tmp_path):
+    with harness.zabd(tmp_path, {"zabd.memoryMaxMiB": 256}) as server, keeper.connect(server) as link:
+        paths = [f"/d/{n}" for n in range(75)]
+        create_all(link, ["/d", *paths], bytes(1_000_000))
+        assert link.call(Op.LIST_WITH_CONTENTS, wire.list_with_contents("/d")).err == Err.SYSTEM_ERROR
+        server.await_in_log("limit=listing_size .* send buffers")
+        reads = wire.multi([(Op.GET_DATA, wire.get_data(path)) for path in paths])
+        assert link.call(Op.MULTI_READ, reads).err == Err.SYSTEM_ERROR
+        server.await_in_log("limit=multi_read_bytes .*=-multi_read")
+        assert errors_of(link, Op.MULTI_READ,
+                         (Op.LIST_WITH_CONTENTS, wire.list_with_contents("/d", Filter.EPHEMERAL))) == [Err.OK]
+        link.send_bytes(wire.int32(32 << 20))
+        assert link.closed_by_server()
+        server.await_in_log(f"its request has {32 << 20} bytes")
 
 
 def test_a_multi_read_answers_and_watches_as_single_reads_do(server, link):
@@ -210,6 +232,7 @@ def test_a_multi_read_answers_and_watches_as_single_reads_do(server, link):
              (Op.EXISTS, wire.exists("/")), (Op.GET_DATA, wire.get_data("/data", True)),
              (Op.GET_DATA, wire.get_data("/zookeeper/zabd_owner/data")),
              (Op.GET_CHILDREN, wire.get_children("/children", True)),
+             (Op.GET_CHILDREN2, wire.get_children("/")),
              (Op.FILTERED_LIST, wire.filtered_list("/filtered", Filter.EPHEMERAL, True)),
              (Op.LIST_WITH_CONTENTS, wire.list_with_contents("/contents", watch=True))]
     with wire.open_session(server) as other:
@@ -236,15 +259,14 @@ def test_only_a_multi_read_of_clickhouse_may_exceed_jute_maxbuffer(server, link)
         return wire.multi([(Op.EXISTS, wire.exists("/" + "n" * 200))] * count)
 
     with keeper.connect(server) as clickhouse:
-        assert clickhouse.result(Op.MULTI_READ, reads(70_000)) == [(Op.EXISTS, Err.NO_NODE, None)] * 70_000
-        assert clickhouse.call(Op.MULTI_READ, reads(70_001)).err == CONNECTION_LOSS
-        server.await_in_log("limit=multi_read_bytes .* 70000 reads")
+        for count in (10_000, 100_000):
+            assert clickhouse.result(Op.MULTI_READ, reads(count)) == [(Op.EXISTS, Err.NO_NODE, None)] * count
         clickhouse.send(Op.CREATE, wire.create("/large", bytes(1 << 20)))
         assert clickhouse.closed_by_server()
     server.await_in_log("refused client .* longer than jute.maxbuffer")
     assert not has(link, "/large")
     with keeper.connect(server) as clickhouse:
-        for client, size in ((link, 1 << 20), (clickhouse, (16 << 20) + 1)):
+        for client, size in ((link, 1 << 20), (clickhouse, (128 << 20) + 1)):
             client.send_bytes(wire.int32(size))
             assert client.closed_by_server()
 
@@ -290,6 +312,12 @@ def test_tracing_is_refused_with_the_setting_to_turn_off(server):
     server.await_in_log("refused client .* turn off pass_opentelemetry_tracing_context")
 
 
+def test_a_password_is_ignored_with_a_warning(server):
+    with wire.open_session(server, password=b"secret".ljust(16, b"\0")) as link:
+        assert has(link, "/")
+    server.await_in_log("ignored the password of client .* Use <identity>")
+
+
 # --- feature flags ---
 
 
@@ -303,6 +331,15 @@ def test_the_flags_are_answered_but_not_stored_and_a_key_turns_them_off(server, 
     server.restart()
     assert flags_of(server) is None
     assert server.word("hash") == digest
+
+
+@pytest.mark.parametrize("value, flags, version", (
+    ("-remove_recursive, -list_with_stat_and_data", b"\xf7\xc0", b"2"), ("-multi_read", b"\xbf\xe0", b"1"),
+    ("MULTI_READ,try_remove", b"\x40\x40", b"0")))
+def test_the_key_selects_single_flags(tmp_path, value, flags, version):
+    with harness.zabd(tmp_path, {"zabd.keeperFeatureFlags": value}) as server, wire.open_session(server) as link:
+        assert flags_of(server) == flags
+        assert link.result(Op.GET_DATA, wire.get_data("/keeper/api_version"))[0] == version
 
 
 def test_stored_flags_take_precedence_and_status_warns_of_wrong_ones(server, link):
@@ -320,6 +357,24 @@ def test_stored_flags_take_precedence_and_status_warns_of_wrong_ones(server, lin
 
 def await_flags(ensemble, flags):
     ensemble.eventually(lambda: all(flags_of(ensemble[n]) == flags for n in ensemble.awake()), "other flags")
+
+
+def restart_only(ensemble, *numbers):
+    """After a crash of all, once these have stored what they know of every other member."""
+    def stored_entries(number):
+        return wire.Decoder(next(ensemble[number].directory.rglob("hard-state")).read_bytes()[3472:]).int32()
+
+    ensemble.eventually(lambda: all(stored_entries(n) == len(ensemble.members) - 1 for n in numbers), "not stored")
+    ensemble.kill_all()
+    ensemble.launch(*numbers)
+    ensemble.await_all_in()
+
+
+def change_program(ensemble, number, program):
+    assert ensemble.stop(number) == 0
+    ensemble[number].use_program(program)
+    ensemble.launch(number)
+    ensemble.await_all_in()
 
 
 def assert_writes_are_refused(server):
@@ -343,22 +398,48 @@ def test_every_member_has_the_operations_and_keeps_its_flags_while_one_is_down(t
         await_flags(ensemble, FLAGS)
 
 
+def test_the_flags_outlast_a_crash_of_all_while_members_are_still_down(tmp_path):
+    with Ensemble(tmp_path, observers=2) as ensemble:
+        restart_only(ensemble, 1, 2, 4)
+        assert [flags_of(ensemble[n]) for n in (1, 2, 4)] == [FLAGS] * 3
+
+
+@pytest.mark.older_release
+def test_stored_announcements_give_way_to_a_rollback(tmp_path):
+    with Ensemble(tmp_path, observers=2) as ensemble:
+        restart_only(ensemble, *ensemble.members)
+        change_program(ensemble, 1, releases.program_of("0.5.0"))
+        await_flags(ensemble, FLAGS)
+        ensemble.stop(4)    # it misses the rollback
+        change_program(ensemble, 5, releases.program_of("0.4.0"))
+        await_flags(ensemble, None)
+        for number in (5, 1, 2, 3):
+            ensemble.stop(number)
+        restart_only(ensemble, 2, 3, 4)
+        await_flags(ensemble, None)
+
+
+@pytest.mark.full
+def test_stored_announcements_give_way_to_zookeeper(tmp_path):
+    with MixedEnsemble(tmp_path, dict.fromkeys((1, 2, 3), ZABD)) as ensemble:
+        restart_only(ensemble, 2, 3)
+        ensemble.become(1, ZOOKEEPER)
+        ensemble.launch(1)
+        ensemble.await_all_in()
+        await_flags(ensemble, None)
+        restart_only(ensemble, 2, 3)
+        await_flags(ensemble, None)
+
+
 @pytest.mark.older_release
 def test_a_rolling_upgrade_brings_the_flags_and_a_rollback_takes_them(tmp_path, monkeypatch):
     new, old = harness.zabd_binary(), releases.program_of("0.4.0")      # the last release without them
     monkeypatch.setenv("ZABD_BINARY", str(old))
-
-    def run(number, program):
-        assert ensemble.stop(number) == 0
-        ensemble[number].use_program(program)
-        ensemble.launch(number)
-        ensemble.await_all_in()
-
     with Ensemble(tmp_path) as ensemble:
         leader, (first, second) = ensemble.await_roles()
-        run(first, new)
+        change_program(ensemble, first, new)
         assert_writes_are_refused(ensemble[first])
-        run(second, new)
+        change_program(ensemble, second, new)
         ensemble.stop(leader)
         ensemble.await_leader()
         ensemble.launch(leader)
@@ -372,11 +453,11 @@ def test_a_rolling_upgrade_brings_the_flags_and_a_rollback_takes_them(tmp_path, 
             assert link.call(Op.MULTI, wire.multi([(Op.TRY_REMOVE, wire.delete("/x"))])).err == Err.MARSHALLING
         ensemble.await_converged()
 
-        run(leader, new)
+        change_program(ensemble, leader, new)
         await_flags(ensemble, FLAGS)
         with wire.open_session(ensemble[first]) as link:
             use_every_write(link, "/last")
-        run(first, old)
+        change_program(ensemble, first, old)
         await_flags(ensemble, None)
         ensemble.await_converged()
 

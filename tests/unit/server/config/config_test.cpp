@@ -129,6 +129,7 @@ TEST_CASE("keys that zabd acts on", "[server][config]") {
         {"tickTime=100", [](auto& got) { return got.core.hold_max == 100ms && got.core.holds_half_timeout; }},
         {"zabd.holdMs=0", [](auto& got) { return got.core.hold_max == 0ms && !got.core.holds_half_timeout; }},
         {"zabd.linearizableReads=true", [](auto& got) { return got.core.linearizable_reads; }},
+        {"zabd.keeperFeatureFlags=-multi_read", [](auto& got) { return got.core.keeper_flags == 0xbfe0; }},
         {"zabd.keeperFeatureFlags=false", [](auto& got) { return !got.core.keeper_flags; }},
         {"zabd.eventHistoryMiB=0", [](auto& got) { return got.core.event_history_bytes_max == 0; }},
         {"zabd.ioThreads=0", [](auto& got) { return got.io_threads == 0U; }},
@@ -171,6 +172,11 @@ TEST_CASE("bad values are errors that name file, line, key and value", "[server]
          "zoo.cfg:3: clientPort=2181 # of clients is not a number. Put the comment on a line of its own"},
         {"clientPortAddress=127.0.0.1:2181",
          "zoo.cfg:3: clientPortAddress=127.0.0.1:2181 is not a host name or IP address. Set the port in clientPort"},
+        {"zabd.keeperFeatureFlags=-multi_read,try_remove",
+         "zoo.cfg:3: zabd.keeperFeatureFlags=-multi_read,try_remove must be true, false, the flags to announce, or "
+         "those to hide, each after a minus. The flags are filtered_list, multi_read, check_not_exists, "
+         "create_if_not_exists, remove_recursive, multi_watches, check_stat, persistent_watches, create_with_stats, "
+         "try_remove, list_with_stat_and_data"},
         {"reconfigEnabled=on", "zoo.cfg:3: reconfigEnabled=on is neither true nor false"},
         {"zabd.zookeeperPasswords=1", "zoo.cfg:3: zabd.zookeeperPasswords=1 is neither true nor false"},
         {"dataDir=", "zoo.cfg:3: dataDir= is empty. Set the directory for the data, such as dataDir=/var/lib/zabd"},

@@ -110,6 +110,13 @@ TEST_CASE("keys for seeing into a server", "[server][config]") {
          }},
         {"metricsProvider.className=org.apache.zookeeper.metrics.impl.DefaultMetricsProvider",
          [](auto& got) { return !got.metrics.enabled; }},
+        {"metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider\n"
+         "metricsProvider.httpPort=-1\nmetricsProvider.httpsPort=-1",
+         [](auto& got) { return !got.metrics.plain && !got.metrics.https_port; }},
+        {"metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider\n"
+         "metricsProvider.httpPort=-1\nmetricsProvider.httpsPort=7001\nmetricsProvider.ssl.need.client.auth=false\n"
+         "metricsProvider.ssl.keyStore.location=/k.pem",
+         [](auto& got) { return !got.metrics.plain && got.metrics.https_port == 7001; }},
         {"audit.enable=true", [](auto& got) { return got.audit.enabled && core_options(got, WallTime{}).audit; }},
         {"zabd.audit.file=/a/b\nzabd.audit.fileMaxMiB=3\nzabd.audit.filesMax=0",
          [](auto& got) {
