@@ -38,10 +38,7 @@ void add_undo_step(const UndoStep& step, subtree::Transaction& part) {
     if (step.action == UndoStep::Action::kCreate) subtree::add_create(part, node);
     if (step.action == UndoStep::Action::kDelete) part.remove(node.path, {step.now.stat.version, step.now.stat.czxid});
     if (step.action == UndoStep::Action::kSetData) part.set(node.path, node.data, step.now.stat.version);
-    if (step.action != UndoStep::Action::kAdvance) return;
-    const auto child = (node.path == "/" ? "" : node.path) + "/zabd-undo";
-    subtree::add_create(part, {child, "", client::open_acl()});
-    part.remove(child);
+    if (step.action == UndoStep::Action::kAdvance) subtree::add_advance(part, node.path);
 }
 
 asio::awaitable<void> roll_back_acls(client::Client& client, Steps steps, UndoFailure& failed) {

@@ -1,8 +1,10 @@
 #include "ops/subtree/export_reader.hpp"
 
 #include "base/base64.hpp"
+#include "base/number.hpp"
 #include "base/suggestions.hpp"
 #include "base/text.hpp"
+#include "ops/subtree/node_steps.hpp"
 #include "wire/acl_text.hpp"
 #include "znode/path.hpp"
 
@@ -42,6 +44,32 @@ const std::string& string_of(const json& object, const char* name) {
 
 bool flag_of(const json& object, const char* name) {
     return object.contains(name) && member_of(object, name, json::value_t::boolean).get<bool>();
+}
+
+template <class Integer>
+Integer integer_of(const json& object, const char* name) {
+    const auto found = object.find(name);
+    const auto number =
+        found != object.end() && found->is_number() ? parse_number<Integer>(found->dump()) : std::nullopt;
+    if (!number)
+        throw BadLine(fmt::format("\"{}\" is missing, or is no integer of {} bits", name, 8 * sizeof(Integer)));
+    return *number;
+}
+
+Zxid zxid_in(const json& stat, const char* name) {
+    const auto value = parse_hex(string_of(stat, name));
+    if (!value) throw BadLine(fmt::format("\"{}\" is no zxid, such as 0x200000007", name));
+    return Zxid{*value};
+}
+
+wire::Stat stat_in(const json& stat) {
+    return {.czxid = zxid_in(stat, "czxid"),
+            .mzxid = zxid_in(stat, "mzxid"),
+            .ctime = integer_of<std::int64_t>(stat, "ctime_ms"),
+            .mtime = integer_of<std::int64_t>(stat, "mtime_ms"),
+            .version = integer_of<std::int32_t>(stat, "version"),
+            .aversion = integer_of<std::int32_t>(stat, "aversion"),
+            .pzxid = zxid_in(stat, "pzxid")};
 }
 
 std::string decoded(const std::string& value, std::string_view format) {
@@ -132,7 +160,8 @@ std::string misspelt_field(const json& line, const std::string& name, const json
 /// Adds the fields without an effect to `ignored`. All fields but the path have a default, so a misspelt one would
 /// empty the node or open it to everybody.
 void check_fields(const json& line, std::set<std::string>& ignored) {
-    constexpr std::array kFields{"path", "data", "data_base64", "null", "acl", "kind", "ttl_ms"};
+    constexpr std::array kFields{"path", "data",   "data_base64",      "null",       "acl",
+                                 "kind", "ttl_ms", "sequence_counter", "source_stat"};
     const auto ignore = [&](std::string_view name) {
         if (ignored.size() <= kFieldsNamedMax) ignored.insert(printable(name));
     };
@@ -155,9 +184,12 @@ ExportedNode node_of_zabctl(const json& line) {
     if (line.contains("data_base64")) node.data = decoded(string_of(line, "data_base64"), "base64");
     if (flag_of(line, "null") && node.data->empty()) node.data.reset();
     node.lacks_data = node.data && !line.contains("data") && !line.contains("data_base64");
-    node.lacks_acl = !line.contains("acl");
-    if (line.contains("acl")) node.acl = acl_in(line, acl_of_word);
+    node.lacks_acl = !line.contains("acl") || line.at("acl") == json::array();
+    if (!node.lacks_acl) node.acl = acl_in(line, acl_of_word);
     if (line.contains("kind")) read_kind(line, node);
+    if (line.contains("sequence_counter")) node.counter = integer_of<std::int32_t>(line, "sequence_counter");
+    if (node.counter.value_or(0) < 0) throw BadLine("\"sequence_counter\" is negative");
+    if (line.contains("source_stat")) node.source_stat = stat_in(line.at("source_stat"));
     return node;
 }
 
@@ -167,6 +199,20 @@ std::optional<std::string> data_of_http(const json& line) {
     const auto& data = member_of(line, "data", json::value_t::object);
     if (flag_of(data, "truncated")) throw BadLine("the data is cut off: export without data_max");
     return decoded(string_of(data, "value"), string_of(data, "format"));
+}
+
+/// Earlier releases did not read the stat, so a script may have written only a part of it. That counts as none.
+void read_http_stat(const json& line, ExportedNode& node) {
+    try {
+        const auto& object = member_of(line, "stat", json::value_t::object);
+        auto stat = stat_in(object);
+        stat.cversion = integer_of<std::int32_t>(object, "cversion");
+        stat.num_children = integer_of<std::int32_t>(object, "num_children");
+        node.counter = creations_of(stat);
+        node.source_stat = stat;
+    } catch (const BadLine&) {
+        return;
+    }
 }
 
 std::optional<ExportedNode> node_of_http(const json& line, const std::string& root) {
@@ -182,6 +228,7 @@ std::optional<ExportedNode> node_of_http(const json& line, const std::string& ro
     if (path != root) node.path = path.substr(root == "/" ? 0 : root.size());
     node.data = data_of_http(line);
     node.acl = acl_in(line, acl_of_object);
+    read_http_stat(line, node);
     read_kind(line, node);
     return node;
 }

@@ -1,7 +1,7 @@
 // Reads an exported subtree: JSON lines, one node per line, parents before their children. There are two formats.
 //
 // Format    zabctl writes {"path":"/child","data":"text","acl":["world:anyone:r"]}. Paths are relative. There is no end
-//           line, so a cut is noticed only inside a line.
+//           line, so a cut is noticed only inside a line. An empty ACL is open, as in ClickHouse Keeper.
 //           The other one is what GET /api/v1/tree/PATH?recursive=true&data=true&acl=true and the admin UI produce.
 //           Paths are absolute, and the last line is {"end":true,"nodes":N}. Of an export of "/", /zookeeper is left
 //           out, as zabctl does.
@@ -13,6 +13,7 @@
 
 #include "base/result.hpp"
 #include "wire/acl.hpp"
+#include "wire/stat.hpp"
 #include "znode/owner.hpp"
 
 #include <cstddef>
@@ -31,9 +32,11 @@ struct ExportedNode {
     wire::AclList acl;                // not empty
     /// An import leaves out kEphemeral: such nodes belong to their sessions.
     znode::Kind kind = znode::Kind::kPersistent;
-    std::int64_t ttl_ms = 0;  // above 0 for kTtl
-    bool lacks_data = false;  // its line has none, so an existing node keeps its data
-    bool lacks_acl = false;   // which stands for an open one
+    std::int64_t ttl_ms = 0;                  // above 0 for kTtl
+    bool lacks_data = false;                  // its line has none, so an existing node keeps its data
+    bool lacks_acl = false;                   // which stands for an open one
+    std::optional<std::int64_t> counter{};    // the number of the source's next sequential child; below 2^31
+    std::optional<wire::Stat> source_stat{};  // only zxids, times, version and aversion
 
     [[nodiscard]] std::string_view bytes() const { return data ? std::string_view(*data) : ""; }
     /// Where the node goes if the exported root goes to `root`.

@@ -15,6 +15,12 @@ void add_create(Transaction& part, const ExportedNode& node) {
     part.create(node.path, node.bytes(), options);
 }
 
+void add_advance(Transaction& part, const std::string& path) {
+    const auto child = (path == "/" ? "" : path) + "/zabd-counter";
+    part.create(child, "", {.acl = &client::open_acl()});
+    part.remove(child);
+}
+
 std::int64_t creations_of(const wire::Stat& stat) {
     // The cversion is negative from 2^30 creations on, and -1 in a new root.
     return (static_cast<std::uint32_t>(stat.cversion) + static_cast<std::uint32_t>(stat.num_children)) / 2;

@@ -2,6 +2,7 @@
 
 #include "client/as_value.hpp"
 #include "client/client.hpp"
+#include "ops/subtree/counters.hpp"
 #include "recipes/subtree/removal.hpp"
 #include "wire/hidden_digests.hpp"
 #include "znode/path.hpp"
@@ -64,6 +65,7 @@ public:
         try {
             if (!pin_.empty()) co_await pin();
             co_await write();
+            co_await advance_counters();
             co_return written_;
         } catch (...) {
             if (pin_.empty()) throw;
@@ -97,7 +99,6 @@ private:
     }
 
     void add_copy(FoundNode node) {
-        constexpr std::size_t kDigits = 10;
         require(node);
         const auto path = node.path;
         if (node.kind == znode::Kind::kEphemeral) {
@@ -109,7 +110,7 @@ private:
         if (wire::hides_digests(node.acl))
             throw Failure{Errc::kNoAuth, path, path + ": copying the digests in its ACL needs the admin permission"};
         if (wanted_.moves) counts_[path] = creations_of(node.stat);
-        written_.numbered |= !copies_.empty() && path.size() - path.find_last_not_of("0123456789") > kDigits;
+        node.counter = creations_of(node.stat);
         node.path.replace(0, wanted_.from.size(), wanted_.to);
         copies_.push_back(std::move(node));
     }
@@ -142,6 +143,15 @@ private:
             done = part.end();
             written_.nodes = std::min(done, count);
         }
+    }
+
+    asio::awaitable<void> advance_counters() {
+        NeededCounters counters(wanted_.to);
+        for (const auto& copy : copies_) counters.add(copy);
+        CounterAdvancer advancer(tree_);
+        const std::string effect = wanted_.moves ? "all nodes were moved" : "all nodes were copied";
+        co_await advancer.advance(counters.take_all(), effect);
+        written_.counters_warning = advancer.warning();
     }
 
     [[nodiscard]] Failure stopped(const Transaction::Outcome& failed, std::size_t done, std::size_t tried) const {

@@ -14,13 +14,6 @@
 namespace zabd::program {
 namespace {
 
-void add_history_option(CLI::App& app, const char* name, std::optional<HistoryId>& id, const char* help) {
-    app.add_option_function<std::string>(
-           name, [&id](const std::string& text) { id = parse_history(text); }, help)
-        ->type_name("ID")
-        ->check([](const std::string& text) { return parse_history(text) ? "" : "an id has 16 hex digits"; });
-}
-
 struct VerifyCommand {
     backup::VerifyOptions options;
 
@@ -117,6 +110,13 @@ void declare_subcommand(CLI::App* app, std::function<int()>& chosen) {
 }
 
 }  // namespace
+
+void add_history_option(CLI::App& app, const char* name, std::optional<HistoryId>& id, const char* help) {
+    app.add_option_function<std::string>(
+           name, [&id](const std::string& text) { id = parse_history(text); }, help)
+        ->type_name("ID")
+        ->check([](const std::string& text) { return parse_history(text) ? "" : "an id has 16 hex digits"; });
+}
 
 void declare_backup_commands(CLI::App& app, std::function<int()>& chosen) {
     declare_subcommand<VerifyCommand>(

@@ -40,6 +40,7 @@ struct Arguments {
     bool take_over = false;
     bool run_scripts = false;
     server::ImportOptions import;
+    TreeImportOptions tree_import;
     server::ExportOptions export_;
 };
 
@@ -70,11 +71,27 @@ void declare(CLI::App& app, Arguments& arguments) {
     app.footer(kExitCodes);
 }
 
+void declare_tree_import(CLI::App& import, TreeImportOptions& options) {
+    auto* tree = import.add_option("--tree", options.file,
+                                   "In place of --from: a file of `zabctl export --stat`, or - for standard input");
+    tree->needs(import.add_option("--path", options.path, "Where the exported root goes, such as /"));
+    import.add_option("--log-to", options.log_to, "New dataLogDir, if that is set");
+    import.add_option("--epoch", options.epoch,
+                      "Epoch of the new history, as the first member's import has printed it");
+    add_history_option(import, "--id", options.id, "ID of the new history, as that import has printed it");
+    for (const auto* name : {"--path", "--log-to", "--epoch", "--id"}) import.get_option(name)->needs(tree);
+    for (const auto* name : {"--from", "--log-from", "--ignore-digests"}) import.get_option(name)->excludes(tree);
+    import.callback([&import] {
+        if (import.count("--from") + import.count("--tree") == 0) throw CLI::RequiredError("--from or --tree");
+    });
+}
+
 /// The subcommands import and export.
 void declare_conversions(CLI::App& app, Arguments& arguments) {
     app.require_subcommand(0, 1);
-    auto* import = app.add_subcommand("import", "Convert a data directory of Apache ZooKeeper for zabd");
-    import->add_option("--from", arguments.import.from, "dataDir of ZooKeeper. Stop the server first")->required();
+    auto* import =
+        app.add_subcommand("import", "Convert a data directory of Apache ZooKeeper, or an export of nodes, for zabd");
+    import->add_option("--from", arguments.import.from, "dataDir of ZooKeeper. Stop the server first");
     import->add_option("--log-from", arguments.import.log_from, "dataLogDir of ZooKeeper, if it is set");
     import
         ->add_option("--to", arguments.import.to,
@@ -83,6 +100,7 @@ void declare_conversions(CLI::App& app, Arguments& arguments) {
     import->add_flag_callback(
         "--ignore-digests", [&arguments] { arguments.import.check_digests = false; },
         "Import the data even if their digest differs from the one that ZooKeeper recorded");
+    declare_tree_import(*import, arguments.tree_import);
     auto* export_ = app.add_subcommand("export", "Convert a data directory of zabd for Apache ZooKeeper");
     export_->add_option("--from", arguments.export_.from, "dataDir of zabd. Stop the server first")->required();
     export_->add_option("--log-from", arguments.export_.log_from, "dataLogDir of zabd, if it is set");
@@ -154,6 +172,10 @@ Result<Command> parse_command_line(int argument_count, const char* const* argume
         return failure(ErrorKind::kBadConfig, error.what() + (" (" + command + " --help lists all arguments)"));
     }
     if (subcommand) return Command{.config = {}, .answer = {}, .subcommand = subcommand};
+    if (app.get_subcommand("import")->count("--tree") != 0) {
+        parsed.tree_import.to = parsed.import.to;
+        return Command{.config = {}, .answer = {}, .conversion = parsed.tree_import};
+    }
     if (app.got_subcommand("import")) return Command{.config = {}, .answer = {}, .conversion = parsed.import};
     if (app.got_subcommand("export")) return Command{.config = {}, .answer = {}, .conversion = parsed.export_};
     auto [config, warnings, reread] = config_of(parsed, environment);

@@ -7,6 +7,7 @@
 #include "server/config/jvm_flags.hpp"
 #include "server/convert/export.hpp"
 #include "server/convert/import.hpp"
+#include "server/program/tree_import.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -29,7 +30,7 @@ struct Command {
     bool status = false;     // --status: print the running server's role, and exit
     bool take_over = false;  // --take-over: hot restart of the running server, whose clients stay connected
     /// import, export: convert a directory and exit.
-    std::variant<std::monostate, server::ImportOptions, server::ExportOptions> conversion{};
+    std::variant<std::monostate, server::ImportOptions, TreeImportOptions, server::ExportOptions> conversion{};
     std::function<int()> subcommand{};  // of backup_commands.hpp: call it and exit
     server::Reread reread{};
 };

@@ -31,9 +31,11 @@ constexpr std::chrono::seconds kLogEndMax{3};
 /// The same for threads that hang.
 constexpr std::chrono::seconds kCleanupAtExitMax{2};
 
+const std::string& text_of(const std::string& report) { return report; }
+
 int print_report(const auto& report) {
     if (report) {
-        std::fputs(server::text_of(*report).c_str(), stdout);
+        std::fputs(text_of(*report).c_str(), stdout);
         return kExitNormal;
     }
     return fail(report.error(), kExitNoData);
@@ -102,6 +104,8 @@ int run(int argument_count, const char* const* arguments, BackgroundCleanup& cle
     if (command->subcommand) return command->subcommand();
     if (const auto* import = std::get_if<server::ImportOptions>(&command->conversion))
         return print_report(server::import_zookeeper(*import));
+    if (const auto* import = std::get_if<TreeImportOptions>(&command->conversion))
+        return print_report(import_tree(*import));
     if (const auto* export_ = std::get_if<server::ExportOptions>(&command->conversion))
         return print_report(export_with_salvage(*export_));
     // The only other name that --log-level accepts is "warning".

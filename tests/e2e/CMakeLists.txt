@@ -51,7 +51,7 @@ endmacro()
 # For every change: the binary protocol; the C++ client and its recipes; HTTP; failover; earlier releases; the project.
 zabd_label(e2e
     vectors own_rules create_flags process clients/kazoo clients/kazoo_recipes clients/kazoo_sessions clients/words
-    client recipes zabctl first_mistakes
+    client recipes zabctl data_moves first_mistakes
     admin_http admin_tree admin_tree_acls admin_events admin_subtrees http_sessions http_values openapi
     http_conditions http_connections http_reads http_roles http_waiters
     ensemble ensemble_sessions ensemble_nemesis silent_failures hot_restart

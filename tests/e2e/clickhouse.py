@@ -45,7 +45,7 @@ def clickhouse(directory: pathlib.Path, servers: Iterable[harness.Server], *sett
         harness.run("npm", "install", "--no-save", "--no-audit", "--no-fund", "--ignore-scripts", cwd=FOLDER)
     nodes = "".join(f"<node><host>{server.host}</host><port>{server.port}</port></node>" for server in servers)
     turned_on = "".join(f"<{name}>true</{name}>" for name in settings)
-    directory.mkdir(parents=True)
+    directory.mkdir(parents=True, exist_ok=True)
     config = directory / "config.xml"
     config.write_text(f"<clickhouse><zookeeper>{nodes}{turned_on}<zookeeper_load_balancing>in_order"
                       "</zookeeper_load_balancing></zookeeper>"

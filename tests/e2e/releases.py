@@ -9,6 +9,7 @@
     trees.json            what that release itself showed of each when it started on it again
     archive.tar.xz        an archive, with the tree at its end in nodes.json
     backup.tar.xz         a backup, likewise
+    export.jsonl          what its zabctl exported of write_exported_tree(); export-http.jsonl: its HTTP endpoint
     lone.cfg              keys of zoo.cfg that a lone server acts on; member.cfg: a member's
     settings.json         how that release understood both
     headers.txt           the include paths and C++ names that it added (test_released_headers.py)
@@ -18,6 +19,7 @@
 import base64
 import contextlib
 import json
+import os
 import pathlib
 import re
 import shutil
@@ -33,12 +35,12 @@ import harness
 import namespaces
 import wire
 from admin import Answer, http
-from backups import session
+from backups import Done, run, session
 from changing import client_port
 from ensemble import TIMES, Ensemble
-from every_kind import Node
-from mixed import SETTINGS
-from waiting import eventually
+from every_kind import Node, write_every_kind
+from mixed import SETTINGS, SUPER_AUTH
+from waiting import SECONDS, eventually
 
 ROOT = pathlib.Path(__file__).parent.parent / "releases"
 VERSIONS = sorted((path.name for path in ROOT.glob("[0-9]*")), key=lambda name: [int(n) for n in name.split(".")])
@@ -46,6 +48,8 @@ NO_HISTORY = 3      # exit code of tests/releases/build
 BINARIES_COMMIT = (ROOT / "0.4.0/commit").read_text().strip()     # has the packages and programs of 0.1.0 and 0.2.0
 
 CONFIG: dict[str, object] = {**SETTINGS, "4lw.commands.whitelist": "*"}
+SUPER = ("--auth", "digest:" + SUPER_AUTH.decode())
+HTTP_EXPORT = "/api/v1/tree%s?recursive=true&data=true&acl=true"
 
 
 def since(first: str) -> list[Any]:
@@ -83,6 +87,15 @@ def packaged_programs(release: str, directory: pathlib.Path) -> pathlib.Path:
     """Unpacks that package in the directory. Returns the folder with zabd and zabctl."""
     harness.run("dpkg-deb", "--extract", package_of(release, directory), directory)
     return directory / "usr/bin"
+
+
+def zabctl(address: str, *arguments: object, **options: Any) -> Done:
+    return run(os.environ["ZABCTL_BINARY"], "--server", address, "--timeout", f"{SECONDS}s", *arguments, **options)
+
+
+def write_exported_tree(link: wire.RawConnection) -> None:
+    write_every_kind(link)
+    link.result(wire.Op.CREATE, wire.create("/binary", b"\xff\0"))
 
 
 def lone_server(directory: pathlib.Path, archive: pathlib.Path) -> harness.Server:

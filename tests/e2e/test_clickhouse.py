@@ -1,13 +1,17 @@
 """ClickHouse's engine keeps a KeeperMap and serial numbers on three members, whose leader is killed."""
 
+import os
+import shlex
 import time
 
 import pytest
 
 import harness
+import manual
 from clickhouse import QueryFailed, clickhouse
 from ensemble import LONG_HOLD, Ensemble
 from keeper import FLAGS, flags_of
+from mock_keeper import mock_keeper
 
 pytestmark = [pytest.mark.full, pytest.mark.usefixtures("only_zabd")]
 
@@ -92,6 +96,37 @@ def test_a_block_beyond_the_send_buffers_costs_no_session_and_is_read_without_mu
         server.restart()
         engine.query("ALTER TABLE map DELETE WHERE key < 10")
         assert engine.query("SELECT count() FROM map") == "7190"
+
+
+def test_the_move_from_keeper_keeps_a_map_and_serial_numbers(tmp_path):
+    def state(engine):
+        return engine.query("SELECT key, value, _version FROM moved.map ORDER BY key")
+
+    new = Ensemble(tmp_path / "new")
+    with harness.zabd(tmp_path / "old") as old:
+        with clickhouse(tmp_path / "engine", [old]) as engine:
+            engine.query("CREATE DATABASE moved")
+            engine.query(CREATE_MAP.replace("TABLE map", "TABLE moved.map"))
+            engine.query(f"INSERT INTO moved.map SELECT number, 1 FROM numbers({ROWS})")
+            engine.query("ALTER TABLE moved.map UPDATE value = 3 WHERE key % 2 = 0")
+            engine.query("SELECT generateSerialID('ids') FROM numbers(1000)")
+            before = state(engine)
+            assert before.startswith("0\t3\t1\n1\t1\t0\n")
+        programs = [os.path.dirname(os.environ[name]) for name in ("ZABD_BINARY", "ZABCTL_BINARY")]
+        shell = {"cwd": tmp_path, "env": {**os.environ, "PATH": ":".join([*programs, os.environ["PATH"]])}}
+        directories = [shlex.quote(str(member.data_dir)) for member in new.members.values()]
+        with mock_keeper(old) as address:
+            commands = manual.filled("".join(manual.blocks("compatibility.md#move-from-clickhouse-keeper")),
+                                     {"keeper1:9181": address, "/var/lib/zabd": directories[0]})
+            advice = harness.run("bash", "-ec", commands, **shell).splitlines()[-1]
+    for directory in directories[1:]:
+        harness.run("bash", "-ec", advice.replace(directories[0], directory), **shell)
+    with new, clickhouse(tmp_path / "engine", new.members.values()) as engine:
+        assert state(engine) == before
+        assert engine.query("SELECT generateSerialID('ids')") == "1000"
+        engine.query(f"INSERT INTO moved.map VALUES ({ROWS}, 1)")
+        engine.query("ALTER TABLE moved.map DELETE WHERE value = 3")
+        assert engine.query("SELECT count() FROM moved.map") == str(ROWS // 2 + 1)
 
 
 def test_tracing_is_refused_with_its_remedy(tmp_path):

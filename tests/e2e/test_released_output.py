@@ -103,6 +103,8 @@ def outputs(tmp_path_factory):
 def line_holds(then, now):
     if not isinstance(then, str) or not isinstance(now, str):
         return still_holds(then, now)
+    if then.startswith('{"path":'):     # an export is JSON even without --json, so it may gain fields at its end
+        return now == then or now.startswith(then.removesuffix("}") + ",")
     return now == then or (now.startswith(then + " ") and now.split()[-1] == then.split()[-1])
 
 

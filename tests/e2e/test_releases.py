@@ -10,7 +10,7 @@ import namespaces
 import releases
 import wire
 from admin import admin_server
-from backups import lasting, restored_tree, zabd
+from backups import lasting, restored_tree, session, zabd
 from every_kind import LIVES_MS, tree_of
 from mixed import differences
 from wire import Op
@@ -71,6 +71,20 @@ def test_changed_members_open_with_the_data(file: pathlib.Path, tmp_path: pathli
     with releases.reconfigured_with(tmp_path, file, expected["first_lines"]) as server:
         assert releases.members_of(server) == expected["members"]
         check_opened(server, expected)
+
+
+@each("export*.jsonl")
+def test_an_export_is_imported(file: pathlib.Path, tmp_path: pathlib.Path) -> None:
+    def contents(server: harness.Server) -> dict[str, object]:
+        """The first releases exported null data as empty."""
+        return {path: (data or b"", acl) for path, (data, _, acl) in tree_of(server).items()}
+
+    with harness.zabd(tmp_path / "old", releases.CONFIG) as old, harness.zabd(tmp_path / "new", releases.CONFIG) as new:
+        with session(old) as link:
+            releases.write_exported_tree(link)
+        assert "warning" not in releases.zabctl(new.address, "import", "/", "-f", file).stderr
+        assert contents(new) == contents(old)
+        assert "n-0000000006" in releases.zabctl(new.address, "create", "-s", "/plain/n-").stdout
 
 
 @each("backup.tar.xz")

@@ -42,9 +42,7 @@ private:
     void show(const ops::subtree::Written& written, const Output& output) const {
         output.show({{"source", wanted_.from}, {"target", wanted_.to}, {verb(), written.nodes}},
                     fmt::format("{} nodes {}", written.nodes, verb()));
-        if (written.numbered)
-            output.message(
-                "zabctl: warning: the sequence counters of the new nodes are reset, so sequence numbers may be reused");
+        if (written.counters_warning) output.warning(*written.counters_warning);
         if (written.ephemerals != 0)
             output.message(fmt::format("zabctl: {} ephemeral nodes were left out", written.ephemerals));
     }

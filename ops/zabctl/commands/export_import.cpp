@@ -1,15 +1,12 @@
-// `export` and `import`: subtrees as JSON lines, one node per line, parents before their children:
+// `export` and `import`: subtrees as JSON lines, one node per line, parents before their children (export_format.hpp).
 //
-//     {"path": "/child", "data": "text", "acl": ["world:anyone:r"]}
-//
-// Paths are relative to the exported root, whose path is "". An open ACL (world:anyone:cdrwa) is omitted. Null data are
-// empty, with "null": true. Containers and TTL nodes have "kind", and the latter "ttl_ms".
 // Memory holds one batch of nodes and the names that a Walk keeps, however large the tree is.
 // `import` also reads the export of the HTTP endpoint. It reads its input twice, first only to check it.
-#include "base/text_decoder.hpp"
-#include "ops/subtree/export_reader.hpp"
+#include "ops/subtree/counters.hpp"
+#include "ops/subtree/export_file.hpp"
 #include "ops/zabctl/command.hpp"
 #include "ops/zabctl/commands/atomic_file.hpp"
+#include "ops/zabctl/commands/export_format.hpp"
 #include "ops/zabctl/concurrently.hpp"
 #include "ops/zabctl/output.hpp"
 #include "ops/zabctl/remote_tree.hpp"
@@ -21,13 +18,10 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <array>
 #include <cerrno>
 #include <cstring>
-#include <fstream>
 #include <iostream>
 #include <optional>
-#include <sstream>
 
 namespace zabd::zabctl {
 namespace {
@@ -38,22 +32,10 @@ using recipes::subtree::Walk;
 
 // --- export ---
 
-Json exported_line(const ops::subtree::FoundNode& node, const std::string& relative) {
-    Json line{{"path", relative}};
-    put_data(line, node.data.value_or(""));
-    if (!node.data) line["null"] = true;
-    if (node.acl != client::open_acl()) line["acl"] = json_of(node.acl);
-    if (node.kind == znode::Kind::kContainer) line["kind"] = "container";
-    if (node.kind == znode::Kind::kTtl) {
-        line["kind"] = "ttl";
-        line["ttl_ms"] = node.ttl_ms;
-    }
-    return line;
-}
-
 class Export : public Command {
     std::string path_;
     std::string file_;
+    ExportFormat format_;
     bool strict_ = false;
     bool to_terminal_ = false;
     std::size_t nodes_ = 0;
@@ -67,10 +49,12 @@ class Export : public Command {
                "Write to a file instead of standard output; it is created or replaced only when the export is complete")
             ->type_name("FILE");
         app.add_flag("--strict", strict_, "Write nothing if an ACL forbids reading any node");
+        app.add_flag("--stat", format_.with_stat, "Also write versions, zxids and times, for `zabd import --tree`");
     }
 
     asio::awaitable<void> run(Context& context) override {
         auto* client = co_await context.client();
+        format_.of_keeper = co_await is_keeper(context);
         std::optional<AtomicFile> file;
         if (!file_.empty()) {
             file.emplace(file_);
@@ -115,8 +99,9 @@ class Export : public Command {
         std::size_t written = 0;
         for (const auto& node : co_await tree.read_each(std::move(batch))) {
             if (node.error && node.error != client::Errc::kNoNode) skip(node);
-            if (node.error || node.stat.ephemeral_owner != 0) continue;
-            const auto line = exported_line(node, relative(node.path)).dump();
+            const auto object = node.error ? std::nullopt : format_.line(node, relative(node.path));
+            if (!object) continue;
+            const auto line = object->dump();
             out << (to_terminal_ ? json_for_terminal(line) : line) << '\n';
             acls_hidden_ += wire::hides_digests(node.acl) ? 1 : 0;
             ++written;
@@ -142,73 +127,18 @@ class Export : public Command {
 
 // --- import ---
 
-/// The nodes of an export that has been checked to its end.
-class CheckedExport {
-public:
-    /// "-": standard input. What cannot be read twice, such as a pipe, is kept in memory.
-    explicit CheckedExport(const std::string& name) {
-        if (name != "-") file_.open(name, std::ios::binary);
-        if (!file_) throw Failure(kFailed, fmt::format("cannot read {}: {}", name, std::strerror(errno)));
-        in_ = name == "-" ? &std::cin : &file_;
-        if (in_->tellg() < 0) {
-            copy_ << in_->rdbuf();
-            copy_.clear();
-            in_ = &copy_;
-        }
-        const auto start = in_->tellg();
-        while (next()) continue;
-        in_->clear();
-        in_->seekg(start);
-        warning_ = reader_.warning();
-        reader_ = {};
-        decoder_ = {};
-        checked_ = true;
-    }
-
-    [[nodiscard]] const std::optional<std::string>& warning() const { return warning_; }
-
-    /// nullopt: the end.
-    std::optional<ops::subtree::ExportedNode> next() {
-        while (const auto line = next_line()) {
-            auto node = reader_.read_line(*line);
-            if (!node) refuse(node.error().where);
-            if (*node) return std::move(*node);
-        }
-        if (in_->bad()) refuse(fmt::format("cannot read the export: {}", std::strerror(errno)));
-        if (const auto whole = reader_.finish(); !whole) refuse(whole.error().where);
-        return std::nullopt;
-    }
-
-private:
-    std::optional<std::string> next_line() {
-        while (decoder_.needs_bytes()) {
-            std::array<char, 4096> bytes{};
-            in_->read(bytes.data(), bytes.size());
-            const auto more = decoder_.feed({bytes.data(), static_cast<std::size_t>(in_->gcount())}, !*in_);
-            if (!more) refuse("the export " + more.error().where);
-        }
-        return decoder_.take_line();
-    }
-
-    [[noreturn]] void refuse(const std::string& why) const {
-        throw Failure(kFailed,
-                      why + (checked_ ? "; the file has changed during the import" : "; nothing was imported"));
-    }
-
-    std::ifstream file_;
-    std::stringstream copy_;
-    std::istream* in_ = nullptr;
-    LineDecoder decoder_;
-    ops::subtree::ExportReader reader_;
-    std::optional<std::string> warning_;
-    bool checked_ = false;
-};
+template <class T>
+T read_or_fail(Result<T> read, std::string_view effect) {
+    if (!read) throw Failure(kFailed, fmt::format("{}; {}", read.error().where, effect));
+    return std::move(*read);
+}
 
 class Import : public Command {
     std::string path_;
     std::string file_ = "-";
     ops::subtree::Existing existing_ = ops::subtree::Existing::kFail;
     std::size_t batch_ = SIZE_MAX;
+    std::uint32_t advance_max_ = ops::subtree::CounterAdvancer::kDefaultBudget;
     std::size_t acls_hidden_ = 0;
 
     void declare(CLI::App& app) override {
@@ -224,25 +154,20 @@ class Import : public Command {
         app.add_option("-b,--batch", batch_, "Maximum number of nodes per transaction (default: all, if they fit)")
             ->type_name("N")
             ->check(above_zero());
+        app.add_option("--advance-max", advance_max_,
+                       "How far to advance all sequence counters together; each number costs a create and a delete")
+            ->type_name("N")
+            ->capture_default_str();
     }
 
     asio::awaitable<void> run(Context& context) override {
         if (!znode::valid_path(path_)) throw failure_of(make_error_code(client::Errc::kBadArguments), path_);
-        CheckedExport in(file_);
-        if (in.warning()) context.output.warning(*in.warning());
+        auto in = checked_export(context.output);
         auto* client = co_await context.client();
         const auto parent = path_.substr(0, path_.rfind('/'));
         if (!parent.empty()) co_await at(parent, client->ensure_path(parent));
         RemoteTree tree(context, *client, batch_);
-        ops::subtree::Written written;
-        {
-            Progress progress(context.output, "nodes imported");
-            for (auto nodes = next_nodes(in); !nodes.empty(); nodes = next_nodes(in)) {
-                progress.add(nodes.size());
-                co_await reported_as("imported",
-                                     ops::subtree::import_nodes(tree, std::move(nodes), existing_, written));
-            }
-        }
+        const auto written = co_await reported_as("imported", write(in, tree, context.output));
         context.output.show({{"path", path_}, {"imported", written.nodes}, {"skipped", written.skipped}},
                             fmt::format("{} nodes imported, {} skipped", written.nodes, written.skipped));
         if (const auto warning = written.warning()) context.output.warning(*warning);
@@ -256,15 +181,42 @@ class Import : public Command {
         }
     }
 
+    [[nodiscard]] ops::subtree::ExportFile checked_export(const Output& output) const {
+        constexpr std::string_view kEffect = "nothing was imported";
+        auto in = read_or_fail(ops::subtree::ExportFile::open(file_, path_), kEffect);
+        while (read_or_fail(in.next(), kEffect)) continue;
+        if (const auto warning = in.warning()) output.warning(*warning);
+        in.rewind();
+        return in;
+    }
+
+    asio::awaitable<ops::subtree::Written> write(ops::subtree::ExportFile& in, RemoteTree& tree, const Output& output) {
+        ops::subtree::Written written;
+        ops::subtree::NeededCounters counters(path_);
+        ops::subtree::CounterAdvancer advancer(tree, advance_max_);
+        const auto effect = [&] { return fmt::format("{} nodes were imported", written.nodes); };
+        {
+            Progress progress(output, "nodes imported");
+            for (auto nodes = next_nodes(in); !nodes.empty(); nodes = next_nodes(in)) {
+                progress.add(nodes.size());
+                for (const auto& node : nodes) counters.add(node);
+                co_await ops::subtree::import_nodes(tree, std::move(nodes), existing_, written);
+                co_await advancer.advance(counters.take_if_many(), effect());
+            }
+            co_await advancer.advance(counters.take_all(), effect());
+        }
+        if (const auto warning = advancer.warning()) output.warning(*warning);
+        co_return written;
+    }
+
     /// Reads more nodes than fit into one transaction, or all remaining nodes.
-    std::vector<ops::subtree::ExportedNode> next_nodes(CheckedExport& in) {
+    std::vector<ops::subtree::ExportedNode> next_nodes(ops::subtree::ExportFile& in) {
         constexpr std::size_t kHeldBytes = 4 << 20;
         std::vector<ops::subtree::ExportedNode> nodes;
         for (std::size_t bytes = 0; bytes < kHeldBytes;) {
-            auto node = in.next();
+            auto node = read_or_fail(in.next(), "the file has changed during the import");
             if (!node) break;
             acls_hidden_ += node->kind != znode::Kind::kEphemeral && wire::hides_digests(node->acl) ? 1 : 0;
-            node->path = node->path_below(path_);
             bytes += sizeof *node + node->path.size() + node->bytes().size() + node->acl.size() * sizeof(wire::Acl);
             nodes.push_back(std::move(*node));
         }

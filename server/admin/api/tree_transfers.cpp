@@ -6,6 +6,7 @@
 #include "server/admin/api/tree_transfers.hpp"
 
 #include "client/client.hpp"
+#include "ops/subtree/counters.hpp"
 #include "ops/subtree/subtree.hpp"
 #include "server/admin/api/tree_reads.hpp"
 #include "server/admin/body.hpp"
@@ -150,7 +151,7 @@ http::Response written_reply(const std::string& path, const ops::subtree::Writte
                              const std::optional<std::string>& of_input = {}) {
     nlohmann::json reply{
         {"path", path}, {"written", written.nodes}, {"skipped", written.skipped}, {"ephemerals", written.ephemerals}};
-    for (const auto& warning : {of_input, written.warning()})
+    for (const auto& warning : {of_input, written.warning(), written.counters_warning})
         if (warning) reply["warnings"].push_back(*warning);
     return json_reply(reply);
 }
@@ -208,7 +209,12 @@ asio::awaitable<http::Response> import_subtree(Services& services, const Call& c
     const auto writer = co_await services.sessions.shared_only(call);
     CallersTree tree(services, call, *writer);
     ops::subtree::Written written;
+    ops::subtree::NeededCounters counters(root);
+    for (const auto& node : nodes) counters.add(node);
     co_await ops::subtree::import_nodes(tree, std::move(nodes), existing->second, written);
+    ops::subtree::CounterAdvancer advancer(tree);
+    co_await advancer.advance(counters.take_all(), fmt::format("{} nodes were imported", written.nodes));
+    written.counters_warning = advancer.warning();
     co_return written_reply(root, written, reader.warning());
 }
 

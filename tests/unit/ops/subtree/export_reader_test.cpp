@@ -36,6 +36,12 @@ TEST_CASE("the export of zabctl is read", "[export]") {
     CHECK(nodes->at(2).path_below("/to") == "/to/a/b");
 }
 
+TEST_CASE("the empty ACL that earlier releases exported from Keeper is open", "[export]") {
+    const auto node = read_export(R"({"path":"","acl":[]})").value().at(0);
+    CHECK(node.acl == wire::AclList{{wire::kAllPermissions, {"world", "anyone"}}});
+    CHECK(node.lacks_acl);
+}
+
 TEST_CASE("the export of HTTP is read with relative paths and kinds", "[export]") {
     const auto nodes =
         read_export(http_line("/app", R"("kind":"container")") +
@@ -113,7 +119,13 @@ TEST_CASE("a faulty export is refused with its line", "[export]") {
         {R"({"path":"","perms":["world:anyone:r"]})", R"(line 1: unknown field "perms": write "acl")"},
         {R"({"path":"","data_b64":"eA=="})", R"(line 1: unknown field "data_b64": write "data_base64")"},
         {R"({"path":"","knd":"container"})", R"(line 1: unknown field "knd": write "kind")"},
-        {R"({"path":"","acl":[]})", "line 1: the ACL is empty"},
+        {http_line("/app", R"("acl":[])"), "line 1: the ACL is empty"},
+        {R"({"path":"","acl":null})", "line 1: \"acl\" is missing, or is no array"},
+        {R"({"path":"","sequence_counter":-1})", "line 1: \"sequence_counter\" is negative"},
+        {R"({"path":"","sequence_counter":2147483648})", "line 1: \"sequence_counter\" is missing, or is no integer"},
+        {R"({"path":"","sequence_counter":1.5})", "line 1: \"sequence_counter\" is missing, or is no integer"},
+        {R"({"path":"","source_stat":5})", "line 1: \"czxid\" is missing"},
+        {R"({"path":"","source_stat":{"czxid":"7"}})", "line 1: \"czxid\" is no zxid"},
         {R"({"path":"","acl":["world:r"]})", "line 1: an entry of the ACL is not"},
         {R"({"path":"","acl":["world:anyone:x"]})", "line 1: 'x' are not permissions"},
         {"{\"path\":\"\"}\n" + top, "line 2: the format is not that of the first node"},

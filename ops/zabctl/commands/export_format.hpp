@@ -1,0 +1,28 @@
+// The lines that `export` writes, one for each node. ops/subtree/export_reader.hpp reads them.
+//
+//     {"path": "/child", "data": "text", "acl": ["world:anyone:r"]}
+//
+// Format    Paths are relative to the exported root, whose path is "". An open ACL is omitted. Null data are empty, with
+//           "null": true. Containers and TTL nodes have "kind", and the latter "ttl_ms". A node has "sequence_counter"
+//           if that is above its number of children. "source_stat" is written on request. It cannot be named "stat",
+//           by which earlier releases recognise the format of HTTP.
+#pragma once
+
+#include "ops/subtree/subtree.hpp"
+#include "ops/zabctl/context.hpp"
+#include "ops/zabctl/output.hpp"
+
+namespace zabd::zabctl {
+
+struct ExportFormat {
+    bool with_stat = false;
+    bool of_keeper = false;
+
+    /// nullopt: the node is left out, because it is ephemeral or one of Keeper's own.
+    [[nodiscard]] std::optional<Json> line(const ops::subtree::FoundNode& node, const std::string& relative) const;
+};
+
+/// Whether the server is ClickHouse Keeper.
+boost::asio::awaitable<bool> is_keeper(Context& context);
+
+}  // namespace zabd::zabctl
