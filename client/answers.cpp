@@ -28,6 +28,11 @@ bool decode_body(std::string_view body, Created& created) {
     return true;
 }
 
+bool decode_body(std::string_view body, std::string& undecoded) {
+    undecoded = body;
+    return true;
+}
+
 bool decode_body(std::string_view body, Stat& stat) { return read(body, stat); }
 
 bool decode_body(std::string_view body, NodeData& node) {
@@ -190,6 +195,7 @@ template std::error_code read_answer(std::error_code, std::string_view, const st
 template std::error_code read_answer(std::error_code, std::string_view, const std::string&, Children&);
 template std::error_code read_answer(std::error_code, std::string_view, const std::string&, NodeAcl&);
 template std::error_code read_answer(std::error_code, std::string_view, const std::string&, std::int32_t&);
+template std::error_code read_answer(std::error_code, std::string_view, const std::string&, std::string&);
 template std::error_code read_answer(std::error_code, std::string_view, const std::string&, std::vector<std::string>&);
 template std::error_code read_answer(std::error_code, std::string_view, const std::string&, std::vector<Id>&);
 template std::error_code read_answer(std::error_code, std::string_view, const std::string&, std::vector<MultiResult>&);

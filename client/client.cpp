@@ -93,6 +93,7 @@ ZABD_SUBMITS(std::optional<Stat>);
 ZABD_SUBMITS(Children);
 ZABD_SUBMITS(NodeAcl);
 ZABD_SUBMITS(std::int32_t);
+ZABD_SUBMITS(std::string);
 ZABD_SUBMITS(std::vector<std::string>);
 ZABD_SUBMITS(std::vector<Id>);
 ZABD_SUBMITS(std::vector<MultiResult>);
@@ -168,6 +169,10 @@ Session Handle::session() const {
 SessionId Handle::session_id() const {
     const auto engine = in_this_process(engine_);
     return engine ? engine->protocol().session().id : SessionId::kNone;
+}
+Millis Handle::operation_timeout() const {
+    const auto engine = in_this_process(engine_);
+    return engine ? engine->limit_of({}) : Options().operation_timeout;
 }
 Millis Handle::session_timeout() const {
     const auto engine = in_this_process(engine_);

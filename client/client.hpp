@@ -373,6 +373,16 @@ public:
     /// Counts the locks, leases and leaderships that this client holds.
     void add_grants(int count) const;
     [[nodiscard]] bool holds_grants() const;
+    [[nodiscard]] Millis operation_timeout() const;
+    /// The query of wire/owner_query.hpp.
+    auto get_owner(std::string_view path, const CallOptions& options, TokenFor<NodeData> auto&& token) const {
+        return start<NodeData>(maker().get_owner(path, options), token);
+    }
+    /// A listing's reply as it came. With a cursor, it asks for a page (wire/children_page.hpp). It is not retried.
+    auto children_page(std::string_view path, std::optional<std::string_view> cursor, const CallOptions& options,
+                       TokenFor<std::string> auto&& token) const {
+        return start<std::string>(maker().children_page(path, cursor, options), token);
+    }
 
 protected:
     using Weak = std::weak_ptr<Engine>;

@@ -2,8 +2,10 @@
 
 #include "client/error.hpp"
 #include "client/event_queue.hpp"
+#include "wire/children_page.hpp"
 #include "wire/czxid_conditions.hpp"
 #include "wire/jute.hpp"
+#include "wire/owner_query.hpp"
 
 #include <optional>
 #include <utility>
@@ -187,6 +189,19 @@ Request RequestMaker::exists(std::string_view path, const ReadOptions& options) 
 
 Request RequestMaker::children(std::string_view path, const ReadOptions& options) const {
     return read(OpCode::kGetChildren2, path, options, WatchKind::kChildren);
+}
+
+Request RequestMaker::children_page(std::string_view path, std::optional<std::string_view> cursor,
+                                    const CallOptions& options) const {
+    auto request = children(path, {.timeout = options.timeout});
+    request.repeatable = false;
+    if (cursor) request.frame.append(wire::encoded(*cursor)).append(wire::kPageMark);
+    return request;
+}
+
+Request RequestMaker::get_owner(std::string_view path, const CallOptions& options) const {
+    const auto prefix = std::string(wire::kOwnerPrefix) + chroot_;
+    return RequestMaker(prefix).get(path, {.timeout = options.timeout});
 }
 
 Request RequestMaker::get_acl(std::string_view path, const CallOptions& options) const {

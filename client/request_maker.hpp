@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <system_error>
@@ -64,6 +65,9 @@ public:
     [[nodiscard]] Request get(std::string_view path, const ReadOptions& options) const;
     [[nodiscard]] Request exists(std::string_view path, const ReadOptions& options) const;
     [[nodiscard]] Request children(std::string_view path, const ReadOptions& options) const;
+    [[nodiscard]] Request children_page(std::string_view path, std::optional<std::string_view> cursor,
+                                        const CallOptions& options) const;
+    [[nodiscard]] Request get_owner(std::string_view path, const CallOptions& options) const;
     [[nodiscard]] Request get_acl(std::string_view path, const CallOptions& options) const;
     [[nodiscard]] Request multi_read(const MultiRead& reads, const CallOptions& options) const;
     [[nodiscard]] Request count_descendants(std::string_view path, const CallOptions& options) const;

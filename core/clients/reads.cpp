@@ -1,6 +1,7 @@
 #include "core/clients/reads.hpp"
 
 #include "base/assert.hpp"
+#include "core/clients/children_pages.hpp"
 #include "core/clients/node_reads.hpp"
 #include "core/clients/set_watches.hpp"
 #include "core/request.hpp"
@@ -136,7 +137,8 @@ ReadSize size_of(const Request& request, const CoreContext& core, const Client& 
         default:
             if (!is_read(op)) break;
             if (const auto* node = state.tree.find(wire::Decoder(request.body).get_counted().value_or(""))) {
-                size.answer += result_bytes(op, *node, state);
+                size.answer +=
+                    asks_for_page(op, request.body) ? page_bytes(*node, state.tree) : result_bytes(op, *node, state);
                 add_acl(*node);
             }
     }
@@ -156,7 +158,8 @@ ReadOutcome read(OpCode op, std::string_view body, const ReadContext& context, w
         case OpCode::kGetChildren:
         case OpCode::kGetChildren2:
         case OpCode::kFilteredList:
-        case OpCode::kListWithContents: return list(context, op, body, out);
+        case OpCode::kListWithContents:
+            return asks_for_page(op, body) ? ReadOutcome{list_page(context, body, out)} : list(context, op, body, out);
         case OpCode::kGetAcl:
             return with<wire::PathRequest>(body, [&](const auto& r) { return get_acl(context, r, out); });
         case OpCode::kGetAllChildrenNumber:

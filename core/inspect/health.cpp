@@ -125,8 +125,8 @@ void add_node_warnings(HealthRecord& record, const znode::Tree& tree, const auto
         const auto bytes = tree.store().child_list_bytes(*tree.find(path));
         record.warnings.push_back({wire::WarningKind::kChildList,
                                    "the child list of " + shown(path) + " takes " + std::to_string(bytes >> 10) +
-                                       " KiB. Java clients fail on more than 1024 KiB: delete children, or raise "
-                                       "the clients' jute.maxbuffer"});
+                                       " KiB. Java clients fail on more than 1024 KiB: delete children (zabctl "
+                                       "deleteall --older-than), or raise the clients' jute.maxbuffer"});
     }
 }
 

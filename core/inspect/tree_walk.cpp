@@ -53,12 +53,15 @@ void append_hex(std::string& text, std::uint64_t number, char end) {
 
 class Walker {
 public:
-    Walker(const WalkContext& context, const WalkQuery& query, const Node& root)
-        : context_(context), tree_(context.state.tree), query_(query), root_(root) {
+    Walker(const WalkContext& context, const WalkQuery& query, const Node& root, const AddNode& add)
+        : context_(context), tree_(context.state.tree), query_(query), root_(root), add_(add) {
         answer_.total = root.child_count();
     }
 
     WalkAnswer run(const std::optional<Cursor>& cursor) {
+        const bool foreign = cursor && cursor->generation != context_.generation;
+        if (foreign && deepest_existing(*cursor).first != cursor->ids.size())
+            return {.error = ErrorCode::kBadArguments};
         bool there = cursor ? seek_after(*cursor) : descend_into(root_);
         while (there) {
             const bool seen = id_of(*node_) <= skip_;
@@ -78,8 +81,7 @@ private:
 
     void add_node() {
         skip_ = 0;
-        answer_.nodes.push_back(view_of(context_, *node_, query_.with_data, query_.with_acl));
-        bytes_ += answer_.nodes.back().bytes();
+        bytes_ += add_(*node_);
     }
 
     bool descend_into(const Node& node) {
@@ -160,6 +162,7 @@ private:
     const Tree& tree_;
     const WalkQuery& query_;
     const Node& root_;
+    const AddNode& add_;
     const Node* node_ = nullptr;
     std::uint64_t skip_ = 0;
     std::size_t bytes_ = 0;
@@ -219,6 +222,15 @@ NodeAnswer find_node(const WalkContext& context, std::string_view path) {
 }
 
 WalkAnswer walk(const WalkContext& context, const WalkQuery& query) {
+    std::vector<NodeView> nodes;
+    auto answer = walk(context, query, [&](const Node& node) {
+        return nodes.emplace_back(view_of(context, node, query.with_data, query.with_acl)).bytes();
+    });
+    answer.nodes = std::move(nodes);
+    return answer;
+}
+
+WalkAnswer walk(const WalkContext& context, const WalkQuery& query, const AddNode& add) {
     const auto refused = [](ErrorCode error) { return WalkAnswer{.error = error}; };
     if (context.evicted) return refused(kTreeEvicted);
     if (!znode::valid_path(query.below)) return refused(ErrorCode::kBadArguments);
@@ -226,14 +238,15 @@ WalkAnswer walk(const WalkContext& context, const WalkQuery& query) {
     if (!query.cursor.empty()) {
         cursor = parse(query.cursor);
         const auto root_size = query.below == znode::kRootPath ? 0 : query.below.size();
-        const bool ours = cursor && cursor->generation == context.generation && cursor->path.size() > root_size + 1 &&
-                          cursor->path.starts_with(query.below) && cursor->path[root_size] == '/';
+        const bool ours = cursor && (cursor->generation == context.generation || context.takes_foreign_cursors) &&
+                          cursor->path.size() > root_size + 1 && cursor->path.starts_with(query.below) &&
+                          cursor->path[root_size] == '/';
         if (!ours) return refused(ErrorCode::kBadArguments);
     }
     const auto* root = context.state.tree.find(query.below);
     if (!root) return refused(ErrorCode::kNoNode);
     if (!has_permission(context, *root, wire::kRead)) return refused(ErrorCode::kNoAuth);
-    return Walker(context, query, *root).run(cursor);
+    return Walker(context, query, *root, add).run(cursor);
 }
 
 // --- nodes that are found without a walk -----------------------------------------------------------------------------

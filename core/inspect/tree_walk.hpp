@@ -16,6 +16,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -27,6 +28,8 @@ struct WalkContext {
     bool check_acls = true;
     std::uint64_t generation = 0;  // of the state; cursors of another generation are refused
     bool evicted = false;          // see kTreeEvicted
+    /// Accept a cursor of another generation if its nodes have the same ids here. Then both trees were numbered alike.
+    bool takes_foreign_cursors = false;
 
     /// Requires a consistent state.
     [[nodiscard]] static WalkContext of(const Pipeline& pipeline, const Options& options, znode::Identities identities);
@@ -39,6 +42,9 @@ struct WalkContext {
 [[nodiscard]] NodeView view_of(const WalkContext& context, const znode::Node& node, bool with_data, bool with_acl);
 [[nodiscard]] NodeAnswer find_node(const WalkContext& context, std::string_view path);
 [[nodiscard]] WalkAnswer walk(const WalkContext& context, const WalkQuery& query);
+/// The same, but the nodes go to `add`, which returns the bytes that they take of the answer.
+using AddNode = std::function<std::size_t(const znode::Node&)>;
+[[nodiscard]] WalkAnswer walk(const WalkContext& context, const WalkQuery& query, const AddNode& add);
 
 // Nodes that are found without a walk from the root, and whether a walk with the same identities would have listed
 // them. A node is listed if all nodes above it are readable. inspect.hpp has the contracts.
