@@ -2,6 +2,7 @@
 
 #include "client/as_value.hpp"
 #include "client/client.hpp"
+#include "recipes/subtree/walk.hpp"
 #include "znode/owner.hpp"
 #include "znode/path.hpp"
 
@@ -15,19 +16,18 @@ namespace asio = boost::asio;
 using client::kAsValue;
 using Steps = std::span<const UndoStep>;
 
-/// Adds the node to `nodes` and its children to `paths`.
-asio::awaitable<std::error_code> read_node(client::Client& client, std::string path, std::vector<PastNode>& nodes,
-                                           std::vector<std::string>& paths) {
-    const auto [data_error, node] = co_await client.get(path, kAsValue);
-    if (data_error) co_return data_error;
-    const auto [acl_error, access] = co_await client.get_acl(path, kAsValue);
-    if (acl_error) co_return acl_error;
-    nodes.push_back({path, node.data, access.acl, node.stat});
-    if (node.stat.num_children == 0) co_return std::error_code();
-    const auto [error, children] = co_await client.children(path, kAsValue);
-    const auto prefix = path == "/" ? path : path + "/";
-    for (const auto& name : children.names) paths.push_back(prefix + name);
-    co_return error;
+asio::awaitable<std::expected<std::vector<PastNode>, UndoFailure>> read_present(client::Client& client,
+                                                                                std::string path) {
+    std::vector<PastNode> nodes;
+    recipes::subtree::Walk walk(client, std::move(path), {.detail = recipes::subtree::Detail::kContents});
+    try {
+        while (auto node = co_await walk.next())
+            nodes.push_back(
+                {std::move(node->path), std::move(node->data).value_or(""), std::move(node->acl), node->stat});
+    } catch (const subtree::Failure& unread) {
+        if (unread.error != client::Errc::kNoNode) co_return std::unexpected(UndoFailure{unread.error, unread.path});
+    }
+    co_return nodes;
 }
 
 /// For kAdvance, each call advances the counter by one.
@@ -61,19 +61,14 @@ asio::awaitable<std::expected<UndoPlan, UndoFailure>> prepare_undo(client::Clien
     }
     const auto [sync_error] = co_await client.sync("/", kAsValue);
     if (sync_error) co_return std::unexpected(UndoFailure{sync_error});
-    std::vector<PastNode> now;
-    for (std::vector<std::string> paths(1, path); !paths.empty();) {
-        const auto next = std::move(paths.back());
-        paths.pop_back();
-        const auto error = co_await read_node(client, next, now, paths);
-        if (error && error != client::Errc::kNoNode) co_return std::unexpected(UndoFailure{error, next});
-    }
+    const auto now = co_await read_present(client, path);
+    if (!now) co_return std::unexpected(now.error());
     auto then = past.nodes;
     for (const auto& ancestor : past.ancestors) {
         const auto [error, access] = co_await client.get_acl(ancestor.path, kAsValue);
         if (error == client::Errc::kNoNode) then.push_back(ancestor);
     }
-    co_return plan_undo(std::move(then), now, past.counters);
+    co_return plan_undo(std::move(then), *now, past.counters);
 }
 
 asio::awaitable<std::optional<UndoFailure>> write_undo(client::Client& client, const UndoPlan& plan, UndoMode mode,

@@ -3,7 +3,7 @@
 #include "base/number.hpp"
 #include "base/text.hpp"
 #include "client/client.hpp"
-#include "ops/subtree/subtree.hpp"
+#include "ops/subtree/tree.hpp"
 #include "znode/path.hpp"
 
 #include <fmt/format.h>
@@ -103,7 +103,7 @@ asio::awaitable<std::vector<CounterAdvancer::Gap>> CounterAdvancer::measure(cons
     for (auto next = needed.begin(); next != needed.end();) {
         std::vector<std::string> paths;
         for (; next != needed.end() && paths.size() < kLookUpsMax; ++next) paths.push_back(next->first);
-        const auto found = co_await tree_.look_up(std::move(paths));
+        const auto found = co_await look_up(tree_.client, std::move(paths));
         for (const auto& node : found) {
             if (node.error && !concerns_one_node(node.error)) throw Failure{node.error, node.path, "", effect};
             if (node.error == Errc::kNoAuth) note_behind(node.path, "its ACL forbids reading the counter");
@@ -140,16 +140,16 @@ asio::awaitable<void> CounterAdvancer::write(std::vector<Gap>& gaps, const std::
     const Transaction::AddStep add = [&](std::size_t step, Transaction& part) {
         if (const auto& gap = gap_at(step); !gap.refusal) add_advance(part, gap.path);
     };
-    auto bounds = tree_.bounds();
+    auto bounds = tree_.bounds;
     for (std::size_t done = 0; done < total;) {
         const auto part = Transaction::cut(done, total, bounds, add);
-        const auto outcome = co_await part.commit(tree_.writer());
+        const auto outcome = co_await part.commit(tree_.client);
         if (concerns_one_node(outcome.error)) {
             gap_at(outcome.step).refusal = outcome.error;
             continue;
         }
         if (outcome.error == Errc::kConnectionLoss) {  // if the part was applied after all, some numbers are skipped
-            const bool retry = co_await part.shrink_after_loss(tree_.writer(), done, bounds);
+            const bool retry = co_await part.shrink_after_loss(tree_.client, done, bounds);
             if (retry) continue;
         }
         if (outcome.error) throw Failure{outcome.error, gap_at(outcome.step).path, "", effect};

@@ -16,7 +16,7 @@
 
 namespace zabd::ops::subtree {
 
-class Tree;
+struct Tree;
 
 struct NeededCounter {
     std::optional<std::int64_t> of_source;

@@ -63,11 +63,13 @@ CommandFamily lock_commands();
 CommandFamily bench_commands();
 CommandFamily shell_commands();
 CommandFamily client_commands();
-// Belongs to the family of reading.
+// Belong to the family of reading.
+CommandEntry du_command();
 CommandEntry find_command();
 // Belong to the family of writing.
 CommandEntry cp_command();
 CommandEntry mv_command();
+CommandEntry deleteall_command();
 CommandEntry edit_command();
 CommandEntry multi_command();
 // Belongs to the family of bench.

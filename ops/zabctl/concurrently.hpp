@@ -14,7 +14,7 @@
 namespace zabd::zabctl {
 
 /// Number of operations that commands keep in flight.
-inline constexpr std::size_t kConcurrent = 64;
+inline constexpr std::size_t kConcurrent = 256;
 
 boost::asio::awaitable<void> all(std::vector<boost::asio::awaitable<void>> operations);
 boost::asio::awaitable<void> both(boost::asio::awaitable<void> first, boost::asio::awaitable<void> second);

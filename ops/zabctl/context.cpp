@@ -16,6 +16,8 @@ namespace {
 namespace asio = boost::asio;
 using client::kAsValue;
 constexpr client::Millis kDiagnosis{1'000};
+// For the longest listings. Text from another kind of server still reads as a greater length.
+constexpr std::size_t kReplyBytesMax = 512 << 20;
 
 /// Asks each server why there is no session, because the client reports only the last server's error.
 asio::awaitable<Failure> explain(std::string server, client::Millis timeout) {
@@ -134,6 +136,7 @@ client::Options Context::client_options() const {
     options.session_timeout = settings.session_timeout;
     options.allow_read_only = settings.read_only;
     options.request_bytes_max = settings.request_bytes_max;
+    options.reply_bytes_max = std::max(kReplyBytesMax, settings.request_bytes_max);
     options.tls = settings.tls;
     if (!options.tls && parse_server(settings.server).tls) options.tls.emplace();
     options.sasl = settings.sasl;

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <utility>
 
 namespace zabd::zabctl {
 namespace {
@@ -112,8 +113,17 @@ void ListOutput::end() {
     if (output_.json()) output_.raw(empty_ ? "[]\n" : "]\n");
 }
 
-Progress::~Progress() {
-    if (shown_) fmt::print(stderr, "{}", kWipe);
+Progress::~Progress() { pause(); }
+
+void Progress::pause() {
+    if (std::exchange(drawn_, false)) std::fputs(kWipe, stderr);
+    drawn_at_ = Clock::now() + 1s;
+}
+
+void Progress::set(std::uint64_t count, std::string what) {
+    what_ = std::move(what);
+    count_ = 0;
+    add(count);
 }
 
 void Progress::add(std::uint64_t count) {
@@ -121,6 +131,7 @@ void Progress::add(std::uint64_t count) {
     const auto now = Clock::now();
     if (!shown_ || now - drawn_at_ < kRedrawn) return;
     drawn_at_ = now;
+    drawn_ = true;
     fmt::print(stderr, "{}{} {}", kWipe, count_, what_);
     std::fflush(stderr);
 }

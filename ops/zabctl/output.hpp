@@ -67,6 +67,7 @@ public:
     explicit ListOutput(const Output& output) : output_(output) {}
     void add(const Json& value, std::string_view text);
     void end();
+    [[nodiscard]] bool is_mid_line() const { return output_.json() && !empty_; }
 
 private:
     const Output& output_;
@@ -84,10 +85,15 @@ public:
     Progress& operator=(const Progress&) = delete;
 
     void add(std::uint64_t count);
+    /// For a command with several phases.
+    void set(std::uint64_t count, std::string what);
+    /// Erases the line for a while, to make way for other output.
+    void pause();
 
 private:
     using Clock = std::chrono::steady_clock;
     bool shown_;
+    bool drawn_ = false;
     std::string what_;
     std::uint64_t count_ = 0;
     Clock::time_point drawn_at_{};

@@ -51,7 +51,8 @@ Failure failure_of(const std::exception_ptr& exception) {
     } catch (const boost::system::system_error& error) {
         return failure_of(error.code(), "");
     } catch (const recipes::subtree::Failure& unread) {
-        return failure_of(client::for_handler(unread.error), unread.path);
+        const auto usual = failure_of(client::for_handler(unread.error), unread.path);
+        return unread.why.empty() ? usual : usual.reworded(unread.why);
     } catch (const std::exception& error) {
         return {kFailed, error.what()};
     }

@@ -5,7 +5,6 @@
 #include "recipes/paths.hpp"
 #include "recipes/simple/watch.hpp"
 #include "recipes/subtree/removal.hpp"
-#include "recipes/subtree/walk.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -232,17 +231,16 @@ void Client::remove(std::string_view path, std::int32_t version) {
 std::size_t Client::remove_all(std::string_view path) {
     namespace subtree = recipes::subtree;
     if (path == "/") throw Error(Errc::kBadArguments, "remove_all /: the root cannot be deleted");
-    sync();
     try {
         return translated([&] {
-            auto paths = impl_->run(subtree::all_paths(impl_->async(), std::string(path)));
             return impl_->run(
-                subtree::remove_listed(impl_->async(), std::move(paths), {}, {.chroot_bytes = impl_->chroot_bytes}));
+                subtree::remove_all(impl_->async(), {std::string(path)}, {.chroot_bytes = impl_->chroot_bytes}));
         });
     } catch (const subtree::Failure& failure) {
         if (failure.error == client::Errc::kNoNode) return 0;
         const auto effect = failure.effect.empty() ? "nothing was deleted" : failure.effect;
-        throw outer_error(failure.error, "remove_all " + failure.path + ": " + failure.error.message() + "; " + effect);
+        const auto why = failure.why.empty() ? failure.error.message() : failure.why;
+        throw outer_error(failure.error, "remove_all " + failure.path + ": " + why + "; " + effect);
     }
 }
 

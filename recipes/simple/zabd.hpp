@@ -280,8 +280,7 @@ public:
     void set_acl(std::string_view path, const std::vector<Acl>& acl, std::int32_t aversion = kAnyVersion);
     void remove(std::string_view path, std::int32_t version = kAnyVersion);
     /// Deletes the node and all below it, and returns their number: 0 if it does not exist. Refuses "/". Up to 900 kB
-    /// of paths it is one transaction; above that, an error says how many nodes were deleted. Needs zabd, or ZooKeeper
-    /// 3.6 or later.
+    /// of paths it is one transaction; above that, an error says how many nodes were deleted.
     std::size_t remove_all(std::string_view path);
     /// Returns an entry for each operation: the path that a create has made, else an empty text.
     std::vector<std::string> commit(const Transaction& transaction);

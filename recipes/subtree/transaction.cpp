@@ -11,10 +11,13 @@ namespace {
 
 constexpr std::size_t kPartBytes = 128 << 10;  // other clients wait while a transaction is applied
 constexpr std::size_t kPartSteps = 500;        // a rate limit counts each operation, and delays the next request
-constexpr std::size_t kOperationBytes = 40;    // besides path, data and ACL
 constexpr std::size_t kAclEntryBytes = 12;
 
 }  // namespace
+
+Bounds Bounds::of_parts() const {
+    return {std::min(request_bytes, kPartBytes), std::min(steps, kPartSteps), chroot_bytes};
+}
 
 Transaction Transaction::cut(std::size_t begin, std::size_t end, Bounds bounds, const AddStep& add) {
     const auto filled = [&](std::size_t steps, std::size_t bytes_max) {
@@ -35,7 +38,7 @@ Transaction Transaction::cut(std::size_t begin, std::size_t end, Bounds bounds, 
 
 void Transaction::create(const std::string& path, std::string_view data, const client::CreateOptions& options) {
     multi_.create(path, data, options);
-    if (!probe_node_) probe_node_ = {path, false};
+    note_probe(path, false);
     note(path, data.size());
     for (const auto& entry : *options.acl) bytes_ += kAclEntryBytes + entry.id.scheme.size() + entry.id.id.size();
 }
@@ -46,7 +49,7 @@ void Transaction::set(const std::string& path, const std::optional<std::string>&
 }
 
 void Transaction::remove(const std::string& path, const Condition& condition) {
-    if (!probe_node_) probe_node_ = {path, true};
+    note_probe(path, true);
     multi_.remove(path, condition.version).if_czxid(condition.czxid);
     note(path);
 }
@@ -65,6 +68,12 @@ void Transaction::check_creations(const std::string& parent, const std::string& 
     parents_checked_.insert(parent);
 }
 
+void Transaction::note_probe(const std::string& path, bool exists) {
+    last_.path = path;
+    last_.existed = exists;
+    if (first_.path.empty()) first_ = last_;
+}
+
 void Transaction::note(const std::string& path, std::size_t bytes_more) {
     origins_.emplace_back(path, end_);
     bytes_ += kOperationBytes + chroot_bytes_ + path.size() + bytes_more;
@@ -81,6 +90,15 @@ boost::asio::awaitable<Transaction::Outcome> Transaction::commit(client::Client&
     co_return outcome;
 }
 
+boost::asio::awaitable<Transaction::Outcome> Transaction::commit_across_loss(client::Client& client) const {
+    const auto outcome = co_await commit(client);
+    if (outcome.error != client::Errc::kConnectionLoss || first_.path.empty()) co_return outcome;
+    const auto first = co_await first_.has_changed(client);
+    if (first != true) co_return outcome;
+    const auto last = co_await last_.has_changed(client);
+    co_return last == true ? Outcome() : outcome;
+}
+
 Failure Transaction::Outcome::failure(std::size_t done, std::size_t tried, std::string effect) const {
     if (client::may_have_been_applied(error)) {
         effect += "; the next " + std::to_string(tried) + " writes were applied all together or not at all";
@@ -95,10 +113,16 @@ boost::asio::awaitable<bool> Transaction::shrink_after_loss(client::Client& clie
     const auto steps = end_ - begin;
     if (steps == 1) co_return false;
     bounds.steps = (steps + 3) / 4;
-    if (!probe_node_) co_return true;
+    if (first_.path.empty()) co_return true;
+    const auto changed = co_await first_.has_changed(client);
+    co_return changed == false;
+}
+
+boost::asio::awaitable<std::optional<bool>> Transaction::Probe::has_changed(client::Client& client) const {
     const client::ReadOptions options{.linearizable = true};
-    const auto [error, stat] = co_await client.exists(probe_node_->first, options, client::kAsValue);
-    co_return !error && stat.has_value() == probe_node_->second;
+    const auto [error, stat] = co_await client.exists(path, options, client::kAsValue);
+    if (error) co_return std::nullopt;
+    co_return stat.has_value() != existed;
 }
 
 }  // namespace zabd::recipes::subtree

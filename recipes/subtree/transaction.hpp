@@ -19,6 +19,9 @@ struct Bounds {
     std::size_t request_bytes = 900'000;  // below the default jute.maxbuffer
     std::size_t steps = SIZE_MAX;         // of one transaction
     std::size_t chroot_bytes = 0;         // the client adds them to each path
+
+    /// For work that cannot be one transaction anyway.
+    [[nodiscard]] Bounds of_parts() const;
 };
 
 struct Condition {
@@ -28,6 +31,8 @@ struct Condition {
 
 class Transaction {
 public:
+    static constexpr std::size_t kOperationBytes = 40;  // besides path, data and ACL
+
     /// May be called several times for a step, and must add the same operations each time.
     using AddStep = std::function<void(std::size_t step, Transaction&)>;
     struct Outcome {
@@ -57,17 +62,28 @@ public:
     [[nodiscard]] std::size_t end() const { return end_; }  // the first step that it lacks
     [[nodiscard]] const std::set<std::string>& parents_checked() const { return parents_checked_; }
     [[nodiscard]] boost::asio::awaitable<Outcome> commit(client::Client& client) const;
+    /// The same, but a lost connection is no error if the first and the last create or delete have taken effect.
+    [[nodiscard]] boost::asio::awaitable<Outcome> commit_across_loss(client::Client& client) const;
     /// For a commit that lost its connection, as one above the server's jute.maxbuffer does. No client can ask for that
     /// limit. True: it had no effect, so continue from `begin` with the smaller `bounds`.
     [[nodiscard]] boost::asio::awaitable<bool> shrink_after_loss(client::Client& client, std::size_t begin,
                                                                  Bounds& bounds) const;
 
 private:
+    struct Probe {
+        std::string path;  // empty: the transaction creates and deletes nothing
+        bool existed = false;
+
+        /// Whether the node has come or gone. nullopt: unknown.
+        [[nodiscard]] boost::asio::awaitable<std::optional<bool>> has_changed(client::Client& client) const;
+    };
+
+    void note_probe(const std::string& path, bool exists);
     void note(const std::string& path, std::size_t bytes_more = 0);
 
     client::Multi multi_;
     std::vector<std::pair<std::string, std::size_t>> origins_;  // the path and the step of each operation
-    std::optional<std::pair<std::string, bool>> probe_node_;    // a path, and whether it exists before the transaction
+    Probe first_, last_;
     std::set<std::string> parents_checked_;
     std::size_t bytes_ = 0;
     std::size_t chroot_bytes_ = 0;

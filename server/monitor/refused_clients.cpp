@@ -68,14 +68,12 @@ std::string consequence_of(Limit limit, const std::string& detail) {
         case kMultiReadBytes:
             return fmt::format(
                 "its multiRead is refused: the answer must fit into the send buffers, and into {} MiB unless the "
-                "client "
-                "is ClickHouse. With zabd.keeperFeatureFlags=-multi_read, ClickHouse sends none",
+                "client is ClickHouse. With zabd.keeperFeatureFlags=-multi_read, ClickHouse sends none",
                 core::kMultiReadBytesMax >> 20);
         case kSubtreeSize:
             return fmt::format(
                 "its removeRecursive of {} gets NotEmpty, because the paths do not fit into one transaction. If "
-                "ClickHouse "
-                "does not remove them in parts, set zabd.keeperFeatureFlags=-remove_recursive",
+                "ClickHouse does not remove them in parts, set zabd.keeperFeatureFlags=-remove_recursive",
                 detail);
         case kListingSize:
         case kAnswerBytes:

@@ -1,6 +1,6 @@
 #include "ops/zabctl/command.hpp"
 #include "ops/zabctl/concurrently.hpp"
-#include "recipes/subtree/walk.hpp"
+#include "ops/zabctl/subtree_writes.hpp"
 
 #include <fmt/format.h>
 
@@ -53,25 +53,36 @@ class SetAcl : public Command {
     asio::awaitable<void> run(Context& context) override {
         const auto acl = parse_acl(words_);
         auto* client = co_await context.client();
-        std::vector<std::string> paths{path_};
-        if (recursive_) paths = co_await recipes::subtree::all_paths(*client, path_);
-        client::VersionOptions options;
-        options.version = version_;
-        client::Stat stat;
-        for (std::size_t done = 0; done < paths.size();) {
-            std::vector<asio::awaitable<client::Stat>> batch;
-            for (; done < paths.size() && batch.size() < kConcurrent; ++done) {
-                batch.push_back(set_one(*client, paths[done], acl, options));
-            }
-            const bool first = done == batch.size();
-            const auto stats = co_await all(std::move(batch));
-            if (first) stat = stats.front();
-        }
-        const Json value{{"path", path_}, {"nodes", paths.size()}, {"stat", json_of(stat)}};
+        std::size_t nodes = 1;
+        if (recursive_) nodes += co_await set_descendants(*client, acl, context.output);
+        const client::VersionOptions options{.version = version_};
+        const auto stat = co_await set_one(*client, path_, acl, options);
+        const Json value{{"path", path_}, {"nodes", nodes}, {"stat", json_of(stat)}};
         if (with_stat_) {
             context.output.show(value, text_of(stat));
         } else {
             context.output.show(value);
+        }
+    }
+
+    /// Children first, because the new ACL may forbid listing them.
+    asio::awaitable<std::size_t> set_descendants(client::Client& client, const client::AclList& acl,
+                                                 const Output& output) {
+        Progress progress(output, "");
+        const auto open = [&] { return std::make_unique<recipes::subtree::Walk>(client, path_); };
+        recipes::subtree::Batches batches(open, {}, shown_in(progress));
+        co_await batches.survey();
+        for (std::size_t done = 0;;) {
+            const auto nodes = co_await batches.children_first();
+            if (nodes.empty()) co_return done;
+            for (auto node = nodes.begin(); node != nodes.end();) {
+                std::vector<asio::awaitable<client::Stat>> writes;
+                for (; node != nodes.end() && writes.size() < kConcurrent; ++node)
+                    if (node->depth > 0) writes.push_back(set_one(client, node->path, acl, {}));
+                done += writes.size();
+                co_await all(std::move(writes));
+                progress.set(done, "ACLs set");
+            }
         }
     }
 };

@@ -1,7 +1,8 @@
-// `cp` and `mv`: copy or move a subtree to a path that does not exist yet. Both hold the subtree in memory.
+// `cp` and `mv`: copy or move a subtree to a path that does not exist yet.
 #include "base/text.hpp"
+#include "ops/subtree/relocation.hpp"
 #include "ops/zabctl/command.hpp"
-#include "ops/zabctl/remote_tree.hpp"
+#include "ops/zabctl/subtree_writes.hpp"
 #include "znode/path.hpp"
 
 #include <fmt/format.h>
@@ -24,8 +25,11 @@ protected:
         check_paths(context);
         auto* client = co_await context.client();
         wanted_.pin = "zabctl-mv-" + hex(client->session_id());
-        RemoteTree tree(context, *client);
-        const auto written = co_await reported_as(verb(), ops::subtree::relocate(tree, wanted_));
+        ops::subtree::Tree tree{*client, bounds_of(context)};
+        Progress progress(context.output, "");
+        auto relocation = ops::subtree::relocate(tree, wanted_, shown_in(progress));
+        const auto written = co_await reported_as(verb(), std::move(relocation));
+        progress.pause();
         show(written, context.output);
     }
 

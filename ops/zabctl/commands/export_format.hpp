@@ -8,7 +8,7 @@
 //           by which earlier releases recognise the format of HTTP.
 #pragma once
 
-#include "ops/subtree/subtree.hpp"
+#include "ops/subtree/tree.hpp"
 #include "ops/zabctl/context.hpp"
 #include "ops/zabctl/output.hpp"
 

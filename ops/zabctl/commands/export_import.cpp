@@ -4,13 +4,13 @@
 // `import` also reads the export of the HTTP endpoint. It reads its input twice, first only to check it.
 #include "ops/subtree/counters.hpp"
 #include "ops/subtree/export_file.hpp"
+#include "ops/subtree/subtree.hpp"
 #include "ops/zabctl/command.hpp"
 #include "ops/zabctl/commands/atomic_file.hpp"
 #include "ops/zabctl/commands/export_format.hpp"
-#include "ops/zabctl/concurrently.hpp"
 #include "ops/zabctl/output.hpp"
-#include "ops/zabctl/remote_tree.hpp"
 #include "ops/zabctl/skipped_nodes.hpp"
+#include "ops/zabctl/subtree_writes.hpp"
 #include "recipes/subtree/walk.hpp"
 #include "wire/hidden_digests.hpp"
 #include "znode/path.hpp"
@@ -62,8 +62,7 @@ class Export : public Command {
             file.emplace();
         }
         to_terminal_ = file_.empty() ? ::isatty(STDOUT_FILENO) == 1 : file->is_terminal();
-        RemoteTree tree(context, *client);
-        co_await write(tree, file ? file->stream() : std::cout, context.output);
+        co_await write(*client, file ? file->stream() : std::cout, context.output);
         if (file) file->commit();
         if (!std::cout.flush()) throw Failure(kFailed, fmt::format("cannot write: {}", std::strerror(errno)));
         context.output.message(fmt::format("zabctl: {} nodes exported", nodes_));
@@ -76,43 +75,26 @@ class Export : public Command {
         skipped_.report();
     }
 
-    asio::awaitable<void> write(RemoteTree& tree, std::ostream& out, const Output& output) {
-        Walk walk(tree.writer(), path_, strict_ ? Unreadable::kFail : Unreadable::kSkip);
+    asio::awaitable<void> write(client::Client& client, std::ostream& out, const Output& output) {
+        const auto unreadable = strict_ ? Unreadable::kFail : Unreadable::kSkipBelowRoot;
+        Walk walk(client, path_,
+                  {.detail = recipes::subtree::Detail::kContents, .unreadable = unreadable, .sorted = true});
         Progress progress(output, "nodes exported");
-        while (const auto written = co_await write_batch(tree, walk, out)) {
-            if (!out) throw Failure(kFailed, fmt::format("cannot write {}: {}", file_, std::strerror(errno)));
-            nodes_ += *written;
-            progress.add(*written);
-        }
-    }
-
-    /// Returns the number of lines written; nullopt at the end of the walk.
-    asio::awaitable<std::optional<std::size_t>> write_batch(RemoteTree& tree, Walk& walk, std::ostream& out) {
-        std::vector<std::string> batch;
-        while (batch.size() < kConcurrent) {
-            const auto visit = co_await walk.next();
-            if (!visit) break;
+        while (auto visit = co_await walk.next()) {
             if (is_system_path(visit->path)) continue;
-            batch.push_back(visit->path);
-        }
-        if (batch.empty()) co_return std::nullopt;
-        std::size_t written = 0;
-        for (const auto& node : co_await tree.read_each(std::move(batch))) {
-            if (node.error && node.error != client::Errc::kNoNode) skip(node);
-            const auto object = node.error ? std::nullopt : format_.line(node, relative(node.path));
+            if (!visit->readable) {
+                skipped_.add(visit->path);
+                continue;
+            }
+            const auto node = ops::subtree::found_node(std::move(*visit));
+            const auto object = format_.line(node, relative(node.path));
             if (!object) continue;
-            const auto line = object->dump();
-            out << (to_terminal_ ? json_for_terminal(line) : line) << '\n';
+            out << (to_terminal_ ? json_for_terminal(object->dump()) : object->dump()) << '\n';
+            if (!out) throw Failure(kFailed, fmt::format("cannot write {}: {}", file_, std::strerror(errno)));
             acls_hidden_ += wire::hides_digests(node.acl) ? 1 : 0;
-            ++written;
+            ++nodes_;
+            if (!to_terminal_) progress.add(1);
         }
-        co_return written;
-    }
-
-    void skip(const ops::subtree::FoundNode& node) {
-        if (strict_ || node.path == path_ || node.error != client::Errc::kNoAuth)
-            throw failure_of(node.error, node.path);
-        skipped_.add(node.path);
     }
 
     /// When "/" is exported, skip /zookeeper, which every server creates itself.
@@ -166,7 +148,7 @@ class Import : public Command {
         auto* client = co_await context.client();
         const auto parent = path_.substr(0, path_.rfind('/'));
         if (!parent.empty()) co_await at(parent, client->ensure_path(parent));
-        RemoteTree tree(context, *client, batch_);
+        ops::subtree::Tree tree{*client, bounds_of(context, batch_)};
         const auto written = co_await reported_as("imported", write(in, tree, context.output));
         context.output.show({{"path", path_}, {"imported", written.nodes}, {"skipped", written.skipped}},
                             fmt::format("{} nodes imported, {} skipped", written.nodes, written.skipped));
@@ -190,7 +172,8 @@ class Import : public Command {
         return in;
     }
 
-    asio::awaitable<ops::subtree::Written> write(ops::subtree::ExportFile& in, RemoteTree& tree, const Output& output) {
+    asio::awaitable<ops::subtree::Written> write(ops::subtree::ExportFile& in, ops::subtree::Tree& tree,
+                                                 const Output& output) {
         ops::subtree::Written written;
         ops::subtree::NeededCounters counters(path_);
         ops::subtree::CounterAdvancer advancer(tree, advance_max_);

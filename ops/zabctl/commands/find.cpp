@@ -1,9 +1,6 @@
 // `find`: searches a subtree by name, data and kind. It walks the tree as a client, so it works with ZooKeeper too.
-#include "client/as_value.hpp"
 #include "ops/zabctl/command.hpp"
-#include "ops/zabctl/concurrently.hpp"
-#include "ops/zabctl/skipped_nodes.hpp"
-#include "recipes/subtree/walk.hpp"
+#include "ops/zabctl/listed_walk.hpp"
 #include "znode/path.hpp"
 
 #include <fnmatch.h>
@@ -14,16 +11,14 @@ namespace zabd::zabctl {
 namespace {
 
 namespace asio = boost::asio;
-using recipes::subtree::Unreadable;
-using recipes::subtree::Walk;
+using recipes::subtree::Detail;
 
 class Find : public Command {
     std::string path_ = "/";
     std::string pattern_;
     std::string data_;
     bool ephemeral_ = false;
-    std::size_t depth_ = Walk::kNoLimit;
-    SkippedNodes skipped_;
+    std::size_t depth_ = SIZE_MAX;
 
     void declare(CLI::App& app) override {
         optional_path_argument(app, path_);
@@ -38,21 +33,15 @@ class Find : public Command {
 
     asio::awaitable<void> run(Context& context) override {
         auto* client = co_await context.client();
-        Walk walk(*client, path_, Unreadable::kSkip, depth_);
-        ListOutput list(context.output);
-        for (bool more = true; more;) {
-            std::vector<asio::awaitable<std::string>> batch;
-            while (more && batch.size() < kConcurrent) {
-                const auto visit = co_await walk.next();
-                more = visit.has_value();
-                if (visit && !visit->readable) skipped_.add(visit->path);
-                if (visit && name_matches(visit->path)) batch.push_back(if_content_matches(*client, visit->path));
-            }
-            for (const auto& path : co_await all(std::move(batch)))
-                if (!path.empty()) list.add(path, path);
+        recipes::subtree::WalkOptions options{.depth_max = depth_};
+        if (ephemeral_ || !data_.empty()) {
+            options.detail = data_.empty() ? Detail::kStatAndAcl : Detail::kContents;
+            options.detailed = [this](const std::string& path) { return name_matches(path); };
         }
-        list.end();
-        skipped_.report();
+        ListedWalk walk(context.output, *client, path_, std::move(options));
+        while (const auto node = co_await walk.next())
+            if (name_matches(node->path) && content_matches(*node)) walk.add(node->path, node->path);
+        walk.end();
     }
 
     [[nodiscard]] bool name_matches(const std::string& path) const {
@@ -61,14 +50,9 @@ class Find : public Command {
         return ::fnmatch(glob.c_str(), text.c_str(), FNM_CASEFOLD) == 0;
     }
 
-    /// Returns the path if the node matches --data and --ephemeral, otherwise an empty string.
-    asio::awaitable<std::string> if_content_matches(client::Client& client, std::string path) const {
-        if (data_.empty() && !ephemeral_) co_return path;
-        const client::ReadOptions options;
-        const auto [error, node] = co_await client.get(path, options, client::kAsValue);
-        if (error && error != client::Errc::kNoNode && error != client::Errc::kNoAuth) throw failure_of(error, path);
-        if (error || !node.data.contains(data_) || (ephemeral_ && node.stat.ephemeral_owner == 0)) path.clear();
-        co_return path;
+    [[nodiscard]] bool content_matches(const recipes::subtree::Visit& node) const {
+        if (ephemeral_ && node.stat.ephemeral_owner == 0) return false;
+        return data_.empty() || (node.data && node.data->contains(data_));
     }
 };
 

@@ -1,6 +1,6 @@
 #include "base/base64.hpp"
 #include "ops/zabctl/command.hpp"
-#include "ops/zabctl/skipped_nodes.hpp"
+#include "ops/zabctl/listed_walk.hpp"
 #include "recipes/paths.hpp"
 #include "recipes/subtree/walk.hpp"
 
@@ -14,7 +14,6 @@ namespace zabd::zabctl {
 namespace {
 
 namespace asio = boost::asio;
-using recipes::subtree::Unreadable;
 using recipes::subtree::Walk;
 
 client::ReadOptions read_options(Context& context, bool watch) {
@@ -64,19 +63,12 @@ class Ls : public Command {
     asio::awaitable<void> list_subtree(client::Client& client, const Output& output) {
         if (output.zkcli()) co_return co_await list_as_zkcli(client, output);
         if (strict_) {
-            ListOutput list(output);
-            for (const auto& path : co_await recipes::subtree::all_paths(client, path_)) list.add(path, path);
-            co_return list.end();
+            Walk check(client, path_);
+            while (co_await check.next()) continue;
         }
-        Walk walk(client, path_, Unreadable::kSkip);
-        ListOutput list(output);
-        SkippedNodes skipped;
-        while (const auto visit = co_await walk.next()) {
-            list.add(visit->path, visit->path);
-            if (!visit->readable) skipped.add(visit->path);
-        }
-        list.end();
-        skipped.report();
+        ListedWalk walk(output, client, path_, {});
+        while (const auto visit = co_await walk.next()) walk.add(visit->path, visit->path);
+        walk.end();
     }
 
     /// zkCli.sh lists all children of a node before it descends.
@@ -175,7 +167,7 @@ class StatCommand : public Command {
 
 class Tree : public Command {
     std::string path_ = "/";
-    std::size_t depth_ = Walk::kNoLimit;
+    std::size_t depth_ = SIZE_MAX;
     std::vector<bool> ended_;  // by depth: whether the last sibling has been printed
 
     void declare(CLI::App& app) override {
@@ -185,15 +177,14 @@ class Tree : public Command {
 
     asio::awaitable<void> run(Context& context) override {
         auto* client = co_await context.client();
-        Walk walk(*client, path_, Unreadable::kSkip, depth_);
-        ListOutput list(context.output);
-        SkippedNodes skipped;
-        while (const auto visit = co_await walk.next()) {
-            list.add({{"path", visit->path}, {"depth", visit->depth}, {"children", visit->children}}, draw(*visit));
-            if (!visit->readable) skipped.add(visit->path);
-        }
-        list.end();
-        skipped.report();
+        ListedWalk walk(context.output, *client, path_, {.depth_max = depth_});
+        while (const auto visit = co_await walk.next())
+            walk.add(context.output.json() ? describe(*visit) : Json(), draw(*visit));
+        walk.end();
+    }
+
+    static Json describe(const recipes::subtree::Visit& visit) {
+        return {{"path", visit.path}, {"depth", visit.depth}, {"children", visit.stat.num_children}};
     }
 
     std::string draw(const recipes::subtree::Visit& visit) {
@@ -203,7 +194,8 @@ class Tree : public Command {
         for (std::size_t depth = 1; depth < visit.depth; ++depth) line += ended_[depth] ? "    " : "│   ";
         if (visit.depth > 0) line += visit.last_sibling ? "└── " : "├── ";
         line += visit.depth == 0 ? visit.path : visit.path.substr(visit.path.rfind('/') + 1);
-        if (visit.depth == depth_ && visit.children > 0) line += fmt::format(" ({} below)", visit.children);
+        if (visit.depth == depth_ && visit.stat.num_children > 0)
+            line += fmt::format(" ({} below)", visit.stat.num_children);
         return line;
     }
 };
@@ -248,6 +240,7 @@ CommandFamily read_commands() {
                     "Prints a node's stat: zxids, times, versions, ephemeral owner, data length, number of children"),
                 entry<Tree>("tree", "Prints a subtree as a diagram"),
                 find_command(),
+                du_command(),
                 entry<GetAllChildrenNumber>("getAllChildrenNumber", "Counts all descendants of a node"),
                 entry<GetEphemerals>("getEphemerals", "Lists the ephemeral nodes of this session"),
             }};

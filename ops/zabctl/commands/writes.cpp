@@ -3,7 +3,6 @@
 #include "ops/zabctl/command.hpp"
 #include "ops/zabctl/commands/operations.hpp"
 #include "ops/zabctl/input.hpp"
-#include "ops/zabctl/remote_tree.hpp"
 
 namespace zabd::zabctl {
 namespace {
@@ -85,28 +84,6 @@ class Delete : public Command {
     }
 };
 
-class DeleteAll : public Command {
-    std::string path_;
-    std::size_t batch_ = SIZE_MAX;
-
-    void declare(CLI::App& app) override {
-        path_argument(app, path_);
-        app.add_option("-b,--batch", batch_, "Maximum number of nodes per transaction (default: all, if they fit)")
-            ->type_name("N")
-            ->check(above_zero());
-    }
-
-    asio::awaitable<void> run(Context& context) override {
-        // It could never succeed, but in a large tree it would fail only after many parts. "/$EMPTY" gives it.
-        if (context.chroot() + path_ == "/") throw failure_of(make_error_code(client::Errc::kBadArguments), path_);
-        auto* client = co_await context.client();
-        RemoteTree tree(context, *client, batch_);
-        const ops::subtree::Condition any;
-        const auto deleted = co_await reported_as("deleted", ops::subtree::remove_all(tree, path_, any));
-        context.output.show({{"path", path_}, {"deleted", deleted}});
-    }
-};
-
 class Sync : public Command {
     std::string path_ = "/";
 
@@ -130,7 +107,7 @@ CommandFamily write_commands() {
                 cp_command(),
                 mv_command(),
                 entry<Delete>("delete", "Deletes a node without children"),
-                entry<DeleteAll>("deleteall", "Deletes a node and all its descendants"),
+                deleteall_command(),
                 multi_command(),
                 entry<Sync>("sync", "Waits until the server has caught up with the leader"),
             }};

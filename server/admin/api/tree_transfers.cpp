@@ -1,13 +1,15 @@
 // POST /api/v1/copy, move and import, and the recursive delete: the HTTP side of ops/subtree.
 //
-// Nodes are read with the caller's identities, and written through the caller's session with their ACLs.
+// Nodes are read and written through the caller's session.
 //
-// Bounds    The subtree is held in memory, so its size and the number of transfers at a time are limited.
+// Bounds    An import is held in memory, so its size is limited. The others hold one batch (recipes/subtree/batches.hpp).
 #include "server/admin/api/tree_transfers.hpp"
 
 #include "client/client.hpp"
 #include "ops/subtree/counters.hpp"
+#include "ops/subtree/relocation.hpp"
 #include "ops/subtree/subtree.hpp"
+#include "recipes/subtree/removal.hpp"
 #include "server/admin/api/tree_reads.hpp"
 #include "server/admin/body.hpp"
 #include "server/admin/caller_sessions.hpp"
@@ -27,12 +29,10 @@ namespace {
 
 namespace asio = boost::asio;
 using nlohmann::json;
-using ops::subtree::FoundNode;
 
 constexpr std::size_t kTransferNodesMax = 100'000;
-constexpr std::size_t kTransferBytesMax = 64 << 20;  // total of paths, data and ACLs, or an imported file
+constexpr std::size_t kTransferBytesMax = 64 << 20;  // of an imported file, and of its paths
 constexpr std::size_t kTransferNodeBytes = 768;      // memory overhead per node
-constexpr std::size_t kDeletedMax = 200'000;
 constexpr std::size_t kTransfersMax = 2;
 constexpr std::string_view kUnchanged = "nothing was changed";
 
@@ -42,15 +42,16 @@ constexpr std::string_view kUnchanged = "nothing was changed";
 
 [[noreturn]] void refuse_too_large() {
     refuse_transfer(413, "TooLarge",
-                    fmt::format("there are more than {} nodes or {} MiB: use zabctl export and import",
-                                kTransferNodesMax, kTransferBytesMax >> 20));
+                    fmt::format("there are more than {} nodes or {} MiB: use zabctl import", kTransferNodesMax,
+                                kTransferBytesMax >> 20));
 }
 
 http::Response stopped_reply(const ops::subtree::Failure& stopped) {
     if (stopped.effect.empty() && client::may_have_been_applied(stopped.error))  // a read has failed
         return failure_reply(client::Errc::kNotSent, stopped.path);
     const std::string_view effect = stopped.effect.empty() ? kUnchanged : stopped.effect;
-    if (stopped.why.empty()) return failure_with_effect(stopped.error, stopped.path, effect);
+    if (stopped.why.empty() || client::is_retryable(stopped.error))
+        return failure_with_effect(stopped.error, stopped.path, effect);
     const auto message = fmt::format("{}; {}", stopped.why, effect);
     if (stopped.error == client::Errc::kRequestTooLarge)
         return error_reply(413, "TooLarge", message + ". Set in_parts");
@@ -64,88 +65,13 @@ std::string transferable(std::string path) {
     return path;
 }
 
-FoundNode found_node(const core::NodeView& node) {
-    FoundNode found{{node.path, std::nullopt, node.acl, node.kind, node.ttl_ms}, node.stat};
-    if (!node.data.null()) found.data = std::string(node.data.view());
-    if (!node.readable) found.error = client::Errc::kNoAuth;
-    return found;
+recipes::subtree::Supervision within_memory_of(const Call& call) {
+    constexpr std::size_t kWindowBytes = 128 << 10;
+    constexpr std::size_t kBatchCopies = 4;  // as read, as reordered, as a transaction, and as a request
+    return {.reserve = [memory = call.request.memory](
+                           std::size_t bytes) { memory->reserve_now(kPageWorkBytes + kBatchCopies * bytes); },
+            .window_bytes = kWindowBytes};
 }
-
-class CallersTree : public ops::subtree::Tree {
-public:
-    CallersTree(Services& services, const Call& call, client::Client& writer)
-        : services_(services), call_(call), reader_(services.queries, call), writer_(writer) {}
-
-    asio::awaitable<std::vector<FoundNode>> look_up(std::vector<std::string> paths) override {
-        std::vector<FoundNode> nodes;
-        for (const auto& path : paths) {
-            auto answer = co_await reader_.node(path, 0);
-            answer.node.path = path;
-            answer.node.data = {};
-            auto& node = nodes.emplace_back(found_node(answer.node));
-            if (answer.error != wire::ErrorCode::kOk) node.error = static_cast<client::Errc>(answer.error);
-        }
-        co_return nodes;
-    }
-
-    asio::awaitable<std::vector<FoundNode>> read(std::string root) override {
-        std::vector<FoundNode> nodes;
-        std::size_t bytes = 0;
-        const Visit keep = [&](const core::NodeView& node) {
-            bytes += 2 * node.path.size() + call_.request.body.size() + node.data.size();  // the body has the new path
-            for (const auto& entry : node.acl) bytes += sizeof entry + entry.id.id.size();
-            if (nodes.size() == kTransferNodesMax || bytes > kTransferBytesMax) refuse_too_large();
-            call_.request.memory->reserve_now(2 * bytes + nodes.size() * kTransferNodeBytes);
-            nodes.push_back(found_node(node));
-        };
-        const core::WalkQuery query{.below = root, .deep = true, .with_data = true, .with_acl = true};
-        co_await walk(query, keep);
-        co_return nodes;
-    }
-
-    asio::awaitable<std::vector<std::string>> list(std::string root) override {
-        std::vector<std::string> paths;
-        const Visit keep = [&](const core::NodeView& node) {
-            if (paths.size() > kDeletedMax)
-                throw BadRequest{
-                    fmt::format("there are more than {} nodes below this path: delete them in parts", kDeletedMax)};
-            call_.request.memory->use(2 * sizeof(std::string) + node.path.size());
-            paths.push_back(node.path);
-        };
-        const core::WalkQuery query{.below = root, .deep = true};
-        co_await walk(query, keep);
-        co_return paths;
-    }
-
-    client::Client& writer() override { return writer_; }
-    [[nodiscard]] ops::subtree::Bounds bounds() const override { return transaction_bounds(services_); }
-
-private:
-    using Visit = std::function<void(const core::NodeView&)>;
-
-    asio::awaitable<void> walk(core::WalkQuery query, const Visit& visit) {
-        const auto check = [&](wire::ErrorCode error) {
-            if (error != wire::ErrorCode::kOk)
-                throw ops::subtree::Failure{static_cast<client::Errc>(error), query.below};
-        };
-        co_await call_.request.memory->reserve(kPageWorkBytes);
-        auto top = co_await reader_.node(query.below, query.with_data ? SIZE_MAX : 0);
-        if (top.error != wire::ErrorCode::kNoAuth) check(top.error);
-        top.node.path = query.below;
-        visit(top.node);
-        for (bool more = top.node.readable; more; more = !query.cursor.empty()) {
-            const auto slice = co_await reader_.walk(query);
-            check(slice.error);
-            for (const auto& node : slice.nodes) visit(node);
-            query.cursor = slice.next;
-        }
-    }
-
-    Services& services_;
-    const Call& call_;
-    TreeReader reader_;
-    client::Client& writer_;
-};
 
 http::Response written_reply(const std::string& path, const ops::subtree::Written& written,
                              const std::optional<std::string>& of_input = {}) {
@@ -168,8 +94,10 @@ asio::awaitable<http::Response> relocate(Services& services, const Call& call, b
     if (znode::is_at_or_below(wanted.to, wanted.from))
         throw BadRequest{fmt::format("the target {} is inside the source {}", wanted.to, wanted.from)};
     const auto writer = co_await services.sessions.shared_only(call);
-    CallersTree tree(services, call, *writer);
-    const auto written = co_await ops::subtree::relocate(tree, wanted);
+    ops::subtree::Tree tree{*writer, transaction_bounds(services)};
+    co_await call.request.memory->reserve(kPageWorkBytes);
+    auto relocation = ops::subtree::relocate(tree, wanted, within_memory_of(call));
+    const auto written = co_await std::move(relocation);
     co_return written_reply(wanted.to, written);
 }
 
@@ -207,7 +135,7 @@ asio::awaitable<http::Response> import_subtree(Services& services, const Call& c
     ops::subtree::ExportReader reader;
     auto nodes = co_await parse_import(reader, call.request.body, root, *call.request.memory);
     const auto writer = co_await services.sessions.shared_only(call);
-    CallersTree tree(services, call, *writer);
+    ops::subtree::Tree tree{*writer, transaction_bounds(services)};
     ops::subtree::Written written;
     ops::subtree::NeededCounters counters(root);
     for (const auto& node : nodes) counters.add(node);
@@ -254,9 +182,12 @@ ops::subtree::Bounds transaction_bounds(const Services& services) {
 asio::awaitable<http::Response> delete_subtree(Services& services, const Call& call, client::Client& writer,
                                                ops::subtree::Condition condition) {
     const auto path = znode_path(call);
-    CallersTree tree(services, call, writer);
+    co_await call.request.memory->reserve(kPageWorkBytes);
+    auto removal = recipes::subtree::remove_all(
+        writer, {.root = path, .condition = condition, .unreadable = recipes::subtree::Unreadable::kSkip},
+        transaction_bounds(services), within_memory_of(call));
     try {
-        const auto deleted = co_await ops::subtree::remove_all(tree, path, condition);
+        const auto deleted = co_await std::move(removal);
         const json answer{{"path", path}, {"deleted", deleted}};
         co_return json_reply(answer);
     } catch (const ops::subtree::Failure& stopped) {

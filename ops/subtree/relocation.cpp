@@ -1,0 +1,279 @@
+#include "ops/subtree/relocation.hpp"
+
+#include "client/as_value.hpp"
+#include "ops/subtree/counters.hpp"
+#include "wire/hidden_digests.hpp"
+#include "znode/path.hpp"
+
+#include <boost/asio/this_coro.hpp>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <exception>
+#include <functional>
+#include <map>
+#include <memory>
+#include <utility>
+#include <vector>
+
+namespace zabd::ops::subtree {
+namespace {
+
+namespace asio = boost::asio;
+using client::Errc;
+using client::kAsValue;
+using recipes::subtree::Batches, recipes::subtree::Detail, recipes::subtree::Supervision;
+
+Failure concurrent_change(const std::string& path, std::string effect = {}) {
+    return {Errc::kBadVersion, path, fmt::format("somebody else has changed {} meanwhile", path), std::move(effect)};
+}
+
+/// A move creates every copy first, and then deletes a node only if it is still the one that was copied:
+/// 1. A large subtree is read again for that. A node that is newer than all of the survey may differ from its copy.
+/// 2. From that read on, its version shows a write, and NotEmpty shows a new child.
+/// 3. If it was deleted and created again, it may have the same version. Its parent's count of creations shows that.
+/// 4. The root's parent may be busy, or closed to the caller. A pin guards the root instead, because nobody can replace
+///    the root without deleting the pin. After a lost connection it stays until the session ends, so the caller chooses.
+class Relocator {
+public:
+    Relocator(Tree& tree, const Relocation& wanted, Supervision supervision)
+        : tree_(tree),
+          wanted_(wanted),
+          supervision_(std::move(supervision)),
+          batches_([this] { return open(); }, tree.bounds, supervision_),
+          counters_(wanted.to),
+          advancer_(tree) {}
+
+    asio::awaitable<Written> run() {
+        co_await survey();
+        std::exception_ptr thrown;
+        try {
+            co_await write();
+            written_.counters_warning = advancer_.warning();
+            co_return written_;
+        } catch (Failure& failure) {
+            if (failure.effect.empty() && written_.nodes != 0) failure.effect = effect();
+            thrown = std::current_exception();
+        } catch (...) {
+            thrown = std::current_exception();
+        }
+        co_await asio::this_coro::reset_cancellation_state();
+        if (pinned_) co_await tree_.client.remove(pin_, kAsValue);
+        std::rethrow_exception(thrown);
+    }
+
+private:
+    // --- reading ---
+
+    [[nodiscard]] std::unique_ptr<recipes::subtree::Visits> open() const {
+        const recipes::subtree::WalkOptions options{
+            .detail = written_.nodes == 0 ? Detail::kContents : Detail::kStatAndAcl,
+            .window_bytes = supervision_.window_bytes};
+        return std::make_unique<recipes::subtree::Walk>(tree_.client, wanted_.from, options);
+    }
+
+    asio::awaitable<void> survey() {
+        co_await catch_up(tree_.client, wanted_.from);
+        std::vector<std::string> paths{parent_of(wanted_.from), wanted_.from, parent_of(wanted_.to), wanted_.to};
+        const auto found = co_await look_up(tree_.client, std::move(paths));
+        const auto &parent = found[0], &source = found[1], &place = found[2], &target = found[3];
+        if (source.error) throw Failure{source.error, source.path};
+        if (exists(target)) throw Failure{Errc::kNodeExists, target.path};
+        if (!exists(place)) throw Failure{place.error, place.path};
+        const Batches::Check note = std::bind_front(&Relocator::note_surveyed, this);
+        co_await batches_.survey(note);
+        if (!wanted_.moves) co_return;
+        counts_[wanted_.from] = creations_of(root_.stat);
+        // The server would delete an empty container once it has lost its pin.
+        if (!wanted_.pin.empty() && (total_ > 1 || root_.owner != znode::kContainerOwner)) {
+            pin_ = wanted_.from + "/" + wanted_.pin;
+        } else {
+            if (parent.error) throw Failure{parent.error, parent.path};
+            counts_[parent.path] = creations_of(parent.stat) + (parent.path == place.path ? 1 : 0);
+        }
+    }
+
+    void note_surveyed(const Visit& node) {
+        if (node.depth == 0) root_ = node;
+        if (wanted_.czxid && wanted_.czxid != root_.stat.czxid) throw concurrent_change(wanted_.from);
+        newest_ = std::max(newest_, node.stat.mzxid);
+        if (is_copied(node)) ++total_;
+    }
+
+    /// Throws if the node must be copied, and cannot.
+    [[nodiscard]] bool is_copied(const Visit& node) const {
+        const auto& path = node.path;
+        if (node.stat.ephemeral_owner != 0) {
+            if (!wanted_.moves && node.depth > 0) return false;
+            throw Failure{Errc::kNoChildrenForEphemerals, path, path + " is ephemeral: it belongs to its session"};
+        }
+        if (wire::hides_digests(node.acl))
+            throw Failure{Errc::kNoAuth, path, path + ": copying the digests in its ACL needs the admin permission"};
+        return true;
+    }
+
+    /// Adds a batch to copies_. False: the pass has ended.
+    asio::awaitable<bool> read_copies() {
+        auto batch = co_await batches_.parents_first();
+        for (auto& node : batch) {
+            if (node.path == pin_) continue;
+            if (!is_copied(node)) {
+                ++written_.ephemerals;
+                continue;
+            }
+            auto& copy = copies_.emplace_back(found_node(std::move(node)));
+            copy.counter = creations_of(pinned_ && copy.path == wanted_.from ? root_.stat : copy.stat);
+            copy.path = target_of(copy.path);
+            counters_.add(copy);
+        }
+        co_return !batch.empty();
+    }
+
+    /// The same for originals_.
+    asio::awaitable<bool> read_originals() {
+        const Batches::Check note = [this](const Visit& node) {
+            if (node.stat.mzxid > newest_ && node.path != pin_) throw concurrent_change(node.path);
+            counts_.emplace(node.path, creations_of(node.stat));
+        };
+        auto batch = co_await batches_.children_first(note);
+        for (auto& node : batch)
+            if (node.path != pin_) originals_.push_back(std::move(node));
+        co_return !batch.empty();
+    }
+
+    // --- writing ---
+
+    asio::awaitable<void> write() {
+        bounds_ = batches_.bounds();
+        if (batches_.whole()) {
+            while (co_await read_copies()) continue;
+            if (wanted_.moves) co_await read_originals();
+        }
+        if (wanted_.moves && !wanted_.in_parts && (!batches_.whole() || cut(0, steps()).end() != steps()))
+            throw Failure{Errc::kRequestTooLarge, wanted_.from, "this is too much for one transaction"};
+        if (!pin_.empty()) co_await pin();
+        if (batches_.whole()) {
+            co_await write_steps();
+            co_return co_await advancer_.advance(counters_.take_all(), effect());
+        }
+        while (co_await read_copies()) {
+            co_await write_steps();
+            co_await advancer_.advance(counters_.take_if_many(), effect());
+        }
+        co_await advancer_.advance(counters_.take_all(), effect());
+        if (!wanted_.moves) co_return;
+        while (co_await read_originals()) {
+            // If somebody has deleted a node, its copy would bring it back.
+            const bool last = !originals_.empty() && originals_.back().depth == 0;
+            if (last && deleted_ + originals_.size() != written_.nodes) throw concurrent_change(wanted_.from);
+            co_await write_steps();
+        }
+    }
+
+    /// If the root's ACL forbids creating or deleting a pin, the root goes without one.
+    asio::awaitable<void> pin() {
+        const auto only_adds = [](const wire::Acl& entry) {
+            return (entry.permissions & (wire::kCreate | wire::kDelete)) == wire::kCreate;
+        };
+        if (std::ranges::any_of(root_.acl, only_adds)) co_return pin_.clear();
+        const client::CreateOptions options{.mode = client::CreateMode::kEphemeral};
+        const auto [error, created] = co_await tree_.client.create(pin_, "", options, kAsValue);
+        if (error == Errc::kNoAuth) co_return pin_.clear();
+        pinned_ = true;
+        if (error && error != Errc::kNoNode) throw Failure{error, pin_};
+        ++counts_[wanted_.from];
+        const auto [unread, now] = co_await tree_.client.exists(wanted_.from, kAsValue);
+        if (unread) throw Failure{unread, wanted_.from};
+        if (!now || now->mzxid != root_.stat.mzxid) throw concurrent_change(wanted_.from);
+    }
+
+    /// Creates copies_, and then deletes originals_.
+    asio::awaitable<void> write_steps() {
+        const auto count = copies_.size();
+        for (std::size_t done = 0; done < steps();) {
+            auto part = cut(done, steps());
+            const bool atomic = batches_.whole() && done == 0 && part.end() == steps();
+            if (!atomic && done < count && part.end() > count) part = cut(done, count);
+            const auto outcome = co_await part.commit_across_loss(tree_.client);
+            if (outcome.error == Errc::kConnectionLoss && !atomic) {
+                const bool retry = co_await part.shrink_after_loss(tree_.client, done, bounds_);
+                if (retry) continue;
+            }
+            if (outcome.error) throw stopped(outcome, part.end() - done);
+            for (const auto& parent : part.parents_checked()) ++counts_[parent];
+            for (; done < part.end(); ++done) ++(done < count ? written_.nodes : deleted_);
+            deleted_ == 0 ? supervision_.progress(written_.nodes, "copied")
+                          : supervision_.progress(deleted_, "deleted");
+        }
+        for (const auto& node : originals_) counts_.erase(node.path);
+        copies_.clear();
+        originals_.clear();
+    }
+
+    [[nodiscard]] Transaction cut(std::size_t begin, std::size_t end) const {
+        return Transaction::cut(begin, end, bounds_, [&](std::size_t step, Transaction& part) {
+            if (step < copies_.size()) return add_create(part, copies_[step]);
+            if (step == std::max(begin, copies_.size())) {
+                part.check(wanted_.from, {.czxid = root_.stat.czxid});
+                if (!pin_.empty()) part.check(pin_);
+            }
+            const auto& node = originals_[step - copies_.size()];
+            if (written_.nodes != 0) part.check(target_of(node.path));
+            if (node.depth == 0 && !pin_.empty()) part.remove(pin_);
+            part.remove(node.path, {node.stat.version, node.stat.czxid});
+            // All ancestors, because a parent that was replaced may have the same count again.
+            for (auto up = parent_of(node.path); counts_.contains(up) && !part.parents_checked().contains(up);
+                 up = parent_of(up))
+                part.check_creations(up, znode::sequence_suffix(static_cast<std::int32_t>(counts_.at(up))));
+        });
+    }
+
+    [[nodiscard]] Failure stopped(const Transaction::Outcome& failed, std::size_t tried) const {
+        const auto stop = failed.failure(written_.nodes, tried, effect());
+        const bool raced =
+            stop.error == Errc::kBadVersion || stop.error == Errc::kNotEmpty || stop.error == Errc::kNoNode;
+        return raced ? concurrent_change(stop.path == pin_ ? wanted_.from : stop.path, stop.effect) : stop;
+    }
+
+    [[nodiscard]] std::string effect() const {
+        auto text = fmt::format("{} of {} nodes were copied to {}", written_.nodes, total_, wanted_.to);
+        if (wanted_.moves)
+            text += deleted_ == 0 ? ", and nothing was deleted" : fmt::format(", and {} were deleted", deleted_);
+        return text;
+    }
+
+    [[nodiscard]] std::size_t steps() const { return copies_.size() + originals_.size(); }
+    [[nodiscard]] std::string target_of(const std::string& path) const {
+        return wanted_.to + path.substr(wanted_.from.size());
+    }
+    static std::string parent_of(std::string_view path) { return std::string(znode::parent_path(path)); }
+
+    Tree& tree_;
+    const Relocation& wanted_;
+    Supervision supervision_;
+    Batches batches_;
+    Bounds bounds_;
+    NeededCounters counters_;
+    CounterAdvancer advancer_;
+
+    Visit root_;  // these three are as the survey has found them
+    Zxid newest_;
+    std::size_t total_ = 0;
+
+    std::vector<FoundNode> copies_;               // to be created next, with their new paths
+    std::vector<Visit> originals_;                // to be deleted next, children first
+    std::map<std::string, std::int64_t> counts_;  // of creations, as the next transaction that deletes must find them
+    std::string pin_;                             // its path
+    bool pinned_ = false;                         // it may exist
+    Written written_;
+    std::size_t deleted_ = 0;
+};
+
+}  // namespace
+
+asio::awaitable<Written> relocate(Tree& tree, const Relocation& wanted, Supervision supervision) {
+    Relocator relocator(tree, wanted, std::move(supervision));
+    co_return co_await relocator.run();
+}
+
+}  // namespace zabd::ops::subtree

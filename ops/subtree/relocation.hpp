@@ -1,0 +1,23 @@
+// Copies or moves a subtree of any size, as tree.hpp describes. All of it is read and checked before the first write.
+#pragma once
+
+#include "ops/subtree/tree.hpp"
+#include "recipes/subtree/batches.hpp"
+
+#include <optional>
+#include <string>
+
+namespace zabd::ops::subtree {
+
+struct Relocation {
+    std::string from, to;  // valid paths; `to` is not inside `from`
+    bool moves = false;    // the rest is for a move
+    bool in_parts = false;
+    std::optional<Zxid> czxid{};  // of `from`
+    std::string pin{};            // if set, the name for a temporary ephemeral child of `from`: see relocation.cpp
+};
+
+boost::asio::awaitable<Written> relocate(Tree& tree, const Relocation& wanted,
+                                         recipes::subtree::Supervision supervision);
+
+}  // namespace zabd::ops::subtree

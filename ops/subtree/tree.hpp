@@ -1,0 +1,47 @@
+// What copy, move and import share. They write only what ZooKeeper understands too.
+//
+// - What fits into one request is one transaction. More is written in parts.
+// - Each transaction that deletes a part of a subtree first checks its root. That groups them (ops/past).
+//
+// Errors    Failure is thrown, and says how much was written. The references must outlive the coroutines.
+#pragma once
+
+#include "ops/subtree/node_steps.hpp"
+#include "recipes/subtree/look_up.hpp"
+#include "recipes/subtree/walk.hpp"
+
+#include <cstddef>
+#include <optional>
+#include <string>
+
+namespace zabd::ops::subtree {
+
+using recipes::subtree::catch_up, recipes::subtree::look_up, recipes::subtree::LookedUp, recipes::subtree::Visit;
+
+/// The tree as the caller sees it.
+struct Tree {
+    client::Client& client;
+    Bounds bounds;
+};
+
+struct FoundNode : ExportedNode {  // with an absolute path
+    wire::Stat stat{};
+};
+
+/// ZooKeeper and 0.3.0 do not show containers and TTLs, so there these nodes read as persistent.
+[[nodiscard]] FoundNode found_node(Visit visit);
+
+/// Throws any error but NoNode and NoAuth, with this effect.
+[[nodiscard]] bool exists(const LookedUp& node, const std::string& effect = {});
+
+struct Written {
+    std::size_t nodes = 0;
+    std::size_t skipped = 0;                        // because they existed
+    std::size_t ephemerals = 0;                     // left out
+    std::size_t opened = 0;                         // by an import, to everybody, because their lines had no ACL
+    std::optional<std::string> counters_warning{};  // of a CounterAdvancer
+
+    [[nodiscard]] std::optional<std::string> warning() const;
+};
+
+}  // namespace zabd::ops::subtree

@@ -1,0 +1,28 @@
+// What the commands that write a subtree share.
+#pragma once
+
+#include "ops/subtree/tree.hpp"
+#include "ops/zabctl/command_failure.hpp"
+#include "ops/zabctl/context.hpp"
+#include "recipes/subtree/batches.hpp"
+
+namespace zabd::zabctl {
+
+/// `batch`: the most nodes in one transaction.
+[[nodiscard]] ops::subtree::Bounds bounds_of(const Context& context, std::size_t batch = SIZE_MAX);
+
+[[nodiscard]] recipes::subtree::Supervision shown_in(Progress& progress);
+
+[[nodiscard]] Failure failure_of(const ops::subtree::Failure& stopped, std::string_view verb);
+
+/// Awaits a function of ops/subtree, and throws its error as a Failure. `verb` completes "nothing was".
+template <class T>
+boost::asio::awaitable<T> reported_as(const char* verb, boost::asio::awaitable<T> operation) {
+    try {
+        co_return co_await std::move(operation);
+    } catch (const ops::subtree::Failure& stopped) {
+        throw failure_of(stopped, verb);
+    }
+}
+
+}  // namespace zabd::zabctl

@@ -1,0 +1,284 @@
+"""The walk behind zabctl's recursive commands and the HTTP routes: flooded nodes, distant servers, other writers."""
+
+import collections
+import contextlib
+import itertools
+import json
+import socket
+import socketserver
+import struct
+import threading
+import time
+
+import pytest
+from kazoo.security import make_acl
+
+import harness
+import releases
+from admin import admin_server
+from admin_tree import Tree
+from ensemble import Ensemble
+from test_zabctl import BAD_VERSION, CANNOT_CONNECT, NODE_NAMES, NOT_ALLOWED, OK, PATIENT, TIMEOUT, USAGE
+from test_zabctl_ensemble import client_of, on_terminal
+from secured import zabctl
+from waiting import eventually
+from wire import Op
+
+pytestmark = pytest.mark.usefixtures("only_zabd")
+
+FLOOD = [f"{n * 7919 % 3500:010000}" for n in range(3500)]      # more than 32 MiB
+PAGES = [f"{n * 7919 % 2000:01000}" for n in range(2000)]       # several pages and batches
+READ_ONLY = [make_acl("world", "anyone", read=True)]
+
+
+@pytest.fixture(scope="module")
+def server(tmp_path_factory):
+    with admin_server(tmp_path_factory.mktemp("large") / "server") as running:
+        yield running
+
+
+@pytest.fixture(scope="module")
+def zk(server):
+    with client_of(server.address) as client:
+        yield client
+
+
+@pytest.fixture
+def base(zk):
+    return zk.create("/" + next(NODE_NAMES))
+
+
+def ask(address, *words, code=OK):
+    ended, said = zabctl(address, *PATIENT, *words)
+    assert ended == code, said[-500:]
+    return said
+
+
+def plant(zk, parent, names):
+    """Returns the paths, the parent's first."""
+    zk.ensure_path(parent)
+    at_once = 500_000 // (len(parent) + len(names[-1]) + 60)
+    for begin in range(0, len(names), at_once):
+        batch = zk.transaction()
+        for name in names[begin:begin + at_once]:
+            batch.create(f"{parent}/{name}", name[-4:].encode())
+        assert all(isinstance(result, str) for result in batch.commit())
+    return [parent, *(f"{parent}/{name}" for name in names)]
+
+
+@contextlib.contextmanager
+def relay(ports, decide):
+    """`decide(op, frame, send)` gets each request, and returns True to cut the connection. The next one goes to the
+    next port."""
+    ports = itertools.cycle(ports)
+
+    class Connection(socketserver.StreamRequestHandler):
+        def handle(self):
+            with socket.create_connection((harness.HOST, next(ports))) as far, contextlib.suppress(OSError):
+                threading.Thread(target=self.reply, args=(far,), daemon=True).start()
+                while size := self.rfile.read(4):
+                    frame = self.rfile.read(struct.unpack(">i", size)[0])
+                    if decide(struct.unpack_from(">i", frame, 4)[0], frame, lambda b=size + frame: far.sendall(b)):
+                        break
+                far.shutdown(socket.SHUT_RDWR)
+
+        def reply(self, far):
+            with contextlib.suppress(OSError):
+                while piece := far.recv(65536):
+                    self.request.sendall(piece)
+
+    with socketserver.ThreadingTCPServer((harness.HOST, 0), Connection) as listener:
+        threading.Thread(target=listener.serve_forever, args=(0.05,)).start()
+        try:
+            yield f"{harness.HOST}:{listener.server_address[1]}"
+        finally:
+            listener.shutdown()
+
+
+def before(op, count, act):
+    """For relay(): acts before that request. If `act` returns True, the connection is cut instead."""
+    seen = collections.Counter()
+
+    def decide(asked, frame, send):
+        seen[asked] += 1
+        return (asked == op and seen[op] == count and act() is True) or send()
+    return decide
+
+
+# --- size ---
+
+def test_every_command_handles_a_flooded_node(server, zk, base):
+    paths = plant(zk, f"{base}/a", FLOOD)
+    assert ask(server.address, "ls", "-R", paths[0]).split() == paths
+    assert "a (3500 below)" in ask(server.address, "tree", base, "-d", "1")
+    assert ask(server.address, "tree", paths[0]).count("└──") == 1
+    assert ask(server.address, "find", base, "--data", "3499").split() == [max(paths)]
+    assert "3501 nodes copied" in ask(server.address, "cp", paths[0], f"{base}/b")
+    assert "3501 nodes moved" in ask(server.address, "mv", f"{base}/b", f"{base}/c", "--in-parts")
+    assert ask(server.address, "export", f"{base}/c") == ask(server.address, "export", paths[0])
+    assert json.loads(ask(server.address, "setAcl", "-R", paths[0], "world:anyone:rd", "--json"))["nodes"] == 3501
+    assert json.loads(ask(server.address, "deleteall", base, "--json"))["deleted"] == 7003
+    assert not zk.exists(base)
+
+
+def test_the_http_routes_handle_a_flooded_node(server, zk, base):
+    plant(zk, f"{base}/a", FLOOD)
+    tree = Tree(server)
+    assert tree.ask("POST", f"{base}/a", body={"to": f"{base}/b"}, under="copy").json()["written"] == 3501
+    moved = tree.ask("POST", f"{base}/b", body={"to": f"{base}/c", "in_parts": True}, under="move")
+    assert moved.json()["written"] == 3501
+    assert tree.ask("DELETE", base, "?recursive=true").json()["deleted"] == 7003
+
+
+def test_children_of_several_pages_are_sorted_also_below_a_chroot(server, zk, base):
+    paths = plant(zk, f"{base}/a", PAGES) + plant(zk, f"{base}/a/{PAGES[7]}", ["y", "x"])[1:]
+    assert ask(server.address + base, "ls", "-R", "/a").split() == sorted(path[len(base):] for path in paths)
+
+
+def test_an_unreadable_node_at_the_end_stops_a_command_before_its_first_write(server, zk, base):
+    plant(zk, f"{base}/a", PAGES)
+    zk.create(f"{base}/a/z", acl=[make_acl("world", "anyone", write=True)])
+    for words in (["deleteall", base], ["cp", f"{base}/a", f"{base}/b"], ["ls", "-R", "--strict", base]):
+        said = ask(server.address, *words, code=NOT_ALLOWED)
+        assert "/a/z" in said and len(said.splitlines()) == 1
+    assert zk.get_children(base) == ["a"] and zk.exists(f"{base}/a").numChildren == 2001
+
+
+def walk_without_pages(server):
+    with server, client_of(server.address) as zk:
+        paths = plant(zk, "/a", FLOOD)
+        assert ask(server.address, "ls", "-R", "/a").split() == sorted(paths)
+        assert "3501 nodes moved" in ask(server.address, "mv", "/a", "/b", "--in-parts")
+        assert json.loads(ask(server.address, "deleteall", "/b", "--json"))["deleted"] == 3501
+
+
+@pytest.mark.full
+def test_a_flooded_node_of_zookeeper(tmp_path):
+    walk_without_pages(harness.zookeeper(tmp_path / "server", heap="1g"))
+
+
+@pytest.mark.parametrize("release", releases.since("0.5.0"))
+def test_a_flooded_node_of_an_earlier_release(tmp_path, release):
+    walk_without_pages(harness.Server(tmp_path / "server", [str(releases.program_of(release))], {}))
+
+
+def test_the_listing_that_breaks_the_connection_is_named(server, zk, base):
+    plant(zk, base, ["a", "a/1", "huge", "huge/1", "huge/2", "z", "z/1"])
+    with relay([server.port], lambda op, frame, send: (op == Op.GET_CHILDREN2 and b"/huge" in frame) or send()) as far:
+        said = ask(far, "ls", "-R", base, code=CANNOT_CONNECT)
+    assert f"cannot list the 2 children of {base}/huge" in said and f"{base}/a/1" in said
+
+
+# --- distance ---
+
+@pytest.mark.parametrize("command", (["ls", "-R"], ["export"], ["deleteall"]))
+def test_all_parents_of_a_level_are_listed_in_one_round_trip(server, zk, base, command):
+    plant(zk, base, [f"{t}{rest}" for t in range(20) for rest in ("", "/p", "/p/0", "/p/0/s", "/p/1", "/p/1/s")])
+    parents = {1: 1, 2: 20, 3: 20, 4: 40}
+    listed, held = collections.Counter(), []
+
+    def hold_a_level(op, frame, send):
+        if op == Op.GET_CHILDREN2:
+            listed[frame[12:].count(b"/")] += 1
+        held.append(send)
+        while held and all(count == parents[level] for level, count in listed.items()):
+            held.pop(0)()
+    with relay([server.port], hold_a_level) as far:
+        ask(far, *command, base)
+    assert listed == parents
+
+
+def test_a_walk_times_out_when_nothing_arrives(server, zk, base):
+    with relay([server.port], lambda op, frame, send: op != Op.GET_CHILDREN2 and send()) as far:
+        assert "no reply" in ask(far, "--timeout", "3s", "ls", "-R", base, code=TIMEOUT)
+
+
+def test_a_walk_and_a_delete_go_on_at_another_member(tmp_path):
+    with Ensemble(tmp_path / "three", "zabd", voters=3) as three, client_of(three[1].address) as zk:
+        paths = plant(zk, "/a", FLOOD)
+        ports = [three[1].port, three[2].port]
+        with relay(ports, before(Op.GET_CHILDREN2, 5, lambda: True)) as far:
+            assert ask(far, "ls", "-R", "/a").split() == paths
+        with relay(ports, before(Op.MULTI, 200, lambda: True)) as far:
+            assert json.loads(ask(far, "deleteall", "/a", "--json"))["deleted"] == 3501
+
+
+# --- other writers ---
+
+def test_a_page_follows_children_that_are_gone(server, zk, base):
+    paths = plant(zk, base, PAGES)
+    with relay([server.port], before(Op.GET_CHILDREN2, 2, lambda: [zk.delete(path) for path in paths[100:600]])) as far:
+        listed = ask(far, "ls", "-R", base).split()
+    assert {*paths[:100], *paths[600:]} <= set(listed) < set(paths) and len(listed) == len(set(listed))
+
+
+def test_a_listing_does_not_chase_a_flood(server, zk, base):
+    paths = plant(zk, base, PAGES)
+    with relay([server.port], before(Op.GET_CHILDREN2, 2, lambda: plant(zk, base, ["x" + n for n in PAGES]))) as far:
+        assert ask(far, "ls", "-R", base).split() == sorted(paths)
+
+
+def test_an_export_has_an_acl_that_was_set_after_the_listing(server, zk, base):
+    zk.create(f"{base}/late")
+
+    def protect(op, frame, send):
+        if op == Op.GET_DATA and b"/late" in frame:
+            zk.set_acls(f"{base}/late", [*READ_ONLY, make_acl("world", "anyone", admin=True)])
+        send()
+    with relay([server.port], protect) as far:
+        assert '"acl":["world:anyone:r"' in ask(far, "export", base)
+
+
+@pytest.mark.parametrize("change", ("set", "child", "again", "delete"))
+def test_a_move_of_several_batches_notices_a_write_to_a_copied_node(server, zk, base, change):
+    node = plant(zk, f"{base}/a", PAGES)[1] + ("/new" if change == "child" else "")
+
+    def write():
+        if change in ("again", "delete"):
+            zk.delete(node)
+        if change != "delete":
+            (zk.set if change == "set" else zk.create)(node, b"late")
+    with relay([server.port], before(Op.MULTI, 2, write)) as far:
+        said = ask(far, "mv", f"{base}/a", f"{base}/b", "--in-parts", code=BAD_VERSION)
+    assert "2001 of 2001 nodes were copied" in said
+    assert change == "delete" or zk.get(node)[0] == b"late"
+
+
+# --- finding and pruning a flood ---
+
+def test_du_ranks_subtrees(server, zk, base):
+    plant(zk, f"{base}/many/queue", list("abcde"))
+    zk.create(f"{base}/fat", bytes(5000))
+
+    def ranked(*words):
+        return [(row["path"], row["nodes"]) for row in json.loads(ask(server.address + base, "du", "--json", *words))]
+    assert ranked("-n", "3") == [("/", 9), ("/many", 7), ("/many/queue", 6)]
+    assert ranked("--by", "bytes", "-d", "1") == [("/", 9), ("/fat", 1), ("/many", 7)]
+    assert ask(server.address + base, "du", "/fat").split()[4:] == ["1", "5004", "0", "/fat"]
+
+
+def test_only_the_children_are_deleted_after_a_dry_run(server, zk, base):
+    plant(zk, base, ["a", "a/x", "b"])
+    assert json.loads(ask(server.address, "deleteall", base, "--children", "-n", "--json")) == {
+        "path": base, "would_delete": 3, "children": 2, "first": [f"{base}/a", f"{base}/b"]}
+    printed = on_terminal(server.address, "deleteall", base, "--children")
+    assert "4 nodes read" in printed and printed.endswith("3 nodes deleted\n")
+    assert zk.get_children(base) == []
+
+
+def test_an_old_child_goes_as_a_whole_unless_any_of_it_is_in_use(server, zk, base):
+    plant(zk, base, ["old", "old/x", "set", "set/x", "set/y", "held", "late", "late/x"])
+    zk.create(f"{base}/held/lock", ephemeral=True)
+    for name in ("large-old", "large-set"):
+        last = plant(zk, f"{base}/{name}", [str(n) for n in range(10_100)])[-1]
+    eventually(lambda: time.time() * 1000 > zk.exists(last).mtime + 1)
+    for age in ("7", "", "-1d"):
+        ask(server.address, "deleteall", base, "--older-than", age, code=USAGE)
+    assert "0 nodes deleted" in ask(server.address, "deleteall", base, "--older-than", "1h")
+
+    use = before(Op.SYNC, 1, lambda: [zk.set(path, b"") for path in (f"{base}/set/y", last)])
+    late = before(Op.MULTI, 1, lambda: zk.set(f"{base}/late", b""))
+    with relay([server.port], lambda op, *rest: (late if op == Op.MULTI else use)(op, *rest)) as far:
+        assert "10103 nodes deleted" in ask(far, "deleteall", base, "--older-than", "0s")
+    left = {name: zk.exists(f"{base}/{name}").numChildren for name in zk.get_children(base)}
+    assert left == {"set": 2, "held": 1, "late": 1, "large-set": 10_100}
