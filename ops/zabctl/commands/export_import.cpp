@@ -4,7 +4,7 @@
 // `import` also reads the export of the HTTP endpoint. It reads its input twice, first only to check it.
 #include "ops/subtree/counters.hpp"
 #include "ops/subtree/export_file.hpp"
-#include "ops/subtree/subtree.hpp"
+#include "ops/subtree/import.hpp"
 #include "ops/zabctl/command.hpp"
 #include "ops/zabctl/commands/atomic_file.hpp"
 #include "ops/zabctl/commands/export_format.hpp"

@@ -7,8 +7,8 @@
 
 #include "client/client.hpp"
 #include "ops/subtree/counters.hpp"
+#include "ops/subtree/import.hpp"
 #include "ops/subtree/relocation.hpp"
-#include "ops/subtree/subtree.hpp"
 #include "recipes/subtree/removal.hpp"
 #include "server/admin/api/tree_reads.hpp"
 #include "server/admin/body.hpp"

@@ -1,4 +1,4 @@
-#include "ops/subtree/subtree.hpp"
+#include "ops/subtree/import.hpp"
 
 #include "client/as_value.hpp"
 #include "client/client.hpp"
