@@ -65,6 +65,11 @@ void Promise::handle_leader_info(const wire::QuorumPacket& packet, bool up_to_da
     if (const auto offered = epoch_branch(info->timelines, epoch_); compare(ours, offered) == Relation::kForked)
         return link_.fail_by_leader("offers " + branch_text(offered) + ", which does not continue our " +
                                     branch_text(ours));
+    // As in election/peer_members.hpp: the winner of our election may have restarted with another file since.
+    const auto& members = replica_.members().committed().membership;
+    if (!info->timelines.empty() && info->timelines.back().alone && members.votes(replica_.options().self) &&
+        members.voters().size() > 2)
+        return link_.fail_by_leader("runs as the only voter");
     replica_.follow_timelines(info->timelines);
     secret_ = info->secret;
     lineage_ = info->lineage;

@@ -122,6 +122,17 @@ TEST_CASE("a learner promises nothing to the leader of another branch", "[zab][b
     CHECK(bench.replica.hard_state() == state);
 }
 
+TEST_CASE("a voter promises nothing to a winner that has restarted as the only voter", "[zab][branches]") {
+    LearnerBench bench(Bench::usual_state());
+    auto timeline = kSecondEpoch;
+    timeline.alone = true;
+    const wire::LeaderInfo info{.secret = ClusterSecret{42}, .timelines = {kFirstEpoch, timeline}};
+    bench.promise.handle_leader_info({wire::PacketType::kLeaderInfo, start_of(2), encoded_info(info)}, false,
+                                     bench.out);
+    CHECK(bench.link.failure().value_or("").contains("runs as the only voter"));
+    CHECK(bench.replica.hard_state() == Bench::usual_state());
+}
+
 TEST_CASE("Z-15: a member that starts with less than it had is an old copy", "[zab][branches]") {
     using Ids = wire::MemberReport::Ids;
     const auto distrusts = [](const wire::HistoryPosition& remembered,
