@@ -82,6 +82,7 @@ private:
         if (!exists(place)) throw Failure{place.error, place.path};
         const Batches::Check note = std::bind_front(&Relocator::note_surveyed, this);
         co_await batches_.survey(note);
+        if (!batches_.whole()) supervision_.admit(bytes_);
         if (!wanted_.moves) co_return;
         counts_[wanted_.from] = creations_of(root_.stat);
         // The server would delete an empty container once it has lost its pin.
@@ -97,7 +98,11 @@ private:
         if (node.depth == 0) root_ = node;
         if (wanted_.czxid && wanted_.czxid != root_.stat.czxid) throw concurrent_change(wanted_.from);
         newest_ = std::max(newest_, node.stat.mzxid);
-        if (is_copied(node)) ++total_;
+        if (!is_copied(node)) return;
+        constexpr std::size_t kNodeBytes = 100;
+        ++total_;
+        bytes_ +=
+            kNodeBytes + node.path.size() - node.path.rfind('/') + static_cast<std::size_t>(node.stat.data_length);
     }
 
     /// Throws if the node must be copied, and cannot.
@@ -236,9 +241,11 @@ private:
     }
 
     [[nodiscard]] std::string effect() const {
-        auto text = fmt::format("{} of {} nodes were copied to {}", written_.nodes, total_, wanted_.to);
+        auto text = fmt::format("{} of {} nodes were copied to {}", written_.nodes, std::max(total_, written_.nodes),
+                                wanted_.to);
         if (wanted_.moves)
-            text += deleted_ == 0 ? ", and nothing was deleted" : fmt::format(", and {} were deleted", deleted_);
+            text += deleted_ == 0 ? ", and nothing was deleted"
+                                  : fmt::format(", and {} were deleted, so keep the copy", deleted_);
         return text;
     }
 
@@ -256,9 +263,10 @@ private:
     NeededCounters counters_;
     CounterAdvancer advancer_;
 
-    Visit root_;  // these three are as the survey has found them
+    Visit root_;  // these four are as the survey has found them
     Zxid newest_;
     std::size_t total_ = 0;
+    std::size_t bytes_ = 0;
 
     std::vector<FoundNode> copies_;               // to be created next, with their new paths
     std::vector<Visit> originals_;                // to be deleted next, children first

@@ -5,7 +5,6 @@
 #include "core/inspect/inspect.hpp"
 #include "server/admin/ask.hpp"
 #include "server/admin/body.hpp"
-#include "zab/configuration_tracker.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>

@@ -11,6 +11,7 @@
 #include "ops/subtree/relocation.hpp"
 #include "recipes/subtree/removal.hpp"
 #include "server/admin/api/tree_reads.hpp"
+#include "server/admin/ask.hpp"
 #include "server/admin/body.hpp"
 #include "server/admin/caller_sessions.hpp"
 #include "server/admin/json_text.hpp"
@@ -96,7 +97,14 @@ asio::awaitable<http::Response> relocate(Services& services, const Call& call, b
     const auto writer = co_await services.sessions.shared_only(call);
     ops::subtree::Tree tree{*writer, transaction_bounds(services)};
     co_await call.request.memory->reserve(kPageWorkBytes);
-    auto relocation = ops::subtree::relocate(tree, wanted, within_memory_of(call));
+    auto query = [](server::QueryContext& context) { return context.core().inspect().status(); };
+    const auto status = co_await ask(services.queries, std::move(query));
+    auto supervision = within_memory_of(call);
+    supervision.admit = [&status](std::size_t bytes) {
+        if (status.state_bytes_max != 0 && status.state_bytes + bytes > status.state_bytes_max)
+            refuse_transfer(413, "TooLarge", "a copy does not fit into the memory for the tree");
+    };
+    auto relocation = ops::subtree::relocate(tree, wanted, std::move(supervision));
     const auto written = co_await std::move(relocation);
     co_return written_reply(wanted.to, written);
 }
