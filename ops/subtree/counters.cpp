@@ -10,6 +10,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace zabd::ops::subtree {
@@ -17,6 +18,8 @@ namespace {
 
 namespace asio = boost::asio;
 using client::Errc;
+
+constexpr std::size_t kExamplesMax = 5;
 
 /// Ids and Unix times end with ten digits too. So a number far above the parent's counter needs more evidence.
 std::optional<std::int64_t> sequence_number_of(std::string_view path, const NeededCounter& parent) {
@@ -80,18 +83,22 @@ NeededCounter& NeededCounters::entry(std::string_view path) {
 }
 
 asio::awaitable<void> CounterAdvancer::advance(NeededCounters::ByPath needed, std::string effect) {
-    effect += ", but their sequence counters may be behind";
     std::erase_if(needed, [](const auto& one) { return one.second.value() == one.second.children; });
+    // After a move, only these messages have the source's counters.
+    effect += "; sequence counters may be behind";
+    for (const auto& [path, counter] : needed | std::views::take(kExamplesMax))
+        effect += fmt::format("; {} needs {}", printable(path), counter.value());
     auto gaps = co_await measure(needed, effect);
     grant(gaps);
     co_await write(gaps, effect);
     for (const auto& gap : gaps) {
         if (gap.refusal == Errc::kNoNode) continue;
         if (gap.refusal) {
-            note_behind(gap.path, "cannot create and delete a child: " + gap.refusal.message());
+            note_behind(gap.path, needed, "cannot create and delete a child: " + gap.refusal.message());
         } else if (gap.granted < gap.whole) {
-            note_behind(gap.path, fmt::format("by {}; all counters together advance by at most {}",
-                                              gap.whole - gap.granted, budget_));
+            note_behind(
+                gap.path, needed,
+                fmt::format("by {}; all counters together advance by at most {}", gap.whole - gap.granted, budget_));
         }
     }
 }
@@ -106,7 +113,7 @@ asio::awaitable<std::vector<CounterAdvancer::Gap>> CounterAdvancer::measure(cons
         const auto found = co_await look_up(tree_.client, std::move(paths));
         for (const auto& node : found) {
             if (node.error && !concerns_one_node(node.error)) throw Failure{node.error, node.path, "", effect};
-            if (node.error == Errc::kNoAuth) note_behind(node.path, "its ACL forbids reading the counter");
+            if (node.error == Errc::kNoAuth) note_behind(node.path, needed, "its ACL forbids reading the counter");
             const auto& counter = needed.at(node.path);
             if (node.error || (counter.of_container && node.stat.num_children == 0)) continue;
             const auto now = creations_of(node.stat);
@@ -157,17 +164,18 @@ asio::awaitable<void> CounterAdvancer::write(std::vector<Gap>& gaps, const std::
     }
 }
 
-void CounterAdvancer::note_behind(const std::string& path, const std::string& why) {
-    constexpr std::size_t kExamplesMax = 5;
-    if (++behind_ <= kExamplesMax) examples_.push_back(fmt::format("{} ({})", printable(path), why));
+void CounterAdvancer::note_behind(const std::string& path, const NeededCounters::ByPath& needed,
+                                  const std::string& why) {
+    if (++behind_ <= kExamplesMax)
+        examples_.push_back(fmt::format("{} ({}) needs {}", printable(path), why, needed.at(path).value()));
 }
 
 std::optional<std::string> CounterAdvancer::warning() const {
     if (behind_ == 0) return std::nullopt;
     return fmt::format(
         "the sequence counters of {} nodes stay behind, so sequential creates there may reuse numbers or fail: {}{}. "
-        "Import an export with `zabctl import --existing skip` and more permissions or a higher --advance-max, or "
-        "offline with `zabd import --tree`",
+        R"(To advance one, pipe {{"path":"","sequence_counter":N}} into `zabctl import PATH --existing skip )"
+        "--advance-max N`, or import offline with `zabd import --tree`",
         behind_, fmt::join(examples_, ", "), behind_ > examples_.size() ? " and others" : "");
 }
 

@@ -75,7 +75,7 @@ private:
     boost::asio::awaitable<std::vector<Gap>> measure(const NeededCounters::ByPath& needed, const std::string& effect);
     void grant(std::vector<Gap>& gaps);
     boost::asio::awaitable<void> write(std::vector<Gap>& gaps, const std::string& effect);
-    void note_behind(const std::string& path, const std::string& why);
+    void note_behind(const std::string& path, const NeededCounters::ByPath& needed, const std::string& why);
 
     Tree& tree_;
     const std::int64_t budget_;

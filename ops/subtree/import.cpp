@@ -2,6 +2,7 @@
 
 #include "client/as_value.hpp"
 #include "client/client.hpp"
+#include "wire/hidden_digests.hpp"
 #include "znode/path.hpp"
 
 #include <boost/asio/this_coro.hpp>
@@ -86,7 +87,8 @@ private:
         const auto& node = nodes_[index];
         if (existing_ == Existing::kFail && node.path != znode::kRootPath)
             throw Failure{Errc::kNodeExists, node.path, "", written_.nodes == 0 ? "" : effect()};
-        plans_[index] = {.exists = true, .acl_differs = acl != node.acl};
+        // Without its digests, the exported ACL would lock the owner out.
+        plans_[index] = {.exists = true, .acl_differs = acl != node.acl && !wire::hides_digests(node.acl)};
     }
 
     void add(std::size_t step, Transaction& part) const {

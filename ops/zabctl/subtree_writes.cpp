@@ -23,6 +23,11 @@ Failure failure_of(const ops::subtree::Failure& stopped, std::string_view verb) 
         why =
             "the parent of " + stopped.path + R"( is missing; parents come first, beginning with the root {"path":""})";
     if (stopped.error == client::Errc::kNotEmpty) why = stopped.path + " got a new child meanwhile";
+    if (stopped.error == client::Errc::kNoAuth && stopped.why.empty())
+        why += "; to create or delete a node, the ACL of its parent counts";
+    if (stopped.error == client::Errc::kNodeExists && verb == "imported") why += " (see --existing)";
+    if (stopped.error == client::Errc::kNodeExists && verb == "moved")
+        why += " (after an interrupted move, it may have the only copy of some nodes)";
     if (stopped.error == client::Errc::kRequestTooLarge && !stopped.why.empty()) why += ": add --in-parts";
     return usual.reworded(why + "; " + (stopped.effect.empty() ? fmt::format("nothing was {}", verb) : stopped.effect));
 }

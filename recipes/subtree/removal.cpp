@@ -47,6 +47,8 @@ public:
         } catch (Failure& failure) {
             if (failure.effect.empty() && deleted_ != 0) failure.effect = effect();
             throw;
+        } catch (const boost::system::system_error& cancelled) {
+            throw Failure{cancelled.code(), wanted_.root, "", "at least " + effect()};
         }
         co_return deleted_;
     }

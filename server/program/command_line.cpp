@@ -83,6 +83,7 @@ void declare_tree_import(CLI::App& import, TreeImportOptions& options) {
     for (const auto* name : {"--from", "--log-from", "--ignore-digests"}) import.get_option(name)->excludes(tree);
     import.callback([&import] {
         if (import.count("--from") + import.count("--tree") == 0) throw CLI::RequiredError("--from or --tree");
+        if (import.count("--to") == 0) throw CLI::RequiredError("--to");
     });
 }
 
@@ -93,10 +94,8 @@ void declare_conversions(CLI::App& app, Arguments& arguments) {
         app.add_subcommand("import", "Convert a data directory of Apache ZooKeeper, or an export of nodes, for zabd");
     import->add_option("--from", arguments.import.from, "dataDir of ZooKeeper. Stop the server first");
     import->add_option("--log-from", arguments.import.log_from, "dataLogDir of ZooKeeper, if it is set");
-    import
-        ->add_option("--to", arguments.import.to,
-                     "New dataDir for zabd. It must not exist yet, or hold nothing but myid")
-        ->required();
+    import->add_option("--to", arguments.import.to,
+                       "New dataDir for zabd. It must not exist yet, or hold nothing but myid");
     import->add_flag_callback(
         "--ignore-digests", [&arguments] { arguments.import.check_digests = false; },
         "Import the data even if their digest differs from the one that ZooKeeper recorded");

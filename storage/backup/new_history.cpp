@@ -60,9 +60,9 @@ Result<NewHistory> NewHistory::begin(core::ImportedState& state, const NewHistor
     const auto first = Zxid::of(std::min(wanted, raised), 1);
     const auto ensemble = ensemble_of(state, first.epoch());
     if (options.id && id_for(ensemble, static_cast<std::uint64_t>(*options.id) >> kCheckBits) != options.id) {
-        return failure(ErrorKind::kBadConfig,
-                       "the id " + history_text(*options.id) +
-                           " belongs to another state: give all options that the first restore printed");
+        return failure(ErrorKind::kBadConfig, "the id " + history_text(*options.id) +
+                                                  " belongs to another state: give the same source as on the first "
+                                                  "member, and all options that were printed there");
     }
     NewHistory history(state);
     // The floor counts even with the first member's epoch: the same command may be typed again for a second attempt.

@@ -135,6 +135,21 @@ def test_an_acl_holds_back_only_its_own_counter(server):
     assert [next_number(server, path) for path in ("/to/inbox", "/to/blind")] == [5, 6]
 
 
+def test_a_move_names_a_counter_that_only_its_source_had(tmp_path):
+    server = harness.zabd(tmp_path)
+    offline(lines(queue("", BILLION)), "/from", server.data_dir)
+    with server:
+        assert f"needs {BILLION}" in WAYS["mv"](server)
+
+
+def test_an_export_without_its_digests_does_not_lock_the_owner_out(server):
+    owner = ("--auth", "digest:bob:secret")
+    zabctl(server.address, *owner, "create", "/to", "", "auth::cdrwa,world:anyone:r")
+    assert "kept their ACLs" in imported(server, zabctl(server.address, "export", "/to").stdout, *owner,
+                                         "--existing", "overwrite")
+    zabctl(server.address, *owner, "set", "/to", "still mine")
+
+
 def test_an_empty_container_stays_unused_so_that_it_is_not_deleted(server):
     assert imported(server, lines(queue("", 9, kind="container"), queue("/empty", 9, kind="container"))) == ""
     assert [next_number(server, path) for path in ("/to", "/to/empty")] == [9, 0]

@@ -4,9 +4,11 @@ import collections
 import contextlib
 import itertools
 import json
+import signal
 import socket
 import socketserver
 import struct
+import subprocess
 import threading
 import time
 
@@ -18,7 +20,7 @@ import releases
 from admin import admin_server
 from admin_tree import Tree
 from ensemble import Ensemble
-from test_zabctl import BAD_VERSION, CANNOT_CONNECT, NODE_NAMES, NOT_ALLOWED, OK, PATIENT, TIMEOUT, USAGE
+from test_zabctl import BAD_VERSION, CANNOT_CONNECT, NODE_NAMES, NOT_ALLOWED, OK, PATIENT, TIMEOUT, USAGE, binary
 from test_zabctl_ensemble import client_of, on_terminal
 from secured import zabctl
 from waiting import eventually
@@ -244,6 +246,22 @@ def test_a_move_of_several_batches_notices_a_write_to_a_copied_node(server, zk, 
     assert change == "delete" or zk.get(node)[0] == b"late"
 
 
+def test_acls_are_set_in_a_queue_that_is_consumed(server, zk, base):
+    plant(zk, base, ["a", "b", "c"])
+    with relay([server.port], before(Op.SET_ACL, 1, lambda: [zk.delete(f"{base}/b")])) as far:
+        assert json.loads(ask(far, "setAcl", "-R", base, "world:anyone:r", "--json"))["nodes"] == 3
+
+
+@pytest.mark.parametrize("words, op, count, said", (
+    ("deleteall {}", Op.MULTI, 3, "of 2001 nodes were deleted"),
+    ("setAcl -R {} world:anyone:r", Op.SET_ACL, 300, "nodes have the new ACL")))
+def test_an_interrupted_command_says_how_far_it_got(server, zk, base, words, op, count, said):
+    plant(zk, base, PAGES)
+    with relay([server.port], before(op, count, lambda: program.send_signal(signal.SIGINT))) as far:
+        program = subprocess.Popen([binary(), "--server", far, *words.format(base).split()], stderr=subprocess.PIPE)
+        assert said in program.communicate()[1].decode()
+
+
 # --- finding and pruning a flood ---
 
 def test_du_ranks_subtrees(server, zk, base):
@@ -272,7 +290,7 @@ def test_an_old_child_goes_as_a_whole_unless_any_of_it_is_in_use(server, zk, bas
     for name in ("large-old", "large-set"):
         last = plant(zk, f"{base}/{name}", [str(n) for n in range(10_100)])[-1]
     eventually(lambda: time.time() * 1000 > zk.exists(last).mtime + 1)
-    for age in ("7", "", "-1d"):
+    for age in ("7", "", "-1d", "6M", "1d12h"):
         ask(server.address, "deleteall", base, "--older-than", age, code=USAGE)
     assert "0 nodes deleted" in ask(server.address, "deleteall", base, "--older-than", "1h")
 

@@ -23,7 +23,7 @@ from waiting import SECONDS, eventually
 CALLS = """create -p /app/db one; create -s /app/n- two; ls /app; ls -s /app; ls -R /app; get /app/db; get -s /app/db
     stat /app/db; tree /app; find /app db; getAllChildrenNumber /app; getEphemerals; set -s /app/db three; sync
     multi create /app/m x; delete /app/m; getAcl /app; setAcl -s /app world:anyone:cdrwa; addauth digest ann:secret
-    whoami
+    whoami; du /app
     setquota -n 9 /app; listquota /app; delquota /app; limits; export /app; export /app -o tree; import /new -f tree
     cp /new /copy; mv /copy /moved; edit /new/db; deleteall /new; status; config; config -c; members list
     members remove 1 --dry-run; reconfig --add {line}; lock /held; elect /held; lock /free -- echo ran; locks /held

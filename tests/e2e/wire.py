@@ -400,6 +400,7 @@ REPLIES = {
 MULTI_REPLIES = {
     **KEEPER_REPLIES,
     Op.EXISTS: Decoder.stat,
+    Op.GET_CHILDREN2: REPLIES[Op.GET_CHILDREN2],
     Op.CREATE: Decoder.ustring,
     Op.CREATE2: _path_and_stat,
     Op.DELETE: _nothing,

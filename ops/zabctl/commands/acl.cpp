@@ -1,3 +1,4 @@
+#include "client/as_value.hpp"
 #include "ops/zabctl/command.hpp"
 #include "ops/zabctl/concurrently.hpp"
 #include "ops/zabctl/subtree_writes.hpp"
@@ -30,17 +31,13 @@ class GetAcl : public Command {
     }
 };
 
-asio::awaitable<client::Stat> set_one(client::Client& client, std::string path, const client::AclList& acl,
-                                      client::VersionOptions options) {
-    co_return co_await at(path, client.set_acl(path, acl, options));
-}
-
 class SetAcl : public Command {
     std::string path_;
     std::string words_;
     std::int32_t version_ = client::kAnyVersion;
     bool with_stat_ = false;
     bool recursive_ = false;
+    std::size_t nodes_ = 0;  // that have the new ACL
 
     void declare(CLI::App& app) override {
         path_argument(app, path_);
@@ -53,11 +50,16 @@ class SetAcl : public Command {
     asio::awaitable<void> run(Context& context) override {
         const auto acl = parse_acl(words_);
         auto* client = co_await context.client();
-        std::size_t nodes = 1;
-        if (recursive_) nodes += co_await set_descendants(*client, acl, context.output);
         const client::VersionOptions options{.version = version_};
-        const auto stat = co_await set_one(*client, path_, acl, options);
-        const Json value{{"path", path_}, {"nodes", nodes}, {"stat", json_of(stat)}};
+        client::Stat stat;
+        try {
+            if (recursive_) co_await set_descendants(*client, acl, context.output);
+            stat = co_await at(path_, client->set_acl(path_, acl, options));
+        } catch (...) {
+            if (nodes_ != 0) context.output.warning(fmt::format("at least {} nodes have the new ACL already", nodes_));
+            throw;
+        }
+        const Json value{{"path", path_}, {"nodes", nodes_ + 1}, {"stat", json_of(stat)}};
         if (with_stat_) {
             context.output.show(value, text_of(stat));
         } else {
@@ -66,24 +68,28 @@ class SetAcl : public Command {
     }
 
     /// Children first, because the new ACL may forbid listing them.
-    asio::awaitable<std::size_t> set_descendants(client::Client& client, const client::AclList& acl,
-                                                 const Output& output) {
+    asio::awaitable<void> set_descendants(client::Client& client, const client::AclList& acl, const Output& output) {
         Progress progress(output, "");
         const auto open = [&] { return std::make_unique<recipes::subtree::Walk>(client, path_); };
         recipes::subtree::Batches batches(open, {}, shown_in(progress));
         co_await batches.survey();
-        for (std::size_t done = 0;;) {
+        for (;;) {
             const auto nodes = co_await batches.children_first();
-            if (nodes.empty()) co_return done;
+            if (nodes.empty()) co_return;
             for (auto node = nodes.begin(); node != nodes.end();) {
-                std::vector<asio::awaitable<client::Stat>> writes;
+                std::vector<asio::awaitable<void>> writes;
                 for (; node != nodes.end() && writes.size() < kConcurrent; ++node)
-                    if (node->depth > 0) writes.push_back(set_one(client, node->path, acl, {}));
-                done += writes.size();
+                    if (node->depth > 0) writes.push_back(set_if_present(client, node->path, acl));
                 co_await all(std::move(writes));
-                progress.set(done, "ACLs set");
+                progress.set(nodes_, "ACLs set");
             }
         }
+    }
+
+    asio::awaitable<void> set_if_present(client::Client& client, std::string path, const client::AclList& acl) {
+        const auto [error, stat] = co_await client.set_acl(path, acl, client::kAsValue);
+        if (error && error != client::Errc::kNoNode) throw failure_of(error, path);
+        if (!error) ++nodes_;
     }
 };
 

@@ -158,7 +158,7 @@ class Import : public Command {
         if (acls_hidden_ != 0) {
             context.output.message(
                 fmt::format("zabctl: warning: the export lacks the password digests in the ACLs of {} nodes; no user "
-                            "matches such an entry",
+                            "matches such an entry, so nodes that existed have kept their ACLs",
                             acls_hidden_));
         }
     }
