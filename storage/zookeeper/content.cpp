@@ -3,12 +3,12 @@
 #include "base/big_endian.hpp"
 #include "base/text.hpp"
 #include "storage/disk/file.hpp"
+#include "storage/disk/gzip.hpp"
 
 #include <fcntl.h>
 #include <snappy-c.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include <zlib.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -23,7 +23,7 @@ namespace {
 
 class Plain final : public ZookeeperContent {
 public:
-    explicit Plain(std::unique_ptr<InputFile> file) : file_(std::move(file)) {}
+    explicit Plain(std::unique_ptr<Input> file) : file_(std::move(file)) {}
 
     Result<std::string_view> next() override {
         const auto read = ZABD_TRY(file_->read(piece_));
@@ -31,54 +31,7 @@ public:
     }
 
 private:
-    std::unique_ptr<InputFile> file_;
-    std::string piece_ = std::string(kPieceBytes, '\0');
-};
-
-/// Bytes after the gzip member are ignored.
-class Gzip final : public ZookeeperContent {
-public:
-    static Result<std::unique_ptr<ZookeeperContent>> open(std::unique_ptr<InputFile> file) {
-        auto content = std::unique_ptr<Gzip>(new Gzip(std::move(file)));
-        constexpr int kLargestWindow = 15;
-        constexpr int kOnlyGzip = 16;
-        if (::inflateInit2(&content->stream_, kLargestWindow + kOnlyGzip) != Z_OK)
-            return failure(ErrorKind::kIo, content->file_->path().string() + ": zlib cannot start to decompress it");
-        return content;
-    }
-    ~Gzip() override { ::inflateEnd(&stream_); }
-    Gzip(const Gzip&) = delete;
-    Gzip& operator=(const Gzip&) = delete;
-
-    Result<std::string_view> next() override {
-        stream_.next_out = reinterpret_cast<Bytef*>(piece_.data());
-        stream_.avail_out = kPieceBytes;
-        while (!ended_ && stream_.avail_out != 0) {
-            if (stream_.avail_in == 0) ZABD_TRY(fill());
-            const int code = ::inflate(&stream_, Z_NO_FLUSH);
-            if (code != Z_OK && code != Z_STREAM_END)
-                return file_corruption(file_->path(), position(), "the compressed bytes are corrupt");
-            ended_ = code == Z_STREAM_END;
-        }
-        return std::string_view(piece_).substr(0, kPieceBytes - stream_.avail_out);
-    }
-
-private:
-    explicit Gzip(std::unique_ptr<InputFile> file) : file_(std::move(file)) {}
-
-    Result<void> fill() {
-        const auto read = ZABD_TRY(file_->read(packed_));
-        if (read == 0) return file_corruption(file_->path(), position(), "the compressed bytes end too early");
-        stream_.next_in = reinterpret_cast<Bytef*>(packed_.data());
-        stream_.avail_in = static_cast<uInt>(read);
-        return {};
-    }
-    [[nodiscard]] std::uint64_t position() const { return file_->position() - stream_.avail_in; }
-
-    std::unique_ptr<InputFile> file_;
-    z_stream stream_{};
-    bool ended_ = false;
-    std::string packed_ = std::string(kPieceBytes, '\0');
+    std::unique_ptr<Input> file_;
     std::string piece_ = std::string(kPieceBytes, '\0');
 };
 
@@ -181,16 +134,11 @@ Compression compression_of(const fs::path& path) {
 Result<std::unique_ptr<ZookeeperContent>> ZookeeperContent::open(const fs::path& path) {
     auto file = ZABD_TRY(InputFile::open(path));
     switch (compression_of(path)) {
-        case Compression::kGzip: return Gzip::open(std::move(file));
+        case Compression::kGzip: return std::make_unique<Plain>(gunzipped(std::move(file), path));
         case Compression::kSnappy: return std::make_unique<Snappy>(std::move(file));
         case Compression::kNone: break;
     }
     return std::make_unique<Plain>(std::move(file));
-}
-
-std::unexpected<Error> file_corruption(const fs::path& path, std::uint64_t offset, std::string_view what) {
-    return failure(ErrorKind::kCorrupt,
-                   path.string() + ": " + std::string(what) + " at byte " + std::to_string(offset));
 }
 
 }  // namespace zabd::storage

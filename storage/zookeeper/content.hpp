@@ -11,6 +11,7 @@
 
 #include "base/result.hpp"
 #include "base/system/descriptor.hpp"
+#include "storage/disk/input.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -23,12 +24,11 @@
 namespace zabd::storage {
 
 /// A file that is read once, forwards.
-class InputFile {
+class InputFile final : public Input {
 public:
     static Result<std::unique_ptr<InputFile>> open(const std::filesystem::path& path);
 
-    /// Fills `into`. Returns fewer bytes only at the end of the file.
-    Result<std::size_t> read(std::span<char> into);
+    Result<std::size_t> read(std::span<char> into) override;
     /// The last bytes of the file. Does not change the position of read().
     Result<std::string> read_end(std::size_t bytes);
     [[nodiscard]] std::uint64_t size() const { return size_; }
@@ -58,9 +58,5 @@ public:
     /// The next piece, valid until the next call; empty at the end.
     virtual Result<std::string_view> next() = 0;
 };
-
-/// The error "FILE: WHAT at byte N".
-[[nodiscard]] std::unexpected<Error> file_corruption(const std::filesystem::path& path, std::uint64_t offset,
-                                                     std::string_view what);
 
 }  // namespace zabd::storage
