@@ -39,7 +39,7 @@ include(cmake/targets.cmake)
 # The layers (docs/internals/architecture.md). Each folder is a target, and uses no later layer: a unit test checks that.
 zabd_layer(base wire)                                                       # ids, time, and ZooKeeper's records
 zabd_layer(znode session zab core)                                          # the deterministic core
-zabd_layer(storage storage/backup net net/dns net/http net/sasl net/tls)    # disk and network
+zabd_layer(storage storage/backup/store storage/backup net net/dns net/http net/sasl net/tls)      # disk and network
 zabd_layer(client client/testing recipes recipes/simple)                    # the libraries for C++ programs
 zabd_layer(ops ops/zabctl)                                                  # the operator's tool
 zabd_layer(server server/admin server/program)                              # the server

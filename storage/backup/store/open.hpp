@@ -1,0 +1,33 @@
+// Opens the store that a user has named.
+//
+// Format    A path; `-` for standard input or output; or an address of remote_address.hpp.
+// Errors    Opening does no I/O that can fail. A wrong address gives ErrorKind::kBadConfig at the first use.
+#pragma once
+
+#include "storage/backup/store/store.hpp"
+
+#include <atomic>
+#include <filesystem>
+#include <memory>
+#include <string>
+
+namespace zabd::backup {
+
+/// For all kinds but a directory.
+struct StoreOptions {
+    std::filesystem::path staging{};
+    std::filesystem::path temporary{};         // for downloads; empty: TMPDIR
+    std::filesystem::path environment_file{};  // see environment_with()
+    const std::atomic<bool>* stopping = nullptr;
+};
+
+/// Whether open_store() takes `place` as a path.
+[[nodiscard]] bool is_local_place(const std::string& place);
+[[nodiscard]] std::unique_ptr<Store> open_store(const std::string& place, const StoreOptions& options = {});
+
+/// A shell runs `command` for each file, in `options.staging`. %p and %f become the file's name, which must need no
+/// quotes, and %% becomes %. A pipeline fails if any of its programs does. Errors do not show the command.
+[[nodiscard]] std::unique_ptr<Store> open_command_store(std::string command, StoreOptions options);
+[[nodiscard]] std::unique_ptr<Store> open_rclone_store(const std::string& address, StoreOptions options);
+
+}  // namespace zabd::backup

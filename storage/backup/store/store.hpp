@@ -1,0 +1,70 @@
+// Where backups and archives are kept: a directory, a command, or whatever rclone reaches. open.hpp opens one.
+//
+// Use       An object is cheap, and serves one job on one thread. A writer creates a file in `staging`, and calls put().
+// Errors    An error of get() or of its Input concerns only that file, unless check() fails afterwards. No error shows
+//           a credential.
+#pragma once
+
+#include "base/result.hpp"
+#include "storage/disk/input.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <filesystem>
+#include <memory>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace zabd::backup {
+
+struct StoreTraits {
+    std::string place;                // for messages
+    std::filesystem::path staging{};  // a local directory
+    bool in_place = false;            // `staging` is the store itself, so a file stays there after put()
+    bool compressed = false;          // new files are gzip, and their names say so
+    /// Nothing can be read or removed. Unlike with other stores, two objects must not put at the same time.
+    bool write_only = false;
+    std::string only{};  // if set, the user has named this one file, and `place` is its address
+};
+
+class Store {
+public:
+    static constexpr std::size_t kHeadBytes = 64 << 10;
+    /// With kHead, the input may end after kHeadBytes.
+    enum class Part : std::uint8_t { kHead, kWhole };
+
+    explicit Store(StoreTraits traits) : traits_(std::move(traits)) {}
+    virtual ~Store() = default;
+
+    [[nodiscard]] const StoreTraits& traits() const { return traits_; }
+    /// For messages.
+    [[nodiscard]] std::string address_of(const std::string& name) const {
+        return traits_.only.empty() ? (std::filesystem::path(traits_.place) / name).string() : traits_.place;
+    }
+
+    /// On success the file is stored, as far as this kind of store can check. May be repeated.
+    virtual Result<void> put(const std::string& /*name*/) { return cannot("written"); }
+    virtual Result<std::unique_ptr<storage::Input>> get(const std::string& /*name*/, Part) { return cannot("read"); }
+    /// All names in ascending order, or an error: never only some.
+    virtual Result<std::vector<std::string>> list() { return cannot("read"); }
+    /// In any order.
+    virtual Result<void> remove(std::span<const std::string> /*names*/) { return cannot("changed"); }
+
+    /// A hint, which replaces the last one: these listed files are read next, roughly in this order.
+    virtual void expect(std::span<const std::string> /*names*/) {}
+    /// Whether another program may still be copying the file.
+    [[nodiscard]] virtual bool was_just_written(const std::string& /*name*/) const { return false; }
+    /// Fails for good once the store itself has failed. Then conclude nothing from files that could not be read.
+    [[nodiscard]] virtual Result<void> check() const { return {}; }
+
+private:
+    [[nodiscard]] std::unexpected<Error> cannot(const char* verb) const {
+        return failure(ErrorKind::kBadConfig, traits_.place + ": cannot be " + verb);
+    }
+
+    StoreTraits traits_;
+};
+
+}  // namespace zabd::backup
