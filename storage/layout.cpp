@@ -64,15 +64,23 @@ Layout Layout::quarantine(std::uint64_t number) const {
     return of_homes(home_ / name, log_home_ / name);
 }
 
+Layout::Path Layout::before_restore(const Path& entry, std::uint64_t number) {
+    return entry.string() + ".before-restore-" + std::to_string(number);
+}
+
 Layout::Path Layout::file(SideFile file) const {
     switch (file) {
         case SideFile::kArchiveOutbox: return home_ / "archive-outbox";
         case SideFile::kArchivePosition: return home_ / "archive-position";
+        case SideFile::kArchiveQueue: return home_ / "archive-queue";
         case SideFile::kLastBackup: return home_ / "last-backup";
         case SideFile::kMetricsHistory: return home_ / "figures";
         case SideFile::kOperatorToken: return home_ / "operator-token";
         case SideFile::kRestoreNote: return home_ / "restored";
         case SideFile::kSlowRequests: return home_ / "slow-requests";
+        case SideFile::kStoreDownloads: return home_ / "store-downloads";
+        case SideFile::kStoreOutbox: return home_ / "store-outbox";
+        case SideFile::kStorePosition: return home_ / "store-position";
     }
     std::unreachable();
 }

@@ -7,6 +7,7 @@
 //   DIR/zabd/checkpoint/   LMDB; checkpoint.G likewise
 //   DIR/zabd/keep          keep.G likewise: that generation goes to quarantine once it is replaced
 //   DIR/zabd/quarantine-N/ a former log and checkpoint
+//   DIR/zabd.before-restore-N/  the former zabd/, which a restore has set aside
 //   DIR/unfinished/        a data directory that is being built (new_directory.hpp)
 //
 // With a dataLogDir, logs and their quarantines are there, beside a format and a lock of its own. Unknown files are
@@ -31,11 +32,15 @@ using Generation = std::uint64_t;
 enum class SideFile : std::uint8_t {
     kArchiveOutbox,
     kArchivePosition,
+    kArchiveQueue,
     kLastBackup,
     kMetricsHistory,
     kOperatorToken,
     kRestoreNote,
     kSlowRequests,
+    kStoreDownloads,
+    kStoreOutbox,
+    kStorePosition,
 };
 
 class Layout {
@@ -70,6 +75,8 @@ public:
     [[nodiscard]] Path quarantine_mark(Generation generation) const;
     [[nodiscard]] Layout quarantine(std::uint64_t number) const;
     [[nodiscard]] Layout unfinished() const;
+    /// The new name of an entry of a root that a restore sets aside.
+    [[nodiscard]] static Path before_restore(const Path& entry, std::uint64_t number);
     [[nodiscard]] Path file(SideFile file) const;
     /// Marks an in-place migration, so ZooKeeper's files may be there too (server/convert/in_place_migration.hpp).
     [[nodiscard]] Path migration_marker() const;

@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 #include <optional>
 #include <system_error>
 #include <utility>
@@ -45,13 +46,14 @@ bool is_stray(const fs::path& entry) {
 
 }  // namespace
 
-Result<void> prepare_empty_directory(const fs::path& root) {
+Result<void> prepare_empty_directory(const fs::path& root, OtherFiles others) {
     std::error_code error;
     fs::create_directories(root, error);
     if (error) return std::unexpected(system_error(error.value(), root, "create the directory"));
     const auto names = ZABD_TRY(real_file_system().list(root));
     const auto unfinished = Layout(root).unfinished().root();
     for (const auto& name : names) {
+        if (others == OtherFiles::kTolerate) break;
         // A member has its myid before there are data.
         if (name == unfinished.filename() || name == "myid" || is_stray(root / name)) continue;
         return failure(ErrorKind::kBadConfig, root.string() + ": is not empty (" + name +
@@ -62,6 +64,30 @@ Result<void> prepare_empty_directory(const fs::path& root) {
     const auto left = ZABD_TRY(real_file_system().list(unfinished));
     for (const auto& name : left) ZABD_TRY(real_file_system().remove_tree(unfinished / name));
     return real_file_system().sync_directory(root);
+}
+
+Result<std::vector<fs::path>> set_data_aside(const Layout& layout) {
+    auto& files = real_file_system();
+    for (const auto& side : layout.sides()) ZABD_TRY(check_unlocked(side));
+    const auto is_there = [&](const fs::path& path) { return files.exists(path).value_or(true); };
+    // ZooKeeper's go first, or a server would migrate them again.
+    std::vector<fs::path> entries{layout.log_root() / kZookeeperVersion, layout.root() / kZookeeperVersion,
+                                  layout.migration_marker(), layout.log_home(), layout.home()};
+    std::erase_if(entries, std::not_fn(is_there));
+    if (entries.empty()) return entries;
+    ZABD_TRY(files.make_directories(layout.unfinished().root()));
+    std::uint64_t number = 1;
+    const auto is_taken = [&](const fs::path& entry) {
+        return files.exists(Layout::before_restore(entry, number)).value_or(false);
+    };
+    while (std::ranges::any_of(entries, is_taken)) ++number;
+    std::vector<fs::path> moved;
+    for (const auto& entry : entries) {
+        if (!is_there(entry)) continue;  // both roots are the same
+        ZABD_TRY(files.rename(entry, moved.emplace_back(Layout::before_restore(entry, number))));
+        ZABD_TRY(files.sync_directory(entry.parent_path() / "."));
+    }
+    return moved;
 }
 
 HardState ImportedEpochs::applied_to(const HardState& former) const {
@@ -83,7 +109,7 @@ NewDirectory::~NewDirectory() {
         (void)real_file_system().remove_tree(keeps_marker_ ? side.unfinished().home() : side.unfinished().root());
 }
 
-Result<std::unique_ptr<NewDirectory>> NewDirectory::begin(const Layout& given) {
+Result<std::unique_ptr<NewDirectory>> NewDirectory::begin(const Layout& given, OtherFiles others) {
     std::error_code error;
     const auto home = fs::weakly_canonical(given.home(), error);
     const auto layout = !error && home == fs::weakly_canonical(given.log_home(), error) ? Layout(given.root()) : given;
@@ -92,7 +118,7 @@ Result<std::unique_ptr<NewDirectory>> NewDirectory::begin(const Layout& given) {
     const bool was_marked = ZABD_TRY(real_file_system().exists(layout.unfinished().root()));
     made->keeps_marker_ = was_marked;
     for (const auto& side : layout.sides()) {
-        ZABD_TRY(prepare_empty_directory(side.root()));
+        ZABD_TRY(prepare_empty_directory(side.root(), others));
         made->sides_.insert(made->sides_.begin(), side);
     }
     const auto opened = made->open(layout.unfinished(), {});

@@ -40,9 +40,13 @@ struct ImportedEpochs {
     [[nodiscard]] HardState applied_to(const HardState& former) const;
 };
 
+/// In a directory that is to get data, they suggest a mistyped path, unless zoo.cfg names it.
+enum class OtherFiles : std::uint8_t { kRefuse, kTolerate };
+
 class NewDirectory {
 public:
-    static Result<std::unique_ptr<NewDirectory>> begin(const Layout& given);
+    /// With kTolerate, call set_data_aside() first.
+    static Result<std::unique_ptr<NewDirectory>> begin(const Layout& given, OtherFiles others = OtherFiles::kRefuse);
     /// For a data directory that may exist, and that no server uses.
     static Result<std::unique_ptr<NewDirectory>> replace(const Layout& layout, Report report = {});
     ~NewDirectory();
@@ -84,6 +88,10 @@ private:
 
 /// Creates the directory if it is missing, and an empty Layout::unfinished() in it. Error if it holds anything else,
 /// except for myid and the stray files of editors, file systems and ZooKeeper's scripts.
-Result<void> prepare_empty_directory(const std::filesystem::path& root);
+Result<void> prepare_empty_directory(const std::filesystem::path& root, OtherFiles others = OtherFiles::kRefuse);
+
+/// Renames a stopped server's data, however corrupt, and ZooKeeper's. Returns their new paths. From the first rename on,
+/// no server starts there until a NewDirectory is finished. May be repeated after a crash.
+Result<std::vector<std::filesystem::path>> set_data_aside(const Layout& layout);
 
 }  // namespace zabd::storage

@@ -110,6 +110,8 @@ struct BackupConfig {
     std::uint64_t mebibytes_per_second = 32;  // 0: no limit
     std::filesystem::path archive_directory;
     std::string archive_command;  // secret
+    std::string archive_store;
+    std::filesystem::path archive_environment_file;
     milliseconds log_interval{10'000};
     std::chrono::seconds base_interval{21'600};
     std::chrono::hours keep_time{168};
@@ -118,7 +120,9 @@ struct BackupConfig {
     std::chrono::seconds scrub_interval{86'400};  // 0: never
     std::uint64_t scrub_mebibytes_per_second = 8;
 
-    [[nodiscard]] bool archives() const { return !archive_directory.empty() || !archive_command.empty(); }
+    [[nodiscard]] bool archives() const {
+        return !archive_directory.empty() || !archive_command.empty() || !archive_store.empty();
+    }
 };
 
 /// A value in force, for display.

@@ -425,10 +425,16 @@ void add_backup_keys(KeyTable& keys, Config& config) {
              "minimum time between calls of `snapshot`, or of `restore`");
     keys.add("zabd.backup.MiBPerSecond", as_number(backup.mebibytes_per_second),
              "rate limit for backups, snapshots and base backups; 0: no limit");
+    keys.add("zabd.archive.store", as_text(backup.archive_store).checked_by(check_archive_store),
+             "[bucket](backup.md#buckets) of the archive for point-in-time recovery, such as `s3://bucket/zk`");
+    keys.add(
+        "zabd.archive.environmentFile",
+        as_path(backup.archive_environment_file, "Write a file or remove the line").checked_by(check_environment_file),
+        "`NAME=value` lines with the credentials of the store or the command; read at each use");
     keys.add(
         "zabd.archive.directory",
         as_path(backup.archive_directory, "Write a directory or remove the line").checked_by(check_archive_directory),
-        "directory of the archive for point-in-time recovery");
+        "directory of the archive");
     keys.add("zabd.archive.command", as_text(backup.archive_command).checked_by(check_archive_command).secret(),
              "shell command that archives each finished file; `%p` is the file's name");
     keys.add("zabd.archive.logIntervalMs", as_number(backup.log_interval, {.min = 10}),

@@ -3,6 +3,7 @@
 #include "base/config_number.hpp"
 #include "base/system/text_file.hpp"
 #include "server/config/config.hpp"
+#include "storage/backup/store/remote_address.hpp"
 #include "wire/keeper.hpp"
 #include "znode/acl_rules.hpp"
 
@@ -286,7 +287,20 @@ KeyOutcome check_subject(std::string_view value) {
     return value.contains('=') ? accepted() : error("is not the subject of a certificate, such as CN=ann,O=Example");
 }
 
+KeyOutcome check_archive_store(std::string_view value) {
+    if (value.starts_with('/')) return error("is a path. Set zabd.archive.directory instead");
+    const auto address = backup::RemoteAddress::parse(value);
+    return address ? accepted() : with_secret_value(error(address.error().where));
+}
+
+KeyOutcome check_environment_file(std::string_view value) {
+    const auto variables = backup::environment_with(value);
+    return variables ? accepted() : warning("cannot be used, so nothing is archived: " + variables.error().where);
+}
+
 KeyOutcome check_archive_directory(std::string_view value) {
+    if (backup::RemoteAddress::is_meant(std::string(value)))
+        return with_secret_value(warning("is not a directory. For a bucket, set zabd.archive.store instead"));
     const std::filesystem::path directory{value};
     if (std::error_code ignored; !std::filesystem::is_directory(directory, ignored))
         return warning("is not a directory. Nothing is archived until you create or mount it");

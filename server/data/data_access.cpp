@@ -46,12 +46,12 @@ public:
                                        .serving = status.serving && status.state != core::ServerState::kReadOnly,
                                        .confirmed = state.has_history && !state.provisional &&
                                                     point.zxid >= state.fuzzy_until &&
-                                                    context.core().inspect().residence() == core::Residence::kInMemory};
+                                                    context.core().inspect().residence() == core::Residence::kInMemory,
+                                       .log_end = status.zxid_proposed};
         });
     }
 
     Result<std::unique_ptr<storage::SnapshotSource>> checkpoint() override {
-        ZABD_TRY(present());
         auto opened = access_.await<std::unique_ptr<storage::SnapshotSource>>(
             [&storage = access_.storage_](QueryContext&, const auto& answer) { storage.open_snapshot(answer); });
         if (!opened || *opened) return opened;
@@ -129,8 +129,9 @@ Result<HardState> DataAccess::hard_state() {
 Result<Zxid> DataAccess::archive_now() {
     const auto answer = await<Result<Zxid>>([this](QueryContext&, const auto& done) {
         if (archive_) return archive_(done);
-        done(failure(ErrorKind::kBadConfig,
-                     "this server has no archive: set zabd.archive.directory or zabd.archive.command"));
+        done(failure(
+            ErrorKind::kBadConfig,
+            "this server has no archive: set zabd.archive.store, zabd.archive.directory or zabd.archive.command"));
     });
     return answer ? *answer : std::unexpected(answer.error());
 }

@@ -1,31 +1,39 @@
-// The thread that keeps the archive (storage/backup/archiver.hpp) up to date.
+// The thread that keeps one destination of the archive (storage/backup/destination.hpp) up to date.
 //
 // Errors    Failures are logged and counted, and never stop the server. WAL archiving and base backups are retried
 //           independently.
-// Use       stop() and the destructor stop `access`. What is not archived by then stays in the log for the next start.
-//           Only the destructor waits for a directory that hangs.
+// Use       request_stop() and the destructor stop `access`. What is not archived by then stays in the log for the next
+//           start. Only the destructor waits for a directory that hangs.
 #pragma once
 
 #include "server/data/data_access.hpp"
-#include "server/maintenance/revocable_files.hpp"
-#include "storage/backup/archiver.hpp"
+#include "storage/backup/destination.hpp"
 
 #include <future>
 
 namespace zabd::server {
 
-[[nodiscard]] std::filesystem::path archive_position_file(const Config& config);
+struct ArchiveThreadOptions {
+    std::string key;  // of zoo.cfg, which names the destination in messages
+    Millis log_interval{};
+    std::vector<std::filesystem::path> directories{};  // in the data directory; created whenever they are missing
+    /// Runs on the new thread.
+    std::function<std::unique_ptr<backup::Destination>(Instant now, backup::OnGap)> open;
+};
 
 class ArchiveThread {
 public:
-    /// The references must outlive the object. Create it before the storage starts, so that no log is discarded.
-    ArchiveThread(const Config& config, DataAccess& access);
+    /// `access` must outlive the object.
+    ArchiveThread(DataAccess& access, ArchiveThreadOptions options);
     ~ArchiveThread();
     ArchiveThread(const ArchiveThread&) = delete;
     ArchiveThread& operator=(const ArchiveThread&) = delete;
 
-    /// False: the thread hangs. It then changes no further file.
-    bool stop();
+    void request_stop();
+    /// False: the thread hangs.
+    [[nodiscard]] bool await_end(std::chrono::steady_clock::time_point deadline) const {
+        return thread_.wait_until(deadline) == std::future_status::ready;
+    }
 
     // Thread-safe.
     /// Makes one attempt at once. `done` runs on the archive's thread, or is dropped if that ends first.
@@ -42,19 +50,16 @@ private:
     };
 
     void run() noexcept;
-    void request_stop();
-    [[nodiscard]] backup::ArchiverOptions options();
-    void write_log(backup::Archiver& archiver);
-    void write_base(backup::Archiver& archiver);
-    void conclude(Task& task, const Result<void>& outcome, Millis pause, const backup::Archiver& archiver);
+    void note_gap(const std::string& why);
+    void write_log(backup::Destination& archiver);
+    void write_base(backup::Destination& archiver);
+    void conclude(Task& task, const Result<void>& outcome, Millis pause, const backup::Destination& archiver);
     void answer(const Result<Zxid>& outcome);
     /// False: the thread is to end.
     bool await_work(Instant due);
 
-    const Config& config_;
     DataAccess& access_;
-    std::unique_ptr<backup::Source> source_;
-    RevocableFiles files_{storage::real_file_system()};
+    const ArchiveThreadOptions options_;
 
     Task log_;
     Task base_;

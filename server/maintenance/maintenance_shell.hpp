@@ -2,7 +2,7 @@
 #pragma once
 
 #include "server/data/data_access.hpp"
-#include "server/maintenance/archive_thread.hpp"
+#include "server/maintenance/archives.hpp"
 #include "server/maintenance/repairs.hpp"
 #include "server/maintenance/scrubber.hpp"
 
@@ -32,7 +32,7 @@ public:
 private:
     const Repairs& repairs_;
     boost::asio::steady_timer archive_deadline_;
-    std::optional<ArchiveThread> archive_;
+    std::optional<Archives> archive_;
     std::optional<Scrubber> scrubber_;
 };
 

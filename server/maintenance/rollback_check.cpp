@@ -1,10 +1,10 @@
 #include "server/maintenance/rollback_check.hpp"
 
 #include "server/config/stored_members.hpp"
-#include "server/maintenance/archive_thread.hpp"
+#include "server/data/archive_stores.hpp"
 #include "server/system/server_log.hpp"
-#include "storage/backup/archiver.hpp"
 #include "storage/backup/catalog.hpp"
+#include "storage/backup/destination.hpp"
 #include "storage/backup/forks.hpp"
 #include "zab/branches.hpp"
 #include "zab/ensemble_id.hpp"
@@ -29,8 +29,10 @@ RollbackCheck::RollbackCheck(const Config& config)
     : config_(config), deadline_(std::chrono::steady_clock::now() + kArchiveWaitMax) {
     if (config.backup.archive_directory.empty()) return;
     std::packaged_task<std::shared_ptr<const backup::Catalog>()> task([directory = config.backup.archive_directory] {
-        auto catalog = backup::Catalog::open(storage::real_file_system(), directory);
-        return catalog ? std::make_shared<const backup::Catalog>(std::move(*catalog)) : nullptr;
+        const auto store = std::make_shared<backup::DirectoryStore>(storage::real_file_system(), directory);
+        const auto both =
+            std::make_shared<std::pair<decltype(store), Result<backup::Catalog>>>(store, backup::Catalog::open(*store));
+        return std::shared_ptr<const backup::Catalog>(both, both->second ? &*both->second : nullptr);
     });
     reading_ = task.get_future();
     std::thread(std::move(task)).detach();
@@ -52,8 +54,10 @@ std::vector<Branch> RollbackCheck::archived_branches(const HardState& state, Zxi
     if (!config_.backup.archives() || history == HistoryId::kNone) return {};
     await_catalog();
     auto files = catalog_ ? catalog_->headers_read(history) : backup::FileTimelines();
-    const auto position = backup::Archiver::read_position(storage::real_file_system(), archive_position_file(config_));
-    if (position && position->history == history) files.try_emplace(position->file, position->timelines);
+    for (const auto file : {storage::SideFile::kArchivePosition, storage::SideFile::kStorePosition}) {
+        const auto position = backup::Position::read(storage::real_file_system(), config_.layout().file(file));
+        if (position && position->history == history) files.try_emplace(position->file, position->timelines);
+    }
     // A member that was started alone must not keep the healthy majority from serving.
     if (!votes_alone(config_, state.members)) std::erase_if(files, was_written_alone);
     std::vector<Branch> ends;
@@ -63,7 +67,19 @@ std::vector<Branch> RollbackCheck::archived_branches(const HardState& state, Zxi
 
 Zxid RollbackCheck::highest_archived() {
     await_catalog();
-    return catalog_ ? catalog_->files().rbegin()->first.zxid : Zxid{};
+    return catalog_ ? catalog_->files().rbegin()->first.zxid : highest_in_bucket();
+}
+
+Zxid RollbackCheck::highest_in_bucket() const {
+    if (config_.backup.archive_store.empty()) return {};
+    log_info("looking for an earlier history in {}", config_.backup.archive_store);
+    std::atomic<bool> overdue = false;
+    auto listing = std::async(std::launch::async, [&] { return open_bucket(config_, overdue)->list(); });
+    overdue = listing.wait_for(std::chrono::minutes(1)) == std::future_status::timeout;
+    auto names = listing.get();
+    if (!names) log_warning("cannot look for an earlier history: {}", names.error().where);
+    const auto files = backup::Listing::of(std::move(names).value_or(std::vector<std::string>())).files;
+    return files.empty() ? Zxid{} : files.rbegin()->first.zxid;
 }
 
 Result<void> RollbackCheck::check_sole_voter(const HardState& state, Zxid last) {

@@ -2,7 +2,8 @@
 // back, only the archive shows that zxids would be reused.
 //
 // Threads   The directory is read while the server loads its checkpoint, on a detached thread, because it may hang.
-// Errors    A directory that cannot be read within two seconds is ignored.
+// Errors    A directory that cannot be read within two seconds is ignored. To list a bucket may take much longer, so only
+//           highest_archived() does that, for up to a minute.
 #pragma once
 
 #include "base/hard_state.hpp"
@@ -36,6 +37,7 @@ public:
 
 private:
     void await_catalog();
+    [[nodiscard]] Zxid highest_in_bucket() const;
 
     const Config& config_;
     std::chrono::steady_clock::time_point deadline_;

@@ -94,6 +94,7 @@ void drop_cached_pages(const std::filesystem::path& home) {
 }
 
 Result<void> scrub_checkpoint(backup::Source& source) {
+    ZABD_TRY(source.present());
     const auto checkpoint = ZABD_TRY(source.checkpoint());
     for (;;) {
         std::string bytes;

@@ -40,7 +40,7 @@ void warn_of_archive(HealthWarnings& warnings, const ArchiveStats& archive, Mill
         return;
     warnings.push_back({wire::WarningKind::kArchive,
                         fmt::format("the archive is {} s behind. See this server's log, and repair the archive's "
-                                    "directory or command",
+                                    "store, directory or command",
                                     archive.lag_ms / 1000)});
 }
 

@@ -1,7 +1,9 @@
 #include "server/program/backup_commands.hpp"
 
+#include "base/suggestions.hpp"
 #include "base/text.hpp"
 #include "server/program/command_line.hpp"
+#include "server/program/configured_archive.hpp"
 #include "server/program/recovery_candidates.hpp"
 #include "server/program/serving.hpp"
 #include "storage/backup/restore.hpp"
@@ -9,16 +11,25 @@
 
 #include <CLI/CLI.hpp>
 
+#include <algorithm>
 #include <iostream>
 
 namespace zabd::program {
 namespace {
 
+constexpr const char* kPlaceHelp = "A directory or a bucket, one backup file, or - for standard input";
+
+Result<server::Config> config_if_given(const std::string& file) {
+    return file.empty() ? server::Config() : server::read_config(file);
+}
+
 struct VerifyCommand {
     backup::VerifyOptions options;
+    std::string place, config_file;
 
     void declare(CLI::App& app) {
-        app.add_option("backup", options.place, "Directory of a backup or an archive, or one backup file")->required();
+        app.add_option("backup", place, kPlaceHelp);
+        app.add_option("--config", config_file, "A member's zoo.cfg, for its archive and credentials");
         add_history_option(app, "--history", options.history,
                            "Read only this history and those that it was restored from");
         const auto set_age = [this](const std::string& text) { options.fresher_than = backup::parse_age(text); };
@@ -29,8 +40,20 @@ struct VerifyCommand {
     }
 
     [[nodiscard]] int run() {
+        const auto config = config_if_given(config_file);
+        const auto stores = config ? stores_of(config->backup, place) : std::unexpected(config.error());
+        if (!stores) return fail(stores.error(), kExitBadConfig);
+        int worst = kExitNormal;
+        for (const auto& store : *stores) {
+            if (stores->size() > 1) std::cout << store->traits().place << ":\n";
+            worst = std::max(worst, verify(*store));
+        }
+        return worst;
+    }
+
+    [[nodiscard]] int verify(backup::Store& store) {
         options.now = backup::wall_clock();
-        const auto report = backup::verify(storage::real_file_system(), options);
+        const auto report = backup::verify(store, options);
         if (!report) return fail(report.error(), kExitNoData);
         std::cout << backup::text_of(*report);
         return report->problems.empty() ? kExitNormal : kExitNoData;
@@ -39,15 +62,17 @@ struct VerifyCommand {
 
 struct RestoreCommand {
     backup::RestoreOptions options;
+    std::string from, config_file;
     std::vector<std::string> to, log_to;
     std::optional<std::string> target_text;
 
     void declare(CLI::App& app) {
-        app.add_option("--from", options.from, "Directory of a backup or an archive, or one backup file")->required();
-        app.add_option("--to", to,
-                       "New dataDir, or one for each member. It must not exist yet, or hold nothing but myid")
-            ->required();
-        app.add_option("--log-to", log_to, "New dataLogDir, if that is set: one for each --to");
+        app.add_option("config,--config", config_file,
+                       "This member's zoo.cfg, for its archive and its directories. Their data are set aside");
+        app.add_option("--from", from, kPlaceHelp);
+        auto* roots = app.add_option(
+            "--to", to, "New dataDir, or one for each member. It must not exist yet, or hold nothing but myid");
+        app.add_option("--log-to", log_to, "New dataLogDir, if that is set: one for each --to")->needs(roots);
         const auto set_target = [this](const std::string& text) { target_text = text; };
         auto* at = app.add_option_function<std::string>(
             "--at", set_target, "15:00, 2026-11-23T15:00:30, or 10m for ten minutes ago (default: the newest state)");
@@ -66,12 +91,37 @@ struct RestoreCommand {
         if (!target) return fail(target.error(), kExitBadConfig);
         options.target = *target;
         if (target->time_ms) std::cerr << "the target time is " << target->text_with_zone() << '\n';
-        options.to.assign(to.begin(), to.end());
-        options.log_to.assign(log_to.begin(), log_to.end());
-        const auto report = backup::restore(options);
+        const auto report = restore();
         if (!report) return fail(report.error(), kExitNoData);
         std::cout << *report;
         return kExitNormal;
+    }
+
+    Result<std::string> restore() {
+        if (config_file.empty() && (from.empty() || to.empty()))
+            return failure(ErrorKind::kBadConfig, "give --config with this member's zoo.cfg, or --from and --to");
+        const auto config = ZABD_TRY(config_if_given(config_file));
+        auto stores = ZABD_TRY(stores_of(config.backup, from));
+        options.command = command();
+        options.takes_newest = !config_file.empty();
+        options.to.assign(to.begin(), to.end());
+        options.log_to.assign(log_to.begin(), log_to.end());
+        if (to.empty()) {
+            options.replaced = ZABD_TRY(data_to_replace(config.layout()));
+            options.to = {config.layout().root()};
+            options.log_to = {config.layout().log_root()};
+        }
+        const auto store = ZABD_TRY(furthest_of(std::move(stores)));
+        return backup::restore(*store, options);
+    }
+
+    [[nodiscard]] std::string command() const {
+        std::string text = "zabd restore";
+        if (!config_file.empty()) text += " --config " + shell_word(config_file);
+        if (!from.empty()) text += " --from " + shell_word(from);
+        if (!to.empty()) text += " --to " + shell_word(to.front());
+        if (!log_to.empty()) text += " --log-to " + shell_word(log_to.front());
+        return text;
     }
 };
 

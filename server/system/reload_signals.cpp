@@ -69,9 +69,10 @@ void ReloadSignals::wait_for_child() {
 }
 
 /// After a successful hot restart the child outlives this process. So if it exits now, it has failed.
+/// Other threads need the exit codes of their own children, such as rclone.
 void ReloadSignals::on_child_end() {
     int status = 0;
-    for (pid_t ended = 0; (ended = ::waitpid(-1, &status, WNOHANG)) > 0;) {
+    for (pid_t ended = 0; (ended = ::waitpid(-1, &status, WNOHANG | __WNOTHREAD)) > 0;) {
         if (ended != child_) continue;
         const bool exited = WIFEXITED(status);
         log_error("this process goes on: process={} ended before it took over, {}={}", ended,

@@ -1,1 +1,1 @@
-zabd_folder(zabd_backup LEVEL WARM LINK zabd_core zabd_storage fmt::fmt)
+zabd_folder(zabd_backup LEVEL WARM LINK zabd_core zabd_store fmt::fmt)

@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 
 namespace zabd::backup {
 namespace {
@@ -26,76 +27,106 @@ std::string unfinished_name(const Header& header) {
     return unfinished_prefix(header) + "-" + history_text(static_cast<HistoryId>(writer));
 }
 
-/// Empty if it cannot be read.
-std::string content_of(storage::FileSystem& files, const std::filesystem::path& path) {
-    const auto file = files.open_to_read(path);
-    return file ? storage::read_contents(**file).value_or("") : "";
-}
-
 }  // namespace
 
-Archiver::Writing::Writing(storage::FileSystem& files, const std::filesystem::path& directory, FileStream source)
-    : stream(std::move(source)), file(files, directory / unfinished_name(stream.header())) {}
+Archiver::Writing::Writing(storage::FileSystem& files, const StoreTraits& store, FileStream source)
+    : stream(std::move(source)), file(files, store, unfinished_name(stream.header())) {}
+
+Result<std::optional<Header>> Archiver::Writing::write_piece() {
+    const auto piece = ZABD_TRY(stream.next());
+    if (piece.empty()) {
+        auto header = ZABD_TRY(file.finish());
+        return header;
+    }
+    ZABD_TRY(file.add(piece));
+    return std::nullopt;
+}
 
 Archiver::Archiver(storage::FileSystem& files, Source& source, ArchiverOptions options, Instant now)
-    : files_(files), source_(source), options_(std::move(options)), retention_(options_.bases, now), log_at_(now) {
-    position_ = read_position(files_, options_.position_file);
+    : files_(files),
+      source_(source),
+      options_(std::move(options)),
+      store_(options_.open_store()->traits()),
+      retention_(options_.bases, now),
+      position_(Position::read(files_, options_.position_file)),
+      log_at_(now) {
     if (position_ && position_->destination != storage::crc32c(options_.destination)) position_.reset();
     if (position_) zxid_saved_ = position_->file.zxid;
-    if (options_.deliver) find_undelivered();
+    if (!store_.in_place) find_staged();
 }
 
-std::optional<Archiver::Position> Archiver::read_position(storage::FileSystem& files,
-                                                          const std::filesystem::path& file) {
-    return wire::decoded<Position>(content_of(files, file) + wire::encoded(HistoryId::kNone) +
-                                   wire::encoded(Timelines()));
+/// Keeps the newest base, and the log that continues the position.
+void Archiver::find_staged() {
+    const auto names = files_.list(store_.staging).value_or(std::vector<std::string>());
+    for (const auto& text : names | std::views::reverse) {
+        auto reader = FileReader::open(files_, store_.staging / text);
+        if (reader && stored_name(Name::of(reader->header()), store_) == text && reader->read({})) {
+            const auto& header = reader->header();
+            auto& staged = header.kind == Kind::kBase ? staged_base_ : staged_log_;
+            if (!staged && (header.kind == Kind::kBase || (position_ && position_->point() == header.from))) {
+                staged = header;
+                continue;
+            }
+        }
+        (void)files_.remove(store_.staging / text);
+    }
 }
 
-void Archiver::find_undelivered() {
-    const auto noted = content_of(files_, delivery_note());
-    if (!options_.keeps_files)
-        for (const auto& other : files_.list(options_.directory).value_or(std::vector<std::string>()))
-            if (other != noted) (void)files_.remove(options_.directory / other);
-    const auto name = Name::parse(noted);
-    if (!name) return;
-    const bool delivered =
-        position_ && (name->kind == Kind::kBase ? position_->base_time_ms == name->time_ms : position_->file == name);
-    if (const auto reader = FileReader::open(files_, options_.directory / noted); reader && !delivered)
-        undelivered_ = reader->header();
-}
-
-/// Removes temporary files that a crash has left. If a clone is still writing one of them, the clone retries.
-void Archiver::remove_unfinished(const SourceState& present) {
+/// Removes temporary files that a crash has left. If a clone is still writing one of them, the clone retries. A first
+/// base whose position was not saved is continued, because a second one would leave a gap.
+void Archiver::resume_after_crash(const SourceState& present) {
     const auto base = unfinished_prefix(present.header(Kind::kBase, {}));
     const auto log = unfinished_prefix(present.header(Kind::kLog, {}));
-    for (const auto& name : files_.list(options_.directory).value_or(std::vector<std::string>()))
-        if (name.starts_with(base) || name.starts_with(log)) (void)files_.remove(options_.directory / name);
+    std::optional<Name> last;
+    for (const auto& text : files_.list(store_.staging).value_or(std::vector<std::string>())) {
+        if (text.starts_with(base) || text.starts_with(log)) (void)files_.remove(store_.staging / text);
+        if (const auto name = Name::parse(text); name && name->server == present.server) last = std::max(last, name);
+    }
+    if (position_ || staged_base_ || !last || last->kind != Kind::kBase || last->zxid < present.log_begin) return;
+    auto reader = FileReader::open(files_, store_.staging / last->text());
+    if (reader && reader->header().of_archive && reader->header().lineage.id == present.lineage.id && reader->read({}))
+        staged_base_ = reader->header();
 }
 
 Result<void> Archiver::archive_log(Instant now) { return finish_step(write_due_log(now), now); }
 
 Result<void> Archiver::continue_base(Instant now, Pace pace) {
-    ZABD_ASSERT(base_due_);
-    auto outcome = write_base_piece(now, pace);
-    if (!outcome) base_.reset();
+    ZABD_ASSERT(base_is_due());
+    if (job_.valid()) return finish_step(collect_job(now), now);
+    auto outcome = staged_base_ ? Result<void>() : write_base_piece(now, pace);
+    if (!outcome || staged_base_) base_.reset();
+    if (staged_base_)
+        job_ = std::async(store_.write_only ? std::launch::deferred : options_.jobs,
+                          [this, name = Name::of(*staged_base_)] { return put(name); });
     return finish_step(std::move(outcome), now);
 }
 
-/// After each call: removes old files if that is due, and tells the server how much of its log is needed.
+Result<void> Archiver::collect_job(Instant now) {
+    constexpr Millis kWaitMax{20};
+    if (job_.wait_for(kWaitMax) == std::future_status::timeout) return {};
+    auto outcome = job_.get();
+    if (staged_base_) return after_put(staged_base_, std::move(outcome), now);
+    if (!outcome && options_.on_retention_failure) options_.on_retention_failure(outcome.error());
+    return {};
+}
+
+/// After each call: begins to remove old files if that is due, and tells the server how much of its log is needed.
 Result<void> Archiver::finish_step(Result<void> outcome, Instant now) {
-    const bool full = !outcome && outcome.error().code == ErrorKind::kNoSpace;
-    if (own_ && options_.keeps_files && (full || (outcome && retention_due_))) {
-        auto removed = retention_.apply(files_, options_.directory, *own_, position_.value_or(Position{}).file, now);
-        retention_due_ = !removed;
-        if (outcome) outcome = std::move(removed);
+    const bool full = !outcome && outcome.error().code == ErrorKind::kNoSpace && store_.in_place;
+    const bool is_free = own_ && !store_.write_only && !job_.valid() && !staged_base_;
+    if (is_free && (full || (outcome && position_ && retention_due_))) {
+        retention_due_ = false;
+        job_ = std::async(options_.jobs, [this, own = *own_, newest = position_.value_or(Position{}).file, now] {
+            return retention_.apply(*options_.open_store(), own, newest, now);
+        });
     }
-    const auto for_logs = position_ || undelivered_ ? zxid_saved_ : kZxidUnknown;
+    const auto for_logs = position_ || staged_base_ ? zxid_saved_ : kZxidUnknown;
     source_.keep_log_after(base_ ? std::min(for_logs, base_->stream.header().from.zxid) : for_logs);
     return outcome;
 }
 
 Result<void> Archiver::write_due_log(Instant now) {
-    ZABD_TRY(deliver(now));
+    ZABD_TRY(store_log(now));
     const auto present = ZABD_TRY(source_.applied());
     const auto log = present.header(Kind::kLog, {});
     if (!present.serving) {
@@ -104,7 +135,7 @@ Result<void> Archiver::write_due_log(Instant now) {
         ZABD_TRY(has_more && present.confirmed ? write_log(log, now) : Result<void>());
         return Source::not_serving();
     }
-    if (!own_) remove_unfinished(present);
+    if (!own_) resume_after_crash(present);
     own_ = present;
     ZABD_TRY(check_position(present));
     // A log under the history's new id also shows that the files before it belong to this history.
@@ -120,10 +151,10 @@ Result<void> Archiver::write_due_log(Instant now) {
 }
 
 Result<void> Archiver::write_base_piece(Instant now, Pace pace) {
-    if (auto delivered = deliver(now); !delivered || !base_due_) return delivered;
     if (!base_) {
-        auto stream = ZABD_TRY(FileStream::base(source_, true));
-        base_.emplace(files_, options_.directory, std::move(stream));
+        ZABD_TRY(store_log(now));
+        auto stream = ZABD_TRY(FileStream::base(source_, FileStream::Purpose::kArchive));
+        base_.emplace(files_, store_, std::move(stream));
         const auto& header = base_->stream.header();
         own_->point = header.to;  // retention counts no file beyond it
         own_->timelines = header.timelines;
@@ -131,10 +162,8 @@ Result<void> Archiver::write_base_piece(Instant now, Pace pace) {
         if (position_ && position_->point() != header.to) ZABD_TRY(write_log(header, now));
     }
     if (pace == Pace::kUnthrottled) base_->stream.disable_throttling();
-    const auto more = ZABD_TRY(write_piece(*base_));
-    if (more) return {};
-    base_.reset();
-    return deliver(now);
+    staged_base_ = ZABD_TRY(base_->write_piece());
+    return {};
 }
 
 bool Archiver::continues_position(const SourceState& present) const {
@@ -156,11 +185,22 @@ Result<void> Archiver::check_position(const SourceState& present) {
         position_.reset();  // a new history begins with a base, and that is not a gap
     } else if (!includes_position(present)) {
         begin_timeline("this server is behind the archive, or on another branch");
-    } else if (options_.keeps_files && !files_.open_to_read(options_.directory / last.text())) {
-        const auto names = ZABD_TRY(files_.list(options_.directory));  // a temporarily unmounted volume is not a gap
-        if (!std::ranges::binary_search(names, last.text())) begin_timeline(last.text() + " is missing");
+    } else if (!store_.write_only) {
+        const bool stored = ZABD_TRY(is_stored(last));
+        if (!stored) begin_timeline(store_.place + " lacks " + last.text());
     }
     return {};
+}
+
+/// Also fails if the password has changed, because no restore could read files under two.
+Result<bool> Archiver::is_stored(const Name& name) const {
+    const auto store = options_.open_store();
+    const auto input = store->get(stored_name(name, store_), Store::Part::kHead);
+    if (input) return true;
+    if (input.error().code == ErrorKind::kCorrupt)
+        return failure(ErrorKind::kIo, input.error().where + ". Set the former password again, or use a new prefix");
+    auto names = ZABD_TRY(store->list());  // an outage or a temporarily unmounted volume is not a gap
+    return Listing::of(std::move(names)).files.contains(name);
 }
 
 /// Archives the transactions from the position to `header.to`.
@@ -170,39 +210,41 @@ Result<void> Archiver::write_log(Header header, Instant now) {
     header.of_archive = true;
     header.timelines = timelines_since(std::move(header.timelines), header.from.zxid);
     if (Name::of(header) == position_->file) return {};  // in the same millisecond
-    Writing log(files_, options_.directory, FileStream(source_, std::move(header)));
-    auto more = write_piece(log);
-    while (more.value_or(false)) more = write_piece(log);
-    if (more) return deliver(now);
-    if (more.error().code != ErrorKind::kCorrupt) return std::unexpected(more.error());
-    begin_timeline(more.error().where);
-    return {};
+    ZABD_ASSERT(!staged_log_);
+    for (Writing log(files_, store_, FileStream(source_, std::move(header))); !staged_log_;) {
+        auto written = log.write_piece();
+        if (!written && written.error().code == ErrorKind::kCorrupt) {
+            begin_timeline(written.error().where);
+            return {};
+        }
+        staged_log_ = ZABD_TRY(std::move(written));
+    }
+    return store_log(now);
 }
 
-Result<bool> Archiver::write_piece(Writing& writing) {
-    ZABD_ASSERT(!undelivered_);
-    const auto piece = ZABD_TRY(writing.stream.next());
-    if (!piece.empty()) {
-        ZABD_TRY(writing.file.add(piece));
-        return true;
-    }
-    // Without the note the file is still delivered, unless the server also stops meanwhile.
-    if (options_.deliver)
-        (void)storage::replace_file(files_, delivery_note(), Name::of(writing.stream.header()).text());
-    undelivered_ = ZABD_TRY(writing.file.finish());
-    return false;
+Result<void> Archiver::store_log(Instant now) {
+    return staged_log_ ? after_put(staged_log_, put(Name::of(*staged_log_)), now) : Result<void>();
 }
 
-Result<void> Archiver::deliver(Instant now) {
-    if (!undelivered_) return {};
-    const auto name = Name::of(*undelivered_);
-    const auto path = options_.directory / name.text();
-    if (auto delivered = options_.deliver ? options_.deliver(name) : Result<void>(); !delivered) {
-        if (!files_.open_to_read(path)) undelivered_.reset();  // the file was removed: write a new one
-        return delivered;
+Result<void> Archiver::put(const Name& name) const { return options_.open_store()->put(stored_name(name, store_)); }
+
+Result<void> Archiver::after_put(std::optional<Header>& staged, Result<void> outcome, Instant now) {
+    const auto name = Name::of(staged.value());
+    const auto path = store_.staging / stored_name(name, store_);
+    if (outcome && options_.on_stored) outcome = options_.on_stored(name);
+    if (!outcome) {
+        if (!files_.open_to_read(path)) staged.reset();  // the file was removed: write a new one
+        return outcome;
     }
-    const auto header = *std::exchange(undelivered_, {});
-    if (!options_.keeps_files) (void)files_.remove(path);  // the command may have moved it
+    outcome = advance_position(staged.value(), now);
+    if (!outcome && name.kind == Kind::kBase && !store_.in_place) return outcome;  // a restart must still find it
+    staged.reset();
+    if (!store_.in_place) (void)files_.remove(path);  // the command may have moved it
+    return outcome;
+}
+
+Result<void> Archiver::advance_position(const Header& header, Instant now) {
+    const auto name = Name::of(header);
     const bool is_base = name.kind == Kind::kBase;
     if (is_base ? !position_ : position_ && position_->point() == header.from) {
         position_ = {name,

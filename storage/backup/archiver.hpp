@@ -1,104 +1,97 @@
-// Continuous archiving for point-in-time recovery: writes base backups ("bases") and archived WAL files ("logs"),
-// delivers them to the archive command, and applies retention. It has no thread of its own, so the simulator can run
-// it.
+// Continuous archiving for point-in-time recovery: writes base backups ("bases") and archived WAL files ("logs"), puts
+// them into a store, and applies retention.
 //
-// - The position, which is the end of the last delivered log, is kept in the data directory. After a crash the next log
-//   begins there, so two logs may overlap, but none is missing.
-// - A base is written in pieces, so that logs can be archived in between. The monotonic clock schedules it.
-// - One file is delivered at a time. Its name is noted first, so that it is offered again after a crash or a stop.
+// - The position, which is the end of the last stored log, is kept in the data directory. The server keeps its log from
+//   there on. After a crash the next log begins there, so two logs may overlap, but none is missing.
+// - Logs do not wait for a base: it is written in pieces, and its upload and the retention are jobs in the background.
+//   One job runs at a time, and no base is written meanwhile. The monotonic clock schedules bases.
+// - A file stays in the staging directory until it is stored, so that it is offered again after a crash or a stop.
 // - If the server's log no longer has what follows the position, or the position is on another branch, the archive
 //   continues with a base.
 //
-// Errors    Failures are returned, and the next call retries. On a full disk, retention runs at once to free space.
+// Errors    A server without a leader archives its log too, but gets ErrorKind::kInUse. On a full disk, retention runs
+//           at once to free space.
 #pragma once
 
+#include "storage/backup/destination.hpp"
 #include "storage/backup/file_stream.hpp"
 #include "storage/backup/new_file.hpp"
 #include "storage/backup/retention.hpp"
 
 #include <functional>
+#include <future>
 
 namespace zabd::backup {
 
 struct ArchiverOptions {
-    std::filesystem::path directory;
+    OpenStore open_store;
     std::filesystem::path position_file;
     std::string destination{};  // a change invalidates the saved position
     RetentionOptions bases{};
     Millis idle_interval{60'000};  // of the empty logs that show that an idle server still archives
-    bool keeps_files = true;       // false: the directory holds files only until they are delivered
-    std::function<Result<void>(const Name&)> deliver{};
-    std::function<void(const std::string& why)> on_gap{};
+    /// How jobs run. If deferred, a later call of continue_base() does the job.
+    std::launch jobs = std::launch::deferred;
+    /// Called before the position passes the file. After a failure it is called again.
+    std::function<Result<void>(const Name&)> on_stored{};
+    OnGap on_gap{};
+    /// Retention is tried again after the next base.
+    std::function<void(const Error&)> on_retention_failure{};
 };
 
-class Archiver {
+class Archiver final : public Destination {
 public:
     /// `files` and `source` must outlive the object.
     Archiver(storage::FileSystem& files, Source& source, ArchiverOptions options, Instant now);
 
-    /// On success, and if there is a position, the archive has everything that the server had applied at the call. A
-    /// server without a leader archives that too, but gets ErrorKind::kInUse.
-    Result<void> archive_log(Instant now);
-    /// Updated by archive_log(). Stays true until the base is delivered.
-    [[nodiscard]] bool base_is_due() const { return base_due_; }
-    /// Begins that base, writes its next piece, or finishes it.
-    enum class Pace : std::uint8_t { kThrottled, kUnthrottled };
-    Result<void> continue_base(Instant now, Pace pace);
-
-    struct Position {
-        Name file{};  // the last archived file
-        std::int64_t digest = 0;
-        std::int64_t base_time_ms = 0;
-        std::int64_t destination = 0;  // checksum of ArchiverOptions::destination
-        HistoryId history{};           // 0.2.0 does not write it
-        Timelines timelines{};         // since 0.4.0
-
-        [[nodiscard]] Point point() const { return {file.zxid, digest, file.time_ms}; }
-        static void fields(auto& self, auto&& visit) {
-            visit(self.file.time_ms, self.file.zxid, self.file.server, self.file.kind, self.digest, self.base_time_ms,
-                  self.destination, self.history, self.timelines);
-        }
-    };
-    /// nullopt: the file is missing or malformed.
-    static std::optional<Position> read_position(storage::FileSystem& files, const std::filesystem::path& file);
-    /// nullopt: the next file is a base.
-    [[nodiscard]] const std::optional<Position>& position() const { return position_; }
+    Result<void> archive_log(Instant now) override;
+    [[nodiscard]] const std::optional<Position>& position() const override { return position_; }
+    [[nodiscard]] bool base_is_due() const override { return base_due_ || staged_base_ || job_.valid(); }
+    Result<void> continue_base(Instant now, Pace pace) override;
 
 private:
     struct Writing {
-        Writing(storage::FileSystem& files, const std::filesystem::path& directory, FileStream source);
+        Writing(storage::FileSystem& files, const StoreTraits& store, FileStream source);
+        /// Returns the header once the file is complete.
+        Result<std::optional<Header>> write_piece();
+
         FileStream stream;
         NewFile file;
     };
 
-    void find_undelivered();
-    void remove_unfinished(const SourceState& present);
+    void find_staged();
+    void resume_after_crash(const SourceState& present);
     Result<void> write_due_log(Instant now);
     Result<void> write_base_piece(Instant now, Pace pace);
+    Result<void> collect_job(Instant now);
     Result<void> finish_step(Result<void> outcome, Instant now);
     [[nodiscard]] bool continues_position(const SourceState& present) const;
     [[nodiscard]] bool includes_position(const SourceState& present) const;
     Result<void> check_position(const SourceState& present);
+    [[nodiscard]] Result<bool> is_stored(const Name& name) const;
     Result<void> write_log(Header header, Instant now);
-    /// False: the file is complete, and waits for its delivery.
-    Result<bool> write_piece(Writing& writing);
-    Result<void> deliver(Instant now);
+    Result<void> store_log(Instant now);
+    [[nodiscard]] Result<void> put(const Name& name) const;
+    Result<void> after_put(std::optional<Header>& staged, Result<void> outcome, Instant now);
+    Result<void> advance_position(const Header& header, Instant now);
     void begin_timeline(const std::string& why);
-    [[nodiscard]] std::filesystem::path delivery_note() const { return options_.position_file.string() + "-next"; }
 
     storage::FileSystem& files_;
     Source& source_;
-    ArchiverOptions options_;
-    Retention retention_;
+    const ArchiverOptions options_;
+    const StoreTraits store_;
+    Retention retention_;  // belongs to job_ while that is valid
     std::optional<Position> position_;
     Zxid zxid_saved_;  // of the position on the disk, from which a restart continues
-    std::optional<Header> undelivered_;
+    std::optional<Header> staged_log_;
+    std::optional<Header> staged_base_;
     std::optional<SourceState> own_;  // the server's state when it last served clients
     std::optional<Writing> base_;
-    std::optional<Instant> base_at_;  // when the last base was delivered
+    std::optional<Instant> base_at_;  // when the last base was stored
     Instant log_at_;
     bool base_due_ = false;
     bool retention_due_ = true;
+    /// Puts staged_base_ if there is one, and otherwise applies retention. Last, because its destructor waits.
+    std::future<Result<void>> job_;
 };
 
 }  // namespace zabd::backup

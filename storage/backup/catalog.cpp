@@ -7,7 +7,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
 #include <ranges>
+#include <thread>
 
 namespace zabd::backup {
 namespace {
@@ -21,6 +23,38 @@ HistoryId id_or_synthetic(const Lineage& lineage, Zxid zxid) {
 }
 
 bool is_synthetic(HistoryId id) { return static_cast<std::uint64_t>(id) <= UINT32_MAX; }
+
+Result<FileReader> open_in(Store& store, const std::string& name, Store::Part part) {
+    auto input = ZABD_TRY(store.get(name, part));
+    return FileReader::open(std::move(input), store.address_of(name));
+}
+
+/// Waits up to a minute while the file is incomplete and keeps changing. zabd gives a file its final name only when it
+/// is complete, but cp does so at the start.
+void await_copy(Store& store, const std::string& name) {
+    const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(1);
+    while (store.was_just_written(name) && std::chrono::steady_clock::now() < deadline) {
+        if (auto reader = open_in(store, name, Store::Part::kWhole); reader && reader->read({})) return;
+        std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    }
+}
+
+Result<Listing> listing_of(Store& store) {
+    if (const auto& only = store.traits().only; !only.empty()) {
+        const auto reader = ZABD_TRY(open_in(store, only, Store::Part::kHead));
+        return Listing{{{Name::of(reader.header()), only}}};
+    }
+    auto names = store.list();
+    ZABD_TRY(store.check());
+    if (!names) return failure(ErrorKind::kBadConfig, names.error().where);
+    auto listing = Listing::of(std::move(*names));
+    if (!listing.files.empty()) return listing;
+    const auto other = listing.unused.empty() ? "" : ", but others such as " + printable(listing.unused.front());
+    return failure(ErrorKind::kBadConfig,
+                   store.traits().place + ": " +
+                       listing.why_incomplete().value_or("has no file of a backup or an archive" + other +
+                                                         ". If a backup was renamed, give the file itself"));
+}
 
 }  // namespace
 
@@ -42,8 +76,12 @@ public:
 
     void run() {
         std::map<std::pair<std::int32_t, Epoch>, std::vector<Name>> groups;
-        for (const auto& name : catalog_.paths_ | std::views::keys)
+        for (const auto& name : catalog_.files() | std::views::keys)
             groups[{name.server, name.zxid.epoch()}].push_back(name);
+        std::vector<Name> ends;
+        for (const auto& names : groups | std::views::values) ends.insert(ends.end(), {names.front(), names.back()});
+        catalog_.expect(ends);
+        for (const auto& name : ends) read_id(name);
         for (const auto& names : groups | std::views::values) sort_group(names);
         sort_unreadable();
         for (const auto& [log, before] : continuations_) join(log, before);
@@ -56,9 +94,9 @@ private:
     /// None: the header is corrupt.
     HistoryId read_id(const Name& name) {
         if (const auto known = ids_.find(name); known != ids_.end()) return known->second;
-        const auto reader = catalog_.reader(name);
-        if (!reader) return HistoryId::kNone;
-        const auto& header = reader->header();
+        const auto read = catalog_.header(name);
+        if (!read) return HistoryId::kNone;
+        const auto& header = *read;
         const auto id = id_or_synthetic(header.lineage, name.zxid);
         if (auto& lineage = lineages_[id]; !lineage.restored()) lineage = header.lineage;
         if (name.kind == Kind::kLog) continuations_.emplace_back(name, header.from);
@@ -77,13 +115,14 @@ private:
         for (std::size_t at = 1; uniform && at < names.size(); ++at)
             if (names[at].time_ms < names[at - 1].time_ms)
                 uniform = read_id(names[at - 1]) == id && read_id(names[at]) == id;
+        if (!uniform) catalog_.expect(names);
         for (const auto& name : names) uniform ? void(ids_[name] = id) : void(read_id(name));
     }
 
     /// Assigns each unreadable file to the history of the preceding file, so that its states are reported as missing.
     void sort_unreadable() {
         auto id = ids_.empty() ? id_or_synthetic({}, {}) : ids_.begin()->second;
-        for (const auto& name : catalog_.paths_ | std::views::keys) id = ids_.try_emplace(name, id).first->second;
+        for (const auto& name : catalog_.files() | std::views::keys) id = ids_.try_emplace(name, id).first->second;
     }
 
     void join(const Name& log, const Point& from) {
@@ -134,22 +173,11 @@ private:
     std::map<HistoryId, HistoryId> joined_;              // the first id is another name of the second
 };
 
-Result<Catalog> Catalog::open(storage::FileSystem& files, const std::filesystem::path& place, CatalogOptions options) {
-    Catalog catalog(files, place, options);
-    if (std::error_code error; std::filesystem::is_regular_file(place, error)) {
-        const auto reader = ZABD_TRY(FileReader::open(files, place));
-        catalog.paths_[Name::of(reader.header())] = place;
-    } else {
-        const auto names = files.list(place);
-        if (!names) return failure(ErrorKind::kBadConfig, names.error().where);
-        for (const auto& text : *names)
-            if (const auto name = Name::parse(text)) catalog.paths_[*name] = place / text;
-    }
-    if (catalog.paths_.empty())
-        return failure(
-            ErrorKind::kBadConfig,
-            place.string() + ": has no file of a backup or an archive. If a backup was renamed, give the file itself");
+Result<Catalog> Catalog::open(Store& store, CatalogOptions options) {
+    Catalog catalog(store, options);
+    catalog.listing_ = ZABD_TRY(listing_of(store));
     Classifier(catalog).run();
+    ZABD_TRY(store.check());
     return catalog;
 }
 
@@ -168,36 +196,54 @@ void Catalog::add_branches(HistoryFiles history) {
     for (auto& branch : branches) histories_.push_back({history.lineage, std::move(branch.names), branch.id});
 }
 
-Result<FileReader> Catalog::reader(const Name& name) const {
-    const auto& path = paths_.at(name);
-    if (options_.awaits_copies) await_copy(*files_, path);
-    auto reader = ZABD_TRY(FileReader::open(*files_, path));
+void Catalog::expect(std::span<const Name> names) const {
+    std::vector<std::string> logs;
+    for (const auto& name : names)
+        if (name.kind == Kind::kLog) logs.push_back(files().at(name));
+    store_->expect(logs);
+}
+
+Result<FileReader> Catalog::open_file(const Name& name, Store::Part part) const {
+    if (options_.awaits_copies) await_copy(*store_, files().at(name));
+    auto reader = ZABD_TRY(open_in(*store_, files().at(name), part));
     if (const auto content = Name::of(reader.header()); content != name)
-        return failure(ErrorKind::kCorrupt, path.string() + ": has the content of " + content.text());
+        return failure(ErrorKind::kCorrupt, address_of(name) + ": has the content of " + content.text());
     headers_read_.try_emplace(name, reader.header().timelines);
+    if (!reader.header().stale) digests_.try_emplace(name, reader.header().to.digest);
     return reader;
 }
 
+Result<Header> Catalog::header(const Name& name) const {
+    const auto reader = ZABD_TRY(open_file(name, Store::Part::kHead));
+    return reader.header();
+}
+
 void Catalog::read_header(const Name& name) const {
-    if (!headers_read_.contains(name)) (void)reader(name);
+    if (!headers_read_.contains(name)) (void)header(name);
+}
+
+std::optional<std::int64_t> Catalog::digest_of(const Name& name) const {
+    const auto found = digests_.find(name);
+    return found == digests_.end() ? std::nullopt : std::optional(found->second);
 }
 
 bool Catalog::was_removed(const Name& name) const {
-    return removed_.contains(name) ||
-           (!files_->open_to_read(paths_.at(name)) && is_outdated() && removed_.contains(name));
+    if (removed_.contains(name)) return true;
+    const auto input = store_->get(files().at(name), Store::Part::kHead);
+    return !input && !storage::is_damage(input.error()) && is_outdated() && removed_.contains(name);
 }
 
 bool Catalog::is_outdated() const {
-    const auto listed = files_->list(place_);
+    if (!store_->traits().only.empty()) return false;
+    auto listed = store_->list();
     if (!listed) return false;
     std::map<std::int32_t, Name> last_names;  // of each member
-    for (const auto& [name, path] : paths_) {
-        if (!std::ranges::binary_search(*listed, path.filename().string())) removed_.insert(name);
+    for (const auto& [name, text] : files()) {
+        if (!std::ranges::binary_search(*listed, text)) removed_.insert(name);
         last_names[name.server] = name;
     }
-    return !removed_.empty() || std::ranges::any_of(*listed, [&](const std::string& text) {
-        const auto name = Name::parse(text);
-        return name && *name < last_names[name->server] && !paths_.contains(*name);
+    return !removed_.empty() || std::ranges::any_of(Listing::of(std::move(*listed)).files, [&](const auto& file) {
+        return file.first < last_names[file.first.server] && !files().contains(file.first);
     });
 }
 
@@ -250,6 +296,7 @@ std::optional<HistoryFiles> Catalog::files_of(const Lineage& lineage, const Bran
     const auto branches = branches_of(id);
     FileTimelines files;
     for (const auto* branch : branches) {
+        if (forked) expect(branch->names);
         for (const auto& name : branch->names)
             if (forked) read_header(name);
         files.merge(timelines_of(branch->names));
@@ -277,12 +324,13 @@ Result<void> LiveArchive::attempt(const std::function<bool(const Catalog&)>& wor
     constexpr int kFailuresMax = 5;
     auto reading = options;
     for (int failures = 0;;) {
-        const auto catalog = ZABD_TRY(Catalog::open(files, place, reading));
+        const auto catalog = ZABD_TRY(Catalog::open(store, reading));
         const auto needs_all_headers = [&] {
             return !reading.all_headers &&
                    (catalog.has_seen_fork() || (wanted && catalog.branches_of(*wanted).empty()));
         };
         const bool succeeded = !needs_all_headers() && work(catalog);
+        ZABD_TRY(store.check());
         if (needs_all_headers()) {
             reading.all_headers = true;
         } else if (succeeded || ++failures == kFailuresMax || !catalog.is_outdated()) {

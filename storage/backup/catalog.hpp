@@ -1,6 +1,6 @@
 // The files of a backup or an archive, and the histories that they belong to.
 //
-// Effects   lists the directory. Reads the headers of the bases, of the first and last file that a member wrote in an
+// Effects   lists the store. Reads the headers of the bases, of the first and last file that a member wrote in an
 //           epoch, and of neighbours whose times run against their zxids; all of that epoch only if these name
 //           different histories. Changes nothing.
 // Errors    ErrorKind::kBadConfig if there is no such archive; those of FileReader.
@@ -13,11 +13,14 @@
 
 #include "storage/backup/file_reader.hpp"
 #include "storage/backup/forks.hpp"
+#include "storage/backup/listing.hpp"
+#include "storage/backup/store/store.hpp"
 
 #include <functional>
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <type_traits>
 #include <vector>
 
@@ -44,19 +47,25 @@ struct CatalogOptions {
 
 class Catalog {
 public:
-    /// `place`: a directory, or a single base of any name.
-    static Result<Catalog> open(storage::FileSystem& files, const std::filesystem::path& place,
-                                CatalogOptions options = {});
+    /// `store` must outlive the catalog. A single base may have any name.
+    static Result<Catalog> open(Store& store, CatalogOptions options = {});
 
-    [[nodiscard]] const std::filesystem::path& place() const { return place_; }
+    [[nodiscard]] const std::string& place() const { return store_->traits().place; }
+    [[nodiscard]] const Listing& listing() const { return listing_; }
     /// Never empty.
-    [[nodiscard]] const std::map<Name, std::filesystem::path>& files() const { return paths_; }
-    [[nodiscard]] Result<FileReader> reader(const Name& name) const;
+    [[nodiscard]] const std::map<Name, std::string>& files() const { return listing_.files; }
+    [[nodiscard]] std::string address_of(const Name& name) const { return store_->address_of(files().at(name)); }
+    /// See Store::expect(). Bases are left out, because of most only the header is needed.
+    void expect(std::span<const Name> names) const;
+    [[nodiscard]] Result<FileReader> reader(const Name& name) const { return open_file(name, Store::Part::kWhole); }
+    [[nodiscard]] Result<Header> header(const Name& name) const;
     /// Only adds to headers_read().
     void read_header(const Name& name) const;
-    /// Whether the file was removed after open() listed it. May list the directory again.
+    /// The tree's digest at the end of a file, if its header was read.
+    [[nodiscard]] std::optional<std::int64_t> digest_of(const Name& name) const;
+    /// Whether the file was removed after open() listed it. May list the store again.
     [[nodiscard]] bool was_removed(const Name& name) const;
-    /// Lists the directory again. True if a file is gone, or if the first listing missed a file that appeared while it
+    /// Lists the store again. True if a file is gone, or if the first listing missed a file that appeared while it
     /// ran.
     [[nodiscard]] bool is_outdated() const;
 
@@ -79,19 +88,19 @@ public:
 
 private:
     class Classifier;
-    Catalog(storage::FileSystem& files, std::filesystem::path place, CatalogOptions options)
-        : files_(&files), place_(std::move(place)), options_(options) {}
+    Catalog(Store& store, CatalogOptions options) : store_(&store), options_(options) {}
 
+    [[nodiscard]] Result<FileReader> open_file(const Name& name, Store::Part part) const;
     [[nodiscard]] FileTimelines timelines_of(const std::vector<Name>& names) const;
     void add_branches(HistoryFiles history);
 
-    storage::FileSystem* files_;
-    std::filesystem::path place_;
+    Store* store_;
     CatalogOptions options_;
-    std::map<Name, std::filesystem::path> paths_;
+    Listing listing_;
     std::vector<HistoryFiles> histories_;
     std::map<HistoryId, HistoryId> aliases_;  // to the id in histories_; several may lead to one
     mutable FileTimelines headers_read_;
+    mutable std::map<Name, std::int64_t> digests_;  // of the same files
     mutable std::set<Name> removed_;
 };
 
@@ -101,10 +110,9 @@ private:
 /// - A catalog guesses the branch of a file whose header it has not read. If any header shows a fork, including one
 ///   that `work` has read, `work` runs with a catalog that has read all headers.
 ///
-/// Errors    those of Catalog::open().
+/// Errors    those of Catalog::open(). If the store has failed meanwhile, that error replaces any result.
 struct LiveArchive {
-    storage::FileSystem& files;
-    std::filesystem::path place;
+    Store& store;
     CatalogOptions options{};
     std::optional<HistoryId> wanted{};  // finding a branch by its id also needs all headers
 

@@ -2,38 +2,14 @@
 
 #include "base/text.hpp"
 #include "storage/disk/crc32c.hpp"
-#include "storage/zookeeper/content.hpp"
+#include "storage/disk/gzip.hpp"
 #include "wire/jute.hpp"
 
 #include <fmt/format.h>
 
-#include <chrono>
-#include <thread>
+#include <utility>
 
 namespace zabd::backup {
-namespace {
-
-bool lacks_end_frame(storage::FileSystem& files, const std::filesystem::path& path) {
-    const auto file = files.open_to_read(path);
-    if (!file) return false;
-    std::string end(kFrameHeadBytes + 1, '\0');
-    const auto size = (*file)->size().value_or(0);
-    return size < end.size() || !(*file)->read_at(size - end.size(), end) ||
-           load_big_endian<std::uint32_t>(end.data()) != 1 || static_cast<Frame>(end.back()) != Frame::kEnd;
-}
-
-}  // namespace
-
-void await_copy(storage::FileSystem& files, const std::filesystem::path& path) {
-    constexpr std::chrono::milliseconds kPause{20}, kQuiet{2000}, kWaitMax{60'000};
-    for (auto pauses = kWaitMax / kPause; pauses > 0; --pauses) {
-        std::error_code error;
-        const auto written = std::filesystem::last_write_time(path, error);
-        const auto now = std::chrono::file_clock::now();
-        if (error || written < now - kQuiet || written > now + kQuiet || !lacks_end_frame(files, path)) return;
-        std::this_thread::sleep_for(kPause);
-    }
-}
 
 std::optional<Transaction> Transaction::of(std::string_view bytes) {
     wire::Decoder in(bytes);
@@ -44,12 +20,17 @@ std::optional<Transaction> Transaction::of(std::string_view bytes) {
 }
 
 Result<FileReader> FileReader::open(storage::FileSystem& files, const std::filesystem::path& path) {
-    auto file = ZABD_TRY(files.open_to_read(path));
-    const auto size = ZABD_TRY(file->size());
+    auto input = ZABD_TRY(storage::open_input(files, path));
+    return open(std::move(input), path);
+}
+
+Result<FileReader> FileReader::open(std::unique_ptr<storage::Input> input, const std::filesystem::path& path) {
+    const auto start = std::make_shared<std::string>();
+    ZABD_TRY(input->read_up_to(storage::kGzipMagic.size(), *start));
     FileReader reader;
     reader.path_ = path;
-    reader.file_ = std::move(file);
-    reader.size_ = size;
+    reader.input_ = storage::input_of(start, std::move(input));
+    if (*start == storage::kGzipMagic) reader.input_ = storage::gunzipped(std::move(reader.input_), path);
     ZABD_TRY(reader.read_header());
     return reader;
 }
@@ -75,13 +56,14 @@ Result<void> FileReader::read(const FileVisitor& visitor) {
     auto type = read_frame();
     for (; type && *type == Frame::kTransactions; type = read_frame()) ZABD_TRY(visit_transactions(visitor, last));
     if (!type) return std::unexpected(type.error());
-    if (*type != Frame::kEnd || position_ != size_) return corruption("unexpected bytes after the transactions");
+    ZABD_TRY(input_->read_up_to(1, bytes_));
+    if (*type != Frame::kEnd || !bytes_.empty()) return corruption("unexpected bytes after the transactions");
     if (last != header_.to.zxid) return corruption("the transactions do not end with " + hex(header_.to.zxid));
     return {};
 }
 
 Result<void> FileReader::read_state(const FileVisitor& visitor) {
-    wire::SnapshotDecoder decoder(size_);
+    wire::SnapshotDecoder decoder(INT32_MAX);
     while (!decoder.finished()) {
         const auto type = ZABD_TRY(read_frame());
         if (type != Frame::kState) return corruption("the state is incomplete");
@@ -118,9 +100,8 @@ Result<Frame> FileReader::read_frame() {
 }
 
 Result<void> FileReader::read_bytes(std::size_t count) {
-    bytes_.resize(count <= size_ - position_ ? count : 0);
-    const auto read = ZABD_TRY(file_->read_at(position_, bytes_));
-    if (read != count) return corruption("the file ends within the frame");
+    ZABD_TRY(input_->read_up_to(count, bytes_));
+    if (bytes_.size() != count) return corruption("the file ends within the frame");
     position_ += count;
     return {};
 }

@@ -1,4 +1,4 @@
-// Reads a base backup or an archived WAL file, and runs every check that does not need the tree.
+// Reads a base backup or an archived WAL file, plain or gzip, and runs every check that does not need the tree.
 //
 // It checks checksums, the order of frames, that the state decodes, and that the transactions lead from the header's
 // first zxid to its last one without a gap.
@@ -9,7 +9,7 @@
 
 #include "base/result.hpp"
 #include "storage/backup/format.hpp"
-#include "storage/disk/file.hpp"
+#include "storage/disk/input.hpp"
 #include "wire/snapshot_stream.hpp"
 #include "wire/txns.hpp"
 
@@ -34,13 +34,10 @@ struct FileVisitor {
     std::function<Result<void>(const Transaction&)> on_transaction{};
 };
 
-/// Waits up to a minute while the file lacks its end frame and keeps changing. zabd gives a file its final name only
-/// when it is complete, but cp does so at the start.
-void await_copy(storage::FileSystem& files, const std::filesystem::path& path);
-
 class FileReader {
 public:
-    /// Reads the header.
+    /// These read the header. `path` names the input in errors.
+    static Result<FileReader> open(std::unique_ptr<storage::Input> input, const std::filesystem::path& path);
     static Result<FileReader> open(storage::FileSystem& files, const std::filesystem::path& path);
 
     [[nodiscard]] const Header& header() const { return header_; }
@@ -58,8 +55,7 @@ private:
     [[nodiscard]] std::unexpected<Error> corruption(std::string_view what) const;
 
     std::filesystem::path path_;
-    std::unique_ptr<storage::File> file_;
-    std::uint64_t size_ = 0;
+    std::unique_ptr<storage::Input> input_;
     std::uint64_t position_ = 0;
     std::uint64_t frame_at_ = 0;
     std::uint32_t checksum_ = 0;

@@ -3,16 +3,30 @@
 #include "base/text.hpp"
 #include "wire/jute.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace zabd::backup {
 
-Result<FileStream> FileStream::base(Source& source, bool of_archive) {
+Result<FileStream> FileStream::base(Source& source, Purpose purpose) {
+    const auto state = [&]() -> Result<SourceState> {
+        auto applied = source.applied();
+        if (!applied || applied->serving) return applied;
+        if (purpose == Purpose::kArchive) return Source::not_serving();
+        if (purpose == Purpose::kBackup)
+            return failure(ErrorKind::kInUse,
+                           Source::not_serving().error().where + ". zabctl backup --stale takes them anyway");
+        if (applied->confirmed) return applied;
+        return failure(ErrorKind::kInUse, "this server has no complete state: ask another member, or use zabd recover");
+    };
     source.keep_log_after({});
+    ZABD_TRY(state());
     auto checkpoint = ZABD_TRY(source.checkpoint());
-    const auto present = ZABD_TRY(source.present());  // after the checkpoint, so that it is not older
+    const auto present = ZABD_TRY(state());  // after the checkpoint, so that it is not older
     FileStream stream(source, present.header(Kind::kBase, {.zxid = checkpoint->zxid()}));
-    stream.header_.of_archive = of_archive;
+    stream.header_.of_archive = purpose == Purpose::kArchive;
+    stream.header_.stale = !present.serving;
+    if (!present.serving) stream.header_.to.zxid = std::max(present.point.zxid, present.log_end);
     stream.paced_ = true;
     stream.checkpoint_ = std::move(checkpoint);
     return stream;

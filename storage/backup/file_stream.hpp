@@ -15,7 +15,9 @@ class FileStream {
 public:
     static constexpr std::size_t kPieceBytes = 256 << 10;
 
-    static Result<FileStream> base(Source& source, bool of_archive = false);
+    /// Only kEvenIfStale works without a quorum.
+    enum class Purpose : std::uint8_t { kBackup, kEvenIfStale, kArchive };
+    static Result<FileStream> base(Source& source, Purpose purpose);
     /// Streams the log that `header` describes.
     FileStream(Source& source, Header header)
         : source_(&source), header_(std::move(header)), sent_(header_.from.zxid) {}

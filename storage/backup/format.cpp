@@ -18,13 +18,14 @@ std::optional<Header> Header::parse(std::string_view bytes) {
     decode(header.kind, header.server, header.from, header.to, header.members);
     if (!in.rest().empty()) decode(header.lineage, header.of_archive);
     if (!in.rest().empty()) decode(header.timelines);
+    if (!in.rest().empty()) decode(header.stale);
     if (in.failed() || (header.kind != Kind::kBase && header.kind != Kind::kLog)) return std::nullopt;
     return header;
 }
 
 std::string FrameEncoder::begin(const Header& header) {
     return std::string(kMagic) + wire::encoded(std::int32_t{kFormatVersion}) +
-           frame(Frame::kHeader, wire::encoded(header));
+           frame(Frame::kHeader, wire::encoded(header) + (header.stale ? wire::encoded(true) : ""));
 }
 
 std::string FrameEncoder::frame(Frame type, std::string_view content) {
@@ -54,6 +55,11 @@ std::optional<Name> Name::parse(const std::string& text) {
     name.server = leading_number<decltype(name.server)>(all.substr(kServerAt)).value_or(0);
     name.time_ms = ::timegm(&fields) * 1000 + millis;
     return name.text() == text ? std::optional(name) : std::nullopt;
+}
+
+std::optional<Name> Name::parse_start(const std::string& text) {
+    const auto kind_at = text.find('.', text.find('Z'));
+    return kind_at == std::string::npos ? std::nullopt : parse(text.substr(0, text.find('.', kind_at + 1)));
 }
 
 }  // namespace zabd::backup

@@ -45,6 +45,9 @@ struct Header {
     Lineage lineage{};
     bool of_archive = false;  // false for a standalone backup, which no log needs to precede
     Timelines timelines{};    // since 0.4.0
+    /// Its member had no quorum. So it has the whole log, whose end may never commit, and `to` has no valid digest.
+    /// This follows the fields, and only if it is true.
+    bool stale = false;
 
     static void fields(auto& self, auto&& visit) {
         visit(self.kind, self.server, self.from, self.to, self.members, self.lineage, self.of_archive, self.timelines);
@@ -78,6 +81,8 @@ struct Name {
     static Name of(const Header& header) { return of(header.to, header.server, header.kind); }
     /// nullopt: some other file.
     static std::optional<Name> parse(const std::string& text);
+    /// The same if a suffix such as ".gz" may follow.
+    static std::optional<Name> parse_start(const std::string& text);
 
     /// Has only letters, digits, dots and hyphens.
     [[nodiscard]] std::string text() const;

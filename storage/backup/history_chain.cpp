@@ -33,7 +33,7 @@ std::vector<const HistoryFiles*> latest_histories(const Catalog& catalog) {
 std::string name_text(const Name& name) { return recovery_point_text(name.zxid, name.time_ms); }
 
 std::unexpected<Error> ambiguous_history(const Catalog& catalog, std::string_view why) {
-    auto text = fmt::format("{}: {}. Choose one with --history:", catalog.place().string(), why);
+    auto text = fmt::format("{}: {}. Choose one with --history:", catalog.place(), why);
     for (const auto& history : catalog.histories())
         text += fmt::format("\n    {} from {} to {}", history.text(), name_text(history.names.front()),
                             name_text(history.names.back()));
@@ -48,6 +48,23 @@ std::string fork_text(const Catalog& catalog, HistoryId id) {
     return fmt::format(
         "history={} has forked into {}, because a data directory was copied, rolled back or started alone",
         history_text(id), ids);
+}
+
+std::optional<HistoryId> newest_history(const Catalog& catalog, const RecoveryTarget& target) {
+    const auto began_ms = [](const HistoryFiles* history) { return history->names.front().time_ms; };
+    std::vector<const HistoryFiles*> begun;
+    for (const auto& history : catalog.histories())
+        if (began_ms(&history) <= target.time_ms.value_or(INT64_MAX)) begun.push_back(&history);
+    if (begun.empty() || target.zxid) return std::nullopt;
+    const auto* newest = std::ranges::max(begun, {}, began_ms);
+    const auto is_succeeded = [&](const HistoryFiles* other) {
+        return std::ranges::max(other->names, {}, &Name::time_ms).time_ms < began_ms(newest) &&
+               catalog.parent_of(*newest) != nullptr &&
+               (newest->names.back().server != 0 || other->names.back().server == 0);
+    };
+    std::erase(begun, newest);
+    if (newest->forked() || !std::ranges::all_of(begun, is_succeeded)) return std::nullopt;
+    return newest->id();
 }
 
 HistoryChain::HistoryChain(const Catalog& catalog, const HistoryFiles& history) : catalog_(&catalog) {
@@ -120,14 +137,22 @@ std::vector<Name> HistoryChain::logs_after(Zxid zxid, std::int32_t server_first)
     return found;
 }
 
+void HistoryChain::expect(Zxid after, Zxid goal) const {
+    const auto first = std::ranges::upper_bound(names_, after, {}, &Name::zxid);
+    const auto last = std::ranges::upper_bound(first, names_.end(), goal, {}, &Name::zxid);
+    catalog_->expect({first, last});
+}
+
 Result<void> HistoryChain::follow(const Reader& reader) const {
+    auto expected = reader.goal;
+    expect(reader.zxid(), expected);
     for (std::int32_t server = 0; !reader.done();) {
         const auto at = reader.zxid(), branch = branch_from(at);
         if (at >= branch) break;
         Result<void> outcome;
         for (const auto& log : logs_after(at, server)) {
-            const auto opened = catalog_->reader(log);
-            if (opened && opened->header().from.zxid > at) continue;
+            const auto opened = catalog_->header(log);
+            if (opened && opened->from.zxid > at) continue;
             outcome = opened ? reader.read(log, branch) : std::unexpected(opened.error());
             // Transactions before a corrupt frame have passed their checksums, so another file can continue from there.
             // An error at the end of a file is final, because the tree is then wrong.
@@ -138,6 +163,7 @@ Result<void> HistoryChain::follow(const Reader& reader) const {
             if (reader.zxid() != at || reader.done()) break;
         }
         if (reader.zxid() == at && !reader.done()) return outcome;
+        if (reader.zxid() > expected) expect(at, expected = reader.zxid());
         // The header of a file that was skipped may show a fork.
         const auto end = std::ranges::upper_bound(names_, reader.zxid(), {}, &Name::zxid);
         for (auto name = std::ranges::upper_bound(names_, at, {}, &Name::zxid); name < end; ++name)
@@ -151,7 +177,7 @@ Error HistoryChain::gap_error(Zxid from, Zxid target) const {
     if (next == names_.end() || next->kind == Kind::kBase || history_of(target) == nullptr)
         return not_covered({.zxid = target});
     return {ErrorKind::kCorrupt, fmt::format("{}: the file before it is missing. The last recoverable state is zxid={}",
-                                             catalog_->files().at(*next).string(), hex(from))};
+                                             catalog_->address_of(*next), hex(from))};
 }
 
 Error HistoryChain::not_covered(const RecoveryTarget& target) const {
@@ -163,8 +189,8 @@ Error HistoryChain::not_covered(const RecoveryTarget& target) const {
             later = name;
         }
     }
-    auto text = fmt::format("{}: does not have the state at {} in history={}", catalog_->place().string(),
-                            target.text(), history_text(histories_.front()->id()));
+    auto text = fmt::format("{}: does not have the state at {} in history={}", catalog_->place(), target.text(),
+                            history_text(histories_.front()->id()));
     if (earlier) text += ". The last one before it is " + name_text(*earlier);
     if (later) text += ". The first one after it is " + name_text(*later);
     return {ErrorKind::kBadConfig, text};

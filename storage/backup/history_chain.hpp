@@ -18,6 +18,11 @@ namespace zabd::backup {
 /// Names the branches of a history that has forked.
 [[nodiscard]] std::string fork_text(const Catalog& catalog, HistoryId id);
 
+/// The history that was archived last, or last before the target's time. nullopt unless all earlier ones had ended
+/// before it began, and it was restored from one of them. An ensemble is never succeeded by a standalone server, which
+/// is more likely a drill.
+[[nodiscard]] std::optional<HistoryId> newest_history(const Catalog& catalog, const RecoveryTarget& target);
+
 class HistoryChain {
 public:
     HistoryChain(const Catalog& catalog, const HistoryFiles& history);
@@ -41,6 +46,7 @@ public:
         std::function<Zxid()> zxid;  // of the last transaction that it has read
         std::function<bool()> done;
         std::function<Result<void>(const Name& log, Zxid up_to)> read;
+        Zxid goal = kZxidUnknown;  // where it will probably be done
     };
     /// Gives the reader logs until it is done, or there is a gap, a branch or the end.
     Result<void> follow(const Reader& reader) const;
@@ -51,6 +57,7 @@ public:
     [[nodiscard]] Error not_covered(const RecoveryTarget& target) const;
 
 private:
+    void expect(Zxid after, Zxid goal) const;
     [[nodiscard]] Zxid branch_from(Zxid zxid) const;
     [[nodiscard]] std::vector<Name> logs_after(Zxid zxid, std::int32_t server_first) const;
 

@@ -20,13 +20,13 @@ Result<void> Replay::read(const Catalog& catalog, const Name& name, Zxid up_to) 
         return ended_ ? Result<void>() : apply(transaction);
     };
     auto read = name.kind == Kind::kBase ? read_base(reader) : reader.read({.on_transaction = on_transaction});
-    if (!read || !unfiltered_ || zxid_seen_ != name.zxid) return read;
+    if (!read || !unfiltered_ || zxid_seen_ != name.zxid || header_.stale) return read;
 
     const auto digest = state_->state().tree.digest();
     const auto expected = static_cast<std::uint64_t>(header_.to.digest);
     if (digest == expected) return {};
     return failure(ErrorKind::kCorrupt, fmt::format("{}: leads to a tree with the digest {:x}, but the server had {:x}",
-                                                    catalog.files().at(name).string(), digest, expected));
+                                                    catalog.address_of(name), digest, expected));
 }
 
 Result<void> Replay::read_to(const HistoryChain& chain, Zxid target) {
@@ -40,6 +40,7 @@ Result<void> Replay::read_to(const HistoryChain& chain, Zxid target) {
             skipped_bases_.push_back(std::move(loaded.error()));
             continue;
         }
+        if (header_.stale && base.zxid != target) continue;
         auto followed = read_logs(chain, target);
         if (!followed && followed.error().code == ErrorKind::kCorrupt && zxid_seen_ < target)
             followed.error().where += ". The last recoverable state is zxid=" + hex(zxid_seen_);
@@ -58,7 +59,8 @@ Result<void> Replay::read_logs(const HistoryChain& chain, Zxid target) {
     return chain.follow(
         {.zxid = [this] { return zxid_seen_; },
          .done = [&] { return zxid_seen_ >= target || ended_; },
-         .read = [&](const Name& log, Zxid branch) { return read(chain.catalog(), log, std::min(branch, target)); }});
+         .read = [&](const Name& log, Zxid branch) { return read(chain.catalog(), log, std::min(branch, target)); },
+         .goal = target});
 }
 
 Result<void> Replay::read_base(FileReader& reader) {

@@ -1,6 +1,5 @@
 #include "storage/backup/restore.hpp"
 
-#include "base/suggestions.hpp"
 #include "base/text.hpp"
 #include "storage/backup/catalog.hpp"
 #include "storage/backup/new_history.hpp"
@@ -38,19 +37,38 @@ Result<void> begin_directories(const RestoreOptions& options, NewDirectories& di
     return {};
 }
 
+/// Returns lines for the operator.
+Result<std::string> begin_replacement(const RestoreOptions& options, NewDirectories& directories) {
+    const storage::Layout layout(options.to.at(0), options.log_to.at(0));
+    const auto moved = ZABD_TRY(storage::set_data_aside(layout));
+    auto directory = ZABD_TRY(storage::NewDirectory::begin(layout, storage::OtherFiles::kTolerate));
+    directories.push_back(std::move(directory));
+    std::string lines;
+    for (const auto& path : moved) lines += "the former data are in " + path.string() + "\n";
+    return lines;
+}
+
 Result<Zxid> zxid_of(const RecoveryTarget& target, const HistoryChain& chain) {
     if (target.time_ms) return zxid_at(*target.time_ms, &chain, nullptr);
     return target.zxid.value_or(chain.names().back().zxid);
 }
 
-std::string notes_of(const Replay& replay, const HistoryChain& chain, const RecoveryTarget& target) {
+std::string notes_of(const Replay& replay, const HistoryChain& chain, const RestoreOptions& options) {
+    const auto& target = options.target;
     std::string notes;
+    for (const auto& note : chain.catalog().listing().notes()) notes += "note: " + note + "\n";
+    if (replay.header().stale) notes += "note: " + stale_text(replay.header()) + "\n";
     for (const auto& error : replay.skipped_bases())
         notes += "note: used an earlier base backup because of " + error.where + "\n";
     const auto& last = chain.names().back();
     if (target.time_ms > last.time_ms && replay.zxid_seen() == last.zxid)
         notes +=
             "note: the archive ends at " + time_text(last.time_ms) + ". Later writes, if there were any, are missing\n";
+    const auto& replaced = options.replaced;
+    if (replaced && replaced->history == chain.histories().front()->lineage.id && replaced->zxid > last.zxid &&
+        replay.zxid_seen() == last.zxid)
+        notes += "note: the former data go further, up to zxid=" + hex(replaced->zxid) +
+                 ". To keep those writes, move them back, and use zabd recover instead\n";
     return notes;
 }
 
@@ -65,9 +83,13 @@ struct ArchivedState {
 
 Result<ArchivedState> read_archived_state(const HistoryChain& chain, const RestoreOptions& options) {
     const auto target = ZABD_TRY(zxid_of(options.target, chain));
+    const auto why = chain.catalog().listing().why_incomplete();
+    if (why && !options.target.zxid && target == chain.names().back().zxid)
+        return failure(ErrorKind::kCorrupt, fmt::format("{}: {}. To restore without them, give --zxid {}",
+                                                        chain.catalog().place(), *why, hex(target)));
     Replay replay({});
     ZABD_TRY(replay.read_to(chain, target));
-    auto notes = notes_of(replay, chain, options.target);
+    auto notes = notes_of(replay, chain, options);
     return ArchivedState{.replay = std::move(replay),
                          .history = *chain.history_of(target),
                          .notes = std::move(notes),
@@ -95,13 +117,14 @@ Result<void> write_all(const NewHistory& history, const NewDirectories& director
     return {};
 }
 
-Result<std::string> restore_into(NewDirectories& directories, const RestoreOptions& options) {
-    auto history_options = default_history_options();
-    const LiveArchive archive{storage::real_file_system(), options.from, {.awaits_copies = true}, options.history};
+Result<std::string> restore_into(NewDirectories& directories, Store& store, const RestoreOptions& options) {
+    const LiveArchive archive{store, {.awaits_copies = true}, options.history};
     std::optional<Result<void>> begun;
     auto archived = archive.read([&](const Catalog& catalog) -> Result<ArchivedState> {
-        const auto chain = ZABD_TRY(HistoryChain::choose(catalog, options.history, options.target));
-        if (!begun) begun = begin_directories(options, directories);
+        const bool chooses = options.takes_newest && !options.history;
+        const auto wanted = chooses ? newest_history(catalog, options.target) : options.history;
+        const auto chain = ZABD_TRY(HistoryChain::choose(catalog, wanted, options.target));
+        if (!begun) begun = options.replaced ? Result<void>() : begin_directories(options, directories);
         if (!*begun) return std::unexpected(begun->error());
         return read_archived_state(chain, options);
     });
@@ -110,19 +133,21 @@ Result<std::string> restore_into(NewDirectories& directories, const RestoreOptio
     auto& replay = archived->replay;
     const auto zxid = replay.zxid_seen();
     const auto& parent = archived->history;
+    auto history_options = default_history_options();
     history_options.parent = parent.real_id();
-    history_options.epoch_known = archived->epoch_highest;
+    history_options.epoch_known = std::max(archived->epoch_highest, options.replaced.value_or(ReplacedData()).epoch);
     history_options.state_time = WallTime{replay.time_ms()};
     history_options.epoch = options.epoch;
     history_options.id = options.id;
     const auto state = replay.release();
     const auto history = ZABD_TRY(NewHistory::begin(*state, history_options));
+    const auto set_aside = ZABD_TRY(options.replaced ? begin_replacement(options, directories) : "");
     ZABD_TRY(write_all(history, directories));
     history.await_floor();
 
     auto report = fmt::format("restored {} of {}\n{}\n", recovery_point_text(zxid, replay.time_ms()), parent.text(),
                               history.text());
-    report += archived->notes + notes_of(history, *archived) + NewHistory::kLockAdvice;
+    report += set_aside + archived->notes + notes_of(history, *archived) + NewHistory::kLockAdvice;
     if (replay.header().members.empty()) return report;
     report += "if you start over, do not reuse the options below: each attempt needs an id of its own\n";
     // Scripts search the sentence for its options. The command writes them with =, so that they are found once.
@@ -133,18 +158,16 @@ Result<std::string> restore_into(NewDirectories& directories, const RestoreOptio
     };
     report += fmt::format("further members get the same with {}. The members were:\n{}", same(' '),
                           members_text(replay.header().members));
-    return report +
-           fmt::format(
-               "on each further member, with its own directories, run:\n  zabd restore --from {} --to {}{} {}\n",
-               shell_word(options.from.string()), shell_word(options.to.front().string()),
-               options.log_to.empty() ? "" : " --log-to " + shell_word(options.log_to.front().string()), same('='));
+    return report + fmt::format("on each further member, {} run:\n  {} {}\n",
+                                options.replaced ? "before you start any," : "with its own directories,",
+                                options.command, same('='));
 }
 
 }  // namespace
 
-Result<std::string> restore(const RestoreOptions& options) {
+Result<std::string> restore(Store& store, const RestoreOptions& options) {
     NewDirectories directories;
-    auto report = restore_into(directories, options);
+    auto report = restore_into(directories, store, options);
     if (!report && report.error().code != ErrorKind::kBadConfig)
         for (const auto& directory : directories) directory->keep_marker();
     return report;

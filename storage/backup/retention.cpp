@@ -1,6 +1,7 @@
 #include "storage/backup/retention.hpp"
 
 #include "storage/backup/catalog.hpp"
+#include "storage/backup/new_file.hpp"
 
 #include <algorithm>
 #include <ranges>
@@ -46,25 +47,32 @@ std::vector<Name> Retention::expired(const Catalog& catalog, const SourceState& 
         std::erase_if(
             old, [&](const Name& name) { return kept.contains(name) || (name.kind == Kind::kLog && name > last_old); });
         if (old.empty()) break;
-        if (auto reader = catalog.reader(base); !reader || !reader->read({})) continue;
+        if (auto reader = catalog.reader(base); !reader || reader->header().stale || !reader->read({})) continue;
         // A branch that the catalog has missed may have files among these, or a log soon after that continues them.
         const auto next_base =
             std::ranges::find(std::ranges::upper_bound(names, base), names.end(), Kind::kBase, &Name::kind);
+        catalog.expect({names.begin(), next_base});
         for (auto name = names.begin(); name != next_base; ++name) catalog.read_header(*name);
         return old;
     }
     return {};
 }
 
-Result<void> Retention::apply(storage::FileSystem& files, const std::filesystem::path& directory,
-                              const SourceState& own, const Name& newest, Instant now) {
-    const auto old = LiveArchive{files, directory}.read(
-        [&](const Catalog& catalog) -> Result<std::vector<Name>> { return expired(catalog, own, newest, now); });
-    if (!old) return {};
-    for (const auto& name : *old) {  // the oldest first, so that a crash leaves no gap
-        ZABD_TRY(files.remove(directory / name.text()));
-        ZABD_TRY(files.sync_directory(directory));
-        written_.erase(name);
+Result<void> Retention::apply(Store& store, const SourceState& own, const Name& newest, Instant now) {
+    const auto& traits = store.traits();
+    const auto old = LiveArchive{store}.read([&](const Catalog& catalog) -> Result<std::vector<Name>> {
+        auto names = expired(catalog, own, newest, now);
+        std::erase_if(names, [&](const Name& name) { return catalog.files().at(name) != stored_name(name, traits); });
+        return names;
+    });
+    if (!old) return store.check();
+    // The oldest base goes first and alone, and then all logs that only it needed. So a crash leaves no gap.
+    std::vector<std::string> batch;
+    for (auto name = old->begin(); name != old->end(); ++name) {
+        batch.push_back(stored_name(*name, traits));
+        if (name->kind == Kind::kLog && name + 1 != old->end() && name[1].kind == Kind::kLog) continue;
+        ZABD_TRY(store.remove(std::exchange(batch, {})));
+        written_.erase(*name);
     }
     return {};
 }

@@ -6,9 +6,10 @@
 // - The wall clock may have jumped, so it does not decide. The age of bases that this process wrote is measured. Each
 //   earlier base is older than the next by the difference of their timestamps, but by at most the base interval. So
 //   downtime may not count.
+// - Files that somebody else has compressed stay.
 // - The oldest base that stays is read first. If it is corrupt, an older one stays as well.
 //
-// Errors    those of the disk. What a crash leaves is removed the next time.
+// Errors    those of the store. If it fails while it is listed or read, nothing is removed. What a crash leaves is removed the next time.
 #pragma once
 
 #include "base/time.hpp"
@@ -31,8 +32,7 @@ public:
 
     void on_base(const Name& name, Instant now) { written_[name] = now; }
     /// `newest`: the file that the next log continues.
-    Result<void> apply(storage::FileSystem& files, const std::filesystem::path& directory, const SourceState& own,
-                       const Name& newest, Instant now);
+    Result<void> apply(Store& store, const SourceState& own, const Name& newest, Instant now);
 
 private:
     [[nodiscard]] std::vector<Name> expired(const Catalog& catalog, const SourceState& own, const Name& newest,

@@ -23,6 +23,7 @@ struct SourceState {
     Timelines timelines{};
     bool serving = true;    // false: the ensemble may be ahead of this server
     bool confirmed = true;  // else the state is a snapshot of ZooKeeper with transactions that may never commit
+    Zxid log_end{};         // after a crash, most of the log is not applied until there is a leader
 
     /// The header of a file that ends at this state.
     [[nodiscard]] Header header(Kind kind, const Point& from) const {
@@ -45,6 +46,7 @@ public:
         return failure(ErrorKind::kInUse,
                        "this server is not in a quorum, so its data may be stale: see zabctl status");
     }
+    /// Ask present() first: a server that does not serve may be replacing its data.
     virtual Result<std::unique_ptr<storage::SnapshotSource>> checkpoint() = 0;
     /// At least one of the next transactions. Those after present() may never commit. ErrorKind::kCorrupt: the log does
     /// not have them.

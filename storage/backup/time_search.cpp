@@ -110,7 +110,8 @@ private:
         const auto& names = chain_->names();
         const HistoryChain::Reader reader{.zxid = [this] { return at_; },
                                           .done = [this] { return done(); },
-                                          .read = [this](const Name& log, Zxid up_to) { return read_log(log, up_to); }};
+                                          .read = [this](const Name& log, Zxid up_to) { return read_log(log, up_to); },
+                                          .goal = end_};
         for (;;) {
             (void)chain_->follow(reader);  // corruption is a gap here, and an error for whoever needs the file
             const auto next = std::ranges::upper_bound(names, at_, {}, &Name::zxid);
@@ -174,9 +175,9 @@ Result<void> read_server_log(Source& server, Zxid after, Zxid end,
 }
 
 std::unexpected<Error> log_begins_later(Zxid log_begin) {
-    return failure(ErrorKind::kBadConfig,
-                   "this server's log begins after " + hex(log_begin) +
-                       ", and no archive covers the gap. For point-in-time recovery, set zabd.archive.directory");
+    return failure(ErrorKind::kBadConfig, "this server's log begins after " + hex(log_begin) +
+                                              ", and no archive covers the gap. For point-in-time recovery, set "
+                                              "zabd.archive.directory or zabd.archive.store");
 }
 
 }  // namespace zabd::backup

@@ -18,8 +18,8 @@ class Digests {
 public:
     Digests(const Catalog& catalog, const HistoryFiles& history, VerifyReport& report) : report_(report) {
         for (const auto& name : history.names)
-            if (const auto reader = catalog.reader(name))
-                stated_[name.zxid][name.server] = static_cast<std::uint64_t>(reader->header().to.digest);
+            if (const auto digest = catalog.digest_of(name))
+                stated_[name.zxid][name.server] = static_cast<std::uint64_t>(*digest);
     }
 
     /// `digest`: that the files of `server` lead to.
@@ -53,9 +53,10 @@ public:
                                  [](const Name& name) { return std::pair(name.zxid, name.kind == Kind::kBase); });
         const auto first_base = std::ranges::find(names, Kind::kBase, &Name::kind);
         if (first_base == names.end())
-            report_.problems.push_back(catalog_.files().at(names.front()).string() + ": no base backup precedes it");
+            report_.problems.push_back(catalog_.address_of(names.front()) + ": no base backup precedes it");
         else if (names.front().zxid < first_base->zxid)
             report_.notes.push_back(fmt::format("the logs before {} no longer have a base backup", first_base->text()));
+        catalog_.expect(names);
         for (const auto& name : names) {
             auto read = name.kind == Kind::kBase ? add_base(name) : add_log(name);
             if (read) continue;
@@ -80,6 +81,7 @@ private:
             return {};
         }
         ZABD_TRY(replay_.read(catalog_, name));
+        if (replay_.header().stale) report_.notes.push_back(stale_text(replay_.header()));
         if (at_ != name.zxid) spans_.push_back({.first = name});
         ++spans_.back().bases;
         extend_span(name);
@@ -87,13 +89,13 @@ private:
     }
 
     Result<void> add_log(const Name& name) {
-        const auto reader = ZABD_TRY(catalog_.reader(name));
-        const auto from = reader.header().from;
+        const auto header = ZABD_TRY(catalog_.header(name));
+        const auto from = header.from;
         if (at_ && from.zxid > *at_) {
             if (from.zxid == name.zxid) return read_only(name);  // its base follows, after a gap
-            return failure(ErrorKind::kCorrupt, fmt::format("{}: the file before it is missing, which ends with {}",
-                                                            catalog_.files().at(name).string(),
-                                                            recovery_point_text(from.zxid, from.time_ms)));
+            return failure(ErrorKind::kCorrupt,
+                           fmt::format("{}: the file before it is missing, which ends with {}",
+                                       catalog_.address_of(name), recovery_point_text(from.zxid, from.time_ms)));
         }
         if (!at_) return read_only(name);
         ZABD_TRY(replay_.read(catalog_, name));
@@ -189,6 +191,8 @@ Result<VerifyReport> verify_catalog(const Catalog& catalog, const VerifyOptions&
     const auto chain = HistoryChain::choose(catalog, options.history, {});
     if (!chain && options.history) return std::unexpected(chain.error());
     VerifyReport report;
+    report.notes = catalog.listing().notes();
+    if (const auto why = catalog.listing().why_incomplete()) report.problems.push_back(*why);
     if (!chain) report.notes.emplace_back("there are several histories, so a restore needs --history");
     const auto end_ms = [](const HistoryFiles& history) { return history.names.back().time_ms; };
     if (options.fresher_than)
@@ -208,8 +212,8 @@ Result<VerifyReport> verify_catalog(const Catalog& catalog, const VerifyOptions&
 
 }  // namespace
 
-Result<VerifyReport> verify(storage::FileSystem& files, const VerifyOptions& options) {
-    const LiveArchive archive{files, options.place, {.all_headers = true, .awaits_copies = true}};
+Result<VerifyReport> verify(Store& store, const VerifyOptions& options) {
+    const LiveArchive archive{store, {.all_headers = true, .awaits_copies = true}};
     Result<VerifyReport> report;
     const auto opened = archive.attempt([&](const Catalog& catalog) {
         report = verify_catalog(catalog, options);
@@ -217,6 +221,11 @@ Result<VerifyReport> verify(storage::FileSystem& files, const VerifyOptions& opt
     });
     if (!opened) return std::unexpected(opened.error());
     return report;
+}
+
+std::string stale_text(const Header& header) {
+    return Name::of(header).text() +
+           " is stale: its member had no quorum, so it may lack acknowledged writes, or have others";
 }
 
 std::string members_text(const std::string& members) {

@@ -12,7 +12,7 @@
 #include "base/result.hpp"
 #include "base/time.hpp"
 #include "storage/backup/format.hpp"
-#include "storage/disk/file.hpp"
+#include "storage/backup/store/store.hpp"
 
 #include <string>
 #include <vector>
@@ -20,7 +20,6 @@
 namespace zabd::backup {
 
 struct VerifyOptions {
-    std::filesystem::path place;
     std::optional<HistoryId> history{};    // verify only its chain. nullopt: all files
     std::optional<Millis> fresher_than{};  // maximum age of the newest chain's last file
     WallTime now{};
@@ -46,8 +45,11 @@ struct VerifyReport {
     std::vector<std::string> problems;
 };
 
-Result<VerifyReport> verify(storage::FileSystem& files, const VerifyOptions& options);
+Result<VerifyReport> verify(Store& store, const VerifyOptions& options = {});
 [[nodiscard]] std::string text_of(const VerifyReport& report);
+
+/// For a backup with Header::stale.
+[[nodiscard]] std::string stale_text(const Header& header);
 
 /// The lines of a configuration, indented and safe for a terminal.
 [[nodiscard]] std::string members_text(const std::string& members);

@@ -8,6 +8,7 @@
 namespace zabd::backup {
 
 Result<Zxid> write_zookeeper_snapshot(Source& source, const std::filesystem::path& path) {
+    ZABD_TRY(source.present());
     const auto checkpoint = ZABD_TRY(source.checkpoint());
     const auto file = ZABD_TRY(storage::ZookeeperSnapshotWriter::create(path));
     const auto next = [&](std::string& bytes) -> Result<bool> {

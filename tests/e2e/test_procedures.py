@@ -219,15 +219,13 @@ def now():
     return target
 
 
-def restore(site, source, target):
-    stop, move_aside, first, others, start = blocks(RESTORE)
+def restore(site, options):
+    stop, first, start = blocks(RESTORE)
     create(site[1], "/mistake")
     site.each(THREE, stop)
-    site.each(THREE, move_aside)
-    printed = site.type(1, first, {"/mnt/archive/zk": source, "--at 2026-11-23T14:55": target})
-    site.expect("--zxid" in printed, "no options for the other members")
-    (options,) = re.findall(r"--zxid .* --history \w+", printed)
-    site.each((2, 3), others, {"/mnt/archive/zk": source, "OPTIONS": options})
+    printed = site.type(1, first, {"--at 2026-11-23T14:55": options})
+    site.expect("--zxid" in printed, "no command for the other members")
+    site.each((2, 3), printed.splitlines()[-1].strip().replace(str(site[1].config_file), "/etc/zabd/zoo.cfg") + "\n")
     site.keep_later_writes()
     site.each(THREE, start)
 
@@ -241,7 +239,7 @@ def back_up_and_restore(site, with_zabctl, with_curl):
     zabd("verify", *site[3].directory.glob("*.base"))
     (site[1].directory / "backups").rename(site[1].directory / "../fetched")
     site.await_service()
-    restore(site, "../fetched", "")
+    restore(site, "--from ../fetched")
 
 
 @procedure("backup.md#schedule-backups")
@@ -269,6 +267,15 @@ def turn_the_archive_on(site, key, archive_now):
     site.expect("archived up to" in site.type(1, archive_now))
 
 
+@procedure("backup.md#buckets")
+def archive_to_a_bucket(site, credentials, keys):
+    """With rclone's local remote. test_buckets.py has S3."""
+    site.typed.add(keys)
+    site.each(THREE, credentials, {"-g zabd ": "", "AWS_REGION=eu-west-1": "RCLONE_CONFIG_FAR_TYPE=local"})
+    turn_the_archive_on(site, keys.replace("s3://bucket/zk", "rclone:far:/mnt/archive/far"),
+                        block("backup.md#archive", having="archive now"))
+
+
 @procedure("backup.md#verify", keys=ARCHIVE)
 def verify(site, commands):
     for path in "/first", "/second":        # the first file is a base backup, and the sample output also has logs
@@ -281,7 +288,7 @@ def verify(site, commands):
 def drill(site, commands):
     site.type(1, block("backup.md#archive", having="archive now"))
     site.expect("entry-" in site.type(3, commands))
-    assert "listens on" not in site.type(3, commands, {"drill=": "set +e; drill=", "/mnt/archive/zk": "missing"})
+    assert "listens on" not in site.type(3, commands, {"drill=": "set +e; drill=", "--to": "--from missing --to"})
     verified = site.type(3, block("backup.md#verify"))
     site.expect(verified)
     assert len(set(re.findall(r"history=\w+", verified))) == 1
@@ -291,7 +298,12 @@ def drill(site, commands):
 def restore_to_a_time(site, *_):
     site.type(1, block("backup.md#archive", having="archive now"))      # the first base backup precedes the target
     site.give_up_later_writes()
-    restore(site, "/mnt/archive/zk", f"--at {now()}")
+    restore(site, f"--at {now()}")
+
+
+@procedure(RESTORE, keys={**ARCHIVE, **RECONFIG}, ends_sessions=True)
+def restore_with_dynamic_files(site, *_):
+    restore_to_a_time(site)
 
 
 @procedure("backup.md#view-earlier-states-and-undo-changes", keys=ARCHIVE)

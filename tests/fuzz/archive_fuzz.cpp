@@ -4,6 +4,7 @@
 #include "base/assert.hpp"
 #include "base/big_endian.hpp"
 #include "storage/backup/replay.hpp"
+#include "storage/backup/store/directory_store.hpp"
 #include "storage/backup/time_search.hpp"
 #include "storage/backup/verify.hpp"
 #include "storage/disk/crc32c.hpp"
@@ -47,9 +48,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         if (const auto reader = FileReader::open(files, "/next"))
             files.put("/no-archive/" + Name::of(reader->header()).text(), content);
     }
-    const auto catalog = Catalog::open(files, "/no-archive");
+    DirectoryStore store(files, "/no-archive");
+    const auto catalog = Catalog::open(store);
     if (!catalog) return 0;
-    ZABD_ASSERT(!text_of(verify(files, {"/no-archive"}).value()).empty());
+    ZABD_ASSERT(!text_of(verify(store).value()).empty());
     for (const auto& history : catalog->histories()) restore_from(HistoryChain(*catalog, history));
     return 0;
 }

@@ -308,7 +308,6 @@ def test_emptied_members_serve_nothing_until_they_are_restored(site):
     site.stop()
     options = f"--at {moment}"
     for member in site.members:
-        member.empty()
         printed = member.type(block("backup.md#restore-and-point-in-time-recovery", {"--at 2026-11-23T14:55": options},
                                     having="--at"))
         if member.number == 1:

@@ -1,11 +1,15 @@
 // The archive of a simulated history, on a disk that fills up, fails and loses its power. Whatever is restored from it must
 // be the model's state.
 #include "storage/backup/archiver.hpp"
+#include "storage/backup/forwarder.hpp"
 #include "storage/backup/replay.hpp"
+#include "storage/backup/store/directory_store.hpp"
 #include "storage/backup/verify.hpp"
 #include "tests/catch.hpp"
 #include "tests/sim/disk.hpp"
 #include "tests/sim/world.hpp"
+
+#include <ranges>
 
 namespace zabd::sim {
 namespace {
@@ -104,17 +108,67 @@ void check_state(const core::ImportedState& state, const Model& model) {
     }
 }
 
+/// Keeps its objects in /archive. Any call may fail, and a put may do so after it has taken effect.
+class FlakyBucket final : public backup::Store {
+public:
+    FlakyBucket(Disk& disk, std::function<bool()> fails)
+        : Store({.place = "bucket", .staging = "/outbox", .compressed = true}),
+          disk_(disk),
+          objects_(disk, "/archive"),
+          fails_(std::move(fails)) {}
+
+    Result<void> put(const std::string& name) override {
+        ZABD_TRY(call());
+        const auto bytes = ZABD_TRY(storage::read_file(disk_, traits().staging / name));
+        ZABD_TRY(storage::replace_file(disk_, objects_.address_of(name), bytes));
+        return call();
+    }
+    Result<std::unique_ptr<storage::Input>> get(const std::string& name, Part part) override {
+        ZABD_TRY(call());
+        return objects_.get(name, part);
+    }
+    Result<std::vector<std::string>> list() override {
+        ZABD_TRY(call());
+        return objects_.list();
+    }
+    Result<void> remove(std::span<const std::string> names) override {
+        for (const auto& name : names | std::views::reverse) {
+            ZABD_TRY(call());
+            ZABD_TRY(objects_.remove({&name, 1}));
+        }
+        return {};
+    }
+    [[nodiscard]] Result<void> check() const override { return state_; }
+
+private:
+    Result<void> call() {
+        if (fails_()) state_ = failure(ErrorKind::kIo, "the bucket is down");
+        return state_;
+    }
+
+    Disk& disk_;
+    backup::DirectoryStore objects_;
+    std::function<bool()> fails_;
+    Result<void> state_;
+};
+
 struct ArchiveRun {
     explicit ArchiveRun(std::uint64_t seed)
         : world({.seed = seed, .planted = {}}), random(seed), server(world.history(), random) {
         world.run();
         disk.coin = [this] { return random.coin(); };
-        options.deliver = [this](const backup::Name& name) -> Result<void> {
+        options.on_stored = [this](const backup::Name& name) -> Result<void> {
             if (faulty && random.per_mille(100)) return failure(ErrorKind::kIo, "the command failed");
             delivered.insert(name);
             return {};
         };
         options.on_gap = [](const std::string& why) { FAIL(why); };
+    }
+
+    void use_bucket() {
+        options.open_store = [this] {
+            return std::make_unique<FlakyBucket>(disk, [this] { return faulty && random.per_mille(40); });
+        };
     }
 
     /// A log, and some pieces of a base if one is due.
@@ -165,7 +219,7 @@ struct ArchiveRun {
         check_restore(highest);
     }
 
-    [[nodiscard]] backup::Catalog catalog() { return backup::Catalog::open(disk, options.directory).value(); }
+    [[nodiscard]] backup::Catalog catalog() { return backup::Catalog::open(store).value(); }
 
     [[nodiscard]] std::vector<backup::Name> names_of(backup::Kind kind) {
         std::vector<backup::Name> names;
@@ -189,7 +243,8 @@ struct ArchiveRun {
     Random random;
     ReplayedServer server;
     Disk disk;
-    backup::ArchiverOptions options{.directory = "/archive",
+    backup::DirectoryStore store{disk, "/archive"};
+    backup::ArchiverOptions options{.open_store = [this] { return std::make_unique<backup::DirectoryStore>(store); },
                                     .position_file = "/data/position",
                                     .bases = {.base_interval = Millis(4000), .keep_time = std::chrono::days(1)}};
     bool faulty = true;
@@ -206,8 +261,9 @@ TEST_CASE("every moment of an archive is the model's state, whatever happened to
     const auto seed = GENERATE(range<std::uint64_t>(1, kArchiveSeeds + 1));
     CAPTURE(seed);
     ArchiveRun run(seed);
+    if (GENERATE(false, true)) run.use_bucket();
     run.archive_with_faults();
-    CHECK(backup::verify(run.disk, {"/archive"}).value().problems == std::vector<std::string>{});
+    CHECK(backup::verify(run.store).value().problems == std::vector<std::string>{});
     const auto& history = run.world.history();
     for (auto zxid = run.first; zxid; zxid = history.behind(*zxid))
         if (run.random.below(history.transactions() + 1) < 10) run.check_restore(*zxid);
@@ -217,13 +273,14 @@ TEST_CASE("old files go only when both their age and their number allow it", "[b
     const auto seed = GENERATE(range<std::uint64_t>(1, kArchiveSeeds / 2 + 1));
     CAPTURE(seed);
     ArchiveRun run(seed);
+    if (GENERATE(false, true)) run.use_bucket();
     run.options.bases.keep_bases = seed % 2 == 0 ? 3 : 1;
     run.options.bases.keep_time = Millis(seed % 2 == 0 ? 0 : 9000);
     run.archive_with_faults();
     backup::Archiver archiver(run.disk, run.server, run.options, run.server.now());
     for (int step = 0; step < 60; ++step) REQUIRE(run.step(archiver));
 
-    const auto report = backup::verify(run.disk, {"/archive"}).value();
+    const auto report = backup::verify(run.store).value();
     CHECK(report.problems == std::vector<std::string>{});
     REQUIRE(report.spans.size() == 1);
     const auto& span = report.spans.front();
@@ -246,7 +303,7 @@ TEST_CASE("a clock that jumps takes no file that is still to be kept", "[backup]
         REQUIRE(run.step(*archiver));
     }
     CHECK(run.catalog().files().size() == run.delivered.size());
-    CHECK(backup::verify(run.disk, {"/archive"}).value().problems == std::vector<std::string>{});
+    CHECK(backup::verify(run.store).value().problems == std::vector<std::string>{});
     run.check_restore(run.server.zxid());
 }
 
@@ -266,17 +323,54 @@ TEST_CASE("logs are archived while a base is being written", "[backup]") {
     run.check_restore(archiver.position()->file.zxid);
 }
 
+TEST_CASE("retention removes nothing if the store fails at any read", "[backup]") {
+    ArchiveRun run(1);
+    run.use_bucket();
+    run.archive_with_faults();
+    const auto before = run.store.list().value();
+    backup::Retention retention({.base_interval = Millis(4000), .keep_time = {}}, {});
+    for (int good_calls = 0; run.store.list() == before; ++good_calls) {
+        FlakyBucket bucket(run.disk, [left = good_calls]() mutable { return left-- == 0; });
+        REQUIRE_FALSE(retention.apply(bucket, run.server.applied().value(), {}, {}));
+    }
+    CHECK(run.store.list().value().size() == before.size() - 1);
+    CHECK(backup::verify(run.store).value().problems == std::vector<std::string>{});
+}
+
+TEST_CASE("a command beside the directory gets every state, whatever happened to the disk", "[backup]") {
+    struct Command final : backup::Store {
+        explicit Command(Disk& shared) : Store({.place = "command", .staging = "/archive"}), disk(shared) {}
+        Result<void> put(const std::string& name) override {
+            return storage::replace_file(disk, "/copy/" + name, disk.content("/archive/" + name));
+        }
+        Disk& disk;
+    };
+    ArchiveRun run(GENERATE(range<std::uint64_t>(1, kArchiveSeeds / 4 + 2)));
+    backup::Forwarder forwarder(run.disk, {[&] { return std::make_unique<Command>(run.disk); }, "/queue",
+                                           run.options.position_file, run.options.on_gap});
+    run.options.on_stored = [&](const backup::Name& name) {
+        if (run.random.per_mille(300)) (void)forwarder.archive_log({});
+        return backup::Forwarder::enqueue(run.disk, "/queue", name);
+    };
+    run.archive_with_faults();
+    REQUIRE(forwarder.archive_log({}));
+    backup::DirectoryStore copy(run.disk, "/copy");
+    const auto report = backup::verify(copy).value();
+    CHECK(report.problems == std::vector<std::string>{});
+    CHECK(report.spans.back().last.zxid == run.promised);
+}
+
 TEST_CASE("a corrupt base is passed over, and retention keeps the one before it", "[backup]") {
     ArchiveRun run(1);
     run.archive_with_faults();
     const auto bases = run.names_of(backup::Kind::kBase);
     REQUIRE(bases.size() > 2);
-    const auto newest = run.options.directory / bases.back().text();
+    const auto newest = run.store.address_of(bases.back().text());
     run.disk.put(newest, run.disk.content(newest) + "rot");
     run.check_restore(run.server.zxid());
 
     backup::Retention retention({.base_interval = Millis(4000), .keep_time = {}}, {});
-    REQUIRE(retention.apply(run.disk, run.options.directory, run.server.applied().value(), {}, {}));
+    REQUIRE(retention.apply(run.store, run.server.applied().value(), {}, {}));
     CHECK(run.names_of(backup::Kind::kBase) == std::vector(bases.end() - 2, bases.end()));
     run.check_restore(run.server.zxid());
 }
@@ -302,8 +396,9 @@ TEST_CASE("files without an id belong to the history that continues them, and to
 TEST_CASE("a changed bit or a missing end is noticed anywhere in a file", "[backup]") {
     ArchiveRun run(1);
     run.archive_with_faults();
-    const auto catalog = backup::Catalog::open(run.disk, "/archive").value();
-    for (const auto& [name, path] : catalog.files()) {
+    const auto catalog = run.catalog();
+    for (const auto& name : catalog.files() | std::views::keys) {
+        const auto path = catalog.address_of(name);
         const auto whole = run.disk.content(path);
         for (std::size_t at = 0; at < whole.size(); at += 1 + run.random.below(at / 2 + 1)) {
             auto changed = whole;

@@ -5,6 +5,7 @@
 #include "ops/zabctl/context.hpp"
 #include "ops/zabctl/http_client.hpp"
 #include "storage/backup/catalog.hpp"
+#include "storage/backup/store/open.hpp"
 
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -34,7 +35,8 @@ struct PastArguments {
 
     void declare_source(CLI::App& app) {
         auto* server = http_option(app, http);
-        auto* files = app.add_option("--archive", archive, "Read from this archive or backup instead of the server")
+        auto* files = app.add_option("--archive", archive,
+                                     "Read from this directory, bucket or backup file instead of the server")
                           ->type_name("DIR")
                           ->excludes(server);
         app.add_option("--history", history, "Cluster ID or branch to read, if the archive has several")
@@ -85,14 +87,17 @@ struct PastArguments {
 
 private:
     [[nodiscard]] ops::past::Past read_archive(const Context& context, const ops::past::PastQuery& query) const {
-        const backup::LiveArchive live{
-            storage::real_file_system(), archive, {.awaits_copies = true}, parse_history(history)};
+        const auto store = backup::open_store(archive);
+        const backup::LiveArchive live{*store, {.awaits_copies = true}, parse_history(history)};
+        std::vector<std::string> notes;
         std::int64_t end_ms = INT64_MAX;
         auto past = live.read([&](const backup::Catalog& catalog) -> Result<ops::past::Past> {
+            notes = catalog.listing().notes();
             const auto line = ZABD_TRY(backup::HistoryChain::choose(catalog, live.wanted, query.target));
             end_ms = line.names().back().time_ms;
             return ops::past::read_past_subtree(query, &line, nullptr);
         });
+        for (const auto& note : notes) context.output.message("zabctl: " + note);
         if (query.target.time_ms > end_ms)
             context.output.message("zabctl: the archive ends at " + backup::time_text(end_ms));
         return or_throw(std::move(past));

@@ -35,18 +35,22 @@ boost::asio::awaitable<void> write_backup(Services& services, DataJobs& jobs, st
         if (piece->empty()) break;
         co_await out.write(*piece);
     }
+    if (running->stream->header().stale) co_return;
     auto recording = record_backup(jobs, services.config.data_dir);
     co_await std::move(recording);
 }
 
 boost::asio::awaitable<http::Response> get_backup(Services& services, Backups& backups, Call call) {
-    Parameters(call.request).finish();
+    using enum backup::FileStream::Purpose;
+    Parameters parameters(call.request);
+    const auto purpose = parameters.flag("stale") ? kEvenIfStale : kBackup;
+    parameters.finish();
     co_await call.request.memory->reserve(kBackupWorkBytes);
     if (backups.counted.use_count() > kBackupsMax) co_return error_reply(409, "NotNow", "too many backups are running");
     if (auto refusal = check_data_access(services, call, "takes a backup")) co_return std::move(*refusal);
     const auto running = std::make_shared<RunningBackup>(
         backups.counted, services.data.source(services.config.backup.mebibytes_per_second));
-    const auto begin = [running] { return backup::FileStream::base(*running->source); };
+    const auto begin = [running, purpose] { return backup::FileStream::base(*running->source, purpose); };
     auto stream = co_await backups.jobs.run(begin);
     if (!stream) co_return error_reply(stream.error());
 

@@ -13,6 +13,7 @@
 #include "server/admin/json_text.hpp"
 #include "server/admin/node_json.hpp"
 #include "server/admin/node_values.hpp"
+#include "server/data/archive_stores.hpp"
 #include "server/data/data_access.hpp"
 #include "storage/backup/catalog.hpp"
 #include "wire/jute.hpp"
@@ -57,9 +58,9 @@ Result<ops::past::Past> read_past_from(const backup::HistoryChain* archive, back
 /// Reads from the server's own branch in the archive, and from its transaction log.
 Result<ops::past::Past> read_past(Services& services, const ops::past::PastQuery& query, json* begin_ms = nullptr) {
     const auto source = services.data.source(0);  // first, to retain the log from the archive's end on
-    const auto& directory = services.config.backup.archive_directory;
-    if (directory.empty()) return read_past_from(nullptr, *source, query, begin_ms);
-    const backup::LiveArchive archive{storage::real_file_system(), directory};
+    const auto store = server::open_own_archive(services.config, services.data.stopping());
+    if (!store) return read_past_from(nullptr, *source, query, begin_ms);
+    const backup::LiveArchive archive{*store};
     return archive.read([&](const backup::Catalog& catalog) -> Result<ops::past::Past> {
         const auto present = ZABD_TRY(source->present());  // after the listing, so that it includes all our files
         const auto own =

@@ -4,6 +4,7 @@
 #include "storage/backup/catalog.hpp"
 #include "storage/backup/format.hpp"
 #include "storage/backup/history_chain.hpp"
+#include "storage/backup/store/directory_store.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/storage/memory_file_system.hpp"
 #include "wire/jute.hpp"
@@ -56,7 +57,8 @@ TEST_CASE("only the subtree that is asked for counts towards the limit, also in 
     for (int n = 0; n < 200; ++n) paths.push_back("/app/big/" + std::to_string(n));
     storage::MemoryFileSystem files;
     put_history(files, paths);
-    const auto catalog = backup::Catalog::open(files, "/no-archive");
+    backup::DirectoryStore store(files, "/no-archive");
+    const auto catalog = backup::Catalog::open(store);
     REQUIRE(catalog);
     const backup::HistoryChain line(*catalog, catalog->histories().front());
     const auto look_at = [&](const std::string& path) {

@@ -1,6 +1,7 @@
 #include "storage/backup/archiver.hpp"
 #include "storage/backup/catalog.hpp"
 #include "storage/backup/replay.hpp"
+#include "storage/backup/store/directory_store.hpp"
 #include "storage/backup/verify.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/storage/memory_file_system.hpp"
@@ -30,6 +31,7 @@ struct EmptyCheckpoint final : storage::SnapshotSource {
 /// The archive's disk, on which a test can act before a file is opened.
 struct SharedDisk final : storage::FileSystem {
     storage::MemoryFileSystem memory;
+    DirectoryStore store{*this, kPlace};
     std::function<void()> before_open = [] {};
     std::int64_t time_ms = 1'800'000'000'000;
 
@@ -45,23 +47,22 @@ struct SharedDisk final : storage::FileSystem {
 
     /// The letters of the last state, or the error.
     std::string restored(std::optional<HistoryId> wanted = {}) {
-        const auto letters =
-            LiveArchive{*this, kPlace, {}, wanted}.read([&](const Catalog& catalog) -> Result<std::string> {
-                const auto line = HistoryChain::choose(catalog, wanted, {});
-                if (!line) return std::unexpected(line.error());
-                Replay replay({});
-                if (auto read = replay.read_to(*line, line->names().back().zxid); !read)
-                    return std::unexpected(read.error());
-                std::string text(replay.state().sessions().size(), '?');
-                for (const auto& [id, timeout] : replay.state().sessions().all())
-                    text.at(static_cast<std::size_t>(id) - 1) = static_cast<char>(timeout.count());
-                return text;
-            });
+        const auto letters = LiveArchive{store, {}, wanted}.read([&](const Catalog& catalog) -> Result<std::string> {
+            const auto line = HistoryChain::choose(catalog, wanted, {});
+            if (!line) return std::unexpected(line.error());
+            Replay replay({});
+            if (auto read = replay.read_to(*line, line->names().back().zxid); !read)
+                return std::unexpected(read.error());
+            std::string text(replay.state().sessions().size(), '?');
+            for (const auto& [id, timeout] : replay.state().sessions().all())
+                text.at(static_cast<std::size_t>(id) - 1) = static_cast<char>(timeout.count());
+            return text;
+        });
         return letters ? *letters : letters.error().where;
     }
 
     std::vector<std::string> problems(std::optional<HistoryId> wanted = {}) {
-        return verify(*this, {kPlace, wanted}).value().problems;
+        return verify(store, {wanted}).value().problems;
     }
 };
 
@@ -72,7 +73,9 @@ struct LetterServer final : Source {
     SharedDisk& disk;
     std::string letters;
     Timelines timelines;
-    ArchiverOptions options{.directory = kPlace, .position_file = "/data/position", .bases = {.keep_bases = 1000}};
+    ArchiverOptions options{.open_store = [store = disk.store] { return std::make_unique<DirectoryStore>(store); },
+                            .position_file = "/data/position",
+                            .bases = {.keep_bases = 1000}};
 
     [[nodiscard]] HistoryId branch() const { return static_cast<HistoryId>(timelines.back().id); }
 
@@ -161,7 +164,7 @@ TEST_CASE("a server owns no file of a clone, even before it has archived a write
     auto clone = original.clone();
     for (int file = 0; file < 4; ++file) clone.write("c");
     const Zxid last{GENERATE(1U, 3U, 9U)};
-    const auto own = Catalog::open(disk, kPlace)->files_of({kHistory}, committed_branch(original.timelines, last));
+    const auto own = Catalog::open(disk.store)->files_of({kHistory}, committed_branch(original.timelines, last));
     CHECK(own.value().names == std::vector{trunk});
 }
 
@@ -190,7 +193,7 @@ TEST_CASE("restarts and downgrades are no fork, logs stay small, and few headers
     CHECK(disk.restored() == server.letters);
     CHECK(disk.problems().empty());
     CHECK(disk.memory.content(kPlace / last.text()).size() < 400);
-    CHECK(Catalog::open(disk, kPlace)->headers_read(kHistory).size() == 2);
+    CHECK(Catalog::open(disk.store)->headers_read(kHistory).size() == 2);
 }
 
 TEST_CASE("retention may run at any moment of a restore or a verification", "[backup]") {

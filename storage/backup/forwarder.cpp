@@ -1,0 +1,35 @@
+#include "storage/backup/forwarder.hpp"
+
+#include "storage/backup/listing.hpp"
+
+#include <algorithm>
+
+namespace zabd::backup {
+
+Result<void> Forwarder::enqueue(storage::FileSystem& files, const std::filesystem::path& queue, const Name& name) {
+    ZABD_TRY(files.create(queue / name.text()));
+    return files.sync_directory(queue);
+}
+
+Result<void> Forwarder::archive_log(Instant) {
+    auto reached = Position::read(files_, options_.position_file);  // first, so that the queue has all up to it
+    if (!reached) return failure(ErrorKind::kInUse, "zabd.archive.directory has no base backup yet");
+    auto queued = ZABD_TRY(files_.list(options_.queue));
+    const auto store = options_.open_store();
+    const auto& directory = store->traits().staging;
+    std::optional<std::vector<std::string>> present;  // listed only if a file seems to be gone
+    bool has_gap = false;
+    for (const auto& [name, text] : Listing::of(std::move(queued)).files) {
+        if (!present && !files_.open_to_read(directory / text)) present = ZABD_TRY(files_.list(directory));
+        if (!present || std::ranges::binary_search(*present, text)) {
+            ZABD_TRY(store->put(text));
+        } else if (!std::exchange(has_gap, true)) {
+            options_.on_gap("at " + text + ": it was removed before " + store->traits().place + " got it");
+        }
+        ZABD_TRY(files_.remove(options_.queue / text));
+    }
+    position_ = std::move(reached);
+    return {};
+}
+
+}  // namespace zabd::backup

@@ -1,0 +1,238 @@
+"""Where backups and archives go, and how they come back. rclone works on its local remote, behind a script with faults."""
+
+import gzip
+import os
+import re
+import shutil
+import subprocess
+import time
+
+import pytest
+
+import harness
+from admin import OPERATOR, admin_server
+from admin_ensemble import AdminEnsemble
+from backups import archiving, await_archived, create, restored_tree, run, zabctl, zabd
+from every_kind import tree_of
+from idle_archive import write_idle_week
+from waiting import eventually
+
+pytestmark = pytest.mark.usefixtures("only_zabd")
+
+
+class Remote:
+    def __init__(self, directory):
+        self.objects, self._hook = directory / "objects $(x)", directory / "hook"
+        self.objects.mkdir()
+        self.address = f"rclone::local:{self.objects}"
+        script = directory / "bin/rclone"
+        script.parent.mkdir()
+        script.write_text(f'#!/bin/bash\nreal={shutil.which("rclone")}\n. {self._hook}\nexec $real "$@"\n')
+        script.chmod(0o755)
+        self.when("*", ":")
+
+    def when(self, arguments, commands):
+        new = self._hook.with_suffix(".new")
+        new.write_text(f'case "$*" in {arguments}) {commands} ;; esac\n')
+        new.rename(self._hook)
+
+    def keys(self, **more):
+        return {f"zabd.archive.{key}": value for key, value in {"store": self.address, "logIntervalMs": 500,
+                                                                **more}.items()}
+
+
+@pytest.fixture
+def remote(tmp_path, monkeypatch):
+    made = Remote(tmp_path)
+    monkeypatch.setenv("PATH", f"{tmp_path}/bin:{os.environ['PATH']}")
+    return made
+
+
+def archived_server(tmp_path, *paths, **keys):
+    """It has stopped, and each path is in a log of its own."""
+    with admin_server(tmp_path / "server", archiving(tmp_path / "archive"), **keys) as server:
+        for path in paths:
+            zabctl(server, "archive", "now")
+            create(server, path)
+    return server
+
+
+# --- archived means that it is there ---
+
+@pytest.mark.parametrize("fault, error", (("exit 0", "is missing"),
+                                          ('echo x | $real rcat "${@: -1}"; exit', "differs from what was uploaded"),
+                                          ('echo "$MY_SECRET http://h/?sig=hidden" >&2; exit 1', "*** http://h/?***")))
+def test_a_file_counts_only_once_it_was_read_back(tmp_path, remote, monkeypatch, fault, error):
+    monkeypatch.setenv("MY_SECRET", "hidden")
+    with admin_server(tmp_path / "server", remote.keys(logIntervalMs=3_600_000)) as server:
+        zabctl(server, "archive", "now")
+        remote.when("*copyto*", fault)
+        create(server, "/precious")
+        assert error in zabctl(server, "archive", "now", code=1).stderr and "hidden" not in server.log_text()
+        server.kill()
+        remote.when("*", ":")
+        server.start()
+        zabctl(server, "archive", "now")
+    assert "bases=1 " in zabd("verify", remote.address).stdout
+    assert "/precious" in restored_tree(remote.address, tmp_path / "restored")
+
+
+@pytest.mark.parametrize("slow", ("*copyto*.base*", "*lsf*"), ids=("base", "retention"))
+def test_logs_do_not_wait_for_slow_work(tmp_path, remote, slow):
+    with admin_server(tmp_path / "server", remote.keys(baseIntervalSeconds=1)) as server:
+        zabctl(server, "archive", "now")
+        remote.when(slow, f"touch {tmp_path}/begun; sleep 600")
+        eventually((tmp_path / "begun").exists)
+        create(server, "/meanwhile")
+        await_archived(server, remote.objects)
+
+
+def test_retention_waits_for_a_whole_listing(tmp_path, remote):
+    remote.when("*lsf*", '$real "$@" | sed "1~3d"; exit 1')
+    with admin_server(tmp_path / "server", remote.keys(baseIntervalSeconds=1, keepHours=0, keepBases=1)) as server:
+        create(server, "/kept")
+        eventually(lambda: server.log_text().count("keeps its old files") >= 3)
+        bases = set(remote.objects.glob("*.base.gz"))
+        assert len(bases) >= 3
+        remote.when("*", ":")
+        eventually(lambda: not any(base.exists() for base in bases))
+    assert "/kept" in restored_tree(remote.address, tmp_path / "restored")
+
+
+def test_a_pipeline_fails_with_its_first_program_and_the_directory_goes_on(tmp_path):
+    archive, copy, key = tmp_path / "archive", tmp_path / "copy", tmp_path / "key"
+    copy.mkdir()
+    keys = archiving(archive, command=f"(cat {key} && cat {archive}/%f) | gzip > {copy}/%f.gz")
+    with admin_server(tmp_path / "server", keys) as server:
+        for path in ("/first", "/second"):
+            create(server, path)
+            await_archived(server, archive)
+        assert "ended with code 1" in zabctl(server, "archive", "now", code=1).stderr
+        assert server.stop() == 0 and "the archive lacks" in server.log_text()
+        key.touch()
+        create(server.start(), "/third")
+    assert ({file.stem: gzip.decompress(file.read_bytes()) for file in copy.iterdir()}
+            == {file.name: file.read_bytes() for file in archive.iterdir()})
+
+
+# --- nothing is skipped in silence ---
+
+def test_compressed_files_are_read_or_named(tmp_path):
+    archive = tmp_path / "archive"
+    server = archived_server(tmp_path, "/a", "/b")
+    run("gzip", *archive.iterdir())
+    (archive / "notes\x1b.txt").touch()
+    with server:
+        create(server, "/c")
+    assert "gap" not in server.log_text() and r"notes\x1b.txt is not used" in zabd("verify", archive).stdout
+    assert {"/a", "/b", "/c"} <= set(restored_tree(archive, tmp_path / "restored"))
+
+    for log in list(archive.glob("*.log")):
+        log.rename(f"{log}.zst")
+    assert "problem: the newest transactions are in" in zabd("verify", archive, code=3).stdout
+    refusal = zabd("restore", "--config", server.config_file, code=3).stderr
+    assert ".zst is not used" in zabd("restore", "--config", server.config_file, *refusal.split()[-2:]).stdout
+
+
+@pytest.mark.parametrize("address, error", (("gs://bucket/x", "rclone config"), ("s3:bucket", "s3://"),
+                                            ("s3://key:hidden@bucket", "Credentials"),
+                                            ("rclone::s3,secret_access_key=hidden:b", "Credentials"),
+                                            ("rclone:--dump=x:", "REMOTE:PATH"), ("s3://bucket/x", "install rclone")))
+def test_an_address_that_cannot_work_says_what_to_do(tmp_path, monkeypatch, address, error):
+    with admin_server(tmp_path / "server") as server:
+        monkeypatch.chdir(tmp_path)
+        said = zabctl(server, "backup", address, code=2, PATH=str(tmp_path), TMPDIR=str(tmp_path)).stderr
+    assert error in said and "hidden" not in said and os.listdir() == ["server"]
+    if "install" not in error:
+        server.write_config(**{"zabd.archive.store": address})
+        said = zabd("--check", server.config_file, code=2).stderr
+        assert error in said and "hidden" not in said
+
+
+def test_a_backup_goes_through_pipes(tmp_path):
+    with admin_server(tmp_path / "server") as server:
+        create(server, "/precious")
+        command = [os.environ["ZABCTL_BINARY"], "backup", "-", "--http", f"{harness.HOST}:{server.admin_port}"]
+        backup = subprocess.check_output(command, env={"ZABD_TOKEN": OPERATOR})
+        with open("/dev/full", "w") as full:
+            assert subprocess.call(command, env={"ZABD_TOKEN": OPERATOR}, stdout=full) == 1
+        create(server, "/later")
+    restore = [harness.zabd_binary(), "restore", "--config", server.config_file, "--from", "-"]
+    assert subprocess.run(restore, input=backup[:-1]).returncode == 3
+    with server:
+        assert "/later" in tree_of(server)
+    subprocess.run(restore, input=gzip.compress(backup), check=True)
+    with server:
+        assert {"/precious", "/later"} & set(tree_of(server)) == {"/precious"}
+
+
+# --- restore ---
+
+@pytest.mark.parametrize("restarted", (False, True))
+def test_a_member_without_a_quorum_gives_a_marked_backup(tmp_path, restarted):
+    with AdminEnsemble(tmp_path) as ensemble:
+        create(ensemble[1], "/precious")
+        ensemble.await_converged()
+        ensemble.kill(2, 3)
+        if restarted:
+            ensemble.kill(1)
+            ensemble.launch(1)
+        eventually(lambda: harness.listens(ensemble[1].pid, ensemble.admin(1).admin_port))
+        ensemble.await_mode(1, None)
+        assert "--stale" in zabctl(ensemble.admin(1), "backup", tmp_path / "saved", code=1).stderr
+        assert "is stale" in zabctl(ensemble.admin(1), "backup", tmp_path / "saved", "--stale").stderr
+    assert "is stale" in zabd("verify", tmp_path / "saved").stdout
+    assert "/precious" in restored_tree(tmp_path / "saved", tmp_path / "restored")
+
+
+def test_restores_set_the_data_aside_and_take_the_history_of_their_time(tmp_path):
+    def restored(*options, then):
+        zabd("restore", "--config", server.config_file, *options)
+        with server:
+            assert "Stop all members" in zabd("restore", "--config", server.config_file, code=3).stderr
+            create(server, then)
+            return {path for path in tree_of(server) if len(path) == 2}
+
+    server = archived_server(tmp_path, "/a", "/b", dataLogDir=tmp_path / "log")
+    first_ended = time.time_ns() // 1_000_000
+    (server.data_dir / "audit.log").touch()
+    (server.data_dir / "zabd/hard-state").write_text("rot")
+    assert restored("--zxid", "0x2", then="/c") == {"/a", "/c"}
+    assert restored(then="/d") == {"/a", "/c", "/d"}
+    assert restored("--at", first_ended, then="/e") == {"/a", "/b", "/e"}
+    assert (server.data_dir / "zabd.before-restore-1/hard-state").read_text() == "rot"
+    assert (tmp_path / "log/zabd.before-restore-3/log").exists() and (server.data_dir / "audit.log").exists()
+
+    with harness.zabd(tmp_path / "started empty", archiving(tmp_path / "archive")) as empty:
+        create(empty, "/x")
+    assert "--history" in zabd("restore", "--config", server.config_file, code=2).stderr
+
+
+def test_a_restore_tells_of_writes_that_only_the_former_data_have(tmp_path):
+    server = archived_server(tmp_path, "/a", "/b")
+    max((tmp_path / "archive").iterdir()).unlink()
+    assert "the former data go further" in zabd("restore", "--config", server.config_file).stdout
+
+
+def test_a_store_that_fails_during_a_restore_is_no_gap(tmp_path, remote):
+    server = archived_server(tmp_path, "/a", "/b", "/c")
+    shutil.copytree(tmp_path / "archive", remote.objects, dirs_exist_ok=True)
+    middle = sorted(remote.objects.iterdir())[2].name
+    remote.when("*files-from*", f'names=$(cat); [[ $names != *{middle}* ]] || exit 1; exec <<<"$names"')
+    assert "rclone ended with code 1" in zabd("restore", "--config", server.config_file, "--from", remote.address,
+                                              code=3).stderr
+    assert not list(server.data_dir.glob("*before-restore*"))
+
+
+@pytest.mark.full
+def test_of_a_week_only_the_needed_objects_are_fetched(tmp_path, remote):
+    archived_server(tmp_path, "/a")
+    began_ms = write_idle_week(min((tmp_path / "archive").iterdir()), remote.objects)
+    assert len(os.listdir(remote.objects)) > 180_000
+    remote.when("*files-from*", f'names=$(cat); echo "$* $names" >> {tmp_path}/asked; exec <<<"$names"')
+    an_hour_after_a_base = began_ms + 73 * 3600_000
+    said = zabd("restore", "--from", remote.address, "--to", tmp_path / "new", "--at", an_hour_after_a_base).stdout
+    assert f"restored zxid={73 * 360:#x} " in said
+    asked = (tmp_path / "asked").read_text()
+    assert 360 <= asked.count(".log") < 3 * 360 + 30 and asked.count("--quiet") < 3 * 29 + 15
+    assert len(re.findall(r"^(?!.*--count).*\.base", asked, re.MULTILINE)) == 1
