@@ -126,6 +126,8 @@ def test_the_network_policy_lets_observers_reach_voters_and_nobody_else() -> Non
     ({"restore": {"command": "true", "at": "10m"}}, "at '/restore/at'"),
     ({"restore": {"command": "true", "at": "2026-11-23T14:55Z", "zxid": "0x1"}}, "at '/restore/zxid'"),
     ({"restore": {"command": "true", "volume": {"nfs": {}}}}, "at '/restore/command'"),
+    ({"restore": {"bucket": "s3://b", "command": "true"}}, "at '/restore/command'"),
+    ({"archive": {"bucket": "backups"}}, "at '/archive/bucket'"),
     ({"restore": {"zxid": "0x1"}}, "at '/restore/zxid'"),
 ])
 def test_wrong_values_are_refused_by_name(values: dict[str, Any], complaint: str) -> None:

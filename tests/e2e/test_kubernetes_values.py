@@ -36,7 +36,8 @@ VALUES = {
 def secrets(members_password: str = "right") -> dict[str, dict[str, bytes]]:
     jaas = (digest_section("Server", user_ann="secret") + digest_section("QuorumServer", user_member="right") +
             digest_section("QuorumLearner", username="member", password=members_password))
-    return {"logins": {"jaas.conf": jaas.encode()}, "store": {"STORE": b"/archive/store"}}
+    return {"logins": {"jaas.conf": jaas.encode()},
+            "store": {"STORE": b"/archive/store", "RCLONE_CONFIG_FAR_TYPE": b"local"}}
 
 
 def zabctl(pod: Pod, *words: str, password: str | None = None, seconds: int = SECONDS) -> str:
@@ -172,6 +173,22 @@ def test_a_restore_by_a_command_starts_no_server_until_it_succeeds(production: P
     store.rename(restored.volume(0) / "lost+found")
     await_service(restored)
     assert "early" in zabctl(pod, "ls", "/") and "late" not in zabctl(pod, "ls", "/")
+
+
+def test_a_bucket_takes_the_archive_and_gives_it_back(production: Production) -> None:
+    """The bucket is rclone's local remote, in lost+found."""
+    bucket = {"bucket": "rclone:far:/data/lost+found", "secretName": "store"}
+    first = restoring(production, "to-bucket", {"replicas": 1, "archive": bucket})
+    first.create(0)
+    await_service(first)
+    zabctl(first.pods[0], "create", "/early")
+    first.pods[0].delete()
+    second = restoring(production, "from-bucket", {"replicas": 1, "restore": bucket})
+    second.create(0)
+    second.pods[0].await_log("the restore has failed")
+    (first.volume(0) / "lost+found").rename(second.volume(0) / "lost+found")
+    await_service(second)
+    assert "early" in zabctl(second.pods[0], "ls", "/")
 
 
 def test_a_random_user_starts_and_values_stay_text(production: Production) -> None:

@@ -76,7 +76,12 @@ def get(url: str, token: str = "") -> str:
 
 def test_the_image_is_small(bundle: pathlib.Path) -> None:
     size = sum(path.lstat().st_size for path in (bundle / "rootfs").rglob("*") if not path.is_symlink())
-    assert size < 60 * MEGABYTE
+    assert size < 120 * MEGABYTE and size - (bundle / "rootfs/usr/bin/rclone").stat().st_size < 65 * MEGABYTE
+
+
+def test_the_image_has_what_a_bucket_needs(bundle: pathlib.Path) -> None:
+    assert "rclone v" in harness.run("chroot", bundle / "rootfs", "rclone", "version", "--config", "")
+    assert (bundle / "rootfs/etc/ssl/certs/ca-certificates.crt").read_text().count("BEGIN CERTIFICATE") > 100
 
 
 @pytest.mark.long

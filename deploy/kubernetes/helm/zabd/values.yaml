@@ -59,24 +59,26 @@ sasl:
   # Between members: none, accept, prefer or require. Change a running ensemble by one step at a time.
   members: none
 
-# Backups for point-in-time recovery. Each voter archives all transactions to a volume, through a command, or both.
+# Backups for point-in-time recovery. Each voter archives all transactions to each of these that is set.
 archive:
+  # s3://bucket/prefix, or another address of zabd.archive.store.
+  bucket: ""
   # A volume that all voters can mount, as in a pod's `volumes`: {persistentVolumeClaim: {claimName: zabd-archive}}.
   # A claim needs ReadWriteMany, and the pods' user must be able to write to it.
   volume: {}
-  # A shell command for each finished file, %p: aws s3 cp %p s3://bucket/zabd/%f. zabd's image has no client for
-  # object stores, so this needs a derived image.
+  # A shell command for each finished file, %p.
   command: ""
-  # A secret whose keys become environment variables of the command.
+  # A secret whose keys become environment variables for the bucket and the command, such as AWS_ACCESS_KEY_ID.
   secretName: ""
 
 # Fills the empty volumes of a new installation from an archive or a backup.
 restore:
-  # Either the volume that has the files, like archive.volume,
+  # One of: the bucket or the volume that has the files, as in `archive`,
+  bucket: ""
   volume: {}
-  # or a shell command that fetches them into its current directory, with the keys of a secret as variables:
-  # aws s3 sync s3://bucket/zabd .
+  # or a shell command that fetches them into its current directory.
   command: ""
+  # As archive.secretName.
   secretName: ""
   # The recovery target: a time in UTC (2026-11-23T14:55Z) or a zxid ("0x200000007"). Default: the newest state.
   at: ""

@@ -1,8 +1,8 @@
 #!/bin/bash
 # Runs before a voter starts, and fills its empty volume from an archive, unless the ensemble has formed already.
 #
-# Variables: FETCH, a command that puts the archive's files into the current directory, or empty. AT, ZXID and HISTORY
-#            for `zabd restore`, or empty.
+# Variables, which may be empty: FETCH, a command that puts the archive's files into the current directory. BUCKET, AT,
+#            ZXID and HISTORY for `zabd restore`.
 
 trap 'exit 1' TERM
 set -o pipefail
@@ -31,6 +31,6 @@ elif ensemble_has_formed; then
 else
     cd /restore || exit
     if [[ -n $FETCH ]]; then logged /bin/sh -ec "$FETCH"; fi
-    logged zabd restore --from /restore --to /data --log-to "$ZOO_DATA_LOG_DIR" ${AT:+--at "$AT"} \
-        ${ZXID:+--zxid "$ZXID"} ${HISTORY:+--history "$HISTORY"}
+    TMPDIR=/restore logged zabd restore --from "${BUCKET:-/restore}" --to /data --log-to "$ZOO_DATA_LOG_DIR" \
+        ${AT:+--at "$AT"} ${ZXID:+--zxid "$ZXID"} ${HISTORY:+--history "$HISTORY"}
 fi

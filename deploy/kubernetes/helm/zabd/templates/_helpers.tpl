@@ -24,7 +24,7 @@ matchExpressions:
 
 {{- /* "true" if the pods restore from an archive, otherwise empty. */}}
 {{- define "zabd.restores" }}
-{{- with .Values.restore }}{{ if and (or .volume .command) (not .done) }}true{{ end }}{{ end }}
+{{- with .Values.restore }}{{ if and (or .bucket .volume .command) (not .done) }}true{{ end }}{{ end }}
 {{- end }}
 
 {{- /* Escapes a value of zoo.cfg for all that reads it: Kubernetes expands dollar signs, the entrypoint splits at
@@ -83,6 +83,9 @@ zabd.logFormat=json
 {{- define "zabd.archiveConfig" }}
 {{- if (.Values.archive).volume }}
 zabd.archive.directory=/archive
+{{- end }}
+{{- with (.Values.archive).bucket }}
+zabd.archive.store={{ trim . | include "zabd.text" }}
 {{- end }}
 {{- with (.Values.archive).command }}
 zabd.archive.command={{ trim . | include "zabd.text" }}

@@ -65,7 +65,7 @@ spec:
       {{- end }}
       env:
         {{- include "zabd.scriptVariables" . | nindent 8 }}
-        {{- range $name, $key := dict "FETCH" "command" "AT" "at" "ZXID" "zxid" "HISTORY" "history" }}
+        {{- range $name, $key := dict "BUCKET" "bucket" "FETCH" "command" "AT" "at" "ZXID" "zxid" "HISTORY" "history" }}
         - name: {{ $name }}
           value: {{ get $.Values.restore $key | replace "$" "$$" | quote }}
         {{- end }}
@@ -75,7 +75,7 @@ spec:
         {{- include "zabd.dataMounts" . | nindent 8 }}
         - name: {{ if $fromArchive }}archive{{ else }}restore{{ end }}
           mountPath: /restore
-          readOnly: {{ empty .Values.restore.command }}
+          readOnly: {{ not (empty .Values.restore.volume) }}
   {{- end }}
   containers:
     - name: zabd
