@@ -12,6 +12,7 @@ namespace {
 constexpr std::string_view kLogName = "log";
 constexpr std::string_view kCheckpointName = "checkpoint";
 constexpr std::string_view kQuarantinePrefix = "quarantine-";
+constexpr const char* kBeforeRestore = ".before-restore-";
 
 Layout::Path home_in(const Layout::Path& root) { return root.lexically_normal() / "zabd"; }
 
@@ -65,8 +66,10 @@ Layout Layout::quarantine(std::uint64_t number) const {
 }
 
 Layout::Path Layout::before_restore(const Path& entry, std::uint64_t number) {
-    return entry.string() + ".before-restore-" + std::to_string(number);
+    return entry.string() + kBeforeRestore + std::to_string(number);
 }
+
+bool Layout::is_before_restore(std::string_view name) { return name.contains(kBeforeRestore); }
 
 Layout::Path Layout::file(SideFile file) const {
     switch (file) {

@@ -77,6 +77,7 @@ public:
     [[nodiscard]] Layout unfinished() const;
     /// The new name of an entry of a root that a restore sets aside.
     [[nodiscard]] static Path before_restore(const Path& entry, std::uint64_t number);
+    [[nodiscard]] static bool is_before_restore(std::string_view name);
     [[nodiscard]] Path file(SideFile file) const;
     /// Marks an in-place migration, so ZooKeeper's files may be there too (server/convert/in_place_migration.hpp).
     [[nodiscard]] Path migration_marker() const;

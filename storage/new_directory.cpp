@@ -69,25 +69,30 @@ Result<void> prepare_empty_directory(const fs::path& root, OtherFiles others) {
 Result<std::vector<fs::path>> set_data_aside(const Layout& layout) {
     auto& files = real_file_system();
     for (const auto& side : layout.sides()) ZABD_TRY(check_unlocked(side));
+    if (layout.is_split()) ZABD_TRY(undo_log_rename(layout));
     const auto is_there = [&](const fs::path& path) { return files.exists(path).value_or(true); };
     // ZooKeeper's go first, or a server would migrate them again.
     std::vector<fs::path> entries{layout.log_root() / kZookeeperVersion, layout.root() / kZookeeperVersion,
                                   layout.migration_marker(), layout.log_home(), layout.home()};
     std::erase_if(entries, std::not_fn(is_there));
-    if (entries.empty()) return entries;
-    ZABD_TRY(files.make_directories(layout.unfinished().root()));
+    if (!entries.empty()) ZABD_TRY(files.make_directories(layout.unfinished().root()));
     std::uint64_t number = 1;
     const auto is_taken = [&](const fs::path& entry) {
         return files.exists(Layout::before_restore(entry, number)).value_or(false);
     };
     while (std::ranges::any_of(entries, is_taken)) ++number;
-    std::vector<fs::path> moved;
     for (const auto& entry : entries) {
         if (!is_there(entry)) continue;  // both roots are the same
-        ZABD_TRY(files.rename(entry, moved.emplace_back(Layout::before_restore(entry, number))));
+        ZABD_TRY(files.rename(entry, Layout::before_restore(entry, number)));
         ZABD_TRY(files.sync_directory(entry.parent_path() / "."));
     }
-    return moved;
+    std::vector<fs::path> aside;
+    for (const auto& side : layout.sides()) {
+        const auto names = ZABD_TRY(files.list_if_present(side.root()));
+        for (const auto& name : names)
+            if (Layout::is_before_restore(name)) aside.push_back(side.root() / name);
+    }
+    return aside;
 }
 
 HardState ImportedEpochs::applied_to(const HardState& former) const {

@@ -90,7 +90,7 @@ private:
 /// except for myid and the stray files of editors, file systems and ZooKeeper's scripts.
 Result<void> prepare_empty_directory(const std::filesystem::path& root, OtherFiles others = OtherFiles::kRefuse);
 
-/// Renames a stopped server's data, however corrupt, and ZooKeeper's. Returns their new paths. From the first rename on,
+/// Renames a stopped server's data, however corrupt, and ZooKeeper's. Returns all that any restore has set aside. From the first rename on,
 /// no server starts there until a NewDirectory is finished. May be repeated after a crash.
 Result<std::vector<std::filesystem::path>> set_data_aside(const Layout& layout);
 

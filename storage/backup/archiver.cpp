@@ -107,6 +107,10 @@ Result<void> Archiver::collect_job(Instant now) {
     auto outcome = job_.get();
     if (staged_base_) return after_put(staged_base_, std::move(outcome), now);
     if (!outcome && options_.on_retention_failure) options_.on_retention_failure(outcome.error());
+    if (position_ && retention_.missed_base()) {
+        begin_timeline(store_.place + " has lost this member's base backups");
+        base_due_ = true;
+    }
     return {};
 }
 

@@ -49,7 +49,8 @@ Result<Listing> listing_of(Store& store) {
     if (!names) return failure(ErrorKind::kBadConfig, names.error().where);
     auto listing = Listing::of(std::move(*names));
     if (!listing.files.empty()) return listing;
-    const auto other = listing.unused.empty() ? "" : ", but others such as " + printable(listing.unused.front());
+    auto other = listing.unused.empty() ? "" : ", but others such as " + printable(listing.unused.front());
+    if (other.empty() && store.traits().place.starts_with("crypt+")) other = " that is encrypted";
     return failure(ErrorKind::kBadConfig,
                    store.traits().place + ": " +
                        listing.why_incomplete().value_or("has no file of a backup or an archive" + other +

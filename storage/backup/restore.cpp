@@ -44,7 +44,7 @@ Result<std::string> begin_replacement(const RestoreOptions& options, NewDirector
     auto directory = ZABD_TRY(storage::NewDirectory::begin(layout, storage::OtherFiles::kTolerate));
     directories.push_back(std::move(directory));
     std::string lines;
-    for (const auto& path : moved) lines += "the former data are in " + path.string() + "\n";
+    for (const auto& path : moved) lines += "former data are in " + path.string() + "\n";
     return lines;
 }
 
@@ -130,6 +130,11 @@ Result<std::string> restore_into(NewDirectories& directories, Store& store, cons
     });
     if (!archived) return std::unexpected(archived.error());
 
+    if (archived->id_has_served && options.replaced && options.replaced->history == options.id)
+        return failure(ErrorKind::kBadConfig,
+                       "this member has that history already. To start over, restore one member without --id and "
+                       "--epoch, and use the command that it prints");
+
     auto& replay = archived->replay;
     const auto zxid = replay.zxid_seen();
     const auto& parent = archived->history;
@@ -156,8 +161,9 @@ Result<std::string> restore_into(NewDirectories& directories, Store& store, cons
                            options.epoch.value_or(history.epoch()), history_text(history.marks().lineage.id),
                            history_text(parent.id()));
     };
-    report += fmt::format("further members get the same with {}. The members were:\n{}", same(' '),
-                          members_text(replay.header().members));
+    if (!options.replaced)
+        report += fmt::format("further members get the same with {}. The members were:\n{}", same(' '),
+                              members_text(replay.header().members));
     return report + fmt::format("on each further member, {} run:\n  {} {}\n",
                                 options.replaced ? "before you start any," : "with its own directories,",
                                 options.command, same('='));

@@ -8,6 +8,16 @@
 #include <set>
 
 namespace zabd::backup {
+namespace {
+
+/// Files without an id may be from 0.2.0, which did not mark those of an archive.
+bool is_single_backup(const Catalog& catalog, const Name& name) {
+    if (name.kind != Kind::kBase) return false;
+    const auto header = catalog.header(name);
+    return header && !header->of_archive && header->lineage.id != HistoryId::kNone;
+}
+
+}  // namespace
 
 /// The bases, the newest first.
 std::vector<std::pair<Millis, Name>> Retention::by_age(const std::vector<Name>& names, Instant now) const {
@@ -47,7 +57,8 @@ std::vector<Name> Retention::expired(const Catalog& catalog, const SourceState& 
         std::erase_if(
             old, [&](const Name& name) { return kept.contains(name) || (name.kind == Kind::kLog && name > last_old); });
         if (old.empty()) break;
-        if (auto reader = catalog.reader(base); !reader || reader->header().stale || !reader->read({})) continue;
+        if (is_single_backup(catalog, base)) continue;  // its owner may delete it
+        if (auto reader = catalog.reader(base); !reader || !reader->read({})) continue;
         // A branch that the catalog has missed may have files among these, or a log soon after that continues them.
         const auto next_base =
             std::ranges::find(std::ranges::upper_bound(names, base), names.end(), Kind::kBase, &Name::kind);
@@ -60,9 +71,15 @@ std::vector<Name> Retention::expired(const Catalog& catalog, const SourceState& 
 
 Result<void> Retention::apply(Store& store, const SourceState& own, const Name& newest, Instant now) {
     const auto& traits = store.traits();
+    missed_base_ = false;
     const auto old = LiveArchive{store}.read([&](const Catalog& catalog) -> Result<std::vector<Name>> {
+        missed_base_ = std::ranges::none_of(catalog.files() | std::views::keys, [&](const Name& name) {
+            return name.kind == Kind::kBase && name.server == own.server;
+        });
         auto names = expired(catalog, own, newest, now);
-        std::erase_if(names, [&](const Name& name) { return catalog.files().at(name) != stored_name(name, traits); });
+        std::erase_if(names, [&](const Name& name) {
+            return catalog.files().at(name) != stored_name(name, traits) || is_single_backup(catalog, name);
+        });
         return names;
     });
     if (!old) return store.check();

@@ -6,7 +6,7 @@
 // - The wall clock may have jumped, so it does not decide. The age of bases that this process wrote is measured. Each
 //   earlier base is older than the next by the difference of their timestamps, but by at most the base interval. So
 //   downtime may not count.
-// - Files that somebody else has compressed stay.
+// - Single backups stay, and so do files that somebody else has compressed.
 // - The oldest base that stays is read first. If it is corrupt, an older one stays as well.
 //
 // Errors    those of the store. If it fails while it is listed or read, nothing is removed. What a crash leaves is removed the next time.
@@ -33,6 +33,8 @@ public:
     void on_base(const Name& name, Instant now) { written_[name] = now; }
     /// `newest`: the file that the next log continues.
     Result<void> apply(Store& store, const SourceState& own, const Name& newest, Instant now);
+    /// Whether the last apply() has listed the store, and found no base of this member.
+    [[nodiscard]] bool missed_base() const { return missed_base_; }
 
 private:
     [[nodiscard]] std::vector<Name> expired(const Catalog& catalog, const SourceState& own, const Name& newest,
@@ -42,6 +44,7 @@ private:
     RetentionOptions options_;
     Instant began_;
     std::map<Name, Instant> written_;
+    bool missed_base_ = false;
 };
 
 }  // namespace zabd::backup

@@ -193,7 +193,9 @@ Result<VerifyReport> verify_catalog(const Catalog& catalog, const VerifyOptions&
     VerifyReport report;
     report.notes = catalog.listing().notes();
     if (const auto why = catalog.listing().why_incomplete()) report.problems.push_back(*why);
-    if (!chain) report.notes.emplace_back("there are several histories, so a restore needs --history");
+    if (!chain)
+        report.notes.emplace_back(
+            "there are several histories, so a restore needs --history, unless --config finds the newest");
     const auto end_ms = [](const HistoryFiles& history) { return history.names.back().time_ms; };
     if (options.fresher_than)
         check_freshness(

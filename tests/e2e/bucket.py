@@ -1,4 +1,4 @@
-"""A bucket in `rclone serve s3`. Debian 12's rclone lacks that server, so `scripts/setup full` gets one from conda-forge."""
+"""A bucket in `rclone serve s3`. Debian 12's rclone lacks that server, so `scripts/setup full` gets a later one."""
 
 import os
 import pathlib
@@ -14,10 +14,6 @@ SERVER = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / 
 KEY, SECRET = "test-access-key", "test-secret-key"
 
 
-def obscured(password: str) -> str:
-    return str(harness.run("rclone", "obscure", password).strip())
-
-
 class Bucket:
     """Its objects are the files in `objects`."""
 
@@ -30,8 +26,8 @@ class Bucket:
         self.objects.mkdir(parents=True)
         self.address = ("crypt+" if encrypted else "") + "s3://bucket/zk"
         self.variables = {"AWS_ACCESS_KEY_ID": KEY, "AWS_SECRET_ACCESS_KEY": SECRET,
-                          "AWS_ENDPOINT_URL": f"http://{harness.HOST}:{self._port}", "AWS_EC2_METADATA_DISABLED": "true",
-                          "RCLONE_CRYPT_PASSWORD": obscured("test-password")}
+                          "AWS_ENDPOINT_URL": f"http://{harness.HOST}:{self._port}",
+                          "AWS_EC2_METADATA_DISABLED": "true", "ZABD_CRYPT_PASSWORD": "a test password"}
         self.write_credentials()
 
     def keys(self, **more: object) -> dict[str, object]:

@@ -1,4 +1,4 @@
-"""Where backups and archives go, and how they come back. rclone works on its local remote, behind a script with faults."""
+"""Where backups and archives go, and how they come back. rclone uses its local remote, and a script adds faults."""
 
 import gzip
 import os
@@ -94,9 +94,20 @@ def test_retention_waits_for_a_whole_listing(tmp_path, remote):
         eventually(lambda: server.log_text().count("keeps its old files") >= 3)
         bases = set(remote.objects.glob("*.base.gz"))
         assert len(bases) >= 3
+        single = zabctl(server, "backup", remote.address).stdout.strip().split("/")[-1]
+        bases.add(eventually(lambda: [base for base in remote.objects.glob("*.base.gz") if base.name > single])[0])
         remote.when("*", ":")
         eventually(lambda: not any(base.exists() for base in bases))
+        assert (remote.objects / single).exists()
     assert "/kept" in restored_tree(remote.address, tmp_path / "restored")
+
+
+def test_a_lost_base_is_noticed_at_the_start(tmp_path):
+    server = archived_server(tmp_path, "/a")
+    next((tmp_path / "archive").glob("*.base")).unlink()
+    with server:
+        server.await_in_log("has lost this member's base backups")
+    assert "/a" in restored_tree(tmp_path / "archive", tmp_path / "restored")
 
 
 def test_a_pipeline_fails_with_its_first_program_and_the_directory_goes_on(tmp_path):
@@ -135,6 +146,7 @@ def test_compressed_files_are_read_or_named(tmp_path):
 
 
 @pytest.mark.parametrize("address, error", (("gs://bucket/x", "rclone config"), ("s3:bucket", "s3://"),
+                                            ("crypt+s3//bucket", "crypt+s3://"),
                                             ("s3://key:hidden@bucket", "Credentials"),
                                             ("rclone::s3,secret_access_key=hidden:b", "Credentials"),
                                             ("rclone:--dump=x:", "REMOTE:PATH"), ("s3://bucket/x", "install rclone")))
@@ -224,6 +236,14 @@ def test_a_store_that_fails_during_a_restore_is_no_gap(tmp_path, remote):
     assert not list(server.data_dir.glob("*before-restore*"))
 
 
+def test_an_interrupted_download_leaves_no_file(tmp_path, remote):
+    archived_server(tmp_path, "/a", "/b", "/c")
+    shutil.copytree(tmp_path / "archive", remote.objects, dirs_exist_ok=True)
+    remote.when("*copy*", "kill $PPID")
+    zabd("verify", remote.address, code=-15, TMPDIR=str(tmp_path))
+    assert not list(tmp_path.glob("zabd-*"))
+
+
 @pytest.mark.full
 def test_of_a_week_only_the_needed_objects_are_fetched(tmp_path, remote):
     archived_server(tmp_path, "/a")
@@ -234,5 +254,5 @@ def test_of_a_week_only_the_needed_objects_are_fetched(tmp_path, remote):
     said = zabd("restore", "--from", remote.address, "--to", tmp_path / "new", "--at", an_hour_after_a_base).stdout
     assert f"restored zxid={73 * 360:#x} " in said
     asked = (tmp_path / "asked").read_text()
-    assert 360 <= asked.count(".log") < 3 * 360 + 30 and asked.count("--quiet") < 3 * 29 + 15
+    assert 360 <= asked.count(".log") < 3 * 360 + 30 and asked.count("--ask-password") < 3 * 29 + 15
     assert len(re.findall(r"^(?!.*--count).*\.base", asked, re.MULTILINE)) == 1

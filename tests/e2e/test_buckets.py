@@ -13,12 +13,12 @@ import harness
 from admin import admin_server
 from admin_ensemble import AdminEnsemble
 from backups import create, metric, run, zabctl, zabd
-from bucket import SECRET, Bucket, obscured
+from bucket import SECRET, SERVER, Bucket
 from every_kind import tree_of
 from waiting import eventually
 from writers import Writer, lost
 
-pytestmark = pytest.mark.usefixtures("only_zabd")
+pytestmark = [pytest.mark.full, pytest.mark.usefixtures("only_zabd")]
 
 
 def uploads_of(server):
@@ -62,7 +62,7 @@ def test_wiped_members_get_every_write_back_after_faults_of_the_store(tmp_path, 
             for number in (1, 2, 3):
                 zabctl(ensemble.admin(number), "archive", "now")
                 shown = ensemble[number].log_text() + ensemble.admin(number).http("GET", "/api/v1/config").text
-                assert not any(text in shown for text in (SECRET, bucket.variables["RCLONE_CRYPT_PASSWORD"], "a gap"))
+                assert not any(text in shown for text in (SECRET, bucket.variables["ZABD_CRYPT_PASSWORD"], "a gap"))
         assert all(file.read_bytes().startswith(b"RCLONE" if encrypted else b"\x1f\x8b")
                    for file in bucket.objects.iterdir())
 
@@ -75,6 +75,8 @@ def test_wiped_members_get_every_write_back_after_faults_of_the_store(tmp_path, 
             zabd(*shlex.split(command.replace(first, str(ensemble[number].config_file)))[1:])
         with ensemble:
             assert not lost(writers, ensemble[3]) and "/mistake" not in tree_of(ensemble[3])
+            zabctl(ensemble.admin(1), "archive", "now")
+        assert "has that history already" in zabd(*shlex.split(command)[1:], code=2).stderr
 
 
 def test_a_backup_goes_into_a_bucket_and_comes_back_by_its_address(tmp_path):
@@ -86,13 +88,15 @@ def test_a_backup_goes_into_a_bucket_and_comes_back_by_its_address(tmp_path):
                                   **bucket.variables).stdout
         assert "put crypt+ before" in zabd("verify", "s3://bucket/zk", code=2, **bucket.variables).stderr
         assert "NoSuchBucket" in zabctl(server, "backup", "s3://typo/zk", code=1, **bucket.variables).stderr
-        for password, code, error in (("", 2, "needs RCLONE_CRYPT_PASSWORD"), (obscured("x"), 3, "another password")):
-            variables = {**bucket.variables, "RCLONE_CRYPT_PASSWORD": password}
+        for password, code, error in (("short", 2, "needs ZABD_CRYPT_PASSWORD"), ("x" * 22, 3, "another password")):
+            variables = {**bucket.variables, "ZABD_CRYPT_PASSWORD": password}
             assert error in zabd("restore", "--from", bucket.address, "--to", tmp_path / "x", code=code,
                                  **variables).stderr
 
 
-def test_a_server_undoes_from_its_bucket_and_notices_changes_there(tmp_path):
+@pytest.mark.parametrize("rclone", ("/usr/bin", SERVER.parent), ids=("debian", "later"))
+def test_a_server_undoes_from_its_bucket_and_notices_changes_there(tmp_path, monkeypatch, rclone):
+    monkeypatch.setenv("PATH", f"{rclone}:{os.environ['PATH']}")
     with (Bucket(tmp_path / "s3", encrypted=True) as bucket,
           admin_server(tmp_path / "server", bucket.keys(logIntervalMs=3_600_000)) as server):
         create(server, "/app", "/app/kept")
@@ -101,9 +105,10 @@ def test_a_server_undoes_from_its_bucket_and_notices_changes_there(tmp_path):
         zabctl(server, "undo", "/app", "--to", zxid, "--yes")
         assert "/app/mistake" not in tree_of(server)
 
-        bucket.write_credentials(RCLONE_CRYPT_PASSWORD=obscured("another"))
+        bucket.write_credentials(ZABD_CRYPT_PASSWORD="another password")
         assert "has another password" in zabctl(server, "archive", "now", code=1).stderr
         bucket.kill()
+        assert "connection refused" in zabctl(server, "archive", "now", code=1).stderr
         shutil.rmtree(bucket.objects)
         bucket.start()
         zabctl(server, "archive", "now")

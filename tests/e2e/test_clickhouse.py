@@ -91,7 +91,8 @@ def test_a_block_beyond_the_send_buffers_costs_no_session_and_is_read_without_mu
         fill_with_rows_of_10_kb(engine, 7200)
         with pytest.raises(QueryFailed):
             engine.query("ALTER TABLE map DELETE WHERE key < 10")
-        assert (engine.query("SELECT count() FROM map SETTINGS max_block_size = 1000"), engine.sessions()) == ("7200", 1)
+        assert engine.query("SELECT count() FROM map SETTINGS max_block_size = 1000") == "7200"
+        assert engine.sessions() == 1
         server.write_config(**{"zabd.keeperFeatureFlags": "-multi_read"})
         server.restart()
         engine.query("ALTER TABLE map DELETE WHERE key < 10")

@@ -225,7 +225,9 @@ def restore(site, options):
     site.each(THREE, stop)
     printed = site.type(1, first, {"--at 2026-11-23T14:55": options})
     site.expect("--zxid" in printed, "no command for the other members")
-    site.each((2, 3), printed.splitlines()[-1].strip().replace(str(site[1].config_file), "/etc/zabd/zoo.cfg") + "\n")
+    command, options = printed.splitlines()[-1].strip().split(" --zxid")
+    site.each((2, 3), command.replace(str(site[1].config_file), "/etc/zabd/zoo.cfg") + " OPTIONS\n",
+              {"OPTIONS": "--zxid" + options})
     site.keep_later_writes()
     site.each(THREE, start)
 
@@ -272,8 +274,8 @@ def archive_to_a_bucket(site, credentials, keys):
     """With rclone's local remote. test_buckets.py has S3."""
     site.typed.add(keys)
     site.each(THREE, credentials, {"-g zabd ": "", "AWS_REGION=eu-west-1": "RCLONE_CONFIG_FAR_TYPE=local"})
-    turn_the_archive_on(site, keys.replace("s3://bucket/zk", "rclone:far:/mnt/archive/far"),
-                        block("backup.md#archive", having="archive now"))
+    lines = '"' + keys.strip().replace("s3://bucket/zk", "rclone:far:/mnt/archive/far").replace("\n", "\\n") + '"'
+    turn_the_archive_on(site, "-e " + lines, block("backup.md#archive", having="archive now"))
 
 
 @procedure("backup.md#verify", keys=ARCHIVE)

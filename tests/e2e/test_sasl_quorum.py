@@ -62,7 +62,8 @@ def test_turned_on_in_a_running_ensemble(first: str, tmp_path: pathlib.Path) -> 
 
 
 def test_dials_that_cross_at_a_start_cause_no_warning(tmp_path: pathlib.Path) -> None:
-    with SplitEnsemble(tmp_path / "ensemble", config={**passwords(tmp_path), **REQUIRED, **DEFAULT_SILENCE}) as ensemble:
+    config = {**passwords(tmp_path), **REQUIRED, **DEFAULT_SILENCE}
+    with SplitEnsemble(tmp_path / "ensemble", config=config) as ensemble:
         for source in ensemble.voters:
             for target in ensemble.others(source):
                 ensemble.delay(source, target, 0.03 * source)

@@ -80,7 +80,7 @@ def test_the_image_is_small(bundle: pathlib.Path) -> None:
 
 
 def test_the_image_has_what_a_bucket_needs(bundle: pathlib.Path) -> None:
-    assert "rclone v" in harness.run("chroot", bundle / "rootfs", "rclone", "version", "--config", "")
+    assert b"rclone v" in subprocess.check_output(["chroot", bundle / "rootfs", "rclone", "version", "--config", ""])
     assert (bundle / "rootfs/etc/ssl/certs/ca-certificates.crt").read_text().count("BEGIN CERTIFICATE") > 100
 
 

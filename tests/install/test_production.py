@@ -311,7 +311,7 @@ def test_emptied_members_serve_nothing_until_they_are_restored(site):
         printed = member.type(block("backup.md#restore-and-point-in-time-recovery", {"--at 2026-11-23T14:55": options},
                                     having="--at"))
         if member.number == 1:
-            (options,) = re.findall(r"further members get the same with ([^.]*)", printed)
+            (options,) = re.findall(r"--zxid=.*", printed)
     site.start()
 
 

@@ -73,7 +73,7 @@ FULL = [
     stage("features", "the other end-to-end tests of zabd alone", "test", [Tests("features", per_processor=4)]),
     stage("sweeps", "more seeds, crash points and corrupt files in the simulator and the unit tests", "test",
           [Tests("sim-full unit-full", "sim-tests zabd_unit_storage zabd_unit_zab")]),
-    stage("zookeeper", "beside ZooKeeper 3.8 and 3.9, their clients, ClickHouse, nginx and Prometheus", "full",
+    stage("zookeeper", "beside ZooKeeper 3.8 and 3.9, their clients, ClickHouse, S3, nginx and Prometheus", "full",
           [Tests("zookeeper", "e2e-tests tests/bench/all", per_processor=3)]),
     stage("previous-release", f"upgrades, hot restarts and mixed ensembles with {PREVIOUS}", "full",
           [*servers_of(PREVIOUS), Tests("previous-release", per_processor=2)]),

@@ -37,6 +37,7 @@ public:
 
         const auto said = last_entry(program_->messages());
         auto text = subject_ + ": rclone ended with code " + std::to_string(*code) + ": " + said;
+        if (said.contains("NoCredentialProviders")) text += ". Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
         if (code == kNoDirectory || code == kNoFile) return failure(ErrorKind::kIo, text);
         // That is how rclone 1.60 reports a last block that it cannot decrypt, and also a download that was cut.
         const bool short_block = rclone_.remote_ == RemoteAddress::kEncrypted && said.ends_with("cat: unexpected EOF");
@@ -71,7 +72,8 @@ Result<void> Rclone::prepare(const std::string& address, const StoreOptions& opt
                        {"RCLONE_TRANSFERS", "16"},
                        {"RCLONE_CHECKERS", "16"},
                        {"RCLONE_BUFFER_SIZE", "0"}});
-    for (const auto* name : {"RCLONE_PROGRESS", "RCLONE_VERBOSE", "RCLONE_LOG_LEVEL", "RCLONE_LOG_FILE", "RCLONE_DUMP"})
+    for (const auto* name :
+         {"RCLONE_PROGRESS", "RCLONE_QUIET", "RCLONE_VERBOSE", "RCLONE_LOG_LEVEL", "RCLONE_LOG_FILE", "RCLONE_DUMP"})
         variables_.erase(name);
     return {};
 }
@@ -79,11 +81,29 @@ Result<void> Rclone::prepare(const std::string& address, const StoreOptions& opt
 Result<std::unique_ptr<storage::Input>> Rclone::start(std::string subject, std::vector<std::string> arguments,
                                                       std::span<const std::string> names) {
     ZABD_TRY(check());
-    arguments.insert(arguments.begin(), {"rclone", "--quiet", "--ask-password=false"});
+    if (remote_ == RemoteAddress::kEncrypted) ZABD_TRY(obscure_password(subject));
     if (!names.empty()) arguments.insert(arguments.end(), {"--no-traverse", "--files-from-raw=-"});
     std::string lines;
     for (const auto& name : names) lines += name + "\n";
-    auto program = ChildProgram::start({std::move(arguments), variables_, {}, std::move(lines), true, stopping_});
+    return spawn(std::move(subject), std::move(arguments), std::move(lines));
+}
+
+Result<void> Rclone::obscure_password(const std::string& subject) {
+    thread_local std::string plain, obscured;  // an archiver opens its store for each file
+    if (const auto& password = variables_[RemoteAddress::kPassword]; plain != password) {
+        plain.clear();
+        const auto output = ZABD_TRY(spawn(subject, {"obscure", "-"}, password + "\n"));
+        ZABD_TRY(output->read_up_to(SIZE_MAX, obscured));
+        plain = password;
+    }
+    variables_["RCLONE_CRYPT_PASSWORD"] = trimmed(obscured, "\n");
+    return {};
+}
+
+Result<std::unique_ptr<storage::Input>> Rclone::spawn(std::string subject, std::vector<std::string> arguments,
+                                                      std::string input) {
+    arguments.insert(arguments.begin(), {"rclone", "--ask-password=false"});
+    auto program = ChildProgram::start({std::move(arguments), variables_, {}, std::move(input), true, stopping_});
     if (program) return std::make_unique<Output>(*this, std::move(subject), std::move(*program));
     const auto& [code, why] = program.error();
     return fail({code, subject + ": rclone " +

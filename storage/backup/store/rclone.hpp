@@ -34,6 +34,9 @@ public:
 private:
     class Output;
     Result<void> prepare(const std::string& address, const StoreOptions& options);
+    Result<void> obscure_password(const std::string& subject);
+    Result<std::unique_ptr<storage::Input>> spawn(std::string subject, std::vector<std::string> arguments,
+                                                  std::string input);
 
     const std::atomic<bool>* stopping_;
     Variables variables_;

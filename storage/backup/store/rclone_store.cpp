@@ -11,7 +11,9 @@
 
 #include <algorithm>
 #include <array>
+#include <csignal>
 #include <map>
+#include <optional>
 #include <ranges>
 #include <sstream>
 #include <utility>
@@ -25,6 +27,29 @@ std::string backup_named_in(const std::string& address) {
     RE2::PartialMatch(address, R"([^/][/:]([^/:]+\.base(?:\.gz)?)$)", &name);
     return name;
 }
+
+/// While it lives, a signal that would end the process waits, so that no decrypted file is left behind.
+class DeferredSignals {
+public:
+    DeferredSignals() {
+        for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
+            struct sigaction former{};
+            if (::sigaction(signal, nullptr, &former) != 0 || former.sa_handler != SIG_DFL) continue;
+            (void)std::signal(signal, [](int number) { received_ = number; });
+            deferred_.push_back(signal);
+        }
+    }
+    ~DeferredSignals() {
+        for (const int signal : deferred_) (void)std::signal(signal, SIG_DFL);
+        if (received_ != 0) (void)std::raise(received_);
+    }
+    DeferredSignals(const DeferredSignals&) = delete;
+    DeferredSignals& operator=(const DeferredSignals&) = delete;
+
+private:
+    static inline std::atomic<int> received_ = 0;
+    std::vector<int> deferred_;
+};
 
 class RcloneStore final : public Store {
 public:
@@ -122,6 +147,8 @@ private:
     /// A file that this does not bring is streamed, which also shows its error.
     void fetch(const std::vector<std::string>& names) {
         if (names.size() < 2) return;
+        std::optional<DeferredSignals> deferred;
+        if (temporary_.empty()) deferred.emplace();  // a server empties its own directory at the next start
         const auto directory = TemporaryDirectory::create(temporary_);
         if (!directory) return;
         (void)Rclone(rclone_).run({}, {"copy", rclone_.remote(), (*directory)->path()}, names);

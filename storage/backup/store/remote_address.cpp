@@ -30,7 +30,7 @@ void translate_aws_variables(Variables& variables) {
 }  // namespace
 
 bool RemoteAddress::is_meant(const std::string& text) {
-    return RE2::PartialMatch(text, R"((?i)^(?:(?:crypt\+)?(?:s3|rclone):|[a-z][\w+.-]*://))");
+    return RE2::PartialMatch(text, R"((?i)^(?:crypt[+:]|s3:|s3//|rclone:|[a-z][\w+.-]*://))");
 }
 
 Result<RemoteAddress> RemoteAddress::parse(std::string_view text) {
@@ -38,9 +38,10 @@ Result<RemoteAddress> RemoteAddress::parse(std::string_view text) {
     address.encrypted_ = take_prefix(text, "crypt+");
     address.is_s3_ = take_prefix(text, "s3://");
     if (!address.is_s3_ && !take_prefix(text, "rclone:"))
-        return failure(ErrorKind::kBadConfig,
-                       "must begin with s3:// or rclone:. For GCS, Azure, SFTP and others, define a remote with "
-                       "`rclone config`, and write rclone:REMOTE:PATH");
+        return failure(
+            ErrorKind::kBadConfig,
+            "must begin with s3://, crypt+s3:// or rclone:. For GCS, Azure, SFTP and others, define a remote with "
+            "`rclone config`, and write rclone:REMOTE:PATH");
     address.remote_ = text;
     if (!RE2::FullMatch(address.remote_, address.is_s3_ ? R"(\w[\w.-]*(?:/[^?\pC]*)?)" : R"(:?\w[\w .+-]*:\PC*)"))
         return failure(ErrorKind::kBadConfig,
@@ -56,8 +57,9 @@ Result<std::string> RemoteAddress::prepare(Variables& variables) const {
     variables.erase("AWS_CA_BUNDLE");                            // with it, rclone 1.60 cannot use S3 at all
     variables.try_emplace("RCLONE_S3_NO_CHECK_BUCKET", "true");  // else a typo would create a bucket
     if (!encrypted_) return remote_;
-    if (variables["RCLONE_CRYPT_PASSWORD"].empty())
-        return failure(ErrorKind::kBadConfig, "needs RCLONE_CRYPT_PASSWORD, with the output of `rclone obscure`");
+    if (variables[kPassword].size() < 12 || variables[kPassword].contains('\n'))
+        return failure(ErrorKind::kBadConfig,
+                       std::string("needs ") + kPassword + ": one line of at least 12 characters");
     variables["RCLONE_CRYPT_REMOTE"] = remote_;
     variables["RCLONE_CRYPT_FILENAME_ENCRYPTION"] = "off";  // rclone would hide files under another password
     return kEncrypted;

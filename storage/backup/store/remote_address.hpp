@@ -17,6 +17,8 @@ namespace zabd::backup {
 class RemoteAddress {
 public:
     static constexpr const char* kEncrypted = ":crypt:";  // what prepare() returns with crypt+
+    /// In plain text. rclone's own variable must be obscured, and turns most plain passwords into very weak ones.
+    static constexpr const char* kPassword = "ZABD_CRYPT_PASSWORD";
 
     /// Whether the text has a scheme, even an unknown one, and so is no path.
     [[nodiscard]] static bool is_meant(const std::string& text);
