@@ -97,8 +97,11 @@ private:
     void fill() {
         // Each level of a deep and wide tree would push out a whole window.
         const auto window = options_.window_bytes / (bytes_ > 8 * options_.window_bytes ? 32 : 1);
+        // If replies come one by one, to pass all waiting slots for each would take longer than the server does.
+        const bool is_busy = requests_ > kRequestsMax * 3 / 4;
         std::size_t ahead = 0;
         for (auto slot = slots_.begin(); slot != slots_.end() && ahead < window && requests_ < kRequestsMax;) {
+            if (is_busy && slot->requests != 0) return;
             if (slot->stage == Stage::kChildren && slot->requests == 0 && !slot->error && !slot->list->needs_page()) {
                 slot = unfold(slot);
                 continue;
