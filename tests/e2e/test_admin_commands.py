@@ -156,7 +156,8 @@ def test_aliases_answer_as_the_command_does(servers, command):
 
 def test_monitor_and_mntr_tell_the_same(servers):
     _, ours = servers
-    moves = ("packets", "uptime", "open_file", "num_alive", "latency", "bytes", "longest_turn", "non_mtls_local")
+    moves = ("packets", "uptime", "open_file", "num_alive", "latency", "bytes", "longest_turn", "non_mtls_local",
+             "http_connections")        # monitor counts its own
 
     def still(figures):
         return [(name, None if any(word in name for word in moves) else str(value)) for name, value in figures]

@@ -178,6 +178,7 @@ def test_undo_from_a_backup_does_not_guess_a_counter(tmp_path):
 
 def test_tokens_rise_whichever_backup_is_restored_next(tmp_path):
     releases.unpack(releases.ROOT / "0.2.0/backup.tar.xz", tmp_path / "old")
+    (tmp_path / "old/nodes.json").unlink()      # a restore would note that it is not used
     tokens = []
     for number, source in enumerate(["old", "new", "new", "old"]):
         server = admin_server(tmp_path / str(number), releases.CONFIG)

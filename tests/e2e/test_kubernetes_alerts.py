@@ -27,7 +27,7 @@ RULES = {rule["alert"]: rule["expr"] for group in yaml.safe_load(ALERTS.read_tex
          for rule in group["rules"]}
 VALUES = {"observers": 1, "archive": {"command": "true %p"}, "metrics": {"serviceMonitor": {"enabled": True}},
           "config": {"zabd.silenceMs": 10000}}
-MINUTES = 11        # the longest that a rule waits, and one
+MINUTES = 16        # the longest that a rule waits, and one
 
 # What is wrong with the leader, as promtool writes series: a value, and its rise in each minute.
 FAULTS = {

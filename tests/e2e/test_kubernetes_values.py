@@ -176,8 +176,8 @@ def test_a_restore_by_a_command_starts_no_server_until_it_succeeds(production: P
 
 
 def test_a_bucket_takes_the_archive_and_gives_it_back(production: Production) -> None:
-    """The bucket is rclone's local remote, in lost+found."""
-    bucket = {"bucket": "rclone:far:/data/lost+found", "secretName": "store"}
+    """The bucket is rclone's local remote, in a hidden folder of the volume."""
+    bucket = {"bucket": "rclone:far:/data/.bucket", "secretName": "store"}
     first = restoring(production, "to-bucket", {"replicas": 1, "archive": bucket})
     first.create(0)
     await_service(first)
@@ -186,7 +186,7 @@ def test_a_bucket_takes_the_archive_and_gives_it_back(production: Production) ->
     second = restoring(production, "from-bucket", {"replicas": 1, "restore": bucket})
     second.create(0)
     second.pods[0].await_log("the restore has failed")
-    (first.volume(0) / "lost+found").rename(second.volume(0) / "lost+found")
+    (first.volume(0) / ".bucket").rename(second.volume(0) / ".bucket")
     await_service(second)
     assert "early" in zabctl(second.pods[0], "ls", "/")
 

@@ -80,7 +80,8 @@ def test_the_image_is_small(bundle: pathlib.Path) -> None:
 
 
 def test_the_image_has_what_a_bucket_needs(bundle: pathlib.Path) -> None:
-    assert b"rclone v" in subprocess.check_output(["chroot", bundle / "rootfs", "rclone", "version", "--config", ""])
+    script = 'mount --bind /dev "$0/dev" && chroot "$0" rclone version --config ""'
+    assert b"rclone v" in subprocess.check_output(["unshare", "--mount", "sh", "-c", script, bundle / "rootfs"])
     assert (bundle / "rootfs/etc/ssl/certs/ca-certificates.crt").read_text().count("BEGIN CERTIFICATE") > 100
 
 
