@@ -141,7 +141,7 @@ Result<void> Archiver::write_due_log(Instant now) {
     }
     if (!own_) resume_after_crash(present);
     own_ = present;
-    ZABD_TRY(check_position(present));
+    ZABD_TRY(check_position(present, now));
     // A log under the history's new id also shows that the files before it belong to this history.
     if (position_ && (position_->file.zxid != log.to.zxid || position_->history != log.lineage.id ||
                       now - log_at_ >= options_.idle_interval)) {
@@ -182,7 +182,7 @@ bool Archiver::includes_position(const SourceState& present) const {
                          committed_branch(position_->timelines, position_->file.zxid));
 }
 
-Result<void> Archiver::check_position(const SourceState& present) {
+Result<void> Archiver::check_position(const SourceState& present, Instant now) {
     if (!position_) return {};
     const auto last = position_->file;
     if (!continues_position(present)) {
@@ -190,8 +190,15 @@ Result<void> Archiver::check_position(const SourceState& present) {
     } else if (!includes_position(present)) {
         begin_timeline("this server is behind the archive, or on another branch");
     } else if (!store_.write_only) {
-        const bool stored = ZABD_TRY(is_stored(last));
-        if (!stored) begin_timeline(store_.place + " lacks " + last.text());
+        std::vector needed{last};
+        if (last_base_ && now - base_checked_at_ >= options_.idle_interval) {
+            needed.push_back(*last_base_);
+            base_checked_at_ = now;
+        }
+        for (const auto& name : needed) {
+            const bool stored = ZABD_TRY(is_stored(name));
+            if (!stored && position_) begin_timeline(store_.place + " lacks " + name.text());
+        }
     }
     return {};
 }
@@ -263,7 +270,8 @@ Result<void> Archiver::advance_position(const Header& header, Instant now) {
     if (is_base) {
         position_->base_time_ms = name.time_ms;
         retention_.on_base(name, now);
-        base_at_ = now;
+        last_base_ = name;
+        base_at_ = base_checked_at_ = now;
         base_due_ = false;
         retention_due_ = true;
     }

@@ -66,7 +66,7 @@ private:
     Result<void> finish_step(Result<void> outcome, Instant now);
     [[nodiscard]] bool continues_position(const SourceState& present) const;
     [[nodiscard]] bool includes_position(const SourceState& present) const;
-    Result<void> check_position(const SourceState& present);
+    Result<void> check_position(const SourceState& present, Instant now);
     [[nodiscard]] Result<bool> is_stored(const Name& name) const;
     Result<void> write_log(Header header, Instant now);
     Result<void> store_log(Instant now);
@@ -87,6 +87,8 @@ private:
     std::optional<SourceState> own_;  // the server's state when it last served clients
     std::optional<Writing> base_;
     std::optional<Instant> base_at_;  // when the last base was stored
+    std::optional<Name> last_base_;   // that this object has stored
+    Instant base_checked_at_{};
     Instant log_at_;
     bool base_due_ = false;
     bool retention_due_ = true;

@@ -18,7 +18,8 @@ if(ZABD_SANITIZE)       # the client, the recipes, zabctl and the take-over, whi
     if(zabd_sanitizes_briefly)      # the same cases run on an ensemble
         zabd_e2e_test(recipes test_recipes.py e2e 900 -m "not full" -k "not test_recipes[zabd]")
     else()
-        list(APPEND names recipes zabctl zabctl_top large_trees hot_restart tls http_connections http_roles admin_events)
+        list(APPEND names recipes zabctl zabctl_top large_trees backup_stores hot_restart tls http_connections http_roles
+            admin_events)
     endif()
     foreach(name ${names})
         zabd_e2e_test(${name} test_${name}.py e2e 900 -m "not full")

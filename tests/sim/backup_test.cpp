@@ -323,6 +323,21 @@ TEST_CASE("logs are archived while a base is being written", "[backup]") {
     run.check_restore(archiver.position()->file.zxid);
 }
 
+TEST_CASE("a base that disappears is replaced", "[backup]") {
+    ArchiveRun run(1);
+    run.faulty = false;
+    run.options.bases.base_interval = std::chrono::days(1);
+    run.options.idle_interval = Millis(1000);
+    int gaps = 0;
+    run.options.on_gap = [&](const std::string&) { ++gaps; };
+    backup::Archiver archiver(run.disk, run.server, run.options, run.server.now());
+    for (int step = 0; step < 5; ++step) REQUIRE(run.step(archiver));
+    REQUIRE(run.store.remove(std::vector{run.names_of(backup::Kind::kBase).at(0).text()}));
+    for (int step = 0; step < 20; ++step) REQUIRE(run.step(archiver));
+    CHECK(gaps == 1);
+    run.check_restore(run.server.zxid());
+}
+
 TEST_CASE("retention removes nothing if the store fails at any read", "[backup]") {
     ArchiveRun run(1);
     run.use_bucket();
