@@ -2,7 +2,7 @@
 
     scripts/bench [--quick] [--rows get,set] [--output DIR]
 
-docs/performance.md says what the rows mean.
+tests/bench/README.md says what the rows mean.
 """
 
 import argparse
