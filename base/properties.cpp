@@ -1,9 +1,12 @@
 #include "base/properties.hpp"
 
 #include "base/number.hpp"
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 
+#include <algorithm>
 #include <optional>
+#include <utility>
 
 namespace zabd {
 namespace {
@@ -103,6 +106,28 @@ bool parse_line(std::string_view line, Property& property) {
 }
 
 }  // namespace
+
+std::string replace_properties(std::string_view text, const std::set<std::size_t>& numbers, std::string_view lines) {
+    std::string kept;
+    bool continues_dropped = false;
+    for (std::size_t number = 1; !text.empty(); ++number) {
+        const auto end = std::min(text.find_first_of("\r\n"), text.size() - 1);
+        const auto line = text.substr(0, end + (text.substr(end).starts_with("\r\n") ? 2 : 1));
+        text.remove_prefix(line.size());
+        const bool dropped = continues_dropped || numbers.contains(number);
+        continues_dropped = dropped && continues(trimmed(line, "\r\n"));
+        kept += dropped ? std::exchange(lines, {}) : line;
+    }
+    if (!kept.empty() && !kept.ends_with('\n')) kept += '\n';
+    if (continues(trimmed(kept, "\r\n")) && !kept.ends_with("\n\n")) kept += '\n';
+    return kept.append(lines);
+}
+
+std::string property_value(std::string_view text) {
+    std::string value;
+    for (const char c : text) value += c == '\\' ? "\\\\" : c == '\n' ? "\\n" : c == '\r' ? "\\r" : std::string(1, c);
+    return value;
+}
 
 std::string_view without_trailing_comment(std::string_view value) {
     for (auto at = value.find('#', 1); at != value.npos; at = value.find('#', at + 1)) {

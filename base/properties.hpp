@@ -9,6 +9,7 @@
 #include "base/result.hpp"
 
 #include <cstddef>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,6 +25,14 @@ struct Property {
 /// Returns all lines in the file's order, including repeated keys. An invalid \u escape gives ErrorKind::kBadConfig
 /// with `name`:line.
 Result<std::vector<Property>> parse_properties(std::string_view text, const std::string& name);
+
+/// Removes the properties that begin at the lines with these `numbers`. `lines` take the place of the first, or else go
+/// last. Another line can be appended to the result.
+[[nodiscard]] std::string replace_properties(std::string_view text, const std::set<std::size_t>& numbers,
+                                             std::string_view lines);
+
+/// With the escapes that a value needs.
+[[nodiscard]] std::string property_value(std::string_view text);
 
 /// The syntax has no comments after a value, but people write them. This cuts one off: it begins with a blank and a #
 /// that no digit follows, unlike in "CN=Build #2".

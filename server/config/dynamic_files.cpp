@@ -55,33 +55,6 @@ bool is_about_members(std::string_view key, const Config& config) {
            key == "dynamicConfigFile";
 }
 
-bool is_continued(std::string_view line) {
-    line = trimmed(line, "\r\n");
-    return (line.size() - (line.find_last_not_of('\\') + 1)) % 2 == 1;
-}
-
-/// Without the lines of these numbers and those that continue them. Another line can be appended.
-std::string without_lines(std::string_view text, const std::set<std::size_t>& numbers) {
-    std::string kept;
-    bool continues_dropped = false;
-    for (std::size_t number = 1; !text.empty(); ++number) {
-        const auto end = std::min(text.find_first_of("\r\n"), text.size() - 1);
-        const auto line = text.substr(0, end + (text.substr(end).starts_with("\r\n") ? 2 : 1));
-        text.remove_prefix(line.size());
-        const bool dropped = continues_dropped || numbers.contains(number);
-        continues_dropped = dropped && is_continued(line);
-        if (!dropped) kept += line;
-    }
-    if (!kept.empty() && !kept.ends_with('\n')) kept += '\n';
-    return is_continued(kept) && !kept.ends_with("\n\n") ? kept + '\n' : kept;
-}
-
-std::string property_value(std::string_view text) {
-    std::string value;
-    for (const char c : text) value += c == '\\' ? "\\\\" : c == '\n' ? "\\n" : c == '\r' ? "\\r" : std::string(1, c);
-    return value;
-}
-
 }  // namespace
 
 Result<std::string> config_file_text(const fs::path& file) {
@@ -140,7 +113,7 @@ Result<void> write_config_files(const Config& config, const EnsembleLines& lines
     if (const fs::path backup = fs::path(dynamic_file).replace_extension().replace_extension("bak");
         !fs::exists(backup, error))
         ZABD_TRY(replace_like(backup, read_bytes(target).value_or(text), target));
-    auto rewritten = without_lines(text, dropped);
+    auto rewritten = replace_properties(text, dropped, {});
     for (const auto& [key, in_line, port, address] : port_keys_of(config)) {
         if (in_line || has(key) || port == 0) continue;
         rewritten += fmt::format("{}={}\n", key, port);  // our line has lost it
