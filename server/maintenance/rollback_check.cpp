@@ -78,8 +78,7 @@ Zxid RollbackCheck::highest_in_bucket() const {
     overdue = listing.wait_for(std::chrono::minutes(1)) == std::future_status::timeout;
     auto names = listing.get();
     if (!names) log_warning("cannot look for an earlier history: {}", names.error().where);
-    const auto files = backup::Listing::of(std::move(names).value_or(std::vector<std::string>())).files;
-    return files.empty() ? Zxid{} : files.rbegin()->first.zxid;
+    return backup::Listing::of(std::move(names).value_or(std::vector<std::string>())).highest().value_or(Zxid{});
 }
 
 Result<void> RollbackCheck::check_sole_voter(const HardState& state, Zxid last) {

@@ -32,8 +32,7 @@ Result<std::unique_ptr<backup::Store>> furthest_of(Stores stores) {
         const auto names = store->list();
         if (const auto state = store->check(); !state)
             return failure(state.error().code, state.error().where + ". To do without it, give --from");
-        const auto files = backup::Listing::of(names.value_or(std::vector<std::string>())).files;
-        const auto end = files.empty() ? std::nullopt : std::optional(files.rbegin()->first.zxid);
+        const auto end = backup::Listing::of(names.value_or(std::vector<std::string>())).highest();
         const auto finding = store->traits().place + (end ? ": ends with zxid=" + hex(*end) : ": has no archive");
         std::cerr << (names ? finding : names.error().where) << '\n';
         if (end <= highest) continue;

@@ -54,8 +54,7 @@ std::vector<std::string> Listing::notes() const {
 std::optional<std::string> Listing::why_incomplete() const {
     for (const auto& text : unused | std::views::reverse) {
         const auto why = why_packed(text);
-        if (!why.empty() &&
-            (files.empty() || Name::parse_start(text).value_or(Name()).zxid > files.rbegin()->first.zxid))
+        if (!why.empty() && Name::parse_start(text).value_or(Name()).zxid > highest())
             return fmt::format("the newest transactions are in {}, which cannot be read: {}", printable(text), why);
     }
     return std::nullopt;

@@ -19,6 +19,11 @@ struct Listing {
     /// `names` are in ascending order.
     [[nodiscard]] static Listing of(std::vector<std::string> names);
 
+    /// The highest zxid of `files`, if there are any.
+    [[nodiscard]] std::optional<Zxid> highest() const {
+        return files.empty() ? std::nullopt : std::optional(files.rbegin()->first.zxid);
+    }
+
     /// Lines for the operator about `unused`.
     [[nodiscard]] std::vector<std::string> notes() const;
     /// Set if the newest transactions are in a file that is encrypted, or compressed other than with gzip.
