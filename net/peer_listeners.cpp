@@ -25,7 +25,17 @@ std::set<std::pair<PeerPort, wire::Endpoint>> bindings_in(const PeerLinksOptions
     return bindings;
 }
 
+Error with_hint(Error error, ServerId self) {
+    if (error.code != ErrorKind::kInUse) error.where += own_line_hint(self);
+    return error;
+}
+
 }  // namespace
+
+std::string own_line_hint(ServerId self) {
+    return ". That is the address of " + wire::server_key(self) +
+           ", which the file myid names. Correct either, or behind NAT set quorumListenOnAllIPs=true";
+}
 
 PeerListeners::PeerListeners(boost::asio::io_context& io, const PeerLinksOptions& options, PeerEvents& events,
                              OnAccept on_accept)
@@ -48,7 +58,7 @@ Result<void> PeerListeners::apply_options() {
     for (const auto port : {PeerPort::kElection, PeerPort::kQuorum}) {
         const auto has_listener = [&](const auto& entry) { return entry.first.first == port && entry.second.listener; };
         if (lacks(port) && std::ranges::none_of(sockets_, has_listener))
-            return std::unexpected(sockets_.lower_bound({port, {}})->second.error);
+            return std::unexpected(with_hint(sockets_.lower_bound({port, {}})->second.error, options_.self));
     }
     return {};
 }
@@ -107,7 +117,8 @@ bool PeerListeners::lacks(PeerPort port) const {
 
 std::string PeerListeners::listen_error() const {
     for (const auto& [binding, socket] : sockets_)
-        if (lacks(binding.first) && !socket.listen_error().where.empty()) return socket.listen_error().where;
+        if (lacks(binding.first) && !socket.listen_error().where.empty())
+            return with_hint(socket.listen_error(), options_.self).where;
     return {};
 }
 

@@ -26,6 +26,9 @@ namespace zabd::net {
 
 enum class PeerPort : std::uint8_t { kElection, kQuorum, kObservers };
 
+/// Continues the error of a port whose address comes from this server's own line.
+[[nodiscard]] std::string own_line_hint(ServerId self);
+
 class PeerListeners {
 public:
     using OnAccept = std::function<void(PeerPort port, const Accepted& accepted)>;

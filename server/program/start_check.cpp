@@ -2,6 +2,7 @@
 
 #include "base/text.hpp"
 #include "net/listening_sockets.hpp"
+#include "net/peer_listeners.hpp"
 #include "server/clients/security_shell.hpp"
 #include "server/config/listeners.hpp"
 #include "server/config/stored_members.hpp"
@@ -30,7 +31,10 @@ Result<void> check_addresses(const server::Config& config, bool is_hot_restart, 
         if (!listener.why_closed.empty()) continue;
         const auto possible = net::check_listening(listener.address, listener.port);
         if (possible.error.empty() || (possible.in_use && running.contains(listener.port))) continue;
-        const auto text = std::string(listener.prefix) + possible.error;
+        auto text = std::string(listener.prefix) + possible.error;
+        if (const auto& lines = config.peer_lines();
+            lines && listener.kind == server::Listener::Kind::kElection && !possible.in_use && !listener.imposed)
+            text += net::own_line_hint(lines->self);
         if (!listener.required || possible.in_use ||
             (possible.name_fails && listener.waits_for_name && !is_hot_restart)) {
             check.obstacles.push_back(text);

@@ -166,6 +166,17 @@ def test_a_member_whose_own_name_does_not_resolve_would_start(tmp_path: pathlib.
     assert f"a start now would report: cannot listen on {nowhere}:3888" in checked.stderr
 
 
+@pytest.mark.parametrize("options", [[], ["--check"]])
+def test_the_address_of_another_machine_is_traced_to_myid(tmp_path: pathlib.Path, options: list[str]) -> None:
+    (tmp_path / "myid").write_text("2\n")
+    file = tmp_path / "zoo.cfg"
+    file.write_text(f"dataDir={tmp_path}\nclientPort=0\ninitLimit=5\nsyncLimit=2\nadmin.enableServer=false\n"
+                    "server.1=127.0.0.1:2888:3888\nserver.2=192.0.2.1:2888:3888\n")
+    ended = subprocess.run([harness.zabd_binary(), *options, file], capture_output=True, text=True, timeout=SECONDS)
+    assert ended.returncode == 1
+    assert re.search("cannot listen on 192.0.2.1.*server.2.*myid.*quorumListenOnAllIPs", ended.stderr)
+
+
 def test_warnings_come_before_an_error_that_they_explain(tmp_path: pathlib.Path) -> None:
     file = tmp_path / "zoo.cfg"
     file.write_text(f"dataDir={tmp_path / 'data'}\nclinetPort=2181\n")
