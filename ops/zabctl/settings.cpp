@@ -7,6 +7,7 @@
 #include "base/text.hpp"
 #include "net/sasl/jaas.hpp"
 #include "ops/zabctl/command_failure.hpp"
+#include "ops/zabctl/output.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -14,6 +15,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <filesystem>
 #include <map>
 #include <sstream>
 
@@ -32,6 +34,30 @@ std::string variable(const char* name) {
 std::string default_config_file() {
     const auto directory = variable("XDG_CONFIG_HOME");
     return (directory.empty() ? variable("HOME") + "/.config" : directory) + "/zabctl.conf";
+}
+
+/// A relative path that the working directory lacks is looked up beside the file that names it.
+std::string found_from(const std::filesystem::path& file, const std::string& path) {
+    const auto beside = file.parent_path() / path;
+    const bool is_beside = !path.empty() && ::access(path.c_str(), F_OK) != 0 && ::access(beside.c_str(), F_OK) == 0;
+    return is_beside ? beside.string() : path;
+}
+
+/// Every digest password is accepted, so one that has lost a backslash would silently be another identity.
+void warn_of_escapes(const std::string& text, const std::string& file) {
+    std::istringstream lines(text);
+    std::size_t number = 1;
+    for (std::string line; std::getline(lines, line); ++number) {
+        const auto content = trimmed(line);
+        const auto key = std::string(content.substr(0, content.find_first_of("=: \t")));
+        if (key == "server" || std::ranges::count(kOwnKeys, key) == 0) continue;
+        auto at = content.find('\\');
+        while (at != content.npos && content.substr(at + 1).starts_with('\\')) at = content.find('\\', at + 2);
+        if (at == content.npos) continue;
+        Output(false).warning(
+            fmt::format("{}:{}: a backslash in {} is read as an escape. If it belongs to the value, write it twice",
+                        file, number, key));
+    }
 }
 
 /// Our keys, and those of ZooKeeper's Java client.
@@ -60,8 +86,10 @@ public:
                                           meant.empty() ? fmt::format("the keys are {}", fmt::join(kOwnKeys, ", "))
                                                         : "did you mean " + meant + "?"));
             }
-            values_[key] = value;
+            const bool is_path = key == "tls-ca" || key == "tls-cert" || key == "tls-key" || key == "keytab";
+            values_[key] = is_path ? found_from(file, value) : value;
         }
+        warn_of_escapes(*text, file);
     }
 
     [[nodiscard]] std::string get(const std::string& key, const std::string& otherwise = {}) const {

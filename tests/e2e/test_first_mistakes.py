@@ -163,3 +163,11 @@ def test_an_error_names_its_cause(ask, zk, base, words, code, cause):
 @pytest.mark.parametrize("line, code", [("delete /none", NO_NODE), ("delet /a", USAGE), ("set /a 'x", USAGE)])
 def test_an_error_in_a_script_has_its_line(ask, base, words, line, code):
     assert "zabctl: line 4: " in ask(*words, stdin=f"# first\n\nset {base} x\n{line}\n".encode(), code=code).err
+
+
+@pytest.mark.parametrize("password, warns", [(r"k7\2m", True), (r"k7\\\2m", True), (r"k7\\2m", False)])
+def test_a_backslash_that_a_password_loses_is_reported(server, tmp_path, password, warns):
+    (tmp_path / "zabctl.conf").write_text(f"server=127.0.0.1:{server.port}\nauth=digest:ann:{password}\n")
+    said = subprocess.run([binary(), "--config", tmp_path / "zabctl.conf", "ls", "/"], capture_output=True, text=True,
+                          timeout=SECONDS, check=True).stderr
+    assert ("zabctl.conf:2: a backslash in auth" in said) == warns and "k7" not in said
