@@ -294,7 +294,7 @@ void add_ensemble_keys(KeyTable& keys, ConfigDraft& draft) {
              "`false`: a new ensemble needs the [file `initialize`](operations.md#bootstrap-a-new-ensemble)");
     keys.add("zabd.wantedMembersFile", as_path(config.wanted_members_file),
              "a file of `server` lines. The leader [adds and removes "
-             "members](operations.md#declare-the-members-in-a-file) until they match it");
+             "members](operations.md#declare-the-members-in-a-file) as most voters' files ask");
     keys.add("sslQuorum", as_bool(config.ssl_quorum), "connect to other members with mutual TLS (mTLS)",
              {.no_prefixed_flag = true, .controls_access = true});
     keys.add("portUnification", as_bool(config.quorum_port_unified), "accept members with TLS and without");
