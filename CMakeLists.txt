@@ -42,7 +42,7 @@ zabd_layer(znode session zab core)                                          # th
 zabd_layer(storage storage/backup/store storage/backup net net/dns net/http net/sasl net/tls)      # disk and network
 zabd_layer(client client/testing recipes recipes/simple)                    # the libraries for C++ programs
 zabd_layer(ops ops/zabctl)                                                  # the operator's tool
-zabd_layer(server server/admin server/program)                              # the server
+zabd_layer(server server/admin server/setup server/program)                 # the server
 
 include(cmake/sanitizers.cmake)
 include(cmake/profile.cmake)

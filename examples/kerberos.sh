@@ -12,7 +12,7 @@ if (($# < 1)) || [[ $1 == -* ]]; then
 fi
 
 mkdir -m 700 "$1"
-"$(dirname "${BASH_SOURCE[0]}")/../scripts/certificates" "$1" localhost ann
+zabd certificates "$1" localhost ann
 cd "$1"
 trap 'cat ./*.pid | xargs -r kill; wait' EXIT
 

@@ -1,5 +1,5 @@
 # The program zabd: the server with its admin endpoint.
-zabd_folder(zabd_program LEVEL COLD EXCEPT main.cpp LINK zabd_server zabd_admin CLI11::CLI11)
+zabd_folder(zabd_program LEVEL COLD EXCEPT main.cpp LINK zabd_server zabd_admin zabd_setup CLI11::CLI11)
 
 add_executable(zabd main.cpp)
 target_link_libraries(zabd PRIVATE zabd_program)

@@ -6,6 +6,7 @@
 #include "server/program/configured_archive.hpp"
 #include "server/program/recovery_candidates.hpp"
 #include "server/program/serving.hpp"
+#include "server/program/subcommand.hpp"
 #include "storage/backup/restore.hpp"
 #include "storage/backup/verify.hpp"
 
@@ -151,13 +152,6 @@ struct RecoverCommand {
         return kExitNormal;
     }
 };
-
-template <class Subcommand>
-void declare_subcommand(CLI::App* app, std::function<int()>& chosen) {
-    const auto command = std::make_shared<Subcommand>();
-    command->declare(*app);
-    app->callback([command, &chosen] { chosen = [command] { return command->run(); }; });
-}
 
 }  // namespace
 

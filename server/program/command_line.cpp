@@ -7,6 +7,7 @@
 #include "server/config/listeners.hpp"
 #include "server/hot_restart/processes.hpp"
 #include "server/program/backup_commands.hpp"
+#include "server/program/setup_commands.hpp"
 #include "server/system/version.hpp"
 
 #include <CLI/CLI.hpp>
@@ -156,8 +157,9 @@ Result<Command> parse_command_line(int argument_count, const char* const* argume
     Arguments parsed;
     CLI::App app{kAbout, "zabd"};
     declare(app, parsed);
-    declare_conversions(app, parsed);
     std::function<int()> subcommand;
+    declare_setup_commands(app, subcommand);
+    declare_conversions(app, parsed);
     declare_backup_commands(app, subcommand);
     try {
         app.parse(argument_count, arguments);

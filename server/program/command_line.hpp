@@ -31,7 +31,7 @@ struct Command {
     bool take_over = false;  // --take-over: hot restart of the running server, whose clients stay connected
     /// import, export: convert a directory and exit.
     std::variant<std::monostate, server::ImportOptions, TreeImportOptions, server::ExportOptions> conversion{};
-    std::function<int()> subcommand{};  // of backup_commands.hpp: call it and exit
+    std::function<int()> subcommand{};  // of backup_commands.hpp or setup_commands.hpp: call it and exit
     server::Reread reread{};
 };
 

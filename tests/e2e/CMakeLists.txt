@@ -24,6 +24,7 @@ if(ZABD_SANITIZE)       # the client, the recipes, zabctl and the take-over, whi
     foreach(name ${names})
         zabd_e2e_test(${name} test_${name}.py e2e 900 -m "not full")
     endforeach()
+    zabd_e2e_test(init test_init.py e2e 900 -k "not killed")       # that needs a shim
     zabd_e2e_test(recipe_sweeps test_recipe_sweeps.py e2e 900 --seed 1)
     set_tests_properties(e2e/recipes e2e/recipe_sweeps PROPERTIES COST 100)
     return()
@@ -52,7 +53,7 @@ endmacro()
 # For every change: the binary protocol; the C++ client and its recipes; HTTP; failover; earlier releases; the project.
 zabd_label(e2e
     vectors own_rules create_flags process clients/kazoo clients/kazoo_recipes clients/kazoo_sessions clients/words
-    client recipes zabctl data_moves first_mistakes
+    client recipes zabctl data_moves first_mistakes init
     admin_http admin_tree admin_tree_acls admin_events admin_subtrees http_sessions http_values openapi
     http_conditions http_connections http_reads http_roles http_waiters
     ensemble ensemble_sessions ensemble_nemesis silent_failures hot_restart

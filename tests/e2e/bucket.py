@@ -17,16 +17,17 @@ KEY, SECRET = "test-access-key", "test-secret-key"
 class Bucket:
     """Its objects are the files in `objects`."""
 
-    def __init__(self, directory: pathlib.Path, encrypted: bool = False) -> None:
+    def __init__(self, directory: pathlib.Path, encrypted: bool = False, host: str = harness.HOST) -> None:
         if not SERVER.exists():
             pytest.skip("no S3 server: install micromamba and run scripts/setup full")
         self._directory = directory
         self._port = harness.free_port()
+        self._endpoint = f"{host}:{self._port}"
         self.objects = directory / "root/bucket/zk"
         self.objects.mkdir(parents=True)
         self.address = ("crypt+" if encrypted else "") + "s3://bucket/zk"
         self.variables = {"AWS_ACCESS_KEY_ID": KEY, "AWS_SECRET_ACCESS_KEY": SECRET,
-                          "AWS_ENDPOINT_URL": f"http://{harness.HOST}:{self._port}",
+                          "AWS_ENDPOINT_URL": f"http://{self._endpoint}",
                           "AWS_EC2_METADATA_DISABLED": "true", "ZABD_CRYPT_PASSWORD": "a test password"}
         self.write_credentials()
 
@@ -43,7 +44,7 @@ class Bucket:
     def start(self) -> Self:
         with (self._directory / "server.log").open("w") as log:
             self.process = subprocess.Popen(
-                [SERVER, "serve", "s3", self._directory / "root", "--addr", f"{harness.HOST}:{self._port}",
+                [SERVER, "serve", "s3", self._directory / "root", "--addr", self._endpoint,
                  "--auth-key", f"{KEY},{SECRET}", "--config", ""], stdout=log, stderr=log)
         eventually(lambda: harness.listens(self.process.pid, self._port))
         return self

@@ -10,13 +10,8 @@
 
 namespace zabd::backup {
 
-Result<Variables> environment_with(const std::filesystem::path& file) {
+Result<Variables> variables_in(const std::filesystem::path& file) {
     Variables variables;
-    for (char** entry = environ; *entry != nullptr; ++entry)
-        if (const std::string_view text = *entry; text.contains('='))
-            variables.emplace(text.substr(0, text.find('=')), text.substr(text.find('=') + 1));
-    if (file.empty()) return variables;
-
     const auto text = read_text(file);
     if (!text) return failure(ErrorKind::kBadConfig, file.string() + ": " + text.error().where);
     const RE2 comment(R"(\s*(?:#.*)?)", RE2::Latin1);
@@ -30,6 +25,14 @@ Result<Variables> environment_with(const std::filesystem::path& file) {
             return failure(ErrorKind::kBadConfig, file.string() + ":" + std::to_string(number) + ": is not NAME=value");
         variables[name] = bare.append(double_quoted).append(single_quoted);
     }
+    return variables;
+}
+
+Result<Variables> environment_with(const std::filesystem::path& file) {
+    auto variables = ZABD_TRY(file.empty() ? Variables() : variables_in(file));
+    for (char** entry = environ; *entry != nullptr; ++entry)
+        if (const std::string_view text = *entry; text.contains('='))
+            variables.emplace(text.substr(0, text.find('=')), text.substr(text.find('=') + 1));
     return variables;
 }
 

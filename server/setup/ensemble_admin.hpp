@@ -1,0 +1,34 @@
+// What `zabd join` asks of the running ensemble.
+//
+// It runs zabctl with the member's installed zabctl.conf. That tests the operator's own tool, and an error names a
+// command that can be repeated by hand.
+#pragma once
+
+#include "base/ids.hpp"
+#include "base/result.hpp"
+#include "wire/server_lines.hpp"
+
+#include <optional>
+#include <ostream>
+#include <set>
+#include <string>
+
+namespace zabd::setup {
+
+/// Asks any of `servers`. Fails if none serves within zabctl's timeout.
+Result<wire::EnsembleLines> ask_members(const wire::EnsembleLines& servers);
+
+/// Continues a change that was interrupted.
+Result<void> add_member(const std::string& line, std::optional<ServerId> replaced, std::ostream& out);
+
+/// Creates a node for each client, and makes the world-writable nodes read-only. Does nothing once the root's ACL has
+/// been set, so it undoes no later change.
+Result<void> close_acls(const std::set<std::string>& clients, std::ostream& out);
+
+/// Lets this machine's server write to its archive.
+Result<void> archive_now(const std::string& http_endpoint, const std::string& token);
+
+/// Whether it is good or not.
+Result<void> print_status(std::ostream& out);
+
+}  // namespace zabd::setup

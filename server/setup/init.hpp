@@ -1,0 +1,34 @@
+// `zabd init`: keeps an ensemble's CA, secrets and settings in one directory, and derives the bundles from them.
+//
+//   DIR/ensemble.conf        the roster. It is written last, and from then on a missing key or secret is an error
+//   DIR/ca.pem, ca.key, super-password, operator-token
+//   DIR/zoo.cfg, store.env   for all members; people may edit them
+//   DIR/HOST/, DIR/CLIENT/   the bundles. Each run rewrites them, except for their private keys
+//
+// Effects   only in that directory. A run may be killed and repeated.
+#pragma once
+
+#include "server/setup/certificates.hpp"
+#include "server/setup/files.hpp"
+
+#include <ostream>
+#include <string>
+#include <vector>
+
+namespace zabd::setup {
+
+/// Empty values change nothing.
+struct InitOptions {
+    Path directory = "zabd-ensemble";
+    std::vector<std::string> hosts;
+    std::string added;
+    std::string replaced;  // by `added`
+    std::string removed;
+    std::vector<std::string> clients;
+    std::string archive;  // a directory or a bucket
+    CertificateOptions certificates;
+};
+
+Result<void> init(const InitOptions& options, std::ostream& out);
+
+}  // namespace zabd::setup

@@ -1,0 +1,181 @@
+#include "server/setup/installation.hpp"
+
+#include "base/text.hpp"
+#include "net/tls/authority.hpp"
+#include "server/setup/templates.hpp"
+#include "storage/disk/file.hpp"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <cerrno>
+
+namespace zabd::setup {
+namespace {
+
+Path installed(const char* name) { return Path(kConfigDirectory) / name; }
+
+std::unexpected<Error> occupied(const std::string& finding) {
+    return failure(
+        ErrorKind::kBadConfig,
+        finding + ". Nothing was changed. To give that server up, stop it, and move /etc/zabd and its data aside");
+}
+
+void report_kept(std::ostream& out, const Path& file) {
+    out << "kept " << file.string() << ", which differs from the bundle's. To replace it, remove it and join again\n";
+}
+
+Result<void> link_zabctl_for_root(std::ostream& out) {
+    const auto target = installed(kZabctlFile), link = Path("/root/.config") / kZabctlFile;
+    ZABD_TRY(make_directory(link.parent_path()));
+    if (::symlink(target.c_str(), link.c_str()) != 0 && errno != EEXIST)
+        return std::unexpected(storage::system_error(errno, link, "create"));
+    if (std::error_code ignored; !equivalent(link, target, ignored)) report_kept(out, link);
+    return {};
+}
+
+}  // namespace
+
+Result<Installation> Installation::inspect(const Bundle& bundle, std::ostream& out) {
+    Installation installation(bundle, out);
+    const bool has_bundle = ZABD_TRY(is_present(Path(kInstalledBundle) / kRosterFile));
+    if (has_bundle) {
+        auto former = ZABD_TRY(Bundle::read(kInstalledBundle));
+        const bool related = former.roster.name() == bundle.roster.name();
+        if (!related || former.id != bundle.id)
+            return occupied(fmt::format("this machine is {} ({}) of {}", wire::server_key(former.id),
+                                        former.server().host,
+                                        related ? "this ensemble, but the bundle is for " + wire::server_key(bundle.id)
+                                                : "an ensemble from another directory of zabd init"));
+        installation.former_ = std::move(former);
+    }
+    ZABD_TRY(installation.choose_settings());
+    ZABD_TRY(check_service(installation.settings_));
+    ZABD_TRY(installation.check_unused());
+    return installation;
+}
+
+storage::Layout Installation::layout() const {
+    return storage::Layout(settings_.get("dataDir"), settings_.get("dataLogDir"));
+}
+
+Result<void> Installation::choose_settings() {
+    const auto file = installed(kSettingsFile);
+    const bool exists = ZABD_TRY(is_present(file));
+    if (!exists) return {};
+    const auto present = ZABD_TRY(PropertiesText::read(file));
+    const auto example = ZABD_TRY(PropertiesText::parse(packaged_settings(), file));
+    has_standalone_ = present.has_settings_of(example) && present.members().servers.empty();
+    if (has_standalone_) return {};
+    if (present.has_settings_of(settings_)) {
+        settings_ = present;
+    } else if (!former_) {
+        return occupied(file.string() + " configures another server");
+    } else if (!present.has_settings_of(former_->settings)) {
+        if (!former_->settings.has_settings_of(settings_)) report_kept(*out_, file);
+        settings_ = present;
+    } else {
+        for (const auto* key : {"dataDir", "dataLogDir"})
+            if (present.get(key) != settings_.get(key))
+                return failure(
+                    ErrorKind::kBadConfig,
+                    fmt::format("the bundle changes {}, but zabd join moves no data. See docs/operations.md", key));
+        settings_ = ZABD_TRY(PropertiesText::parse(settings_.with_members(present.members()), file));
+    }
+    return {};
+}
+
+Result<void> Installation::check_unused() const {
+    const auto data = layout();
+    const auto id = ZABD_TRY(read_optional(data.root() / kIdFile));
+    if (!id.empty() && wire::parse_server_number(trimmed(id, " \t\r\n")) != bundle_->id)
+        return occupied((data.root() / kIdFile).string() + " has another id than the bundle");
+    if (former_) return {};
+    if (id.empty() && is_present(has_standalone_ ? data.members() : data.home()) != false)
+        return occupied(data.home().string() + " has the data of another server");
+    const auto ca = ZABD_TRY(read_optional(installed(kCaFile)));
+    if (!ca.empty() && ca != bundle_->ca)
+        return occupied(installed(kCaFile).string() + " is another CA than the bundle's");
+    return {};
+}
+
+Result<bool> Installation::install() {
+    owner_ = ZABD_TRY(prepare_service(settings_));
+    if (has_standalone_) ZABD_TRY(retire_standalone());
+    ZABD_TRY(make_directory(kConfigDirectory, kPublic));
+    ZABD_TRY(install_credentials());
+    ZABD_TRY(link_zabctl_for_root(*out_));
+    ZABD_TRY(update(layout().root() / kIdFile, bundle_->id_line(), owner_.may_write()));
+    bool changed = ZABD_TRY(install_settings());
+    changed |= ZABD_TRY(install_unit(settings_));
+    ZABD_TRY(bundle_->write(kInstalledBundle));
+    return changed;
+}
+
+Result<void> Installation::retire_standalone() const {
+    ZABD_TRY(stop_service());
+    const storage::Layout data(kDataDirectory);
+    if (is_present(data.home()) == false || is_present(data.members()) != false) return {};
+    auto aside = data.home().string() + ".standalone";
+    while (is_present(aside) == true) aside += '~';
+    ZABD_TRY(move_entry(data.home(), aside));
+    *out_ << "stopped the package's standalone server, and moved its data to " << aside << '\n';
+    return {};
+}
+
+Result<void> Installation::install_credentials() const {
+    const auto access = owner_.may_read();
+    ZABD_TRY(place(kCaFile, bundle_->ca, false, access));
+    ZABD_TRY(place(kTokenFile, bundle_->token, false, {0600, owner_.user, owner_.group}));
+
+    const auto offered = ZABD_TRY(tls::certificate_in(bundle_->key_store));
+    const auto present = tls::certificate_in(read_optional(installed(kServerKeyFile)).value_or(""));
+    const bool renews = present && present->public_key == offered.public_key && present->expiry < offered.expiry &&
+                        read_optional(installed(kCaFile)) == bundle_->ca;
+    ZABD_TRY(place(kServerKeyFile, bundle_->key_store, renews, access));
+
+    const bool is_unedited = former_ && read_optional(installed(kStoreFile)) == former_->store_environment;
+    ZABD_TRY(place(kStoreFile, bundle_->store_environment, is_unedited, access));
+    return is_present(installed(kZabctlFile)) == false ? update(installed(kZabctlFile), bundle_->zabctl, {})
+                                                       : Result<void>();
+}
+
+/// Only a file that passes the check gets the name zoo.cfg, so a running member can always restart.
+Result<bool> Installation::install_settings() const {
+    const auto file = installed(kSettingsFile), draft = installed("zoo.cfg.new");
+    if (read_optional(file) == settings_.text()) return false;
+    ZABD_TRY(write_file(draft, settings_.text(), owner_.may_read()));
+    const auto warnings = ZABD_TRY(check_as_service(draft));
+    if (!warnings.empty()) *out_ << warnings << '\n';
+    ZABD_TRY(move_entry(draft, file));
+    *out_ << "wrote " << file.string() << '\n';
+    return true;
+}
+
+Result<void> Installation::list_members(const wire::EnsembleLines& members) {
+    settings_ = ZABD_TRY(PropertiesText::parse(settings_.with_members(members), kSettingsFile));
+    ZABD_TRY(update(installed(kSettingsFile), settings_.text(), owner_.may_read()));
+    const auto zabctl = ZABD_TRY(PropertiesText::read(installed(kZabctlFile)));
+    return update(installed(kZabctlFile), zabctl.with("server", "server=" + connection_string(members) + "\n"), {});
+}
+
+Result<void> Installation::allow_founding() const {
+    ZABD_TRY(write_file(layout().initialize_file(), "", owner_.may_write()));
+    return {};
+}
+
+Result<void> Installation::place(const char* name, const std::string& text, bool may_replace,
+                                 const Access& access) const {
+    const auto present = ZABD_TRY(read_optional(installed(name)));
+    if (present.empty() || may_replace) return update(installed(name), text, access);
+    if (present != text) report_kept(*out_, installed(name));
+    return {};
+}
+
+Result<void> Installation::update(const Path& file, const std::string& text, const Access& access) const {
+    const bool changed = ZABD_TRY(write_file(file, text, access));
+    if (changed) *out_ << "wrote " << file.string() << '\n';
+    return {};
+}
+
+}  // namespace zabd::setup

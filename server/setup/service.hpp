@@ -1,0 +1,36 @@
+// The systemd service `zabd` on this machine: its user, its unit, and the directories that it may write.
+#pragma once
+
+#include "server/setup/files.hpp"
+#include "server/setup/properties_text.hpp"
+
+#include <string>
+
+namespace zabd::setup {
+
+struct ServiceUser {
+    uid_t user = 0;
+    gid_t group = 0;
+
+    /// For configuration, which only root may change.
+    [[nodiscard]] Access may_read() const { return {0640, 0, group}; }
+    [[nodiscard]] Access may_write() const { return {0640, user, group}; }
+};
+
+/// Refuses if the service could not use this program, or the directories in `settings`. Changes nothing.
+Result<void> check_service(const PropertiesText& settings);
+/// Creates the user and those directories, unless they exist.
+Result<ServiceUser> prepare_service(const PropertiesText& settings);
+/// `zabd --check` as the service's user. Returns the warnings.
+Result<std::string> check_as_service(const Path& settings_file);
+/// Without the package, this also links the programs into /usr/local/bin. Returns whether anything has changed.
+Result<bool> install_unit(const PropertiesText& settings);
+
+[[nodiscard]] bool is_service_running();
+/// Also at each boot.
+Result<void> start_service();
+Result<void> stop_service();
+/// An error with the last lines of the service's log.
+[[nodiscard]] std::unexpected<Error> service_failure(const std::string& what);
+
+}  // namespace zabd::setup

@@ -1,0 +1,25 @@
+// The texts of the configuration files that `zabd init` and `zabd join` write.
+#pragma once
+
+#include "wire/server_lines.hpp"
+
+#include <string>
+
+namespace zabd::setup {
+
+/// The files of deploy/debian: zabd.service, and the zoo.cfg of a standalone server.
+[[nodiscard]] std::string packaged_unit();
+[[nodiscard]] std::string packaged_settings();
+
+/// A member's zoo.cfg, with a local archive and without server lines.
+[[nodiscard]] std::string production_settings(const std::string& super_password);
+[[nodiscard]] std::string empty_store_environment();
+
+/// The members' TLS ports, for a client.
+[[nodiscard]] std::string connection_string(const wire::EnsembleLines& members);
+[[nodiscard]] std::string zabctl_for_member(const wire::EnsembleLines& members, const std::string& super_password);
+[[nodiscard]] std::string zabctl_for_client(const wire::EnsembleLines& members, const std::string& name);
+/// Of an application's node, in zabctl's syntax.
+[[nodiscard]] std::string acl_for_client(const std::string& name);
+
+}  // namespace zabd::setup
