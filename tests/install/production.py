@@ -10,24 +10,31 @@ import pathlib
 import re
 import shlex
 import shutil
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 
 from kazoo.client import KazooClient
 
 import containers
 import harness
-from debian_tree import CommandFailed, DebianTree, Machine
-from manual import block, blocks, filled
+from debian_tree import ENVIRONMENT, CommandFailed, DebianTree, Machine, tarball
+from manual import block
 from waiting import SECONDS, eventually
 
 CONFIGURATION = "/etc/zabd/zoo.cfg"
 DATA = "/var/lib/zabd"
 ARCHIVE = "/mnt/archive/zk"
 FIRST = (1, 2, 3)
+ON_THE_VOLUME = {"crypt+s3://bucket/zk": ARCHIVE}
 
 
 def host(number: int) -> str:
     return f"zk{number}.example.org"
+
+
+def keeping_promises(commands: str, printed: str) -> str:
+    for promised in re.findall(r"# prints: (.*)", commands):
+        assert promised in printed, printed
+    return printed
 
 
 class Member:
@@ -40,9 +47,7 @@ class Member:
         token = "export ZABD_TOKEN=$(cat /etc/zabd/operator-token 2>/dev/null)"
         printed = self.machine.run(f"cd; {token}; bash -eo pipefail -c {shlex.quote(commands)} <<<'{answer}'",
                                    timeout=5 * SECONDS)
-        for promised in re.findall(r"# prints: (.*)", commands):
-            assert promised in printed, printed
-        return printed
+        return keeping_promises(commands, printed)
 
     def type_until_it_works(self, commands: str) -> None:
         failures = []
@@ -81,13 +86,15 @@ class Member:
 
 
 class Site:
-    """`members` are the machines that should serve."""
+    """`members` are the machines that should serve. `home` is the operator's directory on their own machine."""
 
-    def __init__(self, machines: dict[int, Member]) -> None:
+    def __init__(self, machines: dict[int, Member], home: pathlib.Path, download: pathlib.Path) -> None:
         self.machines = machines
         self.members = [machines[number] for number in FIRST]
-        self.make_secrets, ensemble, hardening, self.install_files = blocks("production.md#3-configure")
-        self.configuration = ensemble + hardening
+        self.home = home
+        self.download = pathlib.Path(shutil.copy(download, home))
+        self.typed: list[str] = []      # the guide's lines, once for each machine that they concern
+        harness.run("tar", "--strip-components=1", "-xf", tarball(), cwd=home)
 
     def __getitem__(self, number: int) -> Member:
         return self.machines[number]
@@ -95,25 +102,33 @@ class Site:
     def each(self, commands: str) -> list[str]:
         return [member.type(commands) for member in self.members]
 
-    def follow_guide(self) -> list[str]:
-        """Steps 2 to 6. Returns what step 4 printed."""
-        self.configuration = filled(self.configuration, {"HASH": self[1].type(self.make_secrets).strip()})
-        for member in self.members:
-            self.set_up(member)
-        printed = self.each(block("production.md#4-start"))
-        self.each(block("production.md#5-connect"))
-        self.await_all()
-        self[1].type(block("production.md#6-restrict-access-with-acls"))
-        return printed
+    def type(self, commands: str) -> str:
+        """On the operator's own machine. scp and ssh enter the members directly."""
+        processes = " ".join(f"[root@{host(n)}]={member.machine.process}" for n, member in self.machines.items())
+        tools = (f"PATH=$PWD/bin:$PATH; declare -A process=({processes})\n"
+                 'scp() { to=${!#}; cp "${@:1:$#-1}" "/proc/${process[${to%:}]}/root/root"; }\n'
+                 'ssh() { nsenter --target "${process[$1]}" -m -u -i -n -p -r --wdns=/root "${@:2}"; }\n')
+        commands = commands.replace("zabd_*.deb", self.download.name)
+        for line in commands.splitlines():
+            self.typed += [line] * (len(self.members) if line.startswith("for ") else 1)
+        tools += f"mount --bind {self[1].file('/etc/hosts')} /etc/hosts\n"
+        printed = harness.run("unshare", "--mount", *ENVIRONMENT, "bash", "-ec", tools + commands, cwd=self.home)
+        return keeping_promises(commands, printed)
 
-    def set_up(self, member: Member) -> None:
-        """Steps 2 and 3."""
-        member.type(block("production.md#2-install-the-package", {"echo 1": f"echo {member.number}"}))
-        if member.number != 1:
-            for secret in ("operator-token", "super-password"):
-                member.give(secret, self[1].file(f"/root/{secret}"))
-        member.file(CONFIGURATION).write_text(self.configuration)
-        member.type(self.install_files)
+    def write_bundles(self, values: Mapping[str, str] = ON_THE_VOLUME) -> None:
+        self.type(block("production.md#2-write-the-bundles", values))
+        for member in self.machines.values():
+            member.give("app.pem", self.home / "zabd-ensemble/app/client.pem")
+
+    def join(self, member: Member) -> str:
+        commands = block("production.md#3-join", {host(1): host(member.number)}, having=self.download.suffix)
+        self.typed += commands.splitlines()
+        return member.type(commands)
+
+    def follow_guide(self, values: Mapping[str, str] = ON_THE_VOLUME) -> list[str]:
+        """Steps 2 and 3. Returns what the joins printed."""
+        self.write_bundles(values)
+        return [self.join(member) for member in self.members]
 
     def await_all(self) -> None:
         self.members[0].type_until_it_works(f"zabctl status   # prints: all {len(self.members)} servers serve")
@@ -138,16 +153,14 @@ class Site:
 
 
 @contextlib.contextmanager
-def site(directory: pathlib.Path, *debs: pathlib.Path, count: int = 3) -> Iterator[Site]:
-    """As after step 1, with the first package in root's home. This thread is in the machines' network meanwhile."""
+def site(directory: pathlib.Path, *downloads: pathlib.Path, count: int = 3) -> Iterator[Site]:
+    """As after step 1, for an operator who has the first package or archive. This thread enters the network."""
     numbers = range(1, count + 1)
-    names = {"zk1 zk2 zk3": " ".join(f"zk{number}" for number in numbers)}
-    harness.run("bash", "-ec", block("production.md#1-prepare-the-machines", names), cwd=directory)
     (directory / "volume").mkdir()
     with contextlib.ExitStack() as stack:
         model = stack.enter_context(DebianTree())
-        model.install("curl", "logrotate", "openssl")
-        model.fetch(*debs)
+        model.install("curl", "logrotate", "openssl", "rclone")
+        model.fetch(*(file for file in downloads if file.suffix == ".deb"))
         model.write("etc/apt/apt.conf.d/unattended", "APT::Get::Assume-Yes true;\nAPT::Install-Recommends false;\n")
         model.write("etc/fstab", "/srv/volume /mnt/archive none bind,nofail\n")
         model.write("etc/hosts",
@@ -159,13 +172,9 @@ def site(directory: pathlib.Path, *debs: pathlib.Path, count: int = 3) -> Iterat
             machine = stack.enter_context(tree.booted(f"--bind={directory / 'volume'}:/srv/volume"))
             containers.connect(int(machine.process), number)
             member = machines[number] = Member(number, machine)
-            # Left to itself, the package would get another uid on each machine.
+            # The next free uid differs between the machines.
             member.type(f"for n in $(seq {number}); do useradd --system --uid $((99 + n)) other$n; done")
-            member.give("server.pem", directory / f"certificates/zk{number}.pem")
-            member.give("ca.pem", directory / "certificates/ca.pem")
-            member.give("app.pem", directory / "certificates/app.pem")
-            member.give(debs[0].name, debs[0])
-        yield Site(machines)
+        yield Site(machines, directory, downloads[0])
 
 
 def as_app(member: Member) -> str:

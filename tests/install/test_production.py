@@ -26,10 +26,11 @@ STANDALONE = "zabctl --config /dev/null --server 127.0.0.1:2191"
 @pytest.fixture(scope="module")
 def after_the_guide(tmp_path_factory):
     with production.site(tmp_path_factory.mktemp("site"), package("zabd"), count=5) as site:
-        for checked in site.follow_guide():
+        site.follow_guide()
+        for checked in site.each(CHECK):
             assert "the configuration is valid" in checked and "warning" not in checked
         site[1].type(f"{as_app(site[1])} create /app/kept precious")
-        site.each(block("production.md#7-test-the-archive-and-a-failover"))
+        site.each(block("production.md#5-test-the-backups-and-a-failover"))
         site.stop()
         site.each(f"tar -cSPf /var/tmp/state.tar {STATE}")
         site[1].type(f"tar -cPf /var/tmp/archive.tar {ARCHIVE}")
@@ -57,7 +58,7 @@ def site(after_the_guide):
 
 def test_no_commands_of_the_guide_are_left_out():
     """tests/e2e/test_procedures.py has the same check for the pages on operations, backup and recovery."""
-    tests = pathlib.Path(__file__).read_text() + pathlib.Path(production.__file__).read_text()
+    tests = "".join(file.read_text() for file in pathlib.Path(__file__).parent.glob("*.py"))
     guide = sections("production.md")
     assert [link for link, text in guide.items() if "```sh needs" in text and f'"{link}"' not in tests] == []
 
@@ -99,7 +100,7 @@ def test_a_member_serves_without_its_mount_and_archives_later(site):
     member.await_in_log("cannot archive")
     assert member.type("ls -A /mnt/archive") == ""
     member.type("mount --bind /srv/volume /mnt/archive")
-    member.type(block("production.md#7-test-the-archive-and-a-failover"))
+    member.type(block("production.md#5-test-the-backups-and-a-failover"))
     assert "has a gap" not in member.log()
 
 
@@ -165,7 +166,7 @@ def test_the_log_moves_to_its_own_disk(site):
             member.type(block("operations.md#move-the-transaction-log-to-a-dedicated-disk"))
             site.await_all()
             member.type(f"rm -r {DATA}/zabd.old; ls /mnt/log/zk/zabd/log*/*.log; ! ls {DATA}/zabd/log*")
-    site.each(block("production.md#7-test-the-archive-and-a-failover"))
+    site.each(block("production.md#5-test-the-backups-and-a-failover"))
 
 
 def test_full_disks_allow_a_backup_and_writes_resume(site):
@@ -192,6 +193,16 @@ def member_lines(site):
     return re.findall(r"^server\..*", site[1].type("zabctl config"), re.MULTILINE)
 
 
+def copy_files_by_hand(site, new):
+    name = host(new.number)
+    site.type(f"zabd init --add {name}; scp -r zabd_*.deb zabd-ensemble/{name} root@{name}:")
+    drop_in = "etc/systemd/system/zabd.service.d/join.conf"
+    new.machine.tree.write(drop_in, site[1].file(drop_in).read_text())
+    new.type(f"apt-get install ./zabd_*.deb; systemctl stop zabd; mv {DATA}/zabd standalone; cd {name}\n"
+             "install --owner=zabd --mode=0600 zoo.cfg server.pem ca.pem operator-token store.env /etc/zabd\n"
+             f"install myid {DATA}; install -D --mode=0600 zabctl.conf ~/.config/zabctl.conf")
+
+
 def test_members_are_added_replaced_and_removed(site):
     commands = [block("operations.md#add-a-server", {";2181": ";;2281"}, having="zabctl"),
                 block("operations.md#replace-a-server", {";2181": ";;2281", "4=zk4": "5=zk5"}),
@@ -199,9 +210,9 @@ def test_members_are_added_replaced_and_removed(site):
     for command, numbers in zip(commands, [(1, 2, 3, 4), (1, 3, 4, 5), (1, 4, 5)], strict=True):
         for line in re.findall(r"'(server\..*)'", command):
             new = site[numbers[-1]]
-            site.set_up(new)
+            copy_files_by_hand(site, new)
             new.list_members([*member_lines(site), line.replace(":3888", ":3888:observer")])
-            new.type(block("production.md#5-connect") + "systemctl start zabd")
+            new.type("systemctl start zabd")
         site[1].type(command.strip() + " --dry-run")
         site[1].type(command)
         for member in site.members:
@@ -244,7 +255,8 @@ def test_the_ca_is_rotated(site, tmp_path):
                 member.give("app.pem", app.pem)
                 check_service(site)
         site.roll()
-    site.each("! zabctl --timeout 2s --tls-cert server.pem ls /")
+    site.each("cp zk*/server.pem .; ! zabctl --timeout 2s --tls-cert server.pem ls /")
+    site.each("zabd join     # prints: kept /etc/zabd/server.pem")
 
 
 def test_the_session_key_is_renewed(site):
@@ -343,7 +355,7 @@ def test_volumes_are_rolled_back(site):
 
 
 def test_zookeepers_snapshot_is_restored(site):
-    own = {"root:root_passwd": "super:" + site[1].type("cat super-password").strip()}
+    own = {"root:root_passwd": "super:" + site.type("cat zabd-ensemble/super-password").strip()}
     take, restore = (filled(text, own) for text in blocks("backup.md#zookeepers-snapshot-and-restore"))
     site[1].type(take)
     delete_by_mistake(site)

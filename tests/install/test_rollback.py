@@ -2,10 +2,11 @@
 
 import pytest
 
+import by_hand
 import production
 import releases
 from debian_tree import package
-from manual import block, filled
+from manual import block
 from production import as_app, check_service, lasting_session
 
 OLD = "0.2.0"
@@ -21,12 +22,11 @@ def test_an_upgrade_is_rolled_back_with_its_data_and_sessions(tmp_path, tmp_path
                 assert "zabd: " not in member.machine.install(package("zabd"))
             site.await_all()
 
-        site.configuration = filled(site.configuration, {";;2281": ""})
-        site.follow_guide()
+        by_hand.set_up(site, client_ports="")
         with lasting_session(site):
             upgrade()
             site[1].type(f"{as_app(site[1])} create /app/kept precious")
-            site.each(block("production.md#7-test-the-archive-and-a-failover"))
+            site.each(block("production.md#5-test-the-backups-and-a-failover"))
             for member in site.members:
                 member.type("mkdir earlier; mv zabd_*.deb earlier")
                 member.type(block("upgrading.md#rollback-or-downgrade"))
@@ -35,4 +35,4 @@ def test_an_upgrade_is_rolled_back_with_its_data_and_sessions(tmp_path, tmp_path
                 assert "SIGKILL" not in member.log()
             upgrade()
         check_service(site)
-        site.each(block("production.md#7-test-the-archive-and-a-failover"))
+        site.each(block("production.md#5-test-the-backups-and-a-failover"))
