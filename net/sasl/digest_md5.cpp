@@ -1,4 +1,5 @@
 // DIGEST-MD5 (RFC 2831) by Cyrus SASL, with the names that ZooKeeper uses.
+#include "base/system/bundled_modules.hpp"
 #include "base/text.hpp"
 #include "net/sasl/mechanisms.hpp"
 
@@ -61,6 +62,11 @@ int log_nothing(void*, int, const char*) { return SASL_OK; }  // else it writes 
 template <class Function>
 sasl_callback_t callback(unsigned long id, Function* function) {
     return {id, reinterpret_cast<int (*)()>(reinterpret_cast<void (*)()>(function)), nullptr};
+}
+
+void use_bundled_plugins() {
+    if (auto directory = bundled_modules(::sasl_set_path, "sasl2"))
+        ::sasl_set_path(SASL_PATH_TYPE_PLUGIN, directory->data());
 }
 
 /// The response with each directive spelled `name=`. Cyrus SASL ignores case, and accepts blanks and any one separator
@@ -133,6 +139,7 @@ private:
     static int start_library() {
         static const std::array kCallbacks{callback(SASL_CB_GETOPT, get_option), callback(SASL_CB_LOG, log_nothing),
                                            sasl_callback_t{}};
+        use_bundled_plugins();
         const int code = ::sasl_server_init(kCallbacks.data(), "zabd");
         return code == SASL_OK ? ::sasl_auxprop_add_plugin("zabd", describe_plugin) : code;
     }
@@ -167,12 +174,17 @@ public:
     }
 
 private:
+    static int start_library() {
+        use_bundled_plugins();
+        return ::sasl_client_init(nullptr);
+    }
+
     int begin() {
         // For a callback without a function, the library returns SASL_INTERACT.
         static const std::array kCallbacks{
             callback(SASL_CB_LOG, log_nothing), sasl_callback_t{SASL_CB_AUTHNAME, {}, {}},
             sasl_callback_t{SASL_CB_USER, {}, {}}, sasl_callback_t{SASL_CB_PASS, {}, {}}, sasl_callback_t{}};
-        static const int kStarted = ::sasl_client_init(nullptr);
+        static const int kStarted = start_library();
         if (kStarted != SASL_OK) return kStarted;
         const int code = ::sasl_client_new(service_of(options_.port), server_name_of(options_.port), nullptr, nullptr,
                                            kCallbacks.data(), SASL_SUCCESS_DATA, &connection_);

@@ -9,8 +9,10 @@
 #include <openssl/crypto.h>
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <span>
 #include <string>
 #include <string_view>
@@ -171,6 +173,20 @@ int verify_chain(X509_STORE_CTX* check, void* revocation) {
     return checked ? 1 : 0;
 }
 
+/// The relocatable archive has Debian's OpenSSL, whose directory other distributions lack.
+void trust_system(SSL_CTX* context) {
+    constexpr const char* kBundles[] = {"/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",  // RHEL, Amazon Linux
+                                        "/etc/ssl/ca-bundle.pem",                             // SUSE
+                                        "/etc/ssl/certs/ca-certificates.crt"};
+    ::SSL_CTX_set_default_verify_paths(context);
+    const bool chosen = std::getenv(::X509_get_default_cert_file_env()) != nullptr ||
+                        std::getenv(::X509_get_default_cert_dir_env()) != nullptr;
+    if (chosen || ::access(::X509_get_default_cert_area(), F_OK) == 0) return;
+    for (const char* bundle : kBundles)
+        if (::SSL_CTX_load_verify_file(context, bundle) == 1) break;
+    ::ERR_clear_error();
+}
+
 }  // namespace
 
 std::string fingerprint_of_files(const Options& options) {
@@ -245,7 +261,7 @@ Result<void> Context::load_stores() {
             return refused("the certificate cannot be used: " + openssl_error());
         ::SSL_CTX_set_cert_cb(get(), choose_identity, &identities_);
     }
-    if (options_.trusts_system) ::SSL_CTX_set_default_verify_paths(get());
+    if (options_.trusts_system) trust_system(get());
     auto trusted =
         ZABD_TRY(options_.trust_store.location.empty() ? Result<Trusted>() : load_trusted(options_.trust_store));
     for (const auto& identity : identities_) chain_expiries_.push_back(expiry_of_chain(identity, trusted.certificates));

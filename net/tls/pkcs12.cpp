@@ -1,4 +1,5 @@
 // PKCS12, bag by bag. OpenSSL's PKCS12_parse() returns only the first key, and not Java's mark of trusted certificates.
+#include "base/system/bundled_modules.hpp"
 #include "net/tls/store_contents.hpp"
 
 #include <openssl/objects.h>
@@ -15,12 +16,18 @@ constexpr const char* kTrustedKeyUsage = "2.16.840.1.113894.746875.1.1";  // the
 void free_safes(STACK_OF(PKCS7) * safes) { sk_PKCS7_pop_free(safes, PKCS7_free); }
 void free_bags(STACK_OF(PKCS12_SAFEBAG) * bags) { sk_PKCS12_SAFEBAG_pop_free(bags, PKCS12_SAFEBAG_free); }
 
+OSSL_PROVIDER* load_legacy_provider(OSSL_LIB_CTX* library) {
+    if (const auto directory = bundled_modules(::OSSL_PROVIDER_load, "ossl-modules"))
+        ::OSSL_PROVIDER_set_default_search_path(library, directory->c_str());
+    return ::OSSL_PROVIDER_load(library, "legacy");
+}
+
 /// Java up to version 8 encrypts with RC2, which OpenSSL has in its "legacy" provider alone. That one gets a library
 /// context of its own, so that TLS never uses it.
 struct Decryption {
     Owned<OSSL_LIB_CTX, OSSL_LIB_CTX_free> library{::OSSL_LIB_CTX_new()};
     Owned<OSSL_PROVIDER, OSSL_PROVIDER_unload> usual{::OSSL_PROVIDER_load(library.get(), "default")};
-    Owned<OSSL_PROVIDER, OSSL_PROVIDER_unload> legacy{::OSSL_PROVIDER_load(library.get(), "legacy")};
+    Owned<OSSL_PROVIDER, OSSL_PROVIDER_unload> legacy{load_legacy_provider(library.get())};
     const char* password = nullptr;
     int password_bytes = 0;
 };
