@@ -9,7 +9,7 @@
 Commands run without a network but loopback, unless they install something. Needs root, mmdebstrap and systemd-nspawn.
 The first tree of a process takes half a minute, each further one a second or two: it is a copy. To try tests again and
 again, keep the first one: ZABD_DEBIAN_TREE=/var/tmp/base is made if it does not exist.
-ZABD_DEBS=build/packages takes the packages from there instead of building them.
+ZABD_DEBS=build/packages takes the packages and the .tar.gz from there instead of building them.
 """
 
 import atexit
@@ -30,6 +30,7 @@ from types import TracebackType
 from waiting import SECONDS, eventually
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
+RELEASE = "bookworm"
 BOOT_SECONDS = 2 * SECONDS
 ENVIRONMENT = ["env", "-i", "HOME=/root", "LANG=C.UTF-8", "DEBIAN_FRONTEND=noninteractive",
                "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"]
@@ -66,14 +67,16 @@ def _workplace() -> pathlib.Path:
 
 
 @functools.cache
-def _base() -> pathlib.Path:
+def base_of(release: str) -> pathlib.Path:
     """Debian's smallest system that has apt and boots. Never changed, only copied."""
     kept = os.environ.get("ZABD_DEBIAN_TREE")
     base = pathlib.Path(kept) if kept else _workplace() / "base"
+    if release != RELEASE:
+        base = base.with_name(f"{base.name}-{release}")
     if not base.exists():
         unfinished = base.with_name(base.name + ".unfinished")
         # With the lists of packages, so that nothing has to update them.
-        _run(["mmdebstrap", "--variant=apt", "--include=init", "--skip=cleanup/apt/lists", "bookworm", str(unfinished)],
+        _run(["mmdebstrap", "--variant=apt", "--include=init", "--skip=cleanup/apt/lists", release, str(unfinished)],
              timeout=600)
         unfinished.rename(base)
     return base
@@ -93,6 +96,12 @@ def packages(*options: str) -> dict[str, pathlib.Path]:
 
 def package(name: str) -> pathlib.Path:
     return packages()[name]
+
+
+def tarball() -> pathlib.Path:
+    """The relocatable archive that scripts/package has made from package("zabd")."""
+    version = package("zabd").name.split("_")[1]
+    return package("zabd").with_name(f"zabd-{version}-linux-{os.uname().machine}.tar.gz")
 
 
 def make_image(output: pathlib.Path) -> pathlib.Path:
@@ -124,7 +133,7 @@ class DebianTree:
     def __init__(self, *options: str, copy_of: pathlib.Path | None = None) -> None:
         self._options = options
         self.root = pathlib.Path(tempfile.mkdtemp(prefix="tree-", dir=_workplace()))
-        _run(["cp", "--archive", "--reflink=auto", f"{copy_of or _base()}/.", str(self.root)], timeout=600)
+        _run(["cp", "--archive", "--reflink=auto", f"{copy_of or base_of(RELEASE)}/.", str(self.root)], timeout=600)
 
     def run(self, command: str, timeout: float = SECONDS, check: bool = True) -> str:
         """What a line of bash prints, output and errors together. Raises CommandFailed unless it ends with 0."""
