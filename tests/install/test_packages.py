@@ -66,8 +66,9 @@ def test_debug_symbols_are_in_a_package_of_their_own(tmp_path: pathlib.Path) -> 
 
 def test_all_code_is_fully_optimized(tmp_path: pathlib.Path) -> None:
     subprocess.run(["dpkg-deb", "--extract", package("zabd-dbgsym"), tmp_path], check=True)
-    units = subprocess.run(["readelf", "--decompress", "--string-dump=.debug_str", *tmp_path.rglob("*.debug")],
-                           capture_output=True, text=True).stdout      # with each unit's name and compiler flags
+    names_and_flags = "--string-dump=.debug_line_str", "--string-dump=.debug_str"
+    units = subprocess.run(["readelf", "--decompress", *names_and_flags, *tmp_path.rglob("*.debug")],
+                           capture_output=True, text=True).stdout
     assert all(f"zabd_{name}_1.cxx" in units for name in ("admin", "client", "http", "zabctl"))
     assert set(re.findall(r" -O\w+", units)) == {" -O2"}
 
