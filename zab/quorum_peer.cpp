@@ -387,6 +387,7 @@ std::string QuorumPeer::Impl::why_not_serving() const {
     ZABD_ASSERT(!serving);
     if (succession.stands_aside()) return succession.why_aside();
     auto why = leader ? leader->why_not_serving() : learner ? learner->why_not_serving() : voter.why_no_leader(now);
+    if (leader) why += voter.election().why_not_followed();
     for (const auto& list : replica.members().lists().all())
         if (!list.membership.has_quorums_of(replica.members().committed().membership))
             why += " The server lines here differ from the stored ones, so a leader also needs a quorum of " +

@@ -66,6 +66,8 @@ zabd_sim_test(mishandled sim zabd-sim --mishandled --seeds 100 --report)
 zabd_sim_test(mishandled-full sim-full zabd-sim --mishandled --from 101 --seeds 300 --report)
 zabd_sim_test(mishandled-long sim-long zabd-sim --mishandled --from 401 --seeds 5000 --report)
 zabd_sim_test(careless sim zabd-sim --careless --seeds 60)
+# A promoted site elects a leader, which waits for a voter that was never stopped. Its status must name a remedy.
+zabd_sim_test(careless-forgotten-voter sim zabd-sim --careless --seed 1798939631663271)
 zabd_sim_test(careless-long sim-long zabd-sim --careless --from 61 --seeds 2000)
 zabd_sim_test(changes sim zabd-sim --changes --seeds 30 --report)
 zabd_sim_test(changes-slips sim zabd-sim --changes --only slips --seeds 13)

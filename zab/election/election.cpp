@@ -465,6 +465,10 @@ void Election::established(Epoch epoch, const HistoryIdentity& identity) {
     established_ = true;
 }
 
+std::string Election::why_not_followed() const {
+    return established_ ? "" : availability_.why_not_followed(config_text_) + peer_timelines_.why_blocked();
+}
+
 std::string Election::why_no_leader(Instant now) const {
     auto text = availability_.why_no_leader(now, config_text_);
     if (membership_.votes(self_) && own_.zxid == -1) {

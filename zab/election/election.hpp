@@ -97,6 +97,8 @@ public:
     void set_lines_in_use(std::string text) { lines_in_use_ = std::move(text); }
     /// The known reasons why there is no leader, in complete sentences.
     [[nodiscard, gnu::cold]] std::string why_no_leader(Instant now) const;
+    /// For an elected leader that waits for voters: why they stay away. May be empty.
+    [[nodiscard, gnu::cold]] std::string why_not_followed() const;
     /// The notification that we currently send.
     [[nodiscard]] wire::Notification notification() const;
     [[nodiscard]] std::vector<ServerId> other_voters() const { return availability_.other_voters(); }

@@ -64,21 +64,33 @@ std::set<ServerId> VoterAvailability::heard_with_history(Instant now) const {
     return {voters.begin(), voters.end()};
 }
 
+bool VoterAvailability::misconfigured(ServerId voter) const {
+    return misconfigured_.contains(voter) && !unreachable_.contains(voter);
+}
+
+std::vector<ServerId> VoterAvailability::with_other_lines(std::string_view config_text) const {
+    return voters_that([&](ServerId voter) {
+        const auto last = heard_.messages().find(voter);
+        return misconfigured(voter) ||
+               (last != heard_.messages().end() && !same_members(last->second.notification.config, config_text));
+    });
+}
+
+std::string VoterAvailability::why_not_followed(std::string_view config_text) const {
+    const auto others = with_other_lines(config_text);
+    if (others.empty()) return {};
+    return " With other server lines than ours: " + names_of(others) +
+           ". Restart each member with the same server lines.";
+}
+
 std::string VoterAvailability::why_no_leader(Instant now, std::string_view config_text) const {
-    const auto misconfigured = [&](ServerId voter) {
-        return misconfigured_.contains(voter) && !unreachable_.contains(voter);
-    };
     const auto is_apart = [&](ServerId voter) { return apart_.contains(voter) && !unreachable_.contains(voter); };
     const auto apart = voters_that(is_apart);
     const auto absent =
         voters_that([&](ServerId voter) { return unheard(now, voter) && !misconfigured(voter) && !is_apart(voter); });
     const auto empty = voters_that(
         [&](ServerId voter) { return !unheard(now, voter) && heard_.messages().at(voter).notification.zxid == -1; });
-    const auto others = voters_that([&](ServerId voter) {
-        const auto last = heard_.messages().find(voter);
-        return misconfigured(voter) ||
-               (last != heard_.messages().end() && !same_members(last->second.notification.config, config_text));
-    });
+    const auto others = with_other_lines(config_text);
     std::string text;
     if (!absent.empty()) text += " not heard: " + names_of(absent) + ".";
     if (!abstaining_.empty())

@@ -45,12 +45,16 @@ public:
     [[nodiscard]] std::set<ServerId> heard_with_history(Instant now) const;
     /// How other voters keep us from electing a leader, in complete sentences. `config_text`: our server lines.
     [[nodiscard, gnu::cold]] std::string why_no_leader(Instant now, std::string_view config_text) const;
+    /// The part of it that also keeps voters from following us once we are elected. May be empty.
+    [[nodiscard, gnu::cold]] std::string why_not_followed(std::string_view config_text) const;
     /// Which servers with data an empty server cannot join, as sentences that each begin with a space.
     [[nodiscard, gnu::cold]] std::string why_not_new(std::string_view config_text) const;
     /// The warning that we bootstrap a new ensemble without the absent voters.
     [[nodiscard, gnu::cold]] Note bootstrap_warning(Instant now) const;
 
 private:
+    [[nodiscard]] bool misconfigured(ServerId voter) const;
+    [[nodiscard]] std::vector<ServerId> with_other_lines(std::string_view config_text) const;
     [[nodiscard]] bool unheard(Instant now, ServerId voter) const;
     [[nodiscard]] std::vector<ServerId> voters_that(const std::function<bool(ServerId)>& predicate) const;
 
