@@ -104,7 +104,7 @@ Result<bool> write_unit_file(const Path& file, const std::string& text) {
 Result<void> check_service(const PropertiesText& settings) {
     if (const auto visible = check_service_path(own_program("zabd")); !visible)
         return failure(ErrorKind::kBadConfig,
-                       visible.error().where + ". Unpack the archive in /opt, and run it from there");
+                       visible.error().where + ". Unpack the tarball in /opt, and run it from there");
     ZABD_TRY(run_checked({own_program("zabctl"), "--version"}));
     if (settings.get("dataDir").empty()) return failure(ErrorKind::kBadConfig, "zoo.cfg: dataDir is not set");
     for (const auto& [key, directory] : directories_in(settings)) {

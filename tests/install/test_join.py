@@ -69,7 +69,7 @@ def restore_on_new_machines(site):
     site.each("zabd join")
 
 
-@pytest.mark.parametrize("download", ["package", "archive"])
+@pytest.mark.parametrize("download", ["package", "tarball"])
 def test_the_life_of_an_ensemble(tmp_path, download):
     with (production.site(tmp_path, package("zabd") if download == "package" else tarball(), count=4) as site,
           Bucket(tmp_path / "bucket", host=BRIDGE) as bucket):
@@ -108,7 +108,7 @@ def test_slips_before_the_first_start_change_nothing(copied):
         refused(member, f"zabd join {other}", "Name this member's bundle")
     refused(member, f"runuser -u other1 -- {join}", "as root")
     refused(member, f"cp -r {host(1)} cut; truncate -s 400 cut/server.pem; zabd join cut", "cut/server.pem: ")
-    refused(member, f"tar -xf zabd-*.tar.gz; zabd-*/bin/{join}", "Unpack the archive in /opt")
+    refused(member, f"tar -xf zabd-*.tar.gz; zabd-*/bin/{join}", "Unpack the tarball in /opt")
     refused(member, f"umount /mnt/archive; {join}", "Mount its volume")
     member.type("mount /mnt/archive")
     refused(member, f"sed -i.bak 's/.* zk1/127.0.1.1 zk1/' /etc/hosts; {join}", "Correct /etc/hosts")

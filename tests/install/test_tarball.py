@@ -287,7 +287,7 @@ def test_its_unit_runs_and_upgrades_under_the_systemd_of_debian_13() -> None:
 
         shutil.copy(tarball(), tree.root / "root")
         machine.run(f"""set -e; cd /root
-            {block("install.md#the-archive", having="tar ")}
+            {block("install.md#the-tarball", having="tar ")}
             cd /opt/{top()}
             ln -s "$PWD"/bin/* /usr/local/bin
             systemd-sysusers --inline 'u zabd'
