@@ -59,6 +59,8 @@ Result<void> Shells::recover(std::optional<HotStart> hot) {
             options.zab.bootstrap.archived = archive->highest_archived();
             options.zab.bootstrap.set_aside =
                 storage::holds_former_member(storage::real_file_system(), config_.layout()).value_or(true);
+            if (storage::real_file_system().exists(config_.layout().file(storage::SideFile::kFounder)) == true)
+                options.zab.bootstrap.allowed = options.zab.bootstrap.needs_all = true;
         }
         core_.open(options, std::move(recovered));
     };

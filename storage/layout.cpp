@@ -76,6 +76,7 @@ Layout::Path Layout::file(SideFile file) const {
         case SideFile::kArchiveOutbox: return home_ / "archive-outbox";
         case SideFile::kArchivePosition: return home_ / "archive-position";
         case SideFile::kArchiveQueue: return home_ / "archive-queue";
+        case SideFile::kFounder: return home_ / "founder";
         case SideFile::kLastBackup: return home_ / "last-backup";
         case SideFile::kMetricsHistory: return home_ / "figures";
         case SideFile::kOperatorToken: return home_ / "operator-token";

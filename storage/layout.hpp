@@ -33,6 +33,7 @@ enum class SideFile : std::uint8_t {
     kArchiveOutbox,
     kArchivePosition,
     kArchiveQueue,
+    kFounder,  // of `zabd join`: while empty, this member founds an ensemble if all other voters are empty too
     kLastBackup,
     kMetricsHistory,
     kOperatorToken,

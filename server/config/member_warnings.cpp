@@ -48,7 +48,8 @@ std::string overruled_lines_warning(const wire::EnsembleLines& members, const wi
     const auto differences = member_differences(members, file);
     if (differences.empty()) return {};
     return "the stored members overrule the configured server lines: " + differences +
-           ". Make the change with zabctl members or zabctl reconfig, or copy the lines of zabctl config";
+           ". Make the change with zabctl members or zabctl reconfig, or copy the lines of zabctl config, as zabd join "
+           "does";
 }
 
 std::string wanted_file_warning(const wire::EnsembleLines& members, const Result<wire::EnsembleLines>& wanted,

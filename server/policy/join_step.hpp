@@ -11,16 +11,17 @@ namespace zabd::server {
 struct JoinFacts {
     enum class Ensemble : std::uint8_t { kSilent, kListsUs, kOmitsUs, kHasOurIdElsewhere };
 
-    bool is_founder = false;   // one of the ensemble's first members
-    bool has_joined = false;   // an earlier run has seen this machine serve
-    bool has_history = false;  // in its data directory
+    bool is_founder = false;     // one of the ensemble's first members
+    bool lists_founder = false;  // one of those is still in the bundle's list
+    bool has_joined = false;     // an earlier run has seen this machine serve
+    bool has_history = false;    // in its data directory
     /// Look at the archive before asking the ensemble, which may form and write to it at any moment.
     bool archive_is_empty = false;  // false if it cannot be read
     Ensemble ensemble = Ensemble::kSilent;
 };
 
 enum class JoinStep : std::uint8_t {
-    kFound,  // start, with permission to form a new ensemble
+    kFound,  // start, with permission to form a new ensemble if all voters turn out to be empty
     kStart,
     kAdd,  // start as an observer, and reconfigure
     kRefuseOutsider,
@@ -36,8 +37,8 @@ enum class JoinStep : std::uint8_t {
         case JoinFacts::Ensemble::kSilent: break;
     }
     if (facts.has_history) return JoinStep::kStart;
-    return facts.is_founder && !facts.has_joined && facts.archive_is_empty ? JoinStep::kFound
-                                                                           : JoinStep::kRefuseWithoutData;
+    return facts.lists_founder && !facts.has_joined && facts.archive_is_empty ? JoinStep::kFound
+                                                                              : JoinStep::kRefuseWithoutData;
 }
 
 }  // namespace zabd::server

@@ -88,6 +88,11 @@ void declare_setup_commands(CLI::App& app, std::function<int()>& chosen) {
     declare_subcommand<CertificatesCommand>(
         app.add_subcommand("certificates", "Create only a CA and certificates, for a configuration of your own"),
         chosen);
+    // With two versions unpacked, /opt/zabd-*/bin/zabd is the older program, and the newer one its argument.
+    app.get_subcommand("join")->preparse_callback([&app](std::size_t) {
+        if (const auto* stray = app.get_option("zoo.cfg"); !stray->empty())
+            throw CLI::ValidationError(stray->results().front(), "is not expected before join. Name one program");
+    });
 }
 
 }  // namespace zabd::program

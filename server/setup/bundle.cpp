@@ -10,10 +10,10 @@
 namespace zabd::setup {
 namespace {
 
-constexpr std::array kBundleTexts{std::pair(kCaFile, &Bundle::ca), std::pair(kServerKeyFile, &Bundle::key_store),
-                                  std::pair(kTokenFile, &Bundle::token),
-                                  std::pair(kStoreFile, &Bundle::store_environment),
-                                  std::pair(kZabctlFile, &Bundle::zabctl)};
+constexpr std::array kBundleTexts{
+    std::pair(kCaFile, &Bundle::ca),         std::pair(kServerKeyFile, &Bundle::key_store),
+    std::pair(kTokenFile, &Bundle::token),   std::pair(kStoreFile, &Bundle::store_environment),
+    std::pair(kZabctlFile, &Bundle::zabctl), std::pair(kWrittenFile, &Bundle::written)};
 
 std::unexpected<Error> unusable(const Path& file, const std::string& why) {
     return failure(ErrorKind::kBadConfig, file.string() + ": " + why);

@@ -18,6 +18,7 @@ struct Bundle {
     std::string token{};
     std::string store_environment{};
     std::string zabctl{};
+    std::string written{};  // the time of its last change, as a line. A later one is greater
 
     /// Refuses an incomplete copy.
     static Result<Bundle> read(const Path& directory);

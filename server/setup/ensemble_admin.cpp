@@ -47,7 +47,7 @@ Result<void> close_acls(const std::set<std::string>& clients, std::ostream& out)
         ZABD_TRY(apply_once({"create", "/" + name, "", acl_for_client(name)}, kNodeExists));
     for (const auto* path : {"/zookeeper/quota", "/zookeeper", "/"})
         ZABD_TRY(apply_once({"setAcl", "--version=0", path, "world:anyone:r"}, kBadVersion));
-    out << "closed the ACLs: each application may write only below its own node\n";
+    out << "closed the ACLs: the root is read-only, and each application has a node of its name\n";
     return {};
 }
 

@@ -19,6 +19,7 @@ using Path = std::filesystem::path;
 inline constexpr auto kRosterFile = "ensemble.conf";
 inline constexpr auto kSettingsFile = "zoo.cfg";
 inline constexpr auto kIdFile = "myid";
+inline constexpr auto kWrittenFile = "written";
 inline constexpr auto kCaFile = "ca.pem";
 inline constexpr auto kServerKeyFile = "server.pem";
 inline constexpr auto kClientKeyFile = "client.pem";

@@ -1,45 +1,27 @@
 #include "server/setup/init.hpp"
 
 #include "base/text.hpp"
+#include "server/setup/archive_settings.hpp"
 #include "server/setup/bundle.hpp"
 #include "server/setup/templates.hpp"
-#include "storage/backup/store/environment.hpp"
-#include "storage/backup/store/remote_address.hpp"
 
+#include <fmt/chrono.h>
 #include <fmt/format.h>
-#include <re2/re2.h>
 
-#include <cstdlib>
+#include <algorithm>
+#include <chrono>
 #include <utility>
 
 namespace zabd::setup {
 namespace {
 
-using backup::RemoteAddress;
-
 constexpr auto kPasswordFile = "super-password";
+constexpr auto kSuperDigestKey = "DigestAuthenticationProvider.superDigest";
 
-Result<void> check_archive(const std::string& place) {
-    if (!RemoteAddress::is_meant(place)) return place.empty() ? Result<void>() : check_service_path(place);
-    const auto address = RemoteAddress::parse(place);
-    if (!address) return failure(ErrorKind::kBadConfig, "--archive " + address.error().where);
-    return {};
-}
-
-/// The variables of this process that the bucket needs.
-backup::Variables credentials_for(const std::string& bucket) {
-    backup::Variables found;
-    const auto take = [&](const char* name) {
-        if (const char* value = std::getenv(name); value != nullptr && *value != '\0') found[name] = value;
-    };
-    if (bucket.contains("s3://")) {
-        for (const auto* name : {"AWS_REGION", "AWS_DEFAULT_REGION", "AWS_ENDPOINT_URL", "AWS_ENDPOINT_URL_S3"})
-            take(name);
-        if (std::getenv("AWS_SESSION_TOKEN") == nullptr)  // such keys expire within hours
-            for (const auto* name : {"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"}) take(name);
-    }
-    if (bucket.starts_with("crypt+")) take(RemoteAddress::kPassword);
-    return found;
+std::string current_time_line() {
+    const auto now = std::chrono::system_clock::now();
+    const auto milliseconds = now.time_since_epoch() / std::chrono::milliseconds(1) % 1000;
+    return fmt::format("{:%FT%T}.{:03}Z\n", fmt::gmtime(std::chrono::system_clock::to_time_t(now)), milliseconds);
 }
 
 class Init {
@@ -58,7 +40,7 @@ public:
         ZABD_TRY(plan());
         if (is_new_) ZABD_TRY(create_sources());
         const auto ca = ZABD_TRY(certificates_.trust_store());
-        if (!options_.archive.empty()) ZABD_TRY(set_archive());
+        if (!options_.archive.empty()) ZABD_TRY(set_archive(directory_, options_.archive, out_));
         ZABD_TRY(write_file(directory_ / kRosterFile, roster_.text()));
         ZABD_TRY(write_members(ca));
         for (const auto& client : roster_.clients()) ZABD_TRY(write_client(client, ca));
@@ -77,7 +59,7 @@ private:
         if (voters % 2 == 0)
             advice_.push_back(fmt::format("warning: {} voters tolerate no more failures than {}", voters, voters - 1));
         for (const auto& client : roster_.clients())
-            if (client == kTokenFile || client == kPasswordFile)
+            if (client == kTokenFile || client == kPasswordFile || client == kArchivePasswordFile)
                 return failure(ErrorKind::kBadConfig, client + " cannot name a client, because a file has that name");
         return {};
     }
@@ -144,55 +126,25 @@ private:
         return std::string(trimmed(text, "\r\n"));
     }
 
-    Result<void> set_archive() {
-        const bool is_bucket = RemoteAddress::is_meant(options_.archive);
-        if (is_bucket) ZABD_TRY(store_credentials());
-        const auto settings = ZABD_TRY(PropertiesText::read(directory_ / kSettingsFile));
-        const auto line =
-            fmt::format("zabd.archive.{}={}\n", is_bucket ? "store" : "directory", property_value(options_.archive));
-        ZABD_TRY(write_file(directory_ / kSettingsFile, settings.with(R"(zabd\.archive\.(?:store|directory))", line)));
-        return {};
-    }
-
-    Result<void> store_credentials() {
-        const auto file = directory_ / kStoreFile;
-        auto text = ZABD_TRY(read_required(file));
-        auto stored = ZABD_TRY(backup::variables_in(file));
-        auto wanted = credentials_for(options_.archive);
-        if (options_.archive.starts_with("crypt+") && !stored.contains(RemoteAddress::kPassword))
-            wanted.emplace(RemoteAddress::kPassword, random_secret());
-        if (!text.ends_with('\n')) text += '\n';
-        for (const auto& [name, value] : wanted) {
-            if (RE2::PartialMatch(value, R"([\r\n])"))
-                return failure(ErrorKind::kBadConfig, name + " has a line break");
-            if (stored.emplace(name, value).second) {
-                text += fmt::format("{}='{}'\n", name, value);
-                out_ << file.string() << ": added " << name << '\n';
-            } else if (stored[name] != value) {
-                advice_.push_back(
-                    fmt::format("warning: {} keeps its {}. To change that, edit it", file.string(), name));
-            }
-        }
-        if (!stored.contains("AWS_ACCESS_KEY_ID") && !stored.contains("RCLONE_CONFIG"))
-            advice_.push_back("warning: if the bucket needs credentials, put them into " + file.string() +
-                              ", and run zabd init again");
-        ZABD_TRY(write_file(file, text));
-        return {};
-    }
-
     Result<void> write_members(const std::string& ca) {
         const auto password = ZABD_TRY(super_password());
         Bundle bundle{.roster = roster_, .ca = ca, .zabctl = zabctl_for_member(roster_.members(), password)};
         bundle.settings = ZABD_TRY(PropertiesText::read(directory_ / kSettingsFile));
         bundle.token = ZABD_TRY(read_required(directory_ / kTokenFile));
-        bundle.store_environment = ZABD_TRY(read_required(directory_ / kStoreFile));
+        bundle.store_environment = ZABD_TRY(store_environment(directory_, bundle.settings));
+        if (const auto digest = super_digest(password); bundle.settings.get(kSuperDigestKey) != digest)
+            return failure(ErrorKind::kBadConfig, fmt::format("{}: {} needs {}={} in {}", directory_.string(),
+                                                              kPasswordFile, kSuperDigestKey, digest, kSettingsFile));
         for (const auto& [id, server] : roster_.members().servers) {
             const auto place = directory_ / server.host;
             const auto store =
                 ZABD_TRY(certificates_.key_store(place / kServerKeyFile, {.name = server.host, .is_host = true}));
             bundle.id = id;
             bundle.key_store = store.text;
+            const auto now = current_time_line();
+            bundle.written = read_required(place / kWrittenFile).value_or(now);
             const bool changed = ZABD_TRY(bundle.write(place));
+            if (changed) ZABD_TRY(write_file(place / kWrittenFile, std::max(now, bundle.written)));
             report(place, wire::server_key(id), store, changed);
         }
         if (bundle.settings.get("zabd.archive.directory") == kLocalArchive &&

@@ -1,7 +1,7 @@
 // `zabd init`: keeps an ensemble's CA, secrets and settings in one directory, and derives the bundles from them.
 //
 //   DIR/ensemble.conf        the roster. It is written last, and from then on a missing key or secret is an error
-//   DIR/ca.pem, ca.key, super-password, operator-token
+//   DIR/ca.pem, ca.key, super-password, operator-token, archive-password
 //   DIR/zoo.cfg, store.env   for all members; people may edit them
 //   DIR/HOST/, DIR/CLIENT/   the bundles. Each run rewrites them, except for their private keys
 //

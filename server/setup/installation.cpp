@@ -2,7 +2,10 @@
 
 #include "base/text.hpp"
 #include "net/tls/authority.hpp"
+#include "server/setup/programs.hpp"
 #include "server/setup/templates.hpp"
+#include "storage/backup/store/open.hpp"
+#include "storage/backup/store/remote_address.hpp"
 #include "storage/disk/file.hpp"
 
 #include <fmt/format.h>
@@ -47,6 +50,10 @@ Result<Installation> Installation::inspect(const Bundle& bundle, std::ostream& o
                                         former.server().host,
                                         related ? "this ensemble, but the bundle is for " + wire::server_key(bundle.id)
                                                 : "an ensemble from another directory of zabd init"));
+        if (bundle.written < former.written)
+            return failure(
+                ErrorKind::kBadConfig,
+                "the bundle is older than the installed one. Copy the current bundle, or run zabd join without one");
         installation.former_ = std::move(former);
     }
     ZABD_TRY(installation.choose_settings());
@@ -104,12 +111,14 @@ Result<bool> Installation::install() {
     if (has_standalone_) ZABD_TRY(retire_standalone());
     ZABD_TRY(make_directory(kConfigDirectory, kPublic));
     ZABD_TRY(install_credentials());
+    ZABD_TRY(install_store_environment());
     ZABD_TRY(link_zabctl_for_root(*out_));
     ZABD_TRY(update(layout().root() / kIdFile, bundle_->id_line(), owner_.may_write()));
-    bool changed = ZABD_TRY(install_settings());
-    changed |= ZABD_TRY(install_unit(settings_));
+    const bool has_new_settings = ZABD_TRY(install_settings());
+    const bool has_new_unit = ZABD_TRY(install_unit(settings_));
+    if (has_new_unit) *out_ << "installed the service, which runs " << own_program("zabd").string() << '\n';
     ZABD_TRY(bundle_->write(kInstalledBundle));
-    return changed;
+    return has_new_settings || has_new_unit;
 }
 
 Result<void> Installation::retire_standalone() const {
@@ -134,10 +143,33 @@ Result<void> Installation::install_credentials() const {
                         read_optional(installed(kCaFile)) == bundle_->ca;
     ZABD_TRY(place(kServerKeyFile, bundle_->key_store, renews, access));
 
-    const bool is_unedited = former_ && read_optional(installed(kStoreFile)) == former_->store_environment;
-    ZABD_TRY(place(kStoreFile, bundle_->store_environment, is_unedited, access));
-    return is_present(installed(kZabctlFile)) == false ? update(installed(kZabctlFile), bundle_->zabctl, {})
-                                                       : Result<void>();
+    if (is_present(installed(kZabctlFile)) == false) return update(installed(kZabctlFile), bundle_->zabctl, {});
+    const auto ours = ZABD_TRY(PropertiesText::read(installed(kZabctlFile)));
+    const auto bundled = ZABD_TRY(PropertiesText::parse(bundle_->zabctl, kZabctlFile));
+    if (ours.get("auth") != bundled.get("auth")) report_kept(*out_, installed(kZabctlFile));
+    return {};
+}
+
+/// Credentials replace others only if they reach the bucket, and have the same password for its encryption.
+Result<void> Installation::install_store_environment() const {
+    const auto& text = bundle_->store_environment;
+    const auto file = installed(kStoreFile), draft = installed("store.env.new");
+    if (!former_ || text == former_->store_environment || read_optional(file) != former_->store_environment)
+        return place(kStoreFile, text, false, owner_.may_read());
+    ZABD_TRY(write_file(draft, text, owner_.may_read()));
+    auto present = ZABD_TRY(backup::variables_in(file));
+    auto offered = ZABD_TRY(backup::variables_in(draft));
+    const auto* password = backup::RemoteAddress::kPassword;
+    if (present.contains(password) && present[password] != offered[password])
+        return failure(ErrorKind::kBadConfig,
+                       fmt::format("the bundle has another {} than {}, and the backups need that one. Put it back into "
+                                   "archive-password, and run zabd init",
+                                   password, file.string()));
+    if (const auto bucket = settings_.get("zabd.archive.store"); !bucket.empty())
+        if (const auto names = backup::open_store(bucket, {.environment_file = draft})->list(); !names)
+            return failure(ErrorKind::kIo,
+                           "the bundle's store.env does not work, so the installed one stays: " + names.error().where);
+    return accept(draft, file);
 }
 
 /// Only a file that passes the check gets the name zoo.cfg, so a running member can always restart.
@@ -147,9 +179,14 @@ Result<bool> Installation::install_settings() const {
     ZABD_TRY(write_file(draft, settings_.text(), owner_.may_read()));
     const auto warnings = ZABD_TRY(check_as_service(draft));
     if (!warnings.empty()) *out_ << warnings << '\n';
+    ZABD_TRY(accept(draft, file));
+    return true;
+}
+
+Result<void> Installation::accept(const Path& draft, const Path& file) const {
     ZABD_TRY(move_entry(draft, file));
     *out_ << "wrote " << file.string() << '\n';
-    return true;
+    return {};
 }
 
 Result<void> Installation::list_members(const wire::EnsembleLines& members) {
@@ -160,7 +197,8 @@ Result<void> Installation::list_members(const wire::EnsembleLines& members) {
 }
 
 Result<void> Installation::allow_founding() const {
-    ZABD_TRY(write_file(layout().initialize_file(), "", owner_.may_write()));
+    ZABD_TRY(make_directory(layout().home(), owner_.may_write()));
+    ZABD_TRY(write_file(layout().file(storage::SideFile::kFounder), "", owner_.may_write()));
     return {};
 }
 

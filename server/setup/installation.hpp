@@ -31,7 +31,8 @@ public:
 
     /// Updates zoo.cfg and zabctl.conf.
     Result<void> list_members(const wire::EnsembleLines& members);
-    /// Lets the next start form a new ensemble.
+    /// From its next start, the server may found an ensemble with all other voters. ZooKeeper's file `initialize` would not
+    /// do: with it, a member that has lost its disk votes, and so may elect one that lacks acknowledged writes.
     Result<void> allow_founding() const;
 
 private:
@@ -41,7 +42,9 @@ private:
     Result<void> check_unused() const;
     Result<void> retire_standalone() const;
     Result<void> install_credentials() const;
+    Result<void> install_store_environment() const;
     Result<bool> install_settings() const;
+    Result<void> accept(const Path& draft, const Path& file) const;
     Result<void> place(const char* name, const std::string& text, bool may_replace, const Access& access) const;
     Result<void> update(const Path& file, const std::string& text, const Access& access) const;
 

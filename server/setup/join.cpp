@@ -28,6 +28,8 @@ using server::JoinFacts;
 using server::JoinStep;
 
 constexpr std::chrono::seconds kSyncWait{60};
+constexpr auto kRunDirectory = "/run/zabd-join";
+constexpr auto kOutdatedMark = "/run/zabd-join/outdated";  // has the id of the process that needs a restart
 constexpr auto kJoinedMark = "/etc/zabd/bundle/joined";
 
 Result<void> check_own_host(const Bundle& bundle, const PropertiesText& settings) {
@@ -65,7 +67,9 @@ bool has_history(const storage::Layout& layout) {
 Error refusal_without_data(const Result<bool>& archive_is_empty, const Error& silence) {
     if (!archive_is_empty)
         return {ErrorKind::kIo,
-                "the server was not started, because the archive cannot be read: " + archive_is_empty.error().where};
+                "the server was not started, because the archive cannot be read: " + archive_is_empty.error().where +
+                    "\nCorrect zoo.cfg or store.env in the directory of zabd init, run that command, and join with the "
+                    "new bundle"};
     return {
         ErrorKind::kIo,
         fmt::format("the server was not started: it has no data, {}and no member serves it ({}).\n"
@@ -84,6 +88,7 @@ public:
 
     Result<void> run() {
         JoinFacts facts{.is_founder = bundle_.roster.is_founder(bundle_.id),
+                        .lists_founder = bundle_.roster.is_founder(bundle_.roster.members().servers.begin()->first),
                         .has_joined = is_present(kJoinedMark) != false,
                         .has_history = has_history(config_.layout())};
         out_ << "looking for the ensemble\n";
@@ -96,7 +101,7 @@ public:
             case JoinStep::kFound: ZABD_TRY(found()); break;
             case JoinStep::kStart:
                 if (members) ZABD_TRY(installation_.list_members(*members));
-                ZABD_TRY(start_service());
+                ZABD_TRY(start());
                 break;
             case JoinStep::kAdd: ZABD_TRY(add_to(*members)); break;
             case JoinStep::kRefuseOutsider:
@@ -104,6 +109,7 @@ public:
                                                           " is not a member any more, or its id belongs to another "
                                                           "host. Stop it: systemctl disable --now zabd");
             case JoinStep::kRefuseWithoutData:
+                ZABD_TRY(enable_service());  // the procedures of a recovery only start it
                 return std::unexpected(refusal_without_data(archive_is_empty, members.error()));
         }
         return finish();
@@ -127,31 +133,42 @@ private:
     }
 
     Result<void> found() {
-        ZABD_TRY(stop_service());  // only a start uses the permission up
+        out_ << "no member serves, and the archive is empty. If all members are empty too, they found a new ensemble\n";
         ZABD_TRY(installation_.list_members(bundle_.roster.members()));
         ZABD_TRY(installation_.allow_founding());
+        return start();
+    }
+
+    /// A server that waits without data may have started with other files, and loses nothing by a restart.
+    Result<void> start() const {
+        if (!has_history(config_.layout())) ZABD_TRY(stop_service());
         return start_service();
     }
 
     Result<void> add_to(wire::EnsembleLines members) {
-        auto replaced = bundle_.roster.predecessor_of(bundle_.id);
-        if (replaced && !members.servers.contains(*replaced)) replaced.reset();
+        const auto replaced = bundle_.roster.predecessor_among(members, bundle_.id);
         const auto [own, is_new] = members.servers.emplace(bundle_.id, bundle_.server());
         if (is_new) own->second.observer = true;
         ZABD_TRY(installation_.list_members(members));
-        ZABD_TRY(start_service());
+        ZABD_TRY(start());
         if (!is_new && !replaced && own->second.observer == bundle_.server().observer) return {};
-        out_ << "adding " << name() << " once it has synchronised. To follow that: journalctl -fu zabd\n";
+        out_ << "adding " << name() << " once it has synchronised. If this is interrupted, join again\n";
         ZABD_TRY(add_member(wire::server_line(bundle_.id, bundle_.server()), replaced, out_));
         advice_ = "Run `zabd join` on each other member, and give the applications their new connection string.\n";
-        if (replaced) advice_ += "If the replaced machine still runs: systemctl disable --now zabd\n";
+        if (replaced)
+            advice_ +=
+                "If " + members.servers.at(*replaced).host + " still runs, stop it: systemctl disable --now zabd\n";
+        for (const auto& [id, server] : bundle_.roster.members().servers)
+            if (!members.servers.contains(id))
+                advice_ += fmt::format(
+                    "warning: the bundles also list {0}. Join there, or run: zabd init --remove {0}\n", server.host);
         return {};
     }
 
     Result<void> finish() {
         const auto members = current_members();
         if (!members) {
-            out_ << name() << " runs, and waits for a quorum. Join the next member.\n"
+            out_ << name() << " runs, and waits for the other members. Join the next one.\n"
                  << "If none is left, `zabctl status` names the cause. Fix it, and run `zabd join` again to finish.\n";
             return {};
         }
@@ -203,16 +220,16 @@ Result<void> join(const Path& bundle_directory, std::ostream& out) {
     if (is_present("/run/systemd/system") != true)
         return failure(ErrorKind::kBadConfig,
                        "zabd join needs systemd. For other systems, see docs/production.md#the-files");
-    ZABD_TRY(make_directory("/run/zabd-join"));
-    const auto lock = ZABD_TRY(lock_directory("/run/zabd-join"));
+    ZABD_TRY(make_directory(kRunDirectory));
+    const auto lock = ZABD_TRY(lock_directory(kRunDirectory));
 
     auto installation = ZABD_TRY(Installation::inspect(bundle, out));
     ZABD_TRY(check_own_host(bundle, installation.settings()));
     const bool changed = ZABD_TRY(installation.install());
+    if (changed) ZABD_TRY(write_file(kOutdatedMark, service_process()));
     auto config = ZABD_TRY(server::read_config(Path(kConfigDirectory) / kSettingsFile));
-    const bool needs_restart = changed && is_service_running() && has_history(config.layout());
     auto joined = Joining(bundle, installation, std::move(config), out).run();
-    if (needs_restart)
+    if (const auto process = service_process(); !process.empty() && read_optional(kOutdatedMark) == process)
         out << "The server still runs with its former settings or program. On one member at a time, run: zabctl status "
                "--wait && systemctl restart zabd\n";
     return joined;

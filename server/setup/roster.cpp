@@ -76,9 +76,10 @@ std::string Roster::text() const {
                               fmt::join(clients_, ","));
 }
 
-std::optional<ServerId> Roster::predecessor_of(ServerId id) const {
+std::optional<ServerId> Roster::predecessor_among(const wire::EnsembleLines& running, ServerId id) const {
     const auto found = predecessors_.find(id);
-    return found == predecessors_.end() ? std::nullopt : std::optional(found->second);
+    if (found == predecessors_.end() || found->second >= id) return std::nullopt;
+    return running.servers.contains(found->second) ? found->second : predecessor_among(running, found->second);
 }
 
 bool Roster::has_hosts(const std::vector<std::string>& hosts) const {
@@ -137,6 +138,12 @@ Result<void> Roster::replace(const std::string& leaving, ServerId successor) {
     if (predecessors_.contains(successor) && id_of(leaving))
         return failure(ErrorKind::kBadConfig, "the new member replaces another one already");
     const auto former = ZABD_TRY(remove(leaving));
+    for (const auto& [id, server] : members_.servers)
+        if (const auto other = predecessors_.find(id);
+            id != successor && other != predecessors_.end() && other->second == former)
+            return failure(ErrorKind::kBadConfig,
+                           fmt::format("{0} replaces {1} already. If that was a mistake, give --replace {0}",
+                                       server.host, printable(leaving)));
     predecessors_.emplace(successor, former);
     return {};
 }

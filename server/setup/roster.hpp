@@ -29,7 +29,8 @@ public:
     [[nodiscard]] const wire::EnsembleLines& members() const { return members_; }
     [[nodiscard]] const std::set<std::string>& clients() const { return clients_; }
     [[nodiscard]] bool is_founder(ServerId id) const { return id <= last_founder_; }
-    [[nodiscard]] std::optional<ServerId> predecessor_of(ServerId id) const;
+    /// The one of `running` that `id` replaces, also by way of others that have never joined.
+    [[nodiscard]] std::optional<ServerId> predecessor_among(const wire::EnsembleLines& running, ServerId id) const;
     /// Whether these are the current members or the founders, in any order.
     [[nodiscard]] bool has_hosts(const std::vector<std::string>& hosts) const;
 

@@ -145,10 +145,18 @@ Result<bool> install_unit(const PropertiesText& settings) {
     return changed;
 }
 
-bool is_service_running() { return run_checked({"systemctl", "is-active", kServiceName}).has_value(); }
+std::string service_process() {
+    const auto id = output_line({"systemctl", "show", "--property=MainPID", "--value", kServiceName}).value_or("");
+    return id == "0" ? "" : id;
+}
+
+Result<void> enable_service() {
+    ZABD_TRY(run_checked({"systemctl", "enable", kServiceName}));
+    return {};
+}
 
 Result<void> start_service() {
-    ZABD_TRY(run_checked({"systemctl", "enable", kServiceName}));
+    ZABD_TRY(enable_service());
     if (!run_checked({"systemctl", "start", kServiceName})) return service_failure("the service does not start");
     return {};
 }

@@ -26,8 +26,10 @@ Result<std::string> check_as_service(const Path& settings_file);
 /// Without the package, this also links the programs into /usr/local/bin. Returns whether anything has changed.
 Result<bool> install_unit(const PropertiesText& settings);
 
-[[nodiscard]] bool is_service_running();
-/// Also at each boot.
+/// The id of its main process; empty if it does not run.
+[[nodiscard]] std::string service_process();
+Result<void> enable_service();
+/// Also enables it.
 Result<void> start_service();
 Result<void> stop_service();
 /// An error with the last lines of the service's log.

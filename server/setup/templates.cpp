@@ -9,6 +9,8 @@
 
 namespace zabd::setup {
 
+std::string super_digest(const std::string& password) { return znode::digest_identity("super:" + password); }
+
 std::string production_settings(const std::string& super_password) {
     return fmt::format(R"(# The configuration of a member, in ZooKeeper's format. All keys: docs/reference/keys.md
 # After a change on a member: runuser -u zabd -- zabd --check /etc/zabd/zoo.cfg && systemctl restart zabd
@@ -45,7 +47,7 @@ metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetr
 reconfigEnabled=true
 standaloneEnabled=false
 )",
-                       kDataDirectory, znode::digest_identity("super:" + super_password), kLocalArchive);
+                       kDataDirectory, super_digest(super_password), kLocalArchive);
 }
 
 std::string empty_store_environment() {

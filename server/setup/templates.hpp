@@ -11,6 +11,7 @@ namespace zabd::setup {
 [[nodiscard]] std::string packaged_unit();
 [[nodiscard]] std::string packaged_settings();
 
+[[nodiscard]] std::string super_digest(const std::string& password);
 /// A member's zoo.cfg, with a local archive and without server lines.
 [[nodiscard]] std::string production_settings(const std::string& super_password);
 [[nodiscard]] std::string empty_store_environment();

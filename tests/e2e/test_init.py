@@ -36,7 +36,7 @@ def init(words="", **environment):
 
 def files(home):
     return {str(file.relative_to(home)): file.read_text() for file in home.rglob("*")
-            if file.is_file() and file.suffix != ".tmp"}
+            if file.is_file() and file.suffix != ".tmp" and file.name != "written"}
 
 
 def is_valid(file, options):
@@ -143,11 +143,32 @@ def test_a_wrong_change_changes_nothing(home, words, error):
     assert done.returncode == 2 and error in done.stderr and files(home) == before
 
 
-@pytest.mark.parametrize("name", ["ca.pem", "ca.key", "super-password", "operator-token", "store.env"])
+@pytest.mark.parametrize("name", ["ca.pem", "ca.key", "super-password", "operator-token", "archive-password"])
 def test_a_lost_secret_is_not_made_anew(home, name):
     init("a --archive crypt+s3://bucket/zk")
     (home / name).unlink()
     assert name in attempt("a --archive crypt+s3://bucket/zk --renew").stderr and not (home / name).exists()
+
+
+def test_new_credentials_leave_the_password_of_the_backups(home):
+    init("a --archive crypt+s3://bucket/zk", ZABD_CRYPT_PASSWORD="a password of my own")
+    (home / "store.env").write_text("AWS_ACCESS_KEY_ID=new")
+    init("--archive crypt+s3://bucket/zk")
+    assert files(home)["a/store.env"] == "AWS_ACCESS_KEY_ID=new\nZABD_CRYPT_PASSWORD='a password of my own'\n"
+
+
+def test_a_new_super_password_needs_its_digest(home):
+    init("a")
+    (home / "super-password").write_text("new\n")
+    assert "superDigest=super:" in attempt("").stderr and ":new" not in files(home)["a/zabctl.conf"]
+
+
+def test_a_mistyped_successor_does_not_stay_a_member(home):
+    init("a b c")
+    init("--add typo --replace b")
+    assert "give --replace typo" in attempt("--add d --replace b").stderr
+    init("--add d --replace typo")
+    assert "server=a:2281,c:2281,d:2281\n" in files(home)["app/zabctl.conf"]
 
 
 def test_a_killed_run_is_finished_by_the_next(home, tmp_path):

@@ -130,6 +130,28 @@ def test_tokens_rise_if_a_standalone_server_starts_empty_beside_its_archive(tmp_
         await_in_status(server, "locks and other ephemerals wait for 3")
 
 
+def test_the_founders_of_a_join_need_all_voters_to_be_empty(tmp_path):
+    def start_as_founders(*numbers):
+        for number in numbers:
+            ensemble.wipe(number)
+            (ensemble[number].data_dir / "zabd").mkdir()
+            (ensemble[number].data_dir / "zabd/founder").touch()
+            ensemble[number].write_config(**{"db.autocreate": "false"})
+        ensemble.launch(*numbers)
+
+    with Ensemble(tmp_path) as ensemble:
+        ensemble.kill_all()
+        start_as_founders(1, 2, 3)
+        ensemble.await_all_in()
+        create(ensemble[3], "/kept")
+        ensemble.kill_all()
+        reports = ensemble[1].log_text().count("no leader yet")
+        start_as_founders(1, 2)
+        # By the second report, other empty servers would have taken the silent voter for an empty one.
+        eventually(lambda: ensemble[1].log_text().count("no leader yet") >= reports + 2, ensemble.logs)
+        assert "leader" not in ensemble.modes().values()
+
+
 def test_tokens_rise_and_locks_wait_if_empty_servers_start_beside_their_archive(tmp_path):
     (tmp_path / "archive").mkdir()
     keys = {"zabd.archive.directory": tmp_path / "archive", "maxSessionTimeout": 3_600_000}

@@ -16,7 +16,7 @@ from production import CONFIGURATION, DATA, as_app, check_service, host, lasting
 
 pytestmark = [pytest.mark.long, pytest.mark.production]
 
-FILES = f"find /etc/zabd {DATA}/myid -type f -exec sha1sum {{}} + 2>&1 | sort || :"
+FILES = f"find /etc/zabd {DATA}/myid -type f ! -name '*.new' -exec sha1sum {{}} + 2>&1 | sort || :"
 
 
 def refused(member, command, reason):
@@ -29,7 +29,8 @@ def refused(member, command, reason):
 
 def wipe(member):
     member.type("systemctl disable --now zabd; dpkg --purge zabd\n"
-                f"rm -rf /etc/zabd {DATA} /etc/systemd/system/zabd* /opt/zabd* /usr/local/{{bin,lib}}/* .config zk*")
+                "[ -e /usr/local/bin/zabd ] || [ ! -e /etc/zabd ]\n"
+                f"rm -rf /etc/zabd {DATA}* /etc/systemd/system/zabd* /opt/zabd* /usr/local/{{bin,lib}}/* .config zk*")
 
 
 def copy_bundle(site, member):
@@ -43,6 +44,14 @@ def renew(site):
     for member, (serial, process) in zip(site.members, before):
         member.type_until_it_works(f"{served} | grep -v {serial}")
         assert member.service("MainPID") == process
+
+
+def offer_unusable_credentials(site):
+    for file, edit, reason in [("store.env", f"s/{SECRET}/typo/", "does not work"),
+                               ("archive-password", "s/^/new/", "the backups need that one")]:
+        site.type(f"sed -i.bak {edit} zabd-ensemble/{file}; zabd init; mv zabd-ensemble/{file}{{.bak,}}")
+        copy_bundle(site, site[1])
+        refused(site[1], f"zabd join {host(1)}", reason)
 
 
 def replace_a_dead_member(site):
@@ -63,6 +72,7 @@ def restore_on_new_machines(site):
         copy_bundle(site, member)
         with pytest.raises(CommandFailed, match="the archive has an earlier history"):
             site.join(member)
+        member.type("systemctl is-enabled zabd")
     (further,) = re.findall(r"zabd restore .*--zxid=.*", site[1].type(block("production.md#restore-on-new-machines")))
     for member in site.members[1:]:
         member.type(further)
@@ -79,12 +89,13 @@ def test_the_life_of_an_ensemble(tmp_path, download):
         lines = 1 + len(site.typed)     # one installs zabd on the operator's machine
         print(f"set up from the {download} with {lines} lines in {time.monotonic() - began:.0f} s")
         assert lines <= 12
-        assert "waits for a quorum" in first and "all 3 servers serve" in last and "warning" not in first + last
+        assert "waits for the other" in first and "all 3 servers serve" in last and "warning" not in first + last
         site.type(block("production.md#4-connect"))
         site[1].type(f"{as_app(site[1])} create /app/kept precious; ! {as_app(site[1])} create /outside")
         assert next(bucket.objects.glob("*.base*")).read_bytes().startswith(b"RCLONE")
         with lasting_session(site):
             renew(site)
+            offer_unusable_credentials(site)
             replace_a_dead_member(site)
         check_service(site)
         restore_on_new_machines(site)
@@ -106,6 +117,7 @@ def test_slips_before_the_first_start_change_nothing(copied):
     refused(member, f"zabd join zabd-ensemble/{host(2)}", "not an address of this machine")
     for other in ("", "zabd-ensemble", "zabd-ensemble/app"):
         refused(member, f"zabd join {other}", "Name this member's bundle")
+    refused(member, f"zabd /opt/newer/bin/{join}", "Name one program")
     refused(member, f"runuser -u other1 -- {join}", "as root")
     refused(member, f"cp -r {host(1)} cut; truncate -s 400 cut/server.pem; zabd join cut", "cut/server.pem: ")
     refused(member, f"tar -xf zabd-*.tar.gz; zabd-*/bin/{join}", "Unpack the tarball in /opt")
@@ -134,7 +146,11 @@ def test_joins_at_once_again_and_with_changes(copied):
     with pytest.raises(CommandFailed, match="maxClientCnxns=many"):
         join_with("maxClientCnxns=many")
     assert "many" not in member.file(CONFIGURATION).read_text()
+    member.type("cp -r /etc/zabd/bundle stale")
     assert "systemctl restart zabd" in join_with("maxClientCnxns=100")
+    assert "systemctl restart zabd" in member.type(join)
+    assert "systemctl restart zabd" not in member.type(f"systemctl restart zabd; {join}")
+    refused(member, "zabd join stale", "older than the installed one")
     member.type(f"echo maxClientCnxns=200 >>{CONFIGURATION}")
     assert f"kept {CONFIGURATION}" in join_with("maxClientCnxns=300")
     assert member.file(CONFIGURATION).read_text().endswith("=200\n")
@@ -152,13 +168,45 @@ def test_joins_at_once_again_and_with_changes(copied):
 
 
 def test_a_join_is_killed_after_each_file(copied):
-    copied.join(copied[2])
+    for other in copied.members[1:]:
+        copied.join(other)
     member = copied[1]
     member.type("apt-get install ./zabd_*.deb")
     killed = f"exec 3< <(exec zabd join {host(1)}); read -r line <&3; kill -9 $!; echo $line"
-    steps = [member.type(killed) for _ in range(10)]
+    steps = [member.type(killed) for _ in range(11)]
     assert "standalone" in steps[0] and "looking for the ensemble" in steps[-1], steps
     member.type(f"zabd join {host(1)}; {as_app(member)} create /app/kept     # prints: has joined")
+
+
+def test_lost_machines_without_a_shared_archive_lose_no_write(tmp_path):
+    def replace(member):
+        wipe(member)
+        copy_bundle(site, member)
+        assert "waits for the other" in site.join(member)
+
+    with production.site(tmp_path, tarball()) as site:
+        site.follow_guide({" --archive crypt+s3://bucket/zk": ""})
+        site[3].type("zabctl create /app/kept old; systemctl stop zabd")
+        site[1].type_until_it_works("zabctl set /app/kept precious")
+        site.stop()
+        site[3].type("systemctl start zabd")
+        replace(site[1])        # beside a member that lacks the write
+        replace(site[3])        # and now a quorum is empty
+        site[2].type(f"zabd recover --yes --members {CONFIGURATION}; zabd join")
+        check_service(site)
+
+
+def test_mistyped_hosts_are_replaced(tmp_path):
+    with production.site(tmp_path, tarball(), count=4) as site:
+        site.type(f"zabd init {host(1)} typo; scp -r zabd_*.deb zabd-ensemble/{host(1)} root@{host(1)}:")
+        site.join(site[1])
+        for number, changes in [(2, [f"{host(2)} --replace typo"]),
+                                (4, [f"typo --replace {host(2)}", f"{host(4)} --replace typo"])]:
+            site.type("".join(f"zabd init --add {change}\n" for change in changes))
+            for member in (site[number], site[1]):
+                site.type(f"scp -r zabd_*.deb zabd-ensemble/{host(member.number)} root@{host(member.number)}:")
+                site.join(member)
+            assert re.findall(r"=(\S+):2888:3888:participant", site[1].type("zabctl config")) == [host(1), host(number)]
 
 
 def test_an_ensemble_that_was_set_up_by_hand_serves_and_is_left_alone(tmp_path):

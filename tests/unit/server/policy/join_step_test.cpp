@@ -5,7 +5,7 @@
 namespace zabd::server {
 
 TEST_CASE("a join founds an ensemble only if nothing shows an earlier one", "[join]") {
-    const JoinFacts fresh{.is_founder = true, .archive_is_empty = true};
+    const JoinFacts fresh{.is_founder = true, .lists_founder = true, .archive_is_empty = true};
     CHECK(join_step(fresh) == JoinStep::kFound);
 
     const auto step_with = [&](auto JoinFacts::* fact, auto value) {
@@ -13,7 +13,8 @@ TEST_CASE("a join founds an ensemble only if nothing shows an earlier one", "[jo
         facts.*fact = value;
         return join_step(facts);
     };
-    CHECK(step_with(&JoinFacts::is_founder, false) == JoinStep::kRefuseWithoutData);
+    CHECK(step_with(&JoinFacts::is_founder, false) == JoinStep::kFound);
+    CHECK(step_with(&JoinFacts::lists_founder, false) == JoinStep::kRefuseWithoutData);
     CHECK(step_with(&JoinFacts::has_joined, true) == JoinStep::kRefuseWithoutData);
     CHECK(step_with(&JoinFacts::archive_is_empty, false) == JoinStep::kRefuseWithoutData);
     CHECK(step_with(&JoinFacts::has_history, true) == JoinStep::kStart);
