@@ -11,7 +11,6 @@ FOLDERS = {
     "znode/ session/ zab/ core/": "usual features sweeps instructions zookeeper previous-release asan",
     "storage/ server/": "usual features sweeps zookeeper previous-release manual asan",
     "server/config/ server/hot_restart/ server/program/ server/system/": "install image kubernetes",
-    "server/setup/": "production",
     "net/": "usual features zookeeper previous-release library asan",
     "server/admin/ tests/page/": "samples browser",
     "client/ recipes/": "usual features zookeeper library manual asan",

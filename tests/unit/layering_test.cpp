@@ -149,6 +149,7 @@ const std::map<std::string, Folder> kFolders{
                       "server/feed",
                       "server/monitor",
                       "server/system"}}},
+    {"deploy/tarball", {.pure = false, .may_include = {}}},
     {"server/setup",
      {.pure = false,
       .may_include = {"base", "wire", "znode", "storage", "storage/disk", "storage/backup", "storage/backup/store",
