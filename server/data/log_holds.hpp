@@ -22,14 +22,13 @@ public:
         return holds_.emplace_back(std::make_shared<std::atomic<Zxid>>());
     }
 
-    /// Ignores the `skipped` lowest holds. The highest possible zxid if there is no other.
-    [[nodiscard]] Zxid lowest(std::size_t skipped) {
+    [[nodiscard]] std::vector<Zxid> ascending() {
         const std::lock_guard lock(mutex_);
         std::erase_if(holds_, [](const Hold& hold) { return hold.use_count() == 1; });
         std::vector<Zxid> zxids(holds_.size());
         std::ranges::transform(holds_, zxids.begin(), [](const Hold& hold) { return hold->load(); });
         std::ranges::sort(zxids);
-        return skipped < zxids.size() ? zxids[skipped] : kZxidUnknown;
+        return zxids;
     }
 
 private:

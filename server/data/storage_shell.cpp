@@ -265,14 +265,11 @@ void StorageShell::on_checkpoint_progress(const storage::CheckpointProgress& pro
     report_progress();
 }
 
-/// A destination of the archive that exceeds its backlog must not cost a healthy one its log. So the others lose their
-/// holds only a quarter above the limit.
 void StorageShell::discard_log() {
-    const auto exceeds = [this](std::uint64_t bytes) { return bytes >> 20 >= config_.backup.log_mebibytes_max; };
-    const auto bytes = log_stats_last_.size_bytes;
     const auto zxid = sequencer_.advance_discard({.learners = feed_.log_needed(),
-                                                  .backups = log_holds_.lowest(exceeds(bytes) ? 1 : 0),
-                                                  .log_too_large = exceeds(bytes - bytes / 5)});
+                                                  .backups = log_holds_.ascending(),
+                                                  .log_bytes = log_stats_last_.size_bytes,
+                                                  .log_mebibytes_max = config_.backup.log_mebibytes_max});
     if (zxid) storage_.log->discard_through(*zxid);
 }
 

@@ -8,7 +8,9 @@
 #include "base/ids.hpp"
 
 #include <algorithm>
+#include <cstdint>
 #include <optional>
+#include <vector>
 
 namespace zabd::server {
 
@@ -17,21 +19,30 @@ public:
     /// The zxids after which readers need the log.
     struct Readers {
         Zxid learners = kZxidUnknown;
-        Zxid backups = kZxidUnknown;  // ignored while the disk is full or the log is too large
-        bool log_too_large = false;
+        std::vector<Zxid> backups{};  // ascending; ignored while the disk is full
+        std::uint64_t log_bytes = 0;
+        std::uint64_t log_mebibytes_max = UINT64_MAX;  // for backups
     };
 
     /// The zxid through which the log may remove its records, if that has advanced.
     [[nodiscard]] std::optional<Zxid> advance(Zxid checkpointed, const Readers& readers, bool disk_full) {
         ZABD_ASSERT(zxid_discarded_ <= checkpointed);
-        const bool backups_count = !disk_full && !readers.log_too_large;
-        const auto zxid = std::min({checkpointed, readers.learners, backups_count ? readers.backups : kZxidUnknown});
+        const auto zxid = std::min({checkpointed, readers.learners, disk_full ? kZxidUnknown : for_backups(readers)});
         if (zxid <= zxid_discarded_) return std::nullopt;
         zxid_discarded_ = zxid;
         return zxid;
     }
 
 private:
+    /// A destination of the archive that exceeds the limit must not cost a healthy one its log. So only the slowest
+    /// loses it at the limit, and the others a quarter above.
+    [[nodiscard]] static Zxid for_backups(const Readers& readers) {
+        const auto exceeds = [&](std::uint64_t bytes) { return bytes >> 20 >= readers.log_mebibytes_max; };
+        if (exceeds(readers.log_bytes - readers.log_bytes / 5)) return kZxidUnknown;
+        const std::size_t dropped = exceeds(readers.log_bytes) ? 1 : 0;
+        return dropped < readers.backups.size() ? readers.backups[dropped] : kZxidUnknown;
+    }
+
     Zxid zxid_discarded_;
 };
 

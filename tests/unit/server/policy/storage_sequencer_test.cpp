@@ -49,11 +49,12 @@ TEST_CASE_METHOD(Sequenced, "a truncation is reported once, before the progress 
 }
 
 TEST_CASE_METHOD(Sequenced, "the log is kept for learners, and for backups while there is space", "[server][policy]") {
-    CHECK(sequencer.advance_discard({.learners = at(2), .backups = at(1)}) == at(1));
-    CHECK(!sequencer.advance_discard({.learners = at(2), .backups = at(1)}));
-    CHECK(sequencer.advance_discard({.learners = at(2), .backups = at(1), .log_too_large = true}) == at(2));
+    CHECK(sequencer.advance_discard({.learners = at(2), .backups = {at(1)}}) == at(1));
+    CHECK(!sequencer.advance_discard({.learners = at(2), .backups = {at(1)}}));
+    CHECK(sequencer.advance_discard(
+              {.learners = at(2), .backups = {at(1)}, .log_bytes = 1 << 20, .log_mebibytes_max = 1}) == at(2));
     sequencer.set_waits_for_space(StorageSequencer::Part::kHardState, true);
-    CHECK(sequencer.advance_discard({.backups = at(1)}) == at(5));
+    CHECK(sequencer.advance_discard({.backups = {at(1)}}) == at(5));
 }
 
 TEST_CASE_METHOD(Sequenced, "a stall is reported in each tick, and ends when the log stops", "[server][policy]") {
