@@ -58,7 +58,7 @@ Result<bool> Bundle::write(const Path& directory) const {
     for (const auto& [name, text] : kBundleTexts) files.emplace_back(name, this->*text);
     files.emplace_back(kRosterFile, roster.text());
     bool changed = false;
-    for (const auto& [name, text] : files) changed |= ZABD_TRY(write_file(directory / name, text));
+    for (const auto& [name, text] : files) changed |= ZABD_TRY(update_file(directory / name, text));
     return changed;
 }
 

@@ -35,7 +35,7 @@ Result<std::string> read_optional(const Path& file) {
     return present ? read_required(file) : "";
 }
 
-Result<bool> write_file(const Path& file, std::string_view text, const Access& access) {
+Result<bool> update_file(const Path& file, std::string_view text, const Access& access) {
     if (read_required(file) == text) return false;
     const Path temporary = file.string() + ".tmp";
     ::unlink(temporary.c_str());  // with O_EXCL, root follows no link that the service's user has put there
@@ -49,6 +49,11 @@ Result<bool> write_file(const Path& file, std::string_view text, const Access& a
     if (::fsync(output.get()) != 0) return cannot("write", file);
     ZABD_TRY(move_entry(temporary, file));
     return true;
+}
+
+Result<void> write_file(const Path& file, std::string_view text, const Access& access) {
+    if (auto changed = update_file(file, text, access); !changed) return std::unexpected(std::move(changed.error()));
+    return {};
 }
 
 Result<void> make_directory(const Path& directory, const Access& access) {

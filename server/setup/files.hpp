@@ -45,7 +45,9 @@ Result<std::string> read_required(const Path& file);
 Result<std::string> read_optional(const Path& file);
 
 /// Returns false, and changes nothing, if the file has this text already.
-Result<bool> write_file(const Path& file, std::string_view text, const Access& access = {});
+Result<bool> update_file(const Path& file, std::string_view text, const Access& access = {});
+/// The same, for a caller that need not know.
+Result<void> write_file(const Path& file, std::string_view text, const Access& access = {});
 /// Does nothing if the directory exists. Missing parents are public.
 Result<void> make_directory(const Path& directory, const Access& access = {});
 Result<void> move_entry(const Path& from, const Path& to);

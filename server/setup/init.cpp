@@ -158,9 +158,9 @@ private:
         const auto place = directory_ / name;
         const auto store = ZABD_TRY(certificates_.key_store(place / kClientKeyFile, {.name = name}));
         ZABD_TRY(make_directory(place));
-        bool changed = ZABD_TRY(write_file(place / kClientKeyFile, store.text));
-        changed |= ZABD_TRY(write_file(place / kCaFile, ca));
-        changed |= ZABD_TRY(write_file(place / kZabctlFile, zabctl_for_client(roster_.members(), name)));
+        bool changed = ZABD_TRY(update_file(place / kClientKeyFile, store.text));
+        changed |= ZABD_TRY(update_file(place / kCaFile, ca));
+        changed |= ZABD_TRY(update_file(place / kZabctlFile, zabctl_for_client(roster_.members(), name)));
         report(place, "client", store, changed);
         return {};
     }

@@ -117,7 +117,7 @@ Result<bool> Installation::install() {
     const bool has_new_settings = ZABD_TRY(install_settings());
     const bool has_new_unit = ZABD_TRY(install_unit(settings_));
     if (has_new_unit) *out_ << "installed the service, which runs " << own_program("zabd").string() << '\n';
-    ZABD_TRY(bundle_->write(kInstalledBundle));
+    if (const auto copied = bundle_->write(kInstalledBundle); !copied) return std::unexpected(copied.error());
     return has_new_settings || has_new_unit;
 }
 
@@ -211,7 +211,7 @@ Result<void> Installation::place(const char* name, const std::string& text, bool
 }
 
 Result<void> Installation::update(const Path& file, const std::string& text, const Access& access) const {
-    const bool changed = ZABD_TRY(write_file(file, text, access));
+    const bool changed = ZABD_TRY(update_file(file, text, access));
     if (changed) *out_ << "wrote " << file.string() << '\n';
     return {};
 }

@@ -96,7 +96,7 @@ Result<bool> link_program(const char* name) {
 
 Result<bool> write_unit_file(const Path& file, const std::string& text) {
     ZABD_TRY(make_directory(file.parent_path(), kPublic));
-    return write_file(file, text, kPublic);
+    return update_file(file, text, kPublic);
 }
 
 }  // namespace
