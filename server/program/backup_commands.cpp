@@ -11,9 +11,11 @@
 #include "storage/backup/verify.hpp"
 
 #include <CLI/CLI.hpp>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <iostream>
+#include <utility>
 
 namespace zabd::program {
 namespace {
@@ -22,6 +24,15 @@ constexpr const char* kPlaceHelp = "A directory or a bucket, one backup file, or
 
 Result<server::Config> config_if_given(const std::string& file) {
     return file.empty() ? server::Config() : server::read_config(file);
+}
+
+/// Such as "1,2,3". Empty for a standalone server.
+std::string voter_ids(const server::Config& config) {
+    std::string ids;
+    if (config.ensemble)
+        for (const auto id : config.ensemble->membership.voters())
+            ids += (ids.empty() ? "" : ",") + std::to_string(std::to_underlying(id));
+    return ids;
 }
 
 struct VerifyCommand {
@@ -63,13 +74,14 @@ struct VerifyCommand {
 
 struct RestoreCommand {
     backup::RestoreOptions options;
-    std::string from, config_file;
+    std::string from, config_file, voters;
     std::vector<std::string> to, log_to;
     std::optional<std::string> target_text;
 
     void declare(CLI::App& app) {
-        app.add_option("config,--config", config_file,
-                       "This member's zoo.cfg, for its archive and its directories. Their data are set aside");
+        auto* config =
+            app.add_option("config,--config", config_file,
+                           "This member's zoo.cfg, for its archive and its directories. Their data are set aside");
         app.add_option("--from", from, kPlaceHelp);
         auto* roots = app.add_option(
             "--to", to, "New dataDir, or one for each member. It must not exist yet, or hold nothing but myid");
@@ -84,6 +96,8 @@ struct RestoreCommand {
         app.add_option("--epoch", options.epoch,
                        "Epoch of the new history, as the first member's restore has printed it");
         add_history_option(app, "--id", options.id, "ID of the new history, as that restore has printed it");
+        app.add_option("--voters", voters, "Refuse unless zoo.cfg has these voters, as that restore has printed them")
+            ->needs(config);
     }
 
     [[nodiscard]] int run() {
@@ -102,8 +116,9 @@ struct RestoreCommand {
         if (config_file.empty() && (from.empty() || to.empty()))
             return failure(ErrorKind::kBadConfig, "give --config with this member's zoo.cfg, or --from and --to");
         const auto config = ZABD_TRY(config_if_given(config_file));
+        ZABD_TRY(check_voters(config));
         auto stores = ZABD_TRY(stores_of(config.backup, from));
-        options.command = command();
+        options.command = command(config);
         options.takes_newest = !config_file.empty();
         options.to.assign(to.begin(), to.end());
         options.log_to.assign(log_to.begin(), log_to.end());
@@ -116,9 +131,21 @@ struct RestoreCommand {
         return backup::restore(*store, options);
     }
 
-    [[nodiscard]] std::string command() const {
+    /// A restored state has no stored members yet, so nothing else keeps two lists of voters from each electing a leader.
+    [[nodiscard]] Result<void> check_voters(const server::Config& config) const {
+        const auto own = voter_ids(config);
+        if (voters.empty() || voters == own) return {};
+        return failure(ErrorKind::kBadConfig,
+                       fmt::format("{}: has {}, but the first restored member has the voters {}. Both could get a "
+                                   "leader, so nothing was changed. Correct the server lines here. If those of the "
+                                   "first member are wrong, correct them and begin again there",
+                                   config_file, own.empty() ? "no ensemble" : "the voters " + own, printable(voters)));
+    }
+
+    [[nodiscard]] std::string command(const server::Config& config) const {
         std::string text = "zabd restore";
         if (!config_file.empty()) text += " --config " + shell_word(config_file);
+        if (config.ensemble && to.empty()) text += " --voters=" + voter_ids(config);
         if (!from.empty()) text += " --from " + shell_word(from);
         if (!to.empty()) text += " --to " + shell_word(to.front());
         if (!log_to.empty()) text += " --log-to " + shell_word(log_to.front());

@@ -68,7 +68,7 @@ std::string notes_of(const Replay& replay, const HistoryChain& chain, const Rest
     if (replaced && replaced->history == chain.histories().front()->lineage.id && replaced->zxid > last.zxid &&
         replay.zxid_seen() == last.zxid)
         notes += "note: the former data go further, up to zxid=" + hex(replaced->zxid) +
-                 ". To keep those writes, move them back, and use zabd recover instead\n";
+                 ". To keep those writes, move back those with the highest number, and use zabd recover instead\n";
     return notes;
 }
 

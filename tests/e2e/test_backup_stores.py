@@ -3,6 +3,7 @@
 import gzip
 import os
 import re
+import shlex
 import shutil
 import subprocess
 import time
@@ -218,6 +219,21 @@ def test_restores_set_the_data_aside_and_take_the_history_of_their_time(tmp_path
     with harness.zabd(tmp_path / "started empty", archiving(tmp_path / "archive")) as empty:
         create(empty, "/x")
     assert "--history" in zabd("restore", "--config", server.config_file, code=2).stderr
+
+
+def test_the_printed_restore_refuses_a_member_with_other_voters(tmp_path):
+    """Otherwise servers 2 and 4 could elect one leader, and servers 1 and 3 another."""
+    with AdminEnsemble(tmp_path) as ensemble:
+        zabctl(ensemble.admin(1), "backup", tmp_path / "saved")
+    printed = zabd("restore", "--config", ensemble[1].config_file, "--from", tmp_path / "saved").stdout
+    second = ensemble[2].config_file
+    further = shlex.split(printed.splitlines()[-1].replace(str(ensemble[1].config_file), str(second)))[1:]
+    lines = second.read_text()
+    second.write_text(lines.replace("server.3=", "server.4="))
+    assert "has the voters 1,2,4, but the first restored member has the voters 1,2,3" in zabd(*further, code=2).stderr
+    assert not (ensemble[2].data_dir / "zabd.before-restore-1").exists()
+    second.write_text(lines)
+    assert "a new history begins" in zabd(*further).stdout
 
 
 def test_a_restore_tells_of_writes_that_only_the_former_data_have(tmp_path):
