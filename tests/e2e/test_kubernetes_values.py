@@ -182,6 +182,7 @@ def test_a_bucket_takes_the_archive_and_gives_it_back(production: Production) ->
     first.create(0)
     await_service(first)
     zabctl(first.pods[0], "create", "/early")
+    zabctl(first.pods[0], "archive", "now")     # a stop waits only 5 s for the archive
     first.pods[0].delete()
     second = restoring(production, "from-bucket", {"replicas": 1, "restore": bucket})
     second.create(0)
