@@ -49,6 +49,9 @@ struct InitCommand {
         auto* add = add_word(app, "--add", "HOST", options.added, "Add a member");
         add_word(app, "--replace", "HOST", options.replaced, "The member that the new one replaces")->needs(add);
         add_word(app, "--remove", "HOST", options.removed, "Remove a member")->excludes(add);
+        add_word(app, "--reinstate", "HOST", options.reinstated,
+                 "Take back the removal or replacement of a member that is still in the ensemble")
+            ->excludes(add);
         add_word(app, "--directory", "DIR", options.directory,
                  "Where the keys and the bundles are kept (default: zabd-ensemble)");
         declare_certificate_options(app, options.certificates);

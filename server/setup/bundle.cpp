@@ -2,6 +2,7 @@
 
 #include "base/text.hpp"
 #include "net/tls/authority.hpp"
+#include "server/setup/templates.hpp"
 
 #include <array>
 #include <utility>
@@ -37,6 +38,9 @@ Result<Bundle> Bundle::read(const Path& directory) {
     Bundle bundle;
     bundle.roster = ZABD_TRY(read_roster(directory));
     const auto id = wire::parse_server_number(trimmed(*id_line, " \t\r\n"));
+    if (id && bundle.roster.removed().contains(*id))
+        return unusable(directory, "is the bundle of a removed member. The members are " +
+                                       connection_string(bundle.roster.members()));
     if (!id || !bundle.roster.members().servers.contains(*id)) return unusable(directory / kIdFile, "names no member");
     bundle.id = *id;
     bundle.settings = ZABD_TRY(PropertiesText::read(directory / kSettingsFile));

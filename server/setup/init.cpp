@@ -43,6 +43,7 @@ public:
         if (!options_.archive.empty()) ZABD_TRY(set_archive(directory_, options_.archive, out_));
         ZABD_TRY(write_file(directory_ / kRosterFile, roster_.text()));
         ZABD_TRY(write_members(ca));
+        ZABD_TRY(retire_removed());
         for (const auto& client : roster_.clients()) ZABD_TRY(write_client(client, ca));
         for (const auto& line : advice_) out_ << line << '\n';
         return {};
@@ -66,7 +67,7 @@ private:
 
     Result<void> plan_ensemble() {
         if (options_.hosts.empty() || !options_.added.empty() || !options_.removed.empty() ||
-            options_.certificates.renew)
+            !options_.reinstated.empty() || options_.certificates.renew)
             return failure(
                 ErrorKind::kBadConfig,
                 directory_.string() +
@@ -87,6 +88,7 @@ private:
                            fmt::format("{}: has an ensemble with other members ({}). Change them with --add, --replace "
                                        "or --remove. If no member has joined yet, you can delete the directory",
                                        directory_.string(), connection_string(roster_.members())));
+        if (!options_.reinstated.empty()) ZABD_TRY(roster_.reinstate(options_.reinstated));
         if (!options_.added.empty()) {
             const auto id = ZABD_TRY(roster_.add(options_.added));
             if (!options_.replaced.empty()) ZABD_TRY(roster_.replace(options_.replaced, id));
@@ -95,7 +97,8 @@ private:
         }
         if (!options_.removed.empty()) {
             const auto id = ZABD_TRY(roster_.remove(options_.removed));
-            advice_.push_back(fmt::format("On a member, run: zabctl members remove {}", std::to_underlying(id)));
+            advice_.push_back(fmt::format("If {} has joined, run on a member: zabctl members remove {}",
+                                          roster_.removed().at(id), std::to_underlying(id)));
         }
         for (const auto& client : options_.clients) {
             ZABD_TRY(roster_.add_client(client));
@@ -124,6 +127,14 @@ private:
     [[nodiscard]] Result<std::string> super_password() const {
         const auto text = ZABD_TRY(read_required(directory_ / kPasswordFile));
         return std::string(trimmed(text, "\r\n"));
+    }
+
+    /// After a restore, such a bundle would start a server with outdated voters.
+    [[nodiscard]] Result<void> retire_removed() const {
+        for (const auto& [id, host] : roster_.removed())
+            if (const auto file = directory_ / host / kRosterFile; is_present(file) == true)
+                ZABD_TRY(write_file(file, roster_.text()));
+        return {};
     }
 
     Result<void> write_members(const std::string& ca) {

@@ -3,7 +3,8 @@
 //   DIR/ensemble.conf        the roster. It is written last, and from then on a missing key or secret is an error
 //   DIR/ca.pem, ca.key, super-password, operator-token, archive-password
 //   DIR/zoo.cfg, store.env   for all members; people may edit them
-//   DIR/HOST/, DIR/CLIENT/   the bundles. Each run rewrites them, except for their private keys
+//   DIR/HOST/, DIR/CLIENT/   the bundles. Each run rewrites them, except for their private keys. That of a removed
+//                            member gets only the roster, so that it joins no more
 //
 // Effects   only in that directory. A run may be killed and repeated.
 #pragma once
@@ -24,6 +25,7 @@ struct InitOptions {
     std::string added;
     std::string replaced;  // by `added`
     std::string removed;
+    std::string reinstated;
     std::vector<std::string> clients;
     std::string archive;  // a directory or a bucket
     CertificateOptions certificates;

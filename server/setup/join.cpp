@@ -68,13 +68,14 @@ Error refusal_without_data(const Result<bool>& archive_is_empty, const Error& si
     if (!archive_is_empty)
         return {ErrorKind::kIo,
                 "the server was not started, because the archive cannot be read: " + archive_is_empty.error().where +
-                    "\nCorrect zoo.cfg or store.env in the directory of zabd init, run that command, and join with the "
-                    "new bundle"};
+                    "\nIf the store is down, join again later. Otherwise correct zoo.cfg or store.env in the directory "
+                    "of zabd init, run that command, and join with the new bundle"};
     return {
         ErrorKind::kIo,
         fmt::format("the server was not started: it has no data, {}and no member serves it ({}).\n"
                     "- If the ensemble serves or will come back, join again when this machine reaches it.\n"
-                    "- If most members have lost their data, see docs/recovery.md.\n"
+                    "- If most members have lost their data, follow docs/recovery.md, whose systemctl start starts "
+                    "this server.\n"
                     "- If all have, run this, and join again: zabd restore --config /etc/zabd/zoo.cfg{}",
                     *archive_is_empty ? "" : "the archive has an earlier history, ", silence.where,
                     *archive_is_empty ? "" : "\n- A new ensemble needs an empty archive: zabd init --archive PLACE")};
@@ -133,7 +134,8 @@ private:
     }
 
     Result<void> found() {
-        out_ << "no member serves, and the archive is empty. If all members are empty too, they found a new ensemble\n";
+        out_ << "no member serves, and the archive is empty. If all members are empty too, they found a new ensemble\n"
+             << "Only a complete join closes its ACLs, so if this is interrupted, join again\n";
         ZABD_TRY(installation_.list_members(bundle_.roster.members()));
         ZABD_TRY(installation_.allow_founding());
         return start();
@@ -182,7 +184,21 @@ private:
         ZABD_TRY(test_archive());
         ZABD_TRY(print_status(out_));
         out_ << name() << " has joined.\n" << advice_;
+        warn_of_forgotten(*members);
         return {};
+    }
+
+    /// A member that the bundles omit gets no new certificates. One that awaits its successor is not forgotten.
+    void warn_of_forgotten(wire::EnsembleLines running) const {
+        const auto& roster = bundle_.roster;
+        for (const auto& [id, server] : roster.members().servers)
+            if (const auto leaving = roster.predecessor_among(running, id)) running.servers.erase(*leaving);
+        for (const auto& [id, host] : roster.removed())
+            if (running.servers.contains(id))
+                out_ << fmt::format(
+                    "warning: {0} is a member, but the bundles omit it. Run zabctl members remove {1}, "
+                    "or zabd init --reinstate {0}\n",
+                    host, std::to_underlying(id));
     }
 
     Result<void> await_serving() const {
@@ -201,7 +217,8 @@ private:
         auto archived =
             archive_now(host_port_text(wire::is_wildcard(admin.address) ? "127.0.0.1" : admin.address, admin.port),
                         token.value_or(""));
-        if (!archived) archived.error().where.insert(0, name() + " serves, but has no backups: ");
+        if (!archived)
+            archived.error().where.insert(0, name() + " serves, but has no backups until this is resolved: ");
         return archived;
     }
 

@@ -96,6 +96,15 @@ bool Roster::has_hosts(const std::vector<std::string>& hosts) const {
 
 Result<ServerId> Roster::add(const std::string& host) {
     if (const auto known = id_of(host)) return *known;
+    auto last = removed_.empty() ? ServerId{} : removed_.rbegin()->first;
+    if (!members_.servers.empty()) last = std::max(last, members_.servers.rbegin()->first);
+    if (last >= kIdMax) return failure(ErrorKind::kBadConfig, "all 254 ids have been used");
+    const ServerId id{std::to_underlying(last) + 1};
+    ZABD_TRY(insert(id, host));
+    return id;
+}
+
+Result<void> Roster::insert(ServerId id, const std::string& host) {
     wire::EnsembleServer server{.host = normal_host(host),
                                 .quorum_port = 2888,
                                 .election_port = 3888,
@@ -103,19 +112,17 @@ Result<ServerId> Roster::add(const std::string& host) {
                                 .secure_client = wire::Endpoint{"0.0.0.0", 2281}};
     ZABD_TRY(check_host(server.host));
     if (clients_.contains(server.host)) return failure(ErrorKind::kBadConfig, server.host + " is a client already");
-    auto last = removed_.empty() ? ServerId{} : removed_.rbegin()->first;
     if (!members_.servers.empty()) {
-        const auto& [id, other] = *members_.servers.rbegin();
+        const auto& other = members_.servers.rbegin()->second;
         if (is_loopback(server.host) || is_loopback(other.host))
             return failure(ErrorKind::kBadConfig,
                            "each member needs a machine of its own, so no host can be a loopback address");
-        last = std::max(last, id);
         server.quorum_port = other.quorum_port;
         server.election_port = other.election_port;
         if (other.secure_client) server.secure_client = wire::Endpoint{"0.0.0.0", other.secure_client->port};
     }
-    if (last >= kIdMax) return failure(ErrorKind::kBadConfig, "all 254 ids have been used");
-    return members_.servers.emplace(ServerId{std::to_underlying(last) + 1}, std::move(server)).first->first;
+    members_.servers.emplace(id, std::move(server));
+    return {};
 }
 
 Result<ServerId> Roster::remove(const std::string& host) {
@@ -125,6 +132,19 @@ Result<ServerId> Roster::remove(const std::string& host) {
         members_.servers.erase(*id);
         removed_[*id] = normal_host(host);
     }
+    return last_removed(host);
+}
+
+Result<void> Roster::reinstate(const std::string& host) {
+    if (id_of(host)) return {};
+    const auto id = ZABD_TRY(last_removed(host));
+    ZABD_TRY(insert(id, host));
+    removed_.erase(id);
+    std::erase_if(predecessors_, [&](const auto& link) { return link.second == id; });
+    return {};
+}
+
+Result<ServerId> Roster::last_removed(const std::string& host) const {
     for (auto one = removed_.rbegin(); one != removed_.rend(); ++one)
         if (one->second == normal_host(host)) return one->first;
     return failure(ErrorKind::kBadConfig, printable(host) + " is not a member");

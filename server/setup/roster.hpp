@@ -1,6 +1,6 @@
 // The members and applications for which `zabd init` writes bundles: the content of ensemble.conf.
 //
-// Rules     An id is never used twice. A change that has been made already succeeds, and does nothing. A running
+// Rules     An id is never given to another server. A change that has been made already succeeds, and does nothing. A running
 //           ensemble's own list of members overrules this one.
 // Effects   none.
 #pragma once
@@ -27,6 +27,8 @@ public:
 
     [[nodiscard]] const std::string& name() const { return name_; }
     [[nodiscard]] const wire::EnsembleLines& members() const { return members_; }
+    /// With their hosts.
+    [[nodiscard]] const std::map<ServerId, std::string>& removed() const { return removed_; }
     [[nodiscard]] const std::set<std::string>& clients() const { return clients_; }
     [[nodiscard]] bool is_founder(ServerId id) const { return id <= last_founder_; }
     /// The one of `running` that `id` replaces, also by way of others that have never joined.
@@ -38,15 +40,19 @@ public:
     Result<ServerId> add(const std::string& host);
     Result<ServerId> remove(const std::string& host);
     Result<void> replace(const std::string& leaving, ServerId successor);
+    /// Takes back the last removal of this host, which keeps its id. Its successor becomes a further member.
+    Result<void> reinstate(const std::string& host);
     Result<void> add_client(const std::string& name);
 
 private:
     [[nodiscard]] std::optional<ServerId> id_of(const std::string& host) const;
+    [[nodiscard]] Result<ServerId> last_removed(const std::string& host) const;
+    Result<void> insert(ServerId id, const std::string& host);
 
     std::string name_;
     wire::EnsembleLines members_;
     ServerId last_founder_{};
-    std::map<ServerId, std::string> removed_;  // with their hosts
+    std::map<ServerId, std::string> removed_;
     std::map<ServerId, ServerId> predecessors_;
     std::set<std::string> clients_;
 };

@@ -171,6 +171,19 @@ def test_a_mistyped_successor_does_not_stay_a_member(home):
     assert "server=a:2281,c:2281,d:2281\n" in files(home)["app/zabctl.conf"]
 
 
+def test_a_replacement_can_be_called_off(home):
+    init("a b c")
+    before = files(home)
+    init("--add d --replace b")
+    assert "removed.2=b\n" in files(home)["b/ensemble.conf"]
+    for _ in range(2):
+        init("--reinstate b --remove d")
+    after = files(home)
+    assert [name for name in before if after[name] != before[name] and "ensemble.conf" not in name] == []
+    assert "removed.2" not in after["b/ensemble.conf"] and "removed.4=d\n" in after["d/ensemble.conf"]
+    assert "x is not a member" in attempt("--reinstate x").stderr
+
+
 def test_a_killed_run_is_finished_by_the_next(home, tmp_path):
     for call in itertools.count(1):
         directory = tmp_path / str(call)

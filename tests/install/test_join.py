@@ -62,6 +62,15 @@ def replace_a_dead_member(site):
     site.each("zabd join")
     site[1].type_until_it_works("zabctl status >status; cat status; ! grep -i warning status")
     refused(site[2], "zabd join", "not a member any more")
+    copy_bundle(site, site[2])
+    refused(site[2], f"zabd join {host(2)}", "the bundle of a removed member")
+
+
+def forget_a_member(site):
+    for change, warned in [(f"--remove {host(3)}", True), (f"--reinstate {host(3)}", False)]:
+        site.type(f"zabd init {change}")
+        copy_bundle(site, site[1])
+        assert ("is a member, but the bundles omit it" in site[1].type(f"zabd join {host(1)}")) == warned
 
 
 def restore_on_new_machines(site):
@@ -97,6 +106,7 @@ def test_the_life_of_an_ensemble(tmp_path, download):
             renew(site)
             offer_unusable_credentials(site)
             replace_a_dead_member(site)
+            forget_a_member(site)
         check_service(site)
         restore_on_new_machines(site)
         check_service(site)
