@@ -17,6 +17,7 @@ if(ZABD_SANITIZE)       # the client, the recipes, zabctl and the take-over, whi
     set(names client io_threads)
     if(zabd_sanitizes_briefly)      # the same cases run on an ensemble
         zabd_e2e_test(recipes test_recipes.py e2e 900 -m "not full" -k "not test_recipes[zabd]")
+        set(without_zabctl " and not its_client")       # that program is not built
     else()
         list(APPEND names recipes zabctl zabctl_top large_trees backup_stores hot_restart tls http_connections http_roles
             admin_events)
@@ -24,7 +25,7 @@ if(ZABD_SANITIZE)       # the client, the recipes, zabctl and the take-over, whi
     foreach(name ${names})
         zabd_e2e_test(${name} test_${name}.py e2e 900 -m "not full")
     endforeach()
-    zabd_e2e_test(init test_init.py e2e 900 -k "not killed")       # that needs a shim
+    zabd_e2e_test(init test_init.py e2e 900 -k "not killed${without_zabctl}")       # killing needs a shim
     zabd_e2e_test(recipe_sweeps test_recipe_sweeps.py e2e 900 --seed 1)
     set_tests_properties(e2e/recipes e2e/recipe_sweeps PROPERTIES COST 100)
     return()
