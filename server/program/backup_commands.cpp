@@ -131,7 +131,7 @@ struct RestoreCommand {
         return backup::restore(*store, options);
     }
 
-    /// A restored state has no stored members yet, so nothing else keeps two lists of voters from each electing a leader.
+    /// A restored state has no stored members yet, so nothing else keeps two lists of voters from electing two leaders.
     [[nodiscard]] Result<void> check_voters(const server::Config& config) const {
         const auto own = voter_ids(config);
         if (voters.empty() || voters == own) return {};

@@ -1,7 +1,7 @@
 // The members and applications for which `zabd init` writes bundles: the content of ensemble.conf.
 //
-// Rules     An id is never given to another server. A change that has been made already succeeds, and does nothing. A running
-//           ensemble's own list of members overrules this one.
+// Rules     No id passes to another server. A change that has been made already succeeds, and does nothing.
+//           A running ensemble's own list of members overrules this one.
 // Effects   none.
 #pragma once
 
