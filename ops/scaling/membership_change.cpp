@@ -115,8 +115,7 @@ asio::awaitable<void> check_joiner(const JoiningServer& joiner, const wire::Ense
     if (const auto id = id_of(found, joiner.id); id != joiner.id)
         throw PreconditionFailed(name + " is " + server_key(id) + ": check myid in its data directory");
     if (!found.answer || found.answer->looking() || found.answer->role == "read-only") {
-        options.report(name +
-                       " answers, but has not synchronised yet. It never will if it has another ensemble's data");
+        options.report(name + " answers, and has not synchronised yet, as is usual for a new member");
         co_return;
     }
     const bool other = co_await has_other_members(joiner, members, options);

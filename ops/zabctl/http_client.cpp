@@ -146,7 +146,7 @@ private:
         auto why = aborted ? "no answer within --timeout" : channel_->explain(error);
         if (endpoint_.loopback_only && !is_loopback(endpoint_.host.name))
             why += "; it listens only on loopback (admin.serverAddress)";
-        throw http_failure(kCannotConnect, endpoint_, why + ". Set the server's HTTP endpoint with --http");
+        throw http_failure(kCannotConnect, endpoint_, why + ". Check the address, which --http sets");
     }
 
     const HttpEndpoint& endpoint_;
@@ -310,7 +310,7 @@ asio::awaitable<void> http_read(HttpEndpoint endpoint, std::string target,
         }
     }
     if (response.status() == 0)
-        throw http_failure(kCannotConnect, endpoint, "no HTTP response. Set the server's HTTP endpoint with --http");
+        throw http_failure(kCannotConnect, endpoint, "no HTTP response. Check the address, which --http sets");
     if (response.status() / 100 != 2) throw refusal_of(endpoint, response.status(), refusal);
 }
 
