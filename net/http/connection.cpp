@@ -8,6 +8,7 @@
 #include <boost/system/system_error.hpp>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <array>
 #include <exception>
 #include <utility>
@@ -39,6 +40,12 @@ Response refusal_response(unsigned status, std::string_view why) {
 std::string too_many_connections() {
     const auto refusal = refusal_response(503, "too many connections");
     return response_head(refusal, {}) + refusal.body;
+}
+
+std::chrono::milliseconds idle_timeout_after(const Options& options, bool is_bare_and_first) {
+    if (!is_bare_and_first) return options.idle_timeout;
+    if (options.idle_timeout == kNoTimeout) return options.bare_idle_timeout;
+    return std::min(options.idle_timeout, options.bare_idle_timeout);
 }
 
 }  // namespace
@@ -81,6 +88,7 @@ Connection::Connection(asio::io_context& io, std::shared_ptr<Shared> shared, con
       remote_address_(accepted.address),
       place_(list().insert(list().end(), this)),
       has_answered_(arrival == Arrival::kInherited),
+      idle_timeout_(has_answered_ ? shared_->options.idle_timeout : shared_->options.request_timeout),
       wakeup_(io) {}
 
 Connection::~Connection() { list().erase(place_); }
@@ -99,7 +107,7 @@ void Connection::enter(Phase phase) {
 void Connection::begin_idling() {
     enter(Phase::kIdle);
     idle_since_ = Clock::now();
-    transport_.expire_after(has_answered_ ? shared_->options.idle_timeout : shared_->options.request_timeout);
+    transport_.expire_after(idle_timeout_);
 }
 
 asio::awaitable<void> Connection::run() {
@@ -111,6 +119,7 @@ asio::awaitable<void> Connection::run() {
         goes_on = co_await read_head();
         if (goes_on) goes_on = co_await answer();
         if (!goes_on) break;
+        idle_timeout_ = idle_timeout_after(shared_->options, !has_answered_ && parser_.is_bare());
         has_answered_ = true;
         // A client that pipelines its requests must not keep the thread.
         if (parser_.next() != Parser::State::kHead) co_await asio::post(wakeup_.get_executor(), asio::use_awaitable);

@@ -96,6 +96,7 @@ private:
     std::list<Connection*>::iterator place_;  // in list()
     Clock::time_point idle_since_{};
     bool has_answered_;
+    std::chrono::milliseconds idle_timeout_;  // of the wait for the next request
     bool body_begun_ = false;
     bool reusable_ = true;  // false: this response is the last
     bool hung_up_ = false;

@@ -125,6 +125,9 @@ struct Options {
     std::function<std::size_t(std::size_t)> memory_bytes_max = [](std::size_t) { return MemoryPool{}.bytes_max; };
     std::shared_ptr<Capacity> capacity = std::make_shared<Capacity>(Capacity::Share{});
     std::chrono::milliseconds idle_timeout{120'000};  // between two requests. 0: none
+    /// Limits the idle time after a bare first request (Parser::is_bare). Scripts that write to a socket read until it
+    /// closes, while a client that reuses the connection shows that by its second request.
+    std::chrono::milliseconds bare_idle_timeout{500};
     /// Applies separately to the TLS handshake, the head, a wait for memory, and the body.
     std::chrono::milliseconds request_timeout{10'000};
     std::chrono::milliseconds write_timeout{30'000};  // how long a write may make no progress

@@ -9,6 +9,7 @@
 #include <boost/beast/http/parser.hpp>
 
 #include <algorithm>
+#include <array>
 #include <limits>
 #include <utility>
 
@@ -211,6 +212,8 @@ Parser::State Parser::examine_framing() {
     request_.body_bytes_max = limits_.body_bytes_max;
     if (request_.chunked != impl_->parser.chunked()) return refuse(400, "Transfer-Encoding is ambiguous");
     head_.keep_alive = impl_->parser.keep_alive();
+    head_.is_bare = std::ranges::none_of(std::array{"connection", "user-agent", "accept-encoding"},
+                                         [this](const char* name) { return request_.headers.contains(name); });
     impl_->parser.get().clear();  // the request has its own copy of the headers
     if (const auto expected = trimmed(request_.header("expect"), ", \t"); !expected.empty()) {
         if (lowered(expected) != "100-continue") return refuse(417, "the only supported expectation is 100-continue");

@@ -56,6 +56,8 @@ public:
     /// Valid from state kBody on.
     [[nodiscard]] bool is_head() const { return head_.is_head; }
     [[nodiscard]] bool wants_keep_alive() const { return head_.keep_alive; }
+    /// The request has no Connection, User-Agent or Accept-Encoding header, so it was probably written by hand.
+    [[nodiscard]] bool is_bare() const { return head_.is_bare; }
 
 private:
     struct Impl;
@@ -65,6 +67,7 @@ private:
         bool accepts_chunks = false;
         bool is_head = false;
         bool keep_alive = false;
+        bool is_bare = false;
     };
     State parse_head();
     State refuse(unsigned status, std::string_view why);

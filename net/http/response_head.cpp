@@ -63,7 +63,7 @@ std::string response_head(const Response& response, Framing framing) {
         head.append("\r\n").append(name).append(": ").append(value);
     };
     add("Date", current_http_date());
-    if (!framing.keep_alive || !framing.is_http_1_1) add("Connection", framing.keep_alive ? "keep-alive" : "close");
+    add("Connection", framing.keep_alive ? "keep-alive" : "close");
     if (!response.content_type.empty()) add("Content-Type", response.content_type);
     if (!response.stream && response.status != 304) add("Content-Length", std::to_string(response.body.size()));
     if (response.stream && framing.is_http_1_1) add("Transfer-Encoding", "chunked");

@@ -8,7 +8,7 @@
 namespace zabd::admin::http {
 
 struct Framing {
-    bool is_http_1_1 = true;  // else a stream ends with its connection, and keep-alive is not the default
+    bool is_http_1_1 = true;  // else a stream ends with its connection
     bool keep_alive = false;
 };
 /// Ends with the empty line.

@@ -84,7 +84,12 @@ void Transport::expire_after(std::chrono::milliseconds timeout) {
 void Transport::start_timer() {
     timer_due_ = deadline_;
     if (deadline_ == Clock::time_point::max() || !is_open()) return;
-    timer_.start(deadline_ - Clock::now(), [this] { Clock::now() < deadline_ ? start_timer() : close(); });
+    timer_.start(deadline_ - Clock::now(), [this] {
+        if (Clock::now() < deadline_) return start_timer();
+        // Without TLS's closure alert, a client that reads to the end sees an error.
+        static_cast<void>(socket_.stream().finish_sending());
+        close();
+    });
 }
 
 asio::awaitable<void> Transport::linger() {

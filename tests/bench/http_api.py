@@ -58,7 +58,7 @@ class Contestant(abc.ABC):
             return json.load(connection.getresponse())
 
     def text_of(self, request: Request) -> str:
-        fields = {"Host": harness.HOST, "Content-Length": len(request[2]), **self.headers}
+        fields = {"Host": harness.HOST, "Connection": "keep-alive", "Content-Length": len(request[2]), **self.headers}
         return "\r\n".join([f"{request[0]} {request[1]} HTTP/1.1", *(f"{k}: {v}" for k, v in fields.items()),
                             "", request[2]])
 

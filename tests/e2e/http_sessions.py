@@ -74,7 +74,7 @@ def answer_on(connection: socket.socket) -> Answer:
 def getting(member: WithAdmin, path: str) -> socket.socket:
     """A GET whose answer has not been read."""
     connection = socket.create_connection((harness.HOST, member.admin_port), SECONDS)
-    connection.sendall(f"GET /api/v1/{path} HTTP/1.1\r\nHost: {harness.HOST}\r\n"
+    connection.sendall(f"GET /api/v1/{path} HTTP/1.1\r\nHost: {harness.HOST}\r\nConnection: keep-alive\r\n"
                        f"Authorization: Bearer {READER}\r\n\r\n".encode())
     return connection
 

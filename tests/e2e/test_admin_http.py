@@ -349,7 +349,7 @@ def test_head_and_headers(guarded):
         assert headers["cache-control"] == "no-store"
         assert headers["x-content-type-options"] == "nosniff"
         assert "frame-ancestors 'none'" in headers["content-security-policy"]
-        assert "connection" not in headers
+        assert headers["connection"] == "keep-alive"
         assert "set-cookie" not in headers
 
 

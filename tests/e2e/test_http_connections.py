@@ -6,6 +6,7 @@ import http.client
 import os
 import pathlib
 import socket
+import ssl
 import subprocess
 import threading
 
@@ -157,7 +158,7 @@ def test_a_hot_restart_to_an_earlier_release_and_back(server, release):
 
 
 @pytest.mark.parametrize("secure, sent", [(False, b""), (False, b"GET /liv"), (True, b""),
-                                          (False, b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n")])
+                                          (False, b"GET / HTTP/1.1\r\nHost: localhost\r\nUser-Agent: a\r\n\r\n")])
 def test_idle_connections_do_not_crowd_out_health_checks(tmp_path, certificates, secure, sent):
     server = https_server(tmp_path, certificates) if secure else admin_server(tmp_path)
     server.use_limits("--nofile=256")
@@ -171,6 +172,20 @@ def test_idle_connections_do_not_crowd_out_health_checks(tmp_path, certificates,
         tls = context(certificates, None) if secure else None
         assert server.get("/readyz", context=tls)[0] == 200
         assert server.get("/commands/monitor", context=tls)[1]["zabd_http_connections"] < 200
+
+
+@pytest.mark.parametrize("secure", [False, True])
+def test_a_script_may_read_until_the_connection_closes(tmp_path, certificates, secure):
+    """Before 0.6.0, each connection carried one request."""
+    with https_server(tmp_path, certificates) if secure else admin_server(tmp_path) as server:
+        link = socket.create_connection((server.host, server.admin_port), SECONDS)
+        if secure:
+            tls = context(certificates, None)
+            tls.options &= ~ssl.OP_IGNORE_UNEXPECTED_EOF
+            link = tls.wrap_socket(link, server_hostname=server.host, suppress_ragged_eofs=False)
+        with link, link.makefile("rb") as answer:
+            link.sendall(b"GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n")
+            assert answer.read().startswith(b"HTTP/1.1 200")
 
 
 def test_the_idle_timeout_is_that_of_zookeepers_key(tmp_path):

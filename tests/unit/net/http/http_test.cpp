@@ -88,7 +88,8 @@ public:
 private:
     Options completed(Options options) {
         options.on_failure = [this](std::string_view why) { failures.emplace_back(why); };
-        return waiting::without_default(std::move(options), &Options::request_timeout, &Options::write_timeout);
+        return waiting::without_default(std::move(options), &Options::request_timeout, &Options::write_timeout,
+                                        &Options::bare_idle_timeout);
     }
 };
 
@@ -107,7 +108,7 @@ TEST_CASE("a request is answered", "[net][http]") {
     const auto answer = loopback.ask("POST /a%20b HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\nhi");
     CHECK(status_line(answer) == "HTTP/1.1 200 OK");
     CHECK(body_of(answer) == "POST /a b 127.0.0.1 hi");
-    CHECK(answer.find("Connection") == std::string::npos);
+    CHECK(answer.contains("\r\nConnection: keep-alive\r\n"));
     CHECK(answer.find("\r\nContent-Type: text/plain\r\n") != std::string::npos);
     CHECK(answer.find("\r\nContent-Length: 22\r\n") != std::string::npos);
     CHECK(answer.find("\r\nDate: ") != std::string::npos);
@@ -141,6 +142,23 @@ TEST_CASE("an idle connection is closed after its timeout", "[net][http]") {
     Loopback loopback{echo, options};
     auto client = loopback.connect(kGet);
     CHECK(status_line(loopback.rest(client)) == "HTTP/1.1 200 OK");
+}
+
+TEST_CASE("only after a bare first request is a connection closed early", "[net][http]") {
+    const auto with = [](std::string header) { return "GET /a HTTP/1.1\r\nHost: a\r\n" + header + "\r\n\r\n"; };
+    const auto first = GENERATE_COPY(with("Connection: keep-alive"), with("User-Agent: curl"),
+                                     with("Accept-Encoding: identity"), std::string(kGet) + kGet);
+    CAPTURE(first);
+    Options options;
+    options.idle_timeout = GENERATE(0ms, waiting::kOutOfReach);
+    options.bare_idle_timeout = 20ms;
+    Loopback loopback{echo, options};
+    auto kept = loopback.connect();
+    loopback.exchange(kept, first);
+
+    auto bare = loopback.connect(with("Authorization: Bearer t"));
+    CHECK(status_line(loopback.rest(bare)) == "HTTP/1.1 200 OK");
+    CHECK(loopback.exchange(kept, "GET /b HTTP/1.0\r\n\r\n", "/b 127.0.0.1 ").ends_with("/b 127.0.0.1 "));
 }
 
 TEST_CASE("a waiting handler is woken by a hang-up, and loses no pipelined request", "[net][http]") {
