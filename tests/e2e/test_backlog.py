@@ -1,5 +1,6 @@
 """Holders of locks at an observer whose link is too slow for the writes."""
 
+import concurrent.futures
 import contextlib
 import json
 import subprocess
@@ -101,7 +102,11 @@ def test_refused_renewals_keep_an_http_session_across_an_election(ensemble):
     owner, mistaken = Owner(member, TIMEOUT_MS), Owner(member, TIMEOUT_MS)
     mistaken.headers["X-Zabd-Session"] = mistaken.secret[:-32] + "0" * 32
     grant = owner.done(member, "POST", "locks/job")
-    ensemble.kill(ensemble.fall_behind())
+    with concurrent.futures.ThreadPoolExecutor(1) as thread:
+        falling = thread.submit(ensemble.fall_behind)
+        while not concurrent.futures.wait([falling], timeout=1).done:       # which may take longer than a timeout
+            assert owner.ask(member, "POST", "sessions/renew").status in (200, 503)
+    ensemble.kill(falling.result())
     leader = ensemble.await_leader()
     ensemble.await_mode(SLOW, None)
     ensemble.outlast_a_session(leader, renew)

@@ -92,7 +92,8 @@ def test_retention_waits_for_a_whole_listing(tmp_path, remote):
     remote.when("*lsf*", '$real "$@" | sed "1~3d"; exit 1')
     with admin_server(tmp_path / "server", remote.keys(baseIntervalSeconds=1, keepHours=0, keepBases=1)) as server:
         create(server, "/kept")
-        eventually(lambda: server.log_text().count("keeps its old files") >= 3)
+        for rounds in (1, 2, 3):
+            eventually(lambda: server.log_text().count("keeps its old files") >= rounds, server.log_text)
         bases = set(remote.objects.glob("*.base.gz"))
         assert len(bases) >= 3
         single = zabctl(server, "backup", remote.address).stdout.strip().split("/")[-1]

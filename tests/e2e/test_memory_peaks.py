@@ -177,5 +177,7 @@ def test_http_requests_take_turns_for_memory(tmp_path: pathlib.Path) -> None:
         reads = [begun(server, "GET /api/v1/tree/a?data_max=1000000") for _ in range(30)]
         assert server.http("GET", "/metrics").status == 200
         with concurrent.futures.ThreadPoolExecutor(60) as threads:
-            assert set(threads.map(finish, uploads + reads)) <= {200, 404, 503}     # 503 after waiting for 10 s
+            statuses = list(threads.map(finish, uploads + reads))
+        # On a busy machine, a request gets 503 after waiting 10 s for memory, and a write 504 after 5 s.
+        assert set(statuses[:len(uploads)]) - {503, 504} == {404} and set(statuses[len(uploads):]) - {503} == {200}
         assert server.http("PUT", "/api/v1/raw/a", body=MEGABYTE).status == 200
