@@ -27,7 +27,7 @@ if(ZABD_SANITIZE)       # the client, the recipes, zabctl and the take-over, whi
     endforeach()
     zabd_e2e_test(init test_init.py e2e 900 -k "not killed${without_zabctl}")       # killing needs a shim
     zabd_e2e_test(recipe_sweeps test_recipe_sweeps.py e2e 900 --seed 1)
-    set_tests_properties(e2e/recipes e2e/recipe_sweeps PROPERTIES COST 100)
+    set_tests_properties(e2e/recipes e2e/recipe_sweeps PROPERTIES COST 100 TIMEOUT 2400)
     return()
 endif()
 
