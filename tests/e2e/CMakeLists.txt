@@ -19,8 +19,10 @@ if(ZABD_SANITIZE)       # the client, the recipes, zabctl and the take-over, whi
         zabd_e2e_test(recipes test_recipes.py e2e 900 -m "not full" -k "not test_recipes[zabd]")
         set(without_zabctl " and not its_client")       # that program is not built
     else()
-        list(APPEND names recipes zabctl zabctl_top large_trees backup_stores hot_restart tls http_connections http_roles
-            admin_events)
+        list(APPEND names recipes zabctl zabctl_top backup_stores hot_restart tls http_connections http_roles admin_events)
+        if(NOT ZABD_SANITIZE STREQUAL thread)       # which takes minutes for one command on these trees
+            list(APPEND names large_trees)
+        endif()
     endif()
     foreach(name ${names})
         zabd_e2e_test(${name} test_${name}.py e2e 900 -m "not full")
