@@ -22,8 +22,7 @@ from admin_tree import Tree
 from ensemble import Ensemble
 from test_zabctl import BAD_VERSION, CANNOT_CONNECT, NODE_NAMES, NOT_ALLOWED, OK, PATIENT, TIMEOUT, USAGE, binary
 from test_zabctl_ensemble import client_of, on_terminal
-from secured import zabctl
-from waiting import eventually
+from waiting import SECONDS, eventually
 from wire import Op
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
@@ -51,9 +50,10 @@ def base(zk):
 
 
 def ask(address, *words, code=OK):
-    ended, said = zabctl(address, *PATIENT, *words)
-    assert ended == code, said[-500:]
-    return said
+    done = subprocess.run([binary(), "--server", address, *PATIENT, *words], input="", stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT, text=True, timeout=5 * SECONDS)     # FLOOD takes its time
+    assert done.returncode == code, done.stdout[-500:]
+    return done.stdout
 
 
 def plant(zk, parent, names):
