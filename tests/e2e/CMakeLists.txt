@@ -25,7 +25,7 @@ if(ZABD_SANITIZE)       # the client, the recipes, zabctl and the take-over, whi
         endif()
     endif()
     foreach(name ${names})
-        zabd_e2e_test(${name} test_${name}.py e2e 900 -m "not full")
+        zabd_e2e_test(${name} test_${name}.py e2e 900 -m "not (full or previous_release or older_release)")
     endforeach()
     zabd_e2e_test(init test_init.py e2e 900 -k "not killed${without_zabctl}")       # killing needs a shim
     zabd_e2e_test(recipe_sweeps test_recipe_sweeps.py e2e 900 --seed 1)
