@@ -19,10 +19,11 @@ import harness
 import releases
 from admin import admin_server
 from admin_tree import Tree
+from backups import run
 from ensemble import Ensemble
 from test_zabctl import BAD_VERSION, CANNOT_CONNECT, NODE_NAMES, NOT_ALLOWED, OK, PATIENT, TIMEOUT, USAGE, binary
 from test_zabctl_ensemble import client_of, on_terminal
-from waiting import SECONDS, eventually
+from waiting import eventually
 from wire import Op
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
@@ -50,10 +51,8 @@ def base(zk):
 
 
 def ask(address, *words, code=OK):
-    done = subprocess.run([binary(), "--server", address, *PATIENT, *words], input="", stdout=subprocess.PIPE,
-                          stderr=subprocess.STDOUT, text=True, timeout=5 * SECONDS)     # FLOOD takes its time
-    assert done.returncode == code, done.stdout[-500:]
-    return done.stdout
+    done = run(binary(), "--server", address, *PATIENT, *words, code=code)
+    return done.stdout + done.stderr
 
 
 def plant(zk, parent, names):
