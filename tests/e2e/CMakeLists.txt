@@ -73,6 +73,10 @@ zabd_label(e2e-long ensemble_rollover kubernetes_cluster kubernetes_max_unavaila
 
 # Tests with a mark of pytest.ini get an entry of their own, with the label of that mark.
 set(full "(needs_java|mark\\.full)")
+file(GLOB releases RELATIVE ${PROJECT_SOURCE_DIR}/tests/releases CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/releases/[0-9]*)
+list(SORT releases COMPARE NATURAL)
+list(POP_BACK releases)
+list(JOIN releases "|" older_releases)
 file(GLOB files RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS test_*.py */test_*.py)
 foreach(file ${files})
     string(REGEX REPLACE "test_(.*)\\.py$" "\\1" name ${file})
@@ -86,7 +90,7 @@ foreach(file ${files})
     endif()
 
     set(rest "not older_release")
-    if(text MATCHES "mark\\.older_release|releases\\.since")
+    if(text MATCHES "mark\\.older_release|releases\\.since\\(\"(${older_releases})\"")
         zabd_e2e_test(${name}-releases ${file} releases-long 1800 -m older_release)
     endif()
     if(text MATCHES "mark\\.previous_release|releases\\.since" AND NOT label STREQUAL previous-release)
