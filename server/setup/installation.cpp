@@ -150,13 +150,17 @@ Result<void> Installation::install_credentials() const {
     return {};
 }
 
-/// Credentials replace others only if they reach the bucket, and have the same password for its encryption.
 Result<void> Installation::install_store_environment() const {
     const auto& text = bundle_->store_environment;
-    const auto file = installed(kStoreFile), draft = installed("store.env.new");
+    const auto file = installed(kStoreFile);
     if (!former_ || text == former_->store_environment || read_optional(file) != former_->store_environment)
         return place(kStoreFile, text, false, owner_.may_read());
-    ZABD_TRY(write_file(draft, text, owner_.may_read()));
+    return update_checked(file, text, &Installation::check_store_environment);
+}
+
+/// Credentials replace others only if they reach the bucket, and have the same password for its encryption.
+Result<void> Installation::check_store_environment(const Path& draft) const {
+    const auto file = installed(kStoreFile);
     auto present = ZABD_TRY(backup::variables_in(file));
     auto offered = ZABD_TRY(backup::variables_in(draft));
     const auto* password = backup::RemoteAddress::kPassword;
@@ -169,21 +173,30 @@ Result<void> Installation::install_store_environment() const {
         if (const auto names = backup::open_store(bucket, {.environment_file = draft})->list(); !names)
             return failure(ErrorKind::kIo,
                            "the bundle's store.env does not work, so the installed one stays: " + names.error().where);
-    return accept(draft, file);
+    return {};
 }
 
-/// Only a file that passes the check gets the name zoo.cfg, so a running member can always restart.
 Result<bool> Installation::install_settings() const {
-    const auto file = installed(kSettingsFile), draft = installed("zoo.cfg.new");
+    const auto file = installed(kSettingsFile);
     if (read_optional(file) == settings_.text()) return false;
-    ZABD_TRY(write_file(draft, settings_.text(), owner_.may_read()));
-    const auto warnings = ZABD_TRY(check_as_service(draft));
-    if (!warnings.empty()) *out_ << warnings << '\n';
-    ZABD_TRY(accept(draft, file));
+    ZABD_TRY(update_checked(file, settings_.text(), &Installation::check_settings));
     return true;
 }
 
-Result<void> Installation::accept(const Path& draft, const Path& file) const {
+Result<void> Installation::check_settings(const Path& draft) const {
+    const auto warnings = ZABD_TRY(check_as_service(draft));
+    if (!warnings.empty()) *out_ << warnings << '\n';
+    return {};
+}
+
+/// Only a text that passes the check gets the file's name, so a running member can always restart.
+Result<void> Installation::update_checked(const Path& file, const std::string& text, Check check) const {
+    const Path draft = file.string() + ".new";
+    ZABD_TRY(write_file(draft, text, owner_.may_read()));
+    if (auto checked = (this->*check)(draft); !checked) {
+        ::unlink(draft.c_str());
+        return checked;
+    }
     ZABD_TRY(move_entry(draft, file));
     *out_ << "wrote " << file.string() << '\n';
     return {};

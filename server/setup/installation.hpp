@@ -36,6 +36,8 @@ public:
     Result<void> allow_founding() const;
 
 private:
+    using Check = Result<void> (Installation::*)(const Path& draft) const;
+
     Installation(const Bundle& bundle, std::ostream& out) : bundle_(&bundle), out_(&out), settings_(bundle.settings) {}
 
     Result<void> choose_settings();
@@ -43,8 +45,10 @@ private:
     Result<void> retire_standalone() const;
     Result<void> install_credentials() const;
     Result<void> install_store_environment() const;
+    Result<void> check_store_environment(const Path& draft) const;
     Result<bool> install_settings() const;
-    Result<void> accept(const Path& draft, const Path& file) const;
+    Result<void> check_settings(const Path& draft) const;
+    Result<void> update_checked(const Path& file, const std::string& text, Check check) const;
     Result<void> place(const char* name, const std::string& text, bool may_replace, const Access& access) const;
     Result<void> update(const Path& file, const std::string& text, const Access& access) const;
 

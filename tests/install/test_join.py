@@ -16,7 +16,7 @@ from production import CONFIGURATION, DATA, as_app, check_service, host, lasting
 
 pytestmark = [pytest.mark.long, pytest.mark.production]
 
-FILES = f"find /etc/zabd {DATA}/myid -type f ! -name '*.new' -exec sha1sum {{}} + 2>&1 | sort || :"
+FILES = f"find /etc/zabd {DATA}/myid -type f -exec sha1sum {{}} + 2>&1 | sort || :"
 
 
 def refused(member, command, reason):
@@ -155,7 +155,7 @@ def test_joins_at_once_again_and_with_changes(copied):
 
     with pytest.raises(CommandFailed, match="maxClientCnxns=many"):
         join_with("maxClientCnxns=many")
-    assert "many" not in member.file(CONFIGURATION).read_text()
+    member.type("! grep -r maxClientCnxns=many /etc/zabd")
     member.type("cp -r /etc/zabd/bundle stale")
     assert "systemctl restart zabd" in join_with("maxClientCnxns=100")
     assert "systemctl restart zabd" in member.type(join)
