@@ -75,6 +75,7 @@ Result<void> set_archive(const Path& directory, const std::string& place, std::o
 }
 
 Result<std::string> store_environment(const Path& directory, const PropertiesText& settings) {
+    ZABD_TRY(backup::variables_in(directory / kStoreFile));
     auto text = ZABD_TRY(read_required(directory / kStoreFile));
     const auto password_file = directory / kArchivePasswordFile;
     if (!is_encrypted(settings.get("zabd.archive.store")) && is_present(password_file) == false) return text;
