@@ -88,6 +88,7 @@ def test_a_backup_goes_into_a_bucket_and_comes_back_by_its_address(tmp_path):
                                   **bucket.variables).stdout
         assert "put crypt+ before" in zabd("verify", "s3://bucket/zk", code=2, **bucket.variables).stderr
         assert "NoSuchBucket" in zabctl(server, "backup", "s3://typo/zk", code=1, **bucket.variables).stderr
+        assert "name of the bucket" in zabd("verify", "s3://typo/zk", code=2, **bucket.variables).stderr
         for password, code, error in (("short", 2, "needs ZABD_CRYPT_PASSWORD"), ("x" * 22, 3, "another password")):
             variables = {**bucket.variables, "ZABD_CRYPT_PASSWORD": password}
             assert error in zabd("restore", "--from", bucket.address, "--to", tmp_path / "x", code=code,

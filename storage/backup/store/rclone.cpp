@@ -38,6 +38,7 @@ public:
         const auto said = last_entry(program_->messages());
         auto text = subject_ + ": rclone ended with code " + std::to_string(*code) + ": " + said;
         if (said.contains("NoCredentialProviders")) text += ". Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
+        if (code == kNoDirectory && said.contains("ListJSON")) text += ". Check the name of the bucket, or create it";
         if (code == kNoDirectory || code == kNoFile) return failure(ErrorKind::kIo, text);
         // That is how rclone 1.60 reports a last block that it cannot decrypt, and also a download that was cut.
         const bool short_block = rclone_.remote_ == RemoteAddress::kEncrypted && said.ends_with("cat: unexpected EOF");
