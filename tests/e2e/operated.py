@@ -32,7 +32,7 @@ from wire import Op
 
 DOWN = 2            # the member that is down, if one is
 SUPER_USER = "root:root_passwd"
-STATUS = r"zabctl status(?: --wait)?|zabd --status \S+"
+STATUS = r"zabctl status(?: --wait| --wide)?|zabd --status \S+"
 OWN_STEP = re.compile(rf"^(systemctl .*|{STATUS})(?: +#.*)?\n", re.MULTILINE)
 COMMAND = re.compile(r"if (?s:.*?)\nfi|.*<<'END'(?s:.*?)\nEND|(?:.*\\\n)*.+")
 NEEDS_SERVICE = re.compile(r"^zabctl (?!--config)|/api/|/commands/snapshot", re.MULTILINE)
