@@ -40,6 +40,13 @@ bool is_keeper_password(std::string_view password) {
     return !text.empty() && std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; });
 }
 
+/// The present leader has been sent the client's closeSession.
+bool has_submitted_close(const Client& client) {
+    return std::ranges::any_of(client.pending, [](const PendingRequest& one) {
+        return one.op == wire::OpCode::kCloseSession && one.what == PendingRequest::For::kWrite && !one.lost;
+    });
+}
+
 }  // namespace
 
 Handshakes::Handshakes(const CoreContext& core, const MemberRole& role, RequestRouter& router,
@@ -245,6 +252,8 @@ void Handshakes::validated(Client& client, bool valid, Outputs& out) {
         case kOpening: return order_.resume(client, out);
         case kValidating: return attach(client, open, out);
         case kResuming:
+            // The client's own closeSession may be the reason. Its replies are still due, and the last one disconnects.
+            if (!open && has_submitted_close(client)) return;
             // Before a hot restart, an earlier release may have granted more than the session has.
             if (!open || client.dropped || core_.sessions.would_raise(client.session, client.timeout))
                 return replies_.close(client, out);
