@@ -18,6 +18,7 @@ using boost::system::system_error;
 using client::CreateMode;
 using client::Errc;
 using client::Handle;
+using client::State;
 
 namespace {
 
