@@ -62,14 +62,14 @@ zabd_label(e2e
     ensemble ensemble_sessions ensemble_nemesis silent_failures hot_restart
     releases released_headers released_input released_output released_programs
     hazards manual reference runner)
-zabd_label(library examples programs service_churn simple_library source_archive subproject)
+zabd_label(library examples programs service_churn simple_fetched simple_library source_archive subproject)
 zabd_label(manual documentation)
 zabd_label(previous-release upgrade)
 zabd_label(browser page)
 zabd_label(kubernetes kubernetes_alerts kubernetes_chart kubernetes_pods kubernetes_values)
 zabd_label(applications-long flink solr)
 zabd_label(e2e-long ensemble_rollover kubernetes_cluster kubernetes_max_unavailable kubernetes_scaling kubernetes_upgrades
-    migrate migration_guide mixed_failures mixed_heavy nginx_timeout recipe_sweeps simple_fetched)
+    migrate migration_guide mixed_failures mixed_heavy nginx_timeout recipe_sweeps)
 
 # Tests with a mark of pytest.ini get an entry of their own, with the label of that mark.
 set(full "(needs_java|mark\\.full)")
