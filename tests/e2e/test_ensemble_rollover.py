@@ -154,7 +154,10 @@ def test_sessions_ephemerals_and_watches_outlive_epochs(hand_overs, make_ensembl
             connection.result(Op.CREATE, wire.create(f"/ephemeral{i}", flags=Mode.EPHEMERAL))
             assert connection.call(Op.EXISTS, wire.exists("/late", True)).err == Err.NO_NODE
         streams = stack.enter_context(streaming(ensemble.members.values()))
-        await_hand_overs(ensemble[1], hand_overs, streams)
+        for _ in range(hand_overs):     # together they may take longer than a session's timeout
+            await_hand_overs(ensemble[1], 1, streams)
+            for connection in idle:
+                connection.call(Op.PING, xid=wire.XID_PING)
         for i, connection in enumerate(idle):
             stat = connection.result(Op.EXISTS, wire.exists(f"/ephemeral{i}"))
             assert stat.ephemeral_owner == connection.session.session_id
