@@ -13,6 +13,9 @@ its way each client sees to what a session is promised: answers in the order of 
 
 Calls on a node are writes, writes and deletes of a version (compare and set), creates, and reads behind a sync; a few
 are sent together, before the first is answered.
+
+A ZooKeeper leader answers its own clients' sync like a read, and may apply a write after a follower has answered it. With
+`mixed`, a client therefore keeps no read that such a server has answered.
 """
 
 import contextlib
@@ -21,6 +24,7 @@ import random
 import threading
 import time
 
+import harness
 import linear
 import session_order
 import wire
@@ -43,7 +47,7 @@ class Client(threading.Thread):
     closed   when connections that had a session ended by themselves
     """
 
-    def __init__(self, name, servers, rng, synced=True, timeout_ms=TIMEOUT_MS):
+    def __init__(self, name, servers, rng, synced=True, timeout_ms=TIMEOUT_MS, mixed=False):
         super().__init__(name=name, daemon=True)
         self.calls = []
         self.closed = []
@@ -51,6 +55,8 @@ class Client(threading.Thread):
         self.failure = None
         self._rng = rng
         self._synced = synced
+        self._mixed = mixed
+        self._keeps_reads = True
         self._session = Session(servers, timeout_ms)
         self._versions = {}
         self._values = (f"{name}.{i}" for i in itertools.count())
@@ -72,12 +78,13 @@ class Client(threading.Thread):
 
     def _use_next_server(self):
         try:
-            self._session.connect()
+            server = self._session.connect()
         except Lost:
             self._stopping.wait(RETRY_SECONDS)
             return
         self.sessions.add(self._session.id)
         try:
+            self._keeps_reads = not (self._mixed and is_zookeeper_leader(server, self._session.timeout * 2 / 3))
             while not self._stopping.is_set():
                 self._ask_some()
                 self._stopping.wait(PAUSE_SECONDS * self._rng.random() * 2)
@@ -122,7 +129,17 @@ class Client(threading.Thread):
             self._versions[call.key] = result[1]
         elif call.op == "set" and isinstance(result, int):
             self._versions[call.key] = result
-        self.calls.append(call._replace(returned=time.monotonic(), result=result))
+        if call.op != "read" or self._keeps_reads:
+            self.calls.append(call._replace(returned=time.monotonic(), result=result))
+
+
+def is_zookeeper_leader(server, timeout: float) -> bool:
+    """It holds as long as a connection does, because ZooKeeper closes all of them when its role changes."""
+    try:
+        said = harness.four_letter_word(server.port, "srvr", server.host, timeout)
+    except OSError as failure:
+        raise Lost(repr(failure)) from failure
+    return "Mode: leader" in said and "zabd" not in said
 
 
 def requests(key, op, args, synced=True):
@@ -154,10 +171,10 @@ class Load:
     """Clients by name, each with the servers (harness.Server) that it may use. `timeouts_ms` gives single clients
     another session timeout than `timeout_ms`."""
 
-    def __init__(self, clients, seed, synced=True, timeouts_ms=None, timeout_ms=TIMEOUT_MS):
+    def __init__(self, clients, seed, synced=True, timeouts_ms=None, timeout_ms=TIMEOUT_MS, mixed=False):
         rng = random.Random(seed)
         self.clients = {name: Client(name, servers, random.Random(rng.random()), synced,
-                                     (timeouts_ms or {}).get(name, timeout_ms))
+                                     (timeouts_ms or {}).get(name, timeout_ms), mixed)
                         for name, servers in clients.items()}
         self._ended = False
 

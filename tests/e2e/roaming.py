@@ -49,7 +49,8 @@ class Session:
     def connected(self) -> bool:
         return self._link is not None
 
-    def connect(self) -> None:
+    def connect(self) -> Address:
+        """Returns the server."""
         server, began = next(self._servers), time.monotonic()
         with self._losing():
             self._link = wire.RawConnection(server.host, server.port, self._connect_seconds)
@@ -61,6 +62,7 @@ class Session:
         self.id, self._password, self.timeout = answer.session_id, answer.password, answer.timeout_ms / 1000
         self.confirmed[self.id] = began
         self._sent = self._heard = time.monotonic()
+        return server
 
     def disconnect(self) -> None:
         """The session stays."""

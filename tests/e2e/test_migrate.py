@@ -158,7 +158,7 @@ class CuratorUser:
 def test_an_ensemble_is_moved_to_zabd_and_back_under_load(ensemble, operator, seed, options):
     servers = list(ensemble.members.values())
     user = KazooUser(ensemble)
-    with CuratorUser(ensemble) as curator_user, Load({**{n: [member] for n, member in ensemble.members.items()}, "rover": servers}, seed) as load:
+    with CuratorUser(ensemble) as curator_user, Load({**{n: [member] for n, member in ensemble.members.items()}, "rover": servers}, seed, mixed=True) as load:
         load.await_answers()
         replace_all(ensemble, operator, ZABD, *options)
         assert ensemble.of_kind(ZOOKEEPER) == []

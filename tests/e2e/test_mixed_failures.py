@@ -49,7 +49,7 @@ def load_on(seed):
     def start(ensemble, *numbers):
         servers = [ensemble[n] for n in numbers]
         loads.append(Load({**{n: [ensemble[n]] for n in numbers}, "rover1": servers, "rover2": servers[::-1]}, seed,
-                          timeout_ms=LONG_TIMEOUT_MS))
+                          timeout_ms=LONG_TIMEOUT_MS, mixed=True))
         loads[-1].start()
         loads[-1].await_answers()
         return loads[-1]
@@ -148,6 +148,14 @@ def test_a_follower_that_was_away_for_a_while_gets_a_diff(make, load_on, leads):
     ensemble.await_mode(1, "follower")
     ensemble.await_sync("DIFF")
     finish(ensemble, load)
+
+
+@leaders
+def test_all_reads_are_judged_but_those_at_a_zookeeper_leader(make, load_on, leads):
+    load = load_on(make(mixed.led_by(leads)), 2, 3)
+    load.await_answers(count=100)
+    judged = [n for n in (2, 3) if any(call.op == "read" for call in load[n].answered())]
+    assert judged == ([2, 3] if leads == ZABD else [2])
 
 
 @leaders

@@ -135,7 +135,7 @@ def play_some_rounds(directory, rounds, rng, voters, observers):
         doors = {number: ensemble.door(number) for number in ensemble.members}
         servers = list(doors.values())
         clients = {**{number: [door] for number, door in doors.items()}, "rover1": servers, "rover2": servers[::-1]}
-        with Load(clients, rng.random()) as load:
+        with Load(clients, rng.random(), mixed=True) as load:
             load.await_answers()
             fate = Fate(ensemble, rng)
             with Jumble(members, rng.random()) as jumble:
