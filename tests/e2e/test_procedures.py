@@ -281,6 +281,7 @@ def archive_to_a_bucket(site, credentials, keys):
 @procedure("backup.md#verify", keys=ARCHIVE)
 def verify(site, commands):
     for path in "/first", "/second":        # the first file is a base backup, and the sample output also has logs
+        site.await_service()
         create(site[1], path)
         site.type(1, block("backup.md#archive", having="archive now"))
     site.type(3, commands)
@@ -375,6 +376,7 @@ def promote_and_fail_back(site, promote, add, demote):
     site.keep_later_writes()
     site.each(THREE, "systemctl start zabd\n")
     site.eventually(lambda: "this server is fenced" in site[1].log_text(), "not fenced")
+    site.each(THREE, "systemctl stop zabd\n")
     for number in THREE:
         site.type(number, block(EMPTY), {"echo 3": f"echo {number}", "zabctl status --wait\n": ""})
         site.type(4, add, {"server.1=zk1": f"server.{number}=zk{number}"})
