@@ -10,6 +10,7 @@
 #include "storage/zookeeper/directory.hpp"
 #include "storage/zookeeper/log_file.hpp"
 #include "storage/zookeeper/snapshot_file.hpp"
+#include "wire/jute.hpp"
 #include "wire/zookeeper_txn.hpp"
 #include "znode/sequence_counter.hpp"
 
@@ -19,6 +20,7 @@
 #include <memory>
 #include <optional>
 #include <utility>
+#include <vector>
 
 namespace zabd::server {
 namespace {
@@ -133,12 +135,20 @@ private:
         // Some ZooKeeper releases log an error record with the zxid of the transaction before it.
         const bool again = zxid == last && txn->header.type == wire::OpCode::kError;
         if (zxid <= loaded_ || again) return {};
+        const auto fingerprint = std::pair(zxid, std::hash<std::string>()(wire::encoded(txn->header) + txn->body));
+        if (zxid <= last) {
+            // A follower whose synchronisation has failed logs the same DIFF again, as after ZOOKEEPER-4394.
+            if (std::ranges::binary_search(replayed_, fingerprint)) return {};
+            return failure(ErrorKind::kCorrupt,
+                           fmt::format("transaction {} follows {}, and repeats no earlier one", hex(zxid), hex(last)));
+        }
         if (!follows(last, zxid)) {
             return failure(ErrorKind::kCorrupt,
                            fmt::format("transactions between {} and {} are missing", hex(last), hex(zxid)));
         }
         if (!state_->replay(txn->header, txn->body, znode::Author::kZookeeper))
             return failure(ErrorKind::kCorrupt, "transaction " + hex(zxid) + " cannot be applied");
+        replayed_.push_back(fingerprint);
         ++report_.transactions;
         return compare_after(*txn);
     }
@@ -250,8 +260,9 @@ private:
     const ImportOptions& options_;
     storage::ZookeeperDirectory found_;
     std::unique_ptr<core::ImportedState> state_;
-    Zxid loaded_;                                       // of the snapshot
-    std::optional<std::pair<Zxid, Error>> corruption_;  // of the newest corrupt snapshot, with its zxid
+    Zxid loaded_;                                         // of the snapshot
+    std::optional<std::pair<Zxid, Error>> corruption_;    // of the newest corrupt snapshot, with its zxid
+    std::vector<std::pair<Zxid, std::size_t>> replayed_;  // with their hashes
     std::optional<storage::TreeDigest> digest_of_snapshot_;
     std::optional<storage::TreeDigest> digest_last_;  // the last one in the log
     bool digest_differed_ = false;

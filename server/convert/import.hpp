@@ -3,6 +3,7 @@
 // - The state is the newest readable snapshot and the whole log after it, as ZooKeeper itself would load them. Digests
 //   in these files are compared with the resulting tree.
 // - A corrupt snapshot is skipped only if the log leads from an older one at least as far, without a gap.
+// - A transaction that the log repeats is applied once. Two different ones with the same zxid are corruption.
 // - Ephemerals of sessions that have ended are deleted, and the usage of quotas is counted again.
 // - Epochs and session ids are kept, so the new directory continues the same server or ensemble member.
 //

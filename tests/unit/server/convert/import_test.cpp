@@ -40,13 +40,17 @@ struct ImportWork {
     /// Nothing at the target that anything would take for a data directory.
     [[nodiscard]] bool untouched() const { return !fs::exists(to / "zabd") && !fs::exists(to / "unfinished"); }
 
-    /// Cuts the log behind so many records.
-    void shorten(const std::string& log, std::size_t records) const {
+    [[nodiscard]] std::vector<std::string> payloads_of(const std::string& log) const {
         std::vector<std::string> payloads;
         REQUIRE(storage::read_zookeeper_log(file(log), [&](std::string_view payload) {
             payloads.emplace_back(payload);
             return Result<void>();
         }));
+        return payloads;
+    }
+    /// Cuts the log behind so many records.
+    void shorten(const std::string& log, std::size_t records) const {
+        const auto payloads = payloads_of(log);
         rewrite(log, {payloads.begin(), payloads.begin() + static_cast<std::ptrdiff_t>(records)});
     }
     void rewrite(const std::string& log, const std::vector<std::string>& payloads) const {
@@ -230,6 +234,28 @@ TEST_CASE("transactions that are missing are noticed", "[server][import]") {
                Catch::Matchers::ContainsSubstring("log.32") && Catch::Matchers::ContainsSubstring("missing"));
 }
 
+TEST_CASE("transactions that the log repeats are applied once", "[server][import]") {
+    const ImportWork work("standalone");
+    const auto whole = work.payloads_of("log.32");
+    std::vector payloads(whole.begin(), whole.begin() + 5);
+    payloads.insert(payloads.end(), whole.begin(), whole.end());
+    SECTION("if they are the same") {
+        work.rewrite("log.32", payloads);
+        const auto report = work.import();
+        REQUIRE(report);
+        CHECK(report->transactions == whole.size());
+        check_tree(work.to, archived_trees()["standalone"]);
+    }
+    SECTION("another one with the same zxid is refused") {
+        payloads.at(7).front() ^= 1;  // its session
+        work.rewrite("log.32", payloads);
+        const auto report = work.import();
+        REQUIRE_FALSE(report);
+        CHECK_THAT(report.error().where, Catch::Matchers::ContainsSubstring("0x34 follows 0x36, and repeats no"));
+        CHECK(work.untouched());
+    }
+}
+
 TEST_CASE("an empty last log is passed over", "[server][import]") {
     const ImportWork work("standalone");
     write(work.file("log.3b"), "");
@@ -241,11 +267,7 @@ TEST_CASE("an empty last log is passed over", "[server][import]") {
 
 TEST_CASE("a tree with another digest than was logged is refused, unless it is asked for", "[server][import]") {
     const ImportWork work("standalone");
-    std::vector<std::string> payloads;
-    REQUIRE(storage::read_zookeeper_log(work.file("log.32"), [&](std::string_view payload) {
-        payloads.emplace_back(payload);
-        return Result<void>();
-    }));
+    auto payloads = work.payloads_of("log.32");
     auto& payload = payloads.at(2);
     const auto txn = wire::read_zookeeper_txn(payload);
     REQUIRE(txn->digest);
