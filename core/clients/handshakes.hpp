@@ -29,6 +29,7 @@
 //   4. It handles the frames that were kept.
 // In a new epoch there was no earlier link. Then steps 3 and 4 do not wait for the answer of step 2, as long as the
 // lease from the former epoch lasts: the new leader has given the session a full timeout since that lease began.
+// If the client has closed its session meanwhile, the answer is no. It then stays in kResuming until it has its replies.
 // Frames are also kept while the leader does not confirm this server. availability.hpp says when that is, and when
 // connections are closed. After Options::hold_max, clients that accept read-only mode may connect again to read.
 #pragma once

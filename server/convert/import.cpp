@@ -262,7 +262,7 @@ private:
     std::unique_ptr<core::ImportedState> state_;
     Zxid loaded_;                                         // of the snapshot
     std::optional<std::pair<Zxid, Error>> corruption_;    // of the newest corrupt snapshot, with its zxid
-    std::vector<std::pair<Zxid, std::size_t>> replayed_;  // with their hashes
+    std::vector<std::pair<Zxid, std::size_t>> replayed_;  // zxid and hash, ascending
     std::optional<storage::TreeDigest> digest_of_snapshot_;
     std::optional<storage::TreeDigest> digest_last_;  // the last one in the log
     bool digest_differed_ = false;
