@@ -94,8 +94,7 @@ class ChangingEnsemble(MixedEnsemble):
     def grow_and_shrink(self, lines: dict[int, str], seed: int, writes_at: int) -> tuple[Load, Writer]:
         """Adds the lines and removes servers 1 and 2. Returns the clients that have worked meanwhile."""
         clients = {number: [server] for number, server in self.members.items()}
-        mixed = ZOOKEEPER in map(self.kind_of, self.members)
-        with Load(clients, seed, timeout_ms=LONG_TIMEOUT_MS, mixed=mixed) as load:
+        with Load(clients, seed, timeout_ms=LONG_TIMEOUT_MS, mixed=bool(self.of_kind(ZOOKEEPER))) as load:
             writer = Writer("writer", [self[writes_at]])
             for words in [*(("add", line) for line in lines.values()), ("remove", 1), ("remove", 2)]:
                 load.await_answers()
