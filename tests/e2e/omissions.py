@@ -87,7 +87,7 @@ class CarelessSite(Site):
         leaders = [n for n, mode in self.modes().items() if mode in ("leader", "standalone")]
         if len(leaders) > 1:
             found.append(f"two ensembles: the servers {leaders} lead")
-        for paths in [self._served_paths(n) for n in serving if self.mode(n)] or [self._stored_paths()]:
+        for paths in super().eventually(lambda: self._trees(serving), "a member serves, but closes connections"):
             found += self.ledger.problems(paths, self.ledger.entries[self._given_up])
         return found
 
@@ -128,6 +128,13 @@ class CarelessSite(Site):
         if member.process and member.process.poll() in REFUSAL_CODES:
             return re.findall(r" error (.+)", member.log_text()[self._log_read[number]:])
         return re.findall(r"UNREACHABLE.*", status_judge.status([member], "--named").stdout)
+
+    def _trees(self, members: Collection[int]) -> list[set[str]] | None:
+        """None if one stops serving meanwhile: a member finds that its files were moved only at its next check."""
+        try:
+            return [self._served_paths(n) for n in members if self.mode(n)] or [self._stored_paths()]
+        except wire.ConnectionClosed:
+            return None
 
     def _served_paths(self, number: int) -> set[str]:
         with session(self[number]) as link:
