@@ -31,7 +31,8 @@ void PeerMembers::on(Instant now, const ElectionMessage& message, std::string_vi
     // A server that it does not list hears it only in answers, and these may all come after its decision.
     const bool leaderless = received.zabd ? !received.zabd->established : received.state == wire::PeerState::kLooking;
     const bool looks = leaderless && received.zxid >= 0;
-    lists_.emplace(message.from, List{std::move(*theirs), received.zabd.has_value(), !leaderless,
+    const bool leads = received.state == wire::PeerState::kLeading;
+    lists_.emplace(message.from, List{std::move(*theirs), received.zabd.has_value(), leads,
                                       looks ? std::optional(now) : std::nullopt});
 }
 
@@ -40,7 +41,7 @@ bool PeerMembers::elect(const std::set<ServerId>& voters, ServerId leader) const
         const auto& theirs = found->second.members;
         if (differ_by_one_voter(ours_, theirs)) {
             auto supporters = voters;
-            if (found->second.established) supporters.merge(only_in(theirs, ours_));
+            if (found->second.leads) supporters.merge(only_in(theirs, ours_));
             return theirs.has_quorum(supporters) || ours_.has_quorum(voters);
         }
         const bool unknown = !theirs.votes(self_) && !theirs.observers().contains(self_);

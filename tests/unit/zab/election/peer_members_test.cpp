@@ -25,16 +25,37 @@ TEST_CASE("a leader with one voter less is elected by its own quorum", "[zab][el
     CHECK(members.unlisted(Instant(Millis(1))).empty());
 }
 
-TEST_CASE("an established leader with one voter more is joined without hearing that voter", "[zab][election]") {
+TEST_CASE("a leader with one voter more is joined without hearing that voter", "[zab][election]") {
     const Membership four({kOne, kTwo, kThree, kFour});
     PeerMembers members(kFour, four);
     auto vote = vote_with_three_lines();
     vote.notification.config.insert(0, "server.4=d:1:2\nserver.5=e:1:2\n");
-    const bool established = GENERATE(false, true);
-    vote.notification.zabd->established = established;
     members.on({}, vote, "");
-    CHECK(members.elect({kOne, kTwo}, kTwo) == established);
+    CHECK_FALSE(members.elect({kOne, kTwo}, kTwo));
+    vote.notification.state = wire::PeerState::kLeading;
+    vote.notification.zabd->established = GENERATE(false, true);
+    members.on({}, vote, "");
+    CHECK(members.elect({kOne, kTwo}, kTwo));
     CHECK_FALSE(members.elect({kTwo}, kTwo));
+}
+
+TEST_CASE("a better candidate concedes to a winner that an unheard voter has elected", "[zab][election]") {
+    TestElection test(Membership({kOne, kTwo, kThree, kFour}));
+    test.begin(Zxid{6});
+    auto vote = vote_with_three_lines().notification;
+    vote.config.insert(0, "server.4=d:1:2\nserver.5=e:1:2\n");
+    vote.round = 1;
+    const auto hear_of_winner = [&] {
+        vote.state = wire::PeerState::kLeading;
+        test.hear(kTwo, vote);
+        vote.state = wire::PeerState::kFollowing;
+        test.hear(kThree, vote);
+    };
+    hear_of_winner();
+    CHECK_FALSE(test.election.winner());
+    test.wait(Millis(1100));
+    hear_of_winner();
+    CHECK(test.election.winner() == kTwo);
 }
 
 TEST_CASE("one of two new voters takes no history from a leader that lists neither", "[zab][election]") {
