@@ -269,5 +269,19 @@ TEST_CASE("many more histories agree", "[.long]") {
     for (std::uint64_t seed = 401; seed <= 2000; ++seed) run_history(seed);
 }
 
+TEST_CASE("a member that joins does not blame a disk that works", "[zab][ensemble]") {
+    Ensemble ensemble({});
+    bool writes = false;
+    for (int step = 0; step < 2000; ++step) {
+        ensemble.run(1);
+        for (const auto& [id, server] : ensemble.servers()) {
+            const auto why = server.participant->why_not_serving();
+            REQUIRE_FALSE(why.contains("a write for 0 s"));
+            writes |= why.contains("writing to our disk");
+        }
+    }
+    CHECK(writes);
+}
+
 }  // namespace
 }  // namespace zabd::zab
