@@ -297,7 +297,10 @@ Server* Administrator::leader_of(const Servers& servers) const {
             const auto status = one->status();
             return status.serving && status.leader == leader->id() && status.epoch == leader->status().epoch;
         };
-        if (serves_under_it(leader) && std::ranges::all_of(servers, serves_under_it)) return leader;
+        // Standby connections from before its port was closed may give it a quorum. The others cannot reach it.
+        const auto rule = world_.mesh().firewall(leader->id());
+        const bool closed = rule == Mesh::Firewall::kDropsQuorum || rule == Mesh::Firewall::kRejectsQuorum;
+        if (serves_under_it(leader) && (closed || std::ranges::all_of(servers, serves_under_it))) return leader;
     }
     return nullptr;
 }

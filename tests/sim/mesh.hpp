@@ -80,6 +80,7 @@ public:
     /// What happens to attempts to connect to one server's ports. Links that exist go on.
     enum class Firewall : std::uint8_t { kOpen, kDropsQuorum, kRejectsQuorum, kDropsElection };
     void set_firewall(ServerId server, Firewall rule) { machines_[server].firewall = rule; }
+    [[nodiscard]] Firewall firewall(ServerId server) const { return machines_.at(server).firewall; }
     /// Whoever dials `dialled` from now on reaches `reached`.
     void lead_address_to(ServerId dialled, ServerId reached) { machines_[dialled].address_leads_to = reached; }
     /// From now on bytes on quorum links wait until release(). Bytes sent before still arrive.
