@@ -22,6 +22,7 @@ constexpr std::int32_t kFlagMultiAddress = 1024;
 constexpr std::int32_t kFlagTimelines = 2048;
 constexpr std::int32_t kFlagChecksLines = 4096;
 constexpr std::int32_t kFlagFormerLists = 8192;
+constexpr std::int32_t kFlagKeeperOperations = 16384;
 constexpr std::int32_t kFlagEarlyUpToDate = 32768;
 constexpr std::int32_t kProtocolOldest = 1;
 constexpr std::int32_t kLearnerInfoBytes = 20;  // server, protocol, version of the members
@@ -89,6 +90,7 @@ Bytes encoded_info(const LearnerInfo& info) {
                          (info.knows_alive ? kFlagKnowsAlive : 0) | (info.reconfigures ? kFlagReconfigures : 0) |
                          (info.recorded ? kFlagRecorded : 0) | (info.multi_address ? kFlagMultiAddress : 0) |
                          (info.checks_lines ? kFlagChecksLines : 0) | (info.keeps_former_lists ? kFlagFormerLists : 0) |
+                         (info.has_keeper_operations ? kFlagKeeperOperations : 0) |
                          (info.early_up_to_date ? kFlagEarlyUpToDate : 0) |
                          (info.keeps_timelines ? kFlagTimelines : 0) | info.priority << kPriorityShift);
         if (info.ensemble != 0 || info.recorded) encoder.put_long(static_cast<std::int64_t>(info.ensemble));
@@ -135,6 +137,7 @@ std::optional<LearnerInfo> decode_learner_info(std::string_view data) {
     info.keeps_timelines = (flags & kFlagTimelines) != 0;
     info.checks_lines = (flags & kFlagChecksLines) != 0;
     info.keeps_former_lists = (flags & kFlagFormerLists) != 0;
+    info.has_keeper_operations = (flags & kFlagKeeperOperations) != 0;
     info.early_up_to_date = (flags & kFlagEarlyUpToDate) != 0;
     info.priority = static_cast<std::uint8_t>(flags >> kPriorityShift);
     if (info.zabd && in.rest().size() >= sizeof info.ensemble)

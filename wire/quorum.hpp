@@ -99,10 +99,11 @@ struct LearnerInfo {
     std::optional<RecordedEpochs> recorded{};
     HistoryId history{};  // sent only with `recorded`. None: it takes its leader's
     bool keeps_timelines = false;
-    bool checks_lines = false;         // it answers CHECKLINE, and reads lines with secure ports
-    bool keeps_former_lists = false;   // NEWLEADER may begin with them: see zab/member_lists.hpp
-    std::optional<ServerId> leader{};  // whom it has dialled; sent only with `recorded`
-    bool early_up_to_date = false;     // it wants UPTODATE before it has acknowledged NEWLEADER
+    bool checks_lines = false;           // it answers CHECKLINE, and reads lines with secure ports
+    bool keeps_former_lists = false;     // NEWLEADER may begin with them: see zab/member_lists.hpp
+    std::optional<ServerId> leader{};    // whom it has dialled; sent only with `recorded`
+    bool early_up_to_date = false;       // it wants UPTODATE before it has acknowledged NEWLEADER
+    bool has_keeper_operations = false;  // keeper.hpp. 0.5.0 has them too, but says so only in its reports
 };
 /// LEADERINFO.
 struct LeaderInfo {

@@ -343,6 +343,7 @@ struct LearnerChanged {
     bool up_to_date = false;
     bool zabd = false;
     Zxid committed_known{};  // if up to date: it knows that all up to here is committed. COMMITs follow for the rest
+    bool has_keeper_operations = false;
 };
 /// The committed or the proposed membership has changed: see QuorumPeer::members().
 struct MembersChanged {};

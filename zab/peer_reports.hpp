@@ -63,6 +63,10 @@ public:
     [[nodiscard]] bool all_check_czxids(const std::set<ServerId>& servers) const;
     /// Whether the server is known to have the operations of wire/keeper.hpp.
     [[nodiscard]] bool has_keeper_operations(ServerId server) const;
+    /// Whether this process has had a report from the server, and the last one lacked them.
+    [[nodiscard]] bool reports_no_keeper_operations(ServerId server) const {
+        return peers_.contains(server) && !has_keeper_operations(server);
+    }
     [[nodiscard]] const KeeperSupport& keeper_support() const { return keeper_support_; }
     /// This member is corrupt or has diverged, and a majority without it is healthy.
     [[nodiscard]] bool needs_repair() const { return rounds_to_repair_ <= 0; }

@@ -79,7 +79,7 @@ void LeaderRequests::on(const zab::Confirmed& confirmed) {
 void LeaderRequests::on(const zab::LearnerChanged& changed) {
     if (changed.up_to_date) {
         queues_.add(changed.link);
-        return learners_.add(changed.link, changed.committed_known, changed.zabd);
+        return learners_.add(changed);
     }
     learners_.remove(changed.link);
     core_.sessions.learner_lost(changed.link);
@@ -261,7 +261,8 @@ ErrorCode LeaderRequests::refusal_of(const wire::ForwardedRequest& request, cons
 
 /// ZooKeeper and earlier releases forward a multi unread. If it has Keeper's operations, they would garble the reply.
 bool LeaderRequests::could_answer_multi(std::string_view body, const zab::PacketForCore& from) const {
-    return (!learners_.is_zookeeper(from.link) && core_.zab().peer_reports().has_keeper_operations(from.from)) ||
+    return learners_.has_keeper_operations(from.link) ||
+           (!learners_.is_zookeeper(from.link) && core_.zab().peer_reports().has_keeper_operations(from.from)) ||
            !znode::has_keeper_operation(body);
 }
 

@@ -7,8 +7,8 @@
 //           would take that COMMIT for the answer.
 #pragma once
 
-#include "base/assert.hpp"
 #include "base/ids.hpp"
+#include "zab/events.hpp"
 
 #include <cstddef>
 #include <deque>
@@ -20,16 +20,15 @@ namespace zabd::core {
 
 class LearnerAnswers {
 public:
-    /// The learner on this link has become up to date. It knows that everything up to `committed` is committed.
-    void add(LinkId link, Zxid committed, bool zabd) {
-        const bool added = learners_.try_emplace(link, Learner{committed, zabd, {}}).second;
-        ZABD_ASSERT(added);
-    }
+    /// The learner has become up to date.
+    void add(const zab::LearnerChanged& learner);
     void remove(LinkId link);
     void clear();
     [[nodiscard]] bool contains(LinkId link) const { return learners_.contains(link); }
     /// The learner is a ZooKeeper server.
     [[nodiscard]] bool is_zookeeper(LinkId link) const;
+    /// The learner has announced them in its handshake.
+    [[nodiscard]] bool has_keeper_operations(LinkId link) const;
 
     /// The learner has been sent the COMMIT or INFORM for this zxid. Ignored if the link has no learner.
     void note_committed(LinkId link, Zxid committed);
@@ -52,7 +51,8 @@ private:
     struct Learner {
         Zxid committed_sent;
         bool zabd = true;
-        std::deque<Answer> answers;
+        bool has_keeper_operations = false;
+        std::deque<Answer> answers{};
         std::size_t syncs_unconfirmed = 0;
     };
     std::map<LinkId, Learner> learners_;

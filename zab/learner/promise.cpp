@@ -40,7 +40,8 @@ void Promise::send_info(bool observes, Outputs& out) {
         .checks_lines = replica_.options().reconfigurable(),
         .keeps_former_lists = true,
         .leader = link_.leader(),
-        .early_up_to_date = early_up_to_date_};
+        .early_up_to_date = early_up_to_date_,
+        .has_keeper_operations = true};
     link_.send(observes ? PacketType::kObserverInfo : PacketType::kFollowerInfo,
                start_of(replica_.hard_state().accepted_epoch), encoded_info(info), out);
 }

@@ -23,10 +23,12 @@ namespace zabd::core::test {
 class Ensemble {
 public:
     using Number = int;
+    enum class Reports : std::uint8_t { kArrive, kAreLost };
 
     /// `adjust` may change the options of each server.
     explicit Ensemble(Number voters, Options options = default_options(),
-                      const std::function<void(Options&)>& adjust = {}) {
+                      const std::function<void(Options&)>& adjust = {}, Reports reports = Reports::kArrive)
+        : reports_(reports) {
         std::set<ServerId> ids;
         for (Number n = 1; n <= voters; ++n) ids.insert(id_of(n));
         options.zab.membership = zab::Membership(ids);
@@ -229,9 +231,9 @@ private:
         if (!reached) return;
         auto payload = bytes.substr(sent.begin, sent.size);
         std::string_view rest = payload;
-        if (auto report = earlier_releases_.contains(from) ? wire::cut_report(rest) : std::nullopt) {
-            report->with_keeper_operations.clear();
-            payload = std::string(rest) + wire::report_trailer(*report);
+        if (auto report = wire::cut_report(rest)) {
+            if (earlier_releases_.contains(from)) report->with_keeper_operations.clear();
+            payload = std::string(rest) + (reports_ == Reports::kAreLost ? "" : wire::report_trailer(*report));
         }
         due_.push_back(
             {to, [id = id_of(from), payload](Server& server) { server.step(ElectionFrame{id, payload}); }, from});
@@ -267,6 +269,7 @@ private:
     std::map<Number, std::vector<CheckLine>> line_checks_;
     bool running_ = false;
     bool cuts_snapshots_ = false;
+    Reports reports_;
     std::set<Number> earlier_releases_;
 };
 

@@ -86,5 +86,22 @@ TEST_CASE("a write is not sent again to a new leader that lacks its operation", 
     CHECK_FALSE(follower.data_of(session, wire::kFeatureFlagsPath));
 }
 
+// A reconfig can hand leadership to a member with which a follower has never exchanged a notification.
+TEST_CASE("writes do not wait for the first reports between a follower and its leader", "[core][keeper]") {
+    Ensemble ensemble(3, default_options(), {}, Ensemble::Reports::kAreLost);
+    REQUIRE(ensemble.elect());
+    auto& follower = ensemble[ensemble.follower()];
+    const auto session = follower.connect();
+    const auto create = wire::encoded(Server::create_request("/keeper"));
+    const auto request = GENERATE_COPY(wire::encoded(wire::RequestHeader{1, OpCode::kCreateIfNotExists}) + create,
+                                       wire::encoded(wire::RequestHeader{1, OpCode::kMulti}) +
+                                           wire::encoded(wire::MultiHeader{OpCode::kCreateIfNotExists}) + create +
+                                           wire::encoded(wire::kMultiEnd));
+    follower.send(session.connection, request);
+    REQUIRE(ensemble.await([&] { return follower.pending(session) == 1; }));
+    CHECK(follower.next(session).header.error == ErrorCode::kOk);
+    CHECK(follower.data_of(session, "/keeper"));
+}
+
 }  // namespace
 }  // namespace zabd::core::test
