@@ -21,6 +21,10 @@ void visit_full_state(const znode::State& state, const session::Table& sessions,
     for (const auto& [session, timeout] : sessions.all())
         images.sessions.push_back(SessionImage::open(session, static_cast<std::int32_t>(timeout.count()),
                                                      sessions.has_zookeeper_password(session)));
+    // A checkpoint remembers the highest id that it has seen, so that the id is not given again.
+    for (const auto& [server, session] : sessions.highest())
+        if (session != SessionId::kNone && !sessions.is_open(session))
+            images.sessions.push_back({session, std::nullopt});
     std::uint64_t bytes = 0;
     tree.for_each_in_subtree(*tree.find(znode::kRootPath), [&](const znode::Node& node) {
         if (bytes >= kImageBytesPerPart) {

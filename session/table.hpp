@@ -37,12 +37,14 @@ public:
     [[nodiscard]] std::size_t size() const { return timeouts_.size(); }
     /// Highest session id that `server` ever gave, closed sessions included; kNone: none. New ids must be above it.
     [[nodiscard]] SessionId highest_of(ServerId server) const;
+    /// The same for each session_byte().
+    [[nodiscard]] const std::map<std::uint8_t, SessionId>& highest() const { return highest_; }
 
 private:
     std::map<SessionId, Millis> timeouts_;
     boost::unordered_flat_set<SessionId> open_;  // the keys of timeouts_: each request looks here
     std::set<SessionId> zookeeper_;
-    std::map<std::uint8_t, SessionId> highest_;  // highest id for each session_byte()
+    std::map<std::uint8_t, SessionId> highest_;
 };
 
 }  // namespace zabd::session
