@@ -229,15 +229,24 @@ void World::run() {
     stage_.trace.event("the end at zxid {:#x} nodes {}", oracle.zxid().value, oracle.model().nodes().size());
 }
 
+/// In the order of docs/recovery.md: empty members that hear no recovered one would form an ensemble of their own.
+void World::begin_recovered() {
+    auto& recovered = *servers_.front();
+    start(recovered);
+    if (!run_until(kConvergenceMax, [&] { return recovered.up(); }))
+        violated("I-LIVE", "the recovered member does not start");
+    for (auto& server : servers_)
+        if (!server->up()) start(*server);
+    if (!run_until(kConvergenceMax, [&] { return converged(); }))
+        violated("I-LIVE", "the empty members do not join the recovered ones");
+}
+
 /// Some voters may come late, but never so many that the others are no quorum.
 void World::begin() {
     auto& random = stage_.random;
-    const bool recovered = began(Origin::Way::kRecovered);
-    if (!ensemble() || recovered || random.coin()) {
+    if (began(Origin::Way::kRecovered)) return begin_recovered();
+    if (!ensemble() || random.coin()) {
         for (auto& server : servers_) start(*server);
-        // Empty members that do not hear a recovered one would form an ensemble of their own.
-        if (recovered && !run_until(kConvergenceMax, [&] { return converged(); }))
-            violated("I-LIVE", "the empty members do not join the recovered ones");
         return;
     }
     std::vector<Server*> order;

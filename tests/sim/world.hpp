@@ -98,6 +98,7 @@ private:
 
     void start(Server& server);
     void begin();
+    void begin_recovered();
     void run_course();
     void look_now_and_then();
     void call_over_http();
