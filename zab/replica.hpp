@@ -35,9 +35,6 @@ namespace zabd::zab {
 
 using Outputs = std::vector<Output>;
 
-/// "12 s", for messages.
-[[nodiscard]] inline std::string seconds_text(Millis time) { return std::to_string(time.count() / 1000) + " s"; }
-
 /// What is saved together with a promise.
 struct Acceptance {
     /// The ensemble is new, and has this key. From now on our empty log counts as a history, even if the leader fails.
@@ -103,6 +100,8 @@ public:
     void measure_lag(Zxid committed, Zxid finished) { lag_.measure(uptime_, {committed, finished, stalled()}); }
     /// "our disk has not finished a write for 1200 ms", or the like.
     [[nodiscard, gnu::cold]] std::string lag_text() const;
+    /// "our disk has not finished a write for 12 s". Empty unless the disk is slow.
+    [[nodiscard, gnu::cold]] std::string stall_text() const;
     /// We hold a fuzzy snapshot without all the records that make it consistent.
     [[nodiscard]] bool snapshot_incomplete() const { return history_.last() < hard_state_.fuzzy_until; }
     [[nodiscard]] const DiskState& disk() const { return disk_; }

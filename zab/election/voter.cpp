@@ -137,9 +137,9 @@ bool Voter::no_history() const {
 std::string Voter::why_no_leader(Instant now) const {
     ZABD_ASSERT(!has_role());
     if (looking() || disk_ready()) return election_.why_no_leader(now);
-    if (replica_.stalled() <= Lag::kSlow) return "no leader yet: this server is writing to its disk, and then votes.";
-    return "no leader yet: our disk has not finished a write for " + seconds_text(replica_.stalled()) +
-           ", and until then this server cannot vote.";
+    const auto stall = replica_.stall_text();
+    if (stall.empty()) return "no leader yet: this server is writing to its disk, and then votes.";
+    return "no leader yet: " + stall + ", and until then this server cannot vote.";
 }
 
 // --- the members -----------------------------------------------------------------------------------------------------

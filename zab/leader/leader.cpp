@@ -323,8 +323,7 @@ void Leader::check_disk_space(Instant now, Outputs& out) {
 }
 
 std::string Leader::why_not_serving() const {
-    if (replica_.stalled() > Lag::kSlow)
-        return "elected as leader, but our disk has not finished a write for " + seconds_text(replica_.stalled()) + ".";
+    if (const auto stall = replica_.stall_text(); !stall.empty()) return "elected as leader, but " + stall + ".";
     if (epoch_.established()) return "leading, and still applying what was committed before.";
     if (auto why = discovery_.why_blocked(); !why.empty()) return why;
     return "elected as leader, but no quorum follows yet." + learners_.waiting_for();

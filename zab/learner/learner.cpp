@@ -193,9 +193,8 @@ std::string Learner::why_not_serving() const {
     using enum ReplicationReceiver::Phase;
     const auto whom = "the leader " + server_name(leader());
     const auto waits_for_disk = [&] {
-        if (replica_.stalled() <= Lag::kSlow) return "following " + whom + ", and writing to our disk.";
-        return "following " + whom + ", but our disk has not finished a write for " + seconds_text(replica_.stalled()) +
-               ".";
+        const auto stall = replica_.stall_text();
+        return "following " + whom + (stall.empty() ? ", and writing to our disk." : ", but " + stall + ".");
     };
     if (dialling()) return "connecting to " + whom + ".";
     if (promise_.phase() == Promise::Phase::kSaving) return waits_for_disk();

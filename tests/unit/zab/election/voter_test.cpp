@@ -27,6 +27,18 @@ TEST_CASE("a server votes only when its disk has finished, and abstains if that 
     CHECK(vote_of(std::get<SendNotification>(bench.out.back()).notification) == Vote{1, 0x100000005, 1});
 }
 
+TEST_CASE("a server that waits for its disk blames it only after a second", "[zab][election]") {
+    Bench bench;
+    Voter voter(bench.replica);
+    bench.replica.accept_epoch(1, {}, bench.out);
+    voter.start(bench.now);
+    bench.wait(Millis(1000));
+    CHECK(voter.why_no_leader(bench.now) == "no leader yet: this server is writing to its disk, and then votes.");
+    bench.wait(Millis(1000));
+    CHECK(voter.why_no_leader(bench.now) ==
+          "no leader yet: our disk has not finished a write for 2 s, and until then this server cannot vote.");
+}
+
 TEST_CASE("a designated leader wins without votes, unless its time is over", "[zab][election]") {
     Bench bench;
     Voter voter(bench.replica);
