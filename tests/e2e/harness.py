@@ -119,6 +119,9 @@ class Server:
     config    zoo.cfg as a dict; dataDir, clientPort and clientPortAddress have defaults; None leaves a key out
     """
 
+    # ZOOKEEPER-4537: a member with 3.8.0 may leave a committed write unanswered until it gets the next request.
+    misses_wakeups = False
+
     def __init__(self, directory, command, config, environment=None):
         self.directory = pathlib.Path(directory)
         self.host = HOST
@@ -337,7 +340,9 @@ def zookeeper(directory, config=None, heap="256m", **cfg):
     bare = {key: settings.pop(key) for key in list(settings) if key.startswith(BARE_PROPERTIES)}
     member = any(key.startswith("server.") for key in settings)
     main = "quorum.QuorumPeerMain" if member else "ZooKeeperServerMain"
-    return Server(directory, _java_command(main, heap, bare), {"preAllocSize": 1024, **settings})
+    server = Server(directory, _java_command(main, heap, bare), {"preAllocSize": 1024, **settings})
+    server.misses_wakeups = member and zookeeper_version != "3.9"
+    return server
 
 
 def server_of_kind(kind, directory, **settings):

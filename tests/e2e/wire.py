@@ -439,12 +439,15 @@ def decode_message(body):
 
 # --- traffic ---
 
+LATE_SECONDS = 20
+
 
 class RawConnection:
     """One TCP connection to a server. Every wait ends after `timeout` seconds (TimeoutError).
 
     events     those that came while call() waited for a reply, oldest first; the caller may clear it
     session    the last ConnectResponse
+    pings      call() sends a ping if the reply is late, as a real client would
     """
 
     def __init__(self, host, port, timeout=SECONDS):
@@ -452,6 +455,7 @@ class RawConnection:
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.events = []
         self.session = None
+        self.pings = False
         self._received = bytearray()
         self._xids = itertools.count(1)
 
@@ -505,7 +509,12 @@ class RawConnection:
     def call(self, op, body=b"", xid=None):
         """One request and its Reply; events before it go to `events`."""
         sent = self.send(op, body, xid)
+        pinged = self.pings and self.socket.gettimeout() > LATE_SECONDS and not self.readable(LATE_SECONDS)
+        if pinged:
+            self.send(Op.PING, xid=XID_PING)
         reply = self.receive_reply()
+        if pinged and op != Op.CLOSE_SESSION:
+            self.receive_reply()
         if reply.xid != (XID_PING if op == Op.PING else sent):
             raise Malformed(f"xid {reply.xid} answers {sent}")
         return reply
@@ -557,6 +566,7 @@ class RawConnection:
 def open_session(server, timeout=SECONDS, **request):
     """A RawConnection to `server` (a harness.Server) with an established session."""
     connection = RawConnection(server.host, server.port, timeout)
+    connection.pings = getattr(server, "misses_wakeups", False)
     response = connection.connect(**request)
     if response.timeout_ms <= 0:
         connection.close()
