@@ -80,6 +80,7 @@ zabd_sim_test(changes-full sim-full zabd-sim --changes --from 31 --seeds 70 --re
 zabd_sim_test(changes-long sim-long zabd-sim --changes --from 101 --seeds 2000 --report)
 zabd_sim_test(steps sim zabd_sim_tests [steps])
 zabd_sim_test(degraded sim zabd_sim_tests [degraded])
+zabd_sim_test(degraded-disk-backlog sim zabd-sim --degraded --seed 1799036382265511)
 zabd_sim_test(crowded-reconfig-long sim-long zabd-sim --crowded --reconfigure --seeds 300 --report)
 zabd_sim_test(crowded-long sim-long zabd-sim --crowded --from 141 --seeds 1500 --report)
 zabd_sim_test(seeds-long sim-long zabd-sim --from 141 --seeds 860 --report --floors)

@@ -84,6 +84,14 @@ Duration Course::lasting_lag() const {
     return lag;
 }
 
+Duration Course::disk_backlog(const Server& member) const {
+    Duration backlog{0};
+    if (plan_.learner_disk == Duration(0) || !plan_.saturated()) return backlog;
+    for (const auto& incident : incidents_)
+        if (incident.stalled == &member) backlog += incident.length;
+    return backlog;
+}
+
 Time Course::calm_since() const {
     return incidents_.empty() ? *began_ : incidents_.back().end() + plan_.recovery_time();
 }
