@@ -48,9 +48,10 @@ std::string replay_line(const WorldOptions& options, bool restores) {
     const auto servers = options.voters == 0 ? "" : fmt::format(" --servers {}", options.voters);
     std::string changes = options.changes ? " --changes" : "";
     if (!options.changes.value_or("").empty()) changes += " --only " + *options.changes;
-    return fmt::format("zabd-sim --seed {}{}{}{}{}{}{}{} --trace", options.seed, servers, changes,
+    return fmt::format("zabd-sim --seed {}{}{}{}{}{}{}{}{} --trace", options.seed, servers, changes,
                        restores ? " --restore" : "", options.reconfigures ? " --reconfigure" : "",
-                       options.crowded ? " --crowded" : "", options.aged ? " --aged" : "", option_of(options.planted));
+                       options.crowded ? " --crowded" : "", options.aged ? " --aged" : "",
+                       options.racing_reads ? " --racing-reads" : "", option_of(options.planted));
 }
 
 void conclude(const auto& world, std::uint64_t seed, bool prints_hash, Totals& totals) {
@@ -194,6 +195,9 @@ std::optional<int> parse(int argc, char** argv, Sweep& sweep) {
                  "large sessions, fan-outs and listings, slow readers, and small steps");
     app.add_flag("--aged", sweep.options.aged, "versions, sequence counters and xids begin near their ends")
         ->excludes("--restore", "--reconfigure", "--floors");
+    app.add_flag("--racing-reads", sweep.options.racing_reads,
+                 "busy clients of distant members, with linearizable reads")
+        ->excludes("--floors");
     app.add_option("--planted", planted, "plant this bug");
     app.add_flag("--degraded", sweep.degrades,
                  "slow disks, thin links, stalls and saturating clients, with stricter checks")

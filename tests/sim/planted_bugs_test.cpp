@@ -27,6 +27,7 @@ struct Case {
     bool crowded = false;
     bool mishandled = false;
     bool only_hung_disks = false;
+    bool racing_reads = false;
 };
 
 /// What found the bug in this run, nullopt if nothing did. In a process of its own: an assertion of production code,
@@ -43,6 +44,7 @@ std::optional<std::string> found_by(Bug bug, std::uint64_t seed, const Case& c) 
             WorldOptions options{.seed = seed, .planted = {bug}, .voters = c.voters, .reconfigures = c.reconfigures};
             options.crowded = c.crowded;
             options.only_hung_disks = c.only_hung_disks;
+            options.racing_reads = c.racing_reads;
             c.mishandled ? mishandled::World(seed, {bug}, false).run() : World(options).run();
         } catch (const Violation& violation) {
             (void)!::write(ends[1], violation.invariant.data(), violation.invariant.size());
@@ -147,7 +149,6 @@ TEST_CASE("each planted bug of an ensemble is found", "[planted-ensemble]") {
         {Bug::kRequestDropped, 20, {"I-FIFO", "I-LIVE"}, "Z-43", 3},
         {Bug::kRequestsSwapped, 10, {"I-FIFO", "I-LIVE"}, "Z-43", 3},
         {Bug::kSyncAnsweredAtOnce, 120, {"I-LIN"}, "Z-34", 3},
-        {Bug::kSyncSharesAnswer, 200, {"I-LIN", "I-READ"}, "Z-35", 3},
         {Bug::kSyncBeforeCommits, 80, {"I-LIN"}, "Z-35", 3},
         {Bug::kTouchesDropped, 10, {"I-SESS"}, "Z-64", 3},
         {Bug::kExpiredByFollower, 10, {"I-SESS"}, "Z-64", 3},
@@ -168,6 +169,16 @@ TEST_CASE("an observer that serves with a hung disk is found", "[planted]") {
                   .hazard = "Z-83",
                   .voters = 3,
                   .only_hung_disks = true});
+}
+
+// At the usual pace, a write falls between two barriers in flight in only one of several hundred runs.
+TEST_CASE("a barrier that passes on the answer to an earlier one is found", "[planted]") {
+    expect_found({.bug = Bug::kSyncSharesAnswer,
+                  .seeds_max = 40,
+                  .by = {"I-LIN", "I-READ"},
+                  .hazard = "Z-35",
+                  .voters = 3,
+                  .racing_reads = true});
 }
 
 TEST_CASE("without timelines or the archive, mishandled data break each promise", "[planted]") {

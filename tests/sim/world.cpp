@@ -127,11 +127,12 @@ World::World(const WorldOptions& options)
     if (options.crowded) mesh_.set_buffers({.relieved_bytes = 2 << 10});
     auto& random = stage_.random;
     make_servers(options.voters != 0 ? options.voters : drawn_voters(random, options));
-    if (options.seed % 5 == 4) spread_out(mesh_, servers_, random);
+    if (options.racing_reads || options.seed % 5 == 4) spread_out(mesh_, servers_, random);
     if (options.origin) options.origin->plant(servers_, history_, random);
     course_ = ensemble() ? seconds(drawn(random, {10, 30, 120})) : seconds(drawn(random, {20, 120, 1200}));
     if (options.reconfigures) course_ = std::min<Duration>(course_, seconds(30));  // more seeds instead
     if (options.changes) course_ = minutes(3);                                     // sets only the pace of the clients
+    if (options.racing_reads) course_ = seconds(2);
     std::vector<Server*> addresses;
     for (auto& server : servers_) addresses.push_back(server.get());
     const auto clients = 1 + random.below(options.reconfigures ? 3 : 8);
@@ -152,7 +153,7 @@ World::World(const WorldOptions& options)
 void World::make_servers(std::size_t voters) {
     auto& random = stage_.random;
     auto options = drawn_server(random);
-    options.core.linearizable_reads = options_.seed % 7 == 6;
+    options.core.linearizable_reads = options_.racing_reads || options_.seed % 7 == 6;
     if (options_.crowded) crowd(random, options);
     if (options_.changes) options.store.checkpoint.age = Millis(3000);
     if (stage_.starts.per_mille(250)) options.old_starts_per_mille = stage_.starts.between(50, 500);
