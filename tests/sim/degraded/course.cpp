@@ -84,11 +84,12 @@ Duration Course::lasting_lag() const {
     return lag;
 }
 
-Duration Course::disk_backlog(const Server& member) const {
+Duration Course::disk_backlog(Place place) const {
+    constexpr Duration kSlowDisk = milliseconds(100);
     Duration backlog{0};
-    if (plan_.learner_disk == Duration(0) || !plan_.saturated()) return backlog;
+    if (plan_.disk_at(place) < kSlowDisk || !plan_.saturated()) return backlog;
     for (const auto& incident : incidents_)
-        if (incident.stalled == &member) backlog += incident.length;
+        if (incident.stalled == members_[place]) backlog += incident.length;
     return backlog;
 }
 

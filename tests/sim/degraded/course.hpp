@@ -39,8 +39,8 @@ public:
 
     /// A member that falls behind on saturated links cannot catch up. So the incidents so far may have left this lag.
     [[nodiscard]] Duration lasting_lag() const;
-    /// Nor can a stalled member, if the load saturates its slow disk. So this much may be left of its stalls.
-    [[nodiscard]] Duration disk_backlog(const Server& member) const;
+    /// A member cannot catch up while the load saturates its slow disk. So this much may be left of its stalls.
+    [[nodiscard]] Duration disk_backlog(Place place) const;
 
 private:
     void interrupt(const Interruption& interruption);

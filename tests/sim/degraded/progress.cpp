@@ -44,11 +44,11 @@ void ProgressChecker::check_waits() {
     const auto deadline = course_.now() - plan.wait_max() - 2 * course_.lasting_lag();  // to rejoin, and to write
     if (course_.calm_since() >= deadline) return;
     for (const auto& [client, wait] : waits_) {
-        const auto& member = course_.member_of(client);
-        if (wait.since < deadline - course_.disk_backlog(member) && !course_.dead(client) &&
-            plan.keeps_up(plan.clients[client].place))
-            findings_.add("I-STARVE", fmt::format("client {} has had no answer from server {} for over {} ms", client,
-                                                  number(member.id()), plan.wait_max() / milliseconds(1)));
+        const auto place = plan.clients[client].place;
+        if (wait.since < deadline - course_.disk_backlog(place) && !course_.dead(client) && plan.keeps_up(place))
+            findings_.add("I-STARVE",
+                          fmt::format("client {} has had no answer from server {} for over {} ms", client,
+                                      number(course_.member_of(client).id()), plan.wait_max() / milliseconds(1)));
     }
 }
 
