@@ -195,9 +195,6 @@ std::optional<int> parse(int argc, char** argv, Sweep& sweep) {
                  "large sessions, fan-outs and listings, slow readers, and small steps");
     app.add_flag("--aged", sweep.options.aged, "versions, sequence counters and xids begin near their ends")
         ->excludes("--restore", "--reconfigure", "--floors");
-    app.add_flag("--racing-reads", sweep.options.racing_reads,
-                 "busy clients of distant members, with linearizable reads")
-        ->excludes("--floors");
     app.add_option("--planted", planted, "plant this bug");
     app.add_flag("--degraded", sweep.degrades,
                  "slow disks, thin links, stalls and saturating clients, with stricter checks")
@@ -216,6 +213,9 @@ std::optional<int> parse(int argc, char** argv, Sweep& sweep) {
                  "an operator skips, repeats and swaps the steps of procedures, and follows remedies")
         ->excludes("--servers", "--restore", "--reconfigure", "--crowded", "--aged", "--degraded", "--mishandled",
                    "--changes", "--no-faults", "--floors");
+    app.add_flag("--racing-reads", sweep.options.racing_reads,
+                 "busy clients of distant members, with linearizable reads")
+        ->excludes("--degraded", "--mishandled", "--changes", "--careless", "--floors");
     app.add_option("--only", only_change, "only this kind of change")
         ->needs("--changes")
         ->check(
