@@ -27,7 +27,7 @@ public:
     [[nodiscard]] bool contains(LinkId link) const { return learners_.contains(link); }
     /// The learner is a ZooKeeper server.
     [[nodiscard]] bool is_zookeeper(LinkId link) const;
-    /// The learner has announced them in its handshake.
+    /// The learner has announced the operations of wire/keeper.hpp in its handshake.
     [[nodiscard]] bool has_keeper_operations(LinkId link) const;
 
     /// The learner has been sent the COMMIT or INFORM for this zxid. Ignored if the link has no learner.

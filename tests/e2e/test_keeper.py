@@ -432,6 +432,19 @@ def test_stored_announcements_give_way_to_zookeeper(tmp_path):
 
 
 @pytest.mark.older_release
+def test_a_leader_that_has_not_reported_refuses_a_write_by_itself(tmp_path, monkeypatch):
+    new, old = harness.zabd_binary(), releases.program_of("0.1.0")      # it sends no reports
+    monkeypatch.setenv("ZABD_BINARY", str(old))
+    with Ensemble(tmp_path) as ensemble:
+        _, (follower, _) = ensemble.await_roles()
+        change_program(ensemble, follower, new)
+        with wire.open_session(ensemble[follower]) as link:
+            assert link.call(Op.CREATE_IF_NOT_EXISTS, wire.create("/a")).err == Err.UNIMPLEMENTED
+            assert link.call(Op.CREATE, wire.create("/a")).err == Err.OK
+        ensemble.await_converged()
+
+
+@pytest.mark.older_release
 def test_a_rolling_upgrade_brings_the_flags_and_a_rollback_takes_them(tmp_path, monkeypatch):
     new, old = harness.zabd_binary(), releases.program_of("0.4.0")      # the last release without them
     monkeypatch.setenv("ZABD_BINARY", str(old))
