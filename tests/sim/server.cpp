@@ -370,7 +370,7 @@ Result<void> Server::finish_storage() {
 void Server::read_held_bytes() {
     for (const auto& [id, connection] : connections_)
         if (!connection.held.empty() && !connection.paused)
-            after(Duration(0), [this, id = id] { input([this, id] { read_client(id); }); });
+            after(Duration(0), [this, id] { input([this, id] { read_client(id); }); });
 }
 
 void Server::read_client(ConnectionId id) {
