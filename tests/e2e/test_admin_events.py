@@ -180,8 +180,11 @@ def test_a_client_that_falls_behind_is_told_to_read_again(server, zk):
     zk.create("/flood")
     zk.create("/doomed")
     with following(server, "/flood", "/doomed") as stream:
-        for number in range(1500):      # more than the sockets hold
-            zk.create(f"/flood/{number:010000}")
+        # More than the sockets hold. In few round trips, because the server closes a stream that is stuck for 30 s.
+        for first in range(0, 1500, 10):
+            with zk.transaction() as batch:     # each fits into the stream's queue
+                for number in range(first, first + 10):
+                    batch.create(f"/flood/{number:010000}")
         zk.delete("/doomed")
         assert len(stream.until(("/flood", "changed"), ("/doomed", "deleted"))) < 2 * 1500
 
