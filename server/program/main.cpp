@@ -31,6 +31,7 @@ constexpr std::chrono::seconds kLogEndMax{3};
 /// The same for threads that hang.
 constexpr std::chrono::seconds kCleanupAtExitMax{2};
 
+// NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): print_report() holds the report
 const std::string& text_of(const std::string& report) { return report; }
 
 int print_report(const auto& report) {
