@@ -13,6 +13,7 @@ from changing import ChangingEnsemble
 from ensemble import Ensemble
 from every_kind import tree_of
 from mixed import ZABD
+from test_mixed_failures import on_disk
 from test_start_checks import without
 from waiting import eventually
 from wire import Op
@@ -241,6 +242,8 @@ def promote_observers(ensemble):
 def test_a_first_site_that_returns_is_fenced_for_good_and_keeps_its_data(tmp_path, loss):
     with Ensemble(tmp_path, observers=2) as ensemble:
         create(ensemble[4], "/before")
+        # A member that has logged nothing has no history that could be fenced.
+        eventually(lambda: all(on_disk(ensemble[number], b"/before") for number in (1, 2, 3)), ensemble.logs)
         lose, bring_back = (ensemble.kill, ensemble.launch) if loss == "power" else (ensemble.pause, ensemble.resume)
         for number in (1, 2, 3):
             lose(number)
