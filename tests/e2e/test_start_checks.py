@@ -63,6 +63,9 @@ def test_rolling_restarts_shrink_an_ensemble_to_a_standalone_server_and_grow_it(
         roll(ensemble, reconfigEnabled="false")
         ensemble.stop(3)
         roll(ensemble, **without(3))
+        # A member serves before it has erased the former list, which would keep it from starting alone.
+        ensemble.eventually(lambda: "server.3" not in (ensemble[1].data_dir / "zabd/members").read_text(),
+                            "the former list stays")
         ensemble.kill_all()
         ensemble[1].write_config(**without(2))
         with ensemble[1] as alone:
