@@ -2,6 +2,7 @@
 #include "tests/catch.hpp"
 #include "tests/unit/core/ensemble.hpp"
 #include "tests/unit/core/server.hpp"
+#include "zab/quorum_peer.hpp"
 
 using namespace std::chrono_literals;
 using namespace zabd;
