@@ -3,6 +3,8 @@
 #include "server/setup/programs.hpp"
 #include "server/setup/templates.hpp"
 
+#include <fmt/format.h>
+
 #include <utility>
 
 namespace zabd::setup {
@@ -24,6 +26,21 @@ Result<void> apply_once(const Words& words, int done) {
     return failure(ErrorKind::kIo, "cannot close the ACLs: " + finished.messages);
 }
 
+/// While the root was open, any application could create the node. An ACL that somebody chose is kept.
+Result<void> provide_node(const std::string& client, std::ostream& out) {
+    const auto path = "/" + client, acl = acl_for_client(client);
+    ZABD_TRY(apply_once({"create", path, "", acl}, kNodeExists));
+    const auto found = ZABD_TRY(run_checked(zabctl({"--json", "getAcl", path})));
+    const auto is_only = [&](std::string_view entry) { return found.output == fmt::format("[\"{}\"]\n", entry); };
+    if (is_only("world:anyone:cdrwa")) {
+        ZABD_TRY(run_checked(zabctl({"setAcl", path, acl})));
+    } else if (!is_only(acl)) {
+        out << fmt::format("warning: {0} keeps another ACL. To give it to {1}, run: zabctl setAcl {0} {2}\n", path,
+                           client, acl);
+    }
+    return {};
+}
+
 }  // namespace
 
 Result<wire::EnsembleLines> ask_members(const wire::EnsembleLines& servers) {
@@ -43,8 +60,10 @@ Result<void> add_member(const std::string& line, std::optional<ServerId> replace
 Result<void> close_acls(const std::set<std::string>& clients, std::ostream& out) {
     const auto root = ZABD_TRY(run_checked(zabctl({"stat", "/"})));
     if (!root.output.contains("aclVersion = 0\n")) return {};
-    for (const auto& name : clients)
-        ZABD_TRY(apply_once({"create", "/" + name, "", acl_for_client(name)}, kNodeExists));
+    for (const auto& client : clients) ZABD_TRY(provide_node(client, out));
+    const auto filled = ZABD_TRY(run_checked(zabctl({"stat", "/"})));
+    if (!filled.output.contains(fmt::format("numChildren = {}\n", clients.size() + 1)))  // and /zookeeper
+        out << "warning: / has nodes of no application, which keep their ACLs. To list them, run: zabctl ls /\n";
     for (const auto* path : {"/zookeeper/quota", "/zookeeper", "/"})
         ZABD_TRY(apply_once({"setAcl", "--version=0", path, "world:anyone:r"}, kBadVersion));
     out << "closed the ACLs: the root is read-only, and each application has a node of its name\n";

@@ -21,8 +21,8 @@ Result<wire::EnsembleLines> ask_members(const wire::EnsembleLines& servers);
 /// Continues a change that was interrupted.
 Result<void> add_member(const std::string& line, std::optional<ServerId> replaced, std::ostream& out);
 
-/// Creates a node for each client, and makes the world-writable nodes read-only. Does nothing once the root's ACL has
-/// been set, so it undoes no later change.
+/// Gives each client a node, makes the built-in nodes read-only, and warns of others. Does nothing once the root's ACL
+/// has been set, so it undoes no later change.
 Result<void> close_acls(const std::set<std::string>& clients, std::ostream& out);
 
 /// Lets this machine's server write to its archive.

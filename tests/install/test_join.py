@@ -188,6 +188,25 @@ def test_a_join_is_killed_after_each_file(copied):
     member.type(f"zabd join {host(1)}; {as_app(member)} create /app/kept     # prints: has joined")
 
 
+def test_nodes_that_were_created_before_the_root_was_closed(copied):
+    site, member = copied, copied[1]
+    site.type("zabd init --client billing")
+    for one in site.members:
+        copy_bundle(site, one)
+        assert "waits for the other" in site.join(one)
+        one.type("systemctl stop zabd")
+    site.start()        # the ensemble forms without a join
+    member.type(f"for node in /app '/billing x auth::cdrwa' /other; do {as_app(member)} create $node; done")
+
+    printed = member.type("zabd join")
+    as_billing = "zabctl --config zabd-ensemble/billing/zabctl.conf"
+    site.type(f"{as_billing} create /app/intruder 2>&1 || :     # prints: does not permit")
+    member.type(f"{as_app(member)} create /app/kept; {as_app(member)} get /billing; zabctl get /other")
+    assert "warning: / has nodes of no application" in printed and "warning: /app" not in printed
+    member.type(*re.findall("warning: /billing .*(zabctl setAcl .*)", printed))
+    site.type(f"{as_billing} create /billing/kept")
+
+
 def test_lost_machines_without_a_shared_archive_lose_no_write(tmp_path):
     def replace(member):
         wipe(member)
