@@ -3,18 +3,21 @@
 import concurrent.futures
 import contextlib
 import http.client
+import itertools
 import os
 import pathlib
 import socket
 import ssl
 import subprocess
 import threading
+import time
 
 import pytest
 
 import harness
 import nginx
 import releases
+import timings
 from admin import OPERATOR, admin_server, events
 from admin_ensemble import AdminEnsemble
 from http_sessions import LONG_SESSIONS, Owner, answer_on, await_waiting, children, getting, refusal
@@ -194,10 +197,24 @@ def test_the_idle_timeout_is_that_of_zookeepers_key(tmp_path):
         assert idle.recv(1) == b""
 
 
+@pytest.mark.timed
 @pytest.mark.parametrize("chunked", [False, True])
 def test_a_client_that_sends_far_too_much_reads_why(server, chunked):
-    pieces = 200 * [bytes(1 << 20)]
+    moments = [time.monotonic()]
+
+    def pieces():
+        for piece in 200 * [bytes(1 << 20)]:
+            yield piece
+            moments.append(time.monotonic())
+
+    def longest_pause():
+        return max(after - before for before, after in itertools.pairwise([*moments, time.monotonic()]))
+
     with contextlib.closing(http.client.HTTPConnection(server.host, server.admin_port, SECONDS)) as connection:
-        connection.request("PUT", "/api/v1/raw/a", pieces,
-                           HEADERS if chunked else {**HEADERS, "Content-Length": 200 << 20})
+        try:
+            connection.request("PUT", "/api/v1/raw/a", pieces(),
+                               HEADERS if chunked else {**HEADERS, "Content-Length": 200 << 20})
+        except ConnectionError:
+            assert longest_pause() > 1.5        # after 2 s of silence, the server stops discarding the body
+        timings.record("the server discards 1 MiB of a refused body", longest_pause(), at_most=1)
         assert connection.getresponse().status == 413
