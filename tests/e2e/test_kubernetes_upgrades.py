@@ -142,12 +142,11 @@ def test_bad_values_end_the_upgrade_before_it_changes_anything(release: Release,
         with release.check_fails("tickTime=short is not a number"):
             release.upgrade("config.tickTime=short")
         for value in ("image.tag", "sasl.secretName"):
-            # Helm's timeout would also cover the removal of the last check. The upgrade at the end leaves that to Helm.
-            release.cluster.run("kubectl", "delete", "pod", f"{release.name}-check")
             with pytest.raises(AssertionError, match="pre-upgrade hooks failed"):
                 release.upgrade(f"{value}=no-such", "--timeout", "5s")
             check = release.cluster.get(f"/api/v1/namespaces/default/pods/{release.name}-check")
             assert "no-such" in str(check["spec"]) and check["status"]["phase"] not in ("Succeeded", "Failed")
+            assert check["spec"]["terminationGracePeriodSeconds"] == 0      # or the next check can collide with it
         assert not any(pod.deleted for pod in old)
         release.upgrade(NEW)
         release.await_rollout()

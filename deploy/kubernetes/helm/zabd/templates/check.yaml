@@ -26,7 +26,8 @@ metadata:
     helm.sh/hook-output-log-policy: hook-failed
 spec:
   restartPolicy: Never
-  terminationGracePeriodSeconds: 1
+  {{- /* Helm 4 may create the next check without waiting for this one to go. */}}
+  terminationGracePeriodSeconds: 0
   {{- include "zabd.podSecurity" . | nindent 2 }}
   {{- /* Pod anti-affinity rules would keep it off nodes that have a member. */}}
   {{- $pod := omit (.Values.pod | default dict) "affinity" "topologySpreadConstraints" }}
