@@ -21,6 +21,14 @@ constexpr auto kServiceName = "zabd";  // and that of its user
 /// Members that share an archive directory need the same uid. The package prefers this one too.
 constexpr uid_t kPreferredUid = 281;
 constexpr auto kArchiveKey = "zabd.archive.directory";
+constexpr auto kPackagedServer = "/usr/bin/zabd";
+/// These two take precedence over the package's files.
+constexpr auto kLocalUnit = "/usr/local/lib/systemd/system/zabd.service";
+constexpr auto kLocalPrograms = "/usr/local/bin";
+
+bool has_package() {
+    return is_present(kPackagedServer) == true && is_present("/lib/systemd/system/zabd.service") == true;
+}
 
 /// By their keys.
 std::map<std::string, Path> directories_in(const PropertiesText& settings) {
@@ -83,7 +91,7 @@ Result<std::string> directories_drop_in(const PropertiesText& settings) {
 }
 
 Result<bool> link_program(const char* name) {
-    const auto target = own_program(name), link = Path("/usr/local/bin") / name;
+    const auto target = own_program(name), link = Path(kLocalPrograms) / name;
     std::error_code error;
     if (equivalent(link, target, error)) return false;
     const Path temporary = link.string() + ".tmp";
@@ -99,9 +107,35 @@ Result<bool> write_unit_file(const Path& file, const std::string& text) {
     return update_file(file, text, kPublic);
 }
 
+Result<bool> install_local_unit() {
+    bool changed = false;
+    for (const auto* name : {"zabd", "zabctl"}) changed |= ZABD_TRY(link_program(name));
+    auto unit = packaged_unit();
+    RE2::Replace(&unit, kPackagedServer, (Path(kLocalPrograms) / "zabd").string());
+    RE2::Replace(&unit, "Documentation=.*\n", "");
+    changed |= ZABD_TRY(write_unit_file(kLocalUnit, unit));
+    return changed;
+}
+
+/// The unit goes first, because it needs the links.
+Result<bool> remove_local_unit() {
+    bool changed = false;
+    for (const auto& file : {Path(kLocalUnit), Path(kLocalPrograms) / "zabd", Path(kLocalPrograms) / "zabctl"}) {
+        std::error_code ignored;
+        if (file == kLocalUnit ? !exists(file, ignored) : !is_symlink(file, ignored)) continue;
+        if (::unlink(file.c_str()) != 0) return std::unexpected(storage::system_error(errno, file, "remove"));
+        changed = true;
+    }
+    return changed;
+}
+
 }  // namespace
 
 Result<void> check_service(const PropertiesText& settings) {
+    if (has_package() && own_program("zabd") != kPackagedServer)
+        return failure(ErrorKind::kBadConfig,
+                       "the package zabd is installed, and its upgrades would not reach a service that runs this "
+                       "program. Run /usr/bin/zabd join (0.6.0 or later), or remove the package");
     if (const auto visible = check_service_path(own_program("zabd")); !visible)
         return failure(ErrorKind::kBadConfig,
                        visible.error().where + ". Unpack the tarball in /opt, and run it from there");
@@ -134,13 +168,7 @@ Result<std::string> check_as_service(const Path& settings_file) {
 Result<bool> install_unit(const PropertiesText& settings) {
     const auto drop_in = ZABD_TRY(directories_drop_in(settings));
     bool changed = ZABD_TRY(write_unit_file("/etc/systemd/system/zabd.service.d/join.conf", drop_in));
-    if (own_program("zabd") != "/usr/bin/zabd" || is_present("/lib/systemd/system/zabd.service") == false) {
-        for (const auto* name : {"zabd", "zabctl"}) changed |= ZABD_TRY(link_program(name));
-        auto unit = packaged_unit();
-        RE2::Replace(&unit, "/usr/bin/zabd", "/usr/local/bin/zabd");
-        RE2::Replace(&unit, "Documentation=.*\n", "");
-        changed |= ZABD_TRY(write_unit_file("/usr/local/lib/systemd/system/zabd.service", unit));
-    }
+    changed |= ZABD_TRY(has_package() ? remove_local_unit() : install_local_unit());
     ZABD_TRY(run_checked({"systemctl", "daemon-reload"}));
     return changed;
 }

@@ -17,13 +17,15 @@ struct ServiceUser {
     [[nodiscard]] Access may_write() const { return {0640, user, group}; }
 };
 
-/// Refuses if the service could not use this program, or the directories in `settings`. Changes nothing.
+/// Refuses if the service could not use this program, or the directories in `settings`. Where the package is installed,
+/// only its program may run as the service. Changes nothing.
 Result<void> check_service(const PropertiesText& settings);
 /// Creates the user and those directories, unless they exist.
 Result<ServiceUser> prepare_service(const PropertiesText& settings);
 /// `zabd --check` as the service's user. Returns the warnings.
 Result<std::string> check_as_service(const Path& settings_file);
-/// Without the package, this also links the programs into /usr/local/bin. Returns whether anything has changed.
+/// Without the package, this also puts a unit and links to the programs into /usr/local; with it, it removes them.
+/// Returns whether anything has changed.
 Result<bool> install_unit(const PropertiesText& settings);
 
 /// The id of its main process; empty if it does not run.

@@ -122,15 +122,16 @@ def copied(tmp_path):
 
 def test_slips_before_the_first_start_change_nothing(copied):
     member, join = copied[1], f"zabd join {host(1)}"
-    member.type("apt-get install ./zabd_*.deb; zabctl create /tried")
     copied.type(f"scp -r zabd-ensemble {tarball()} root@{host(1)}:")
+    refused(member, f"tar -xf zabd-*.tar.gz; zabd-*/bin/{join}", "Unpack the tarball in /opt")
+    member.type("apt-get install ./zabd_*.deb; zabctl create /tried")
     refused(member, f"zabd join zabd-ensemble/{host(2)}", "not an address of this machine")
     for other in ("", "zabd-ensemble", "zabd-ensemble/app"):
         refused(member, f"zabd join {other}", "Name this member's bundle")
     refused(member, f"zabd /opt/newer/bin/{join}", "Name one program")
     refused(member, f"runuser -u other1 -- {join}", "as root")
     refused(member, f"cp -r {host(1)} cut; truncate -s 400 cut/server.pem; zabd join cut", "cut/server.pem: ")
-    refused(member, f"tar -xf zabd-*.tar.gz; zabd-*/bin/{join}", "Unpack the tarball in /opt")
+    refused(member, f"tar -C /opt -xf zabd-*.tar.gz; /opt/zabd-*/bin/{join}", "the package zabd is installed")
     refused(member, f"umount /mnt/archive; {join}", "Mount its volume")
     member.type("mount /mnt/archive")
     refused(member, f"sed -i.bak 's/.* zk1/127.0.1.1 zk1/' /etc/hosts; {join}", "Correct /etc/hosts")
@@ -175,6 +176,23 @@ def test_joins_at_once_again_and_with_changes(copied):
     check_service(site)
     member.type(re.findall("zabctl members.*", site.type(f"zabd init --remove {host(3)}"))[0])
     refused(site[3], "zabd join", "not a member any more")
+
+
+def test_a_member_goes_from_the_tarball_to_the_package(copied):
+    member = copied[1]
+    copied.type(f"scp {tarball()} root@{host(1)}:")
+    member.type(f"tar -C /opt -xf zabd-*.tar.gz; /opt/zabd-*/bin/zabd join {host(1)}")
+    for other in copied.members[1:]:
+        copied.join(other)
+    member.type(f"{as_app(member)} create /app/kept precious")
+
+    member.type("apt-get install ./zabd_*.deb 2>&1      # prints: run: /usr/bin/zabd join")
+    refused(member, "zabd join", "Run /usr/bin/zabd join")
+    member.type("/usr/bin/zabd join     # prints: systemctl restart zabd")
+    member.type("systemctl restart zabd; ls /etc/systemd/system/*.wants/zabd.service -L; rm -r /opt/zabd-*")
+    assert member.type(f"readlink /proc/{member.service('MainPID')}/exe").strip() == "/usr/bin/zabd"
+    assert "systemctl restart zabd" not in member.type("zabd join")
+    check_service(copied)
 
 
 def test_a_join_is_killed_after_each_file(copied):
