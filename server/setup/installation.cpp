@@ -9,6 +9,7 @@
 #include "storage/disk/file.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -24,8 +25,9 @@ std::unexpected<Error> occupied(const std::string& finding) {
         finding + ". Nothing was changed. To give that server up, stop it, and move /etc/zabd and its data aside");
 }
 
-void report_kept(std::ostream& out, const Path& file) {
-    out << "kept " << file.string() << ", which differs from the bundle's. To replace it, remove it and join again\n";
+void report_kept(std::ostream& out, const Path& file, const std::set<std::string>& keys = {}) {
+    out << fmt::format("kept {}, which differs from the bundle's{}. To replace it, remove it and join again\n",
+                       file.string(), keys.empty() ? "" : printable(fmt::format(" in {}", fmt::join(keys, ", "))));
 }
 
 Result<void> link_zabctl_for_root(std::ostream& out) {
@@ -79,7 +81,7 @@ Result<void> Installation::choose_settings() {
     } else if (!former_) {
         return occupied(file.string() + " configures another server");
     } else if (!present.has_settings_of(former_->settings)) {
-        if (!former_->settings.has_settings_of(settings_)) report_kept(*out_, file);
+        report_kept(*out_, file, present.keys_differing_from(settings_));
         settings_ = present;
     } else {
         for (const auto* key : {"dataDir", "dataLogDir"})

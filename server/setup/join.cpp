@@ -212,6 +212,7 @@ private:
 
     Result<void> test_archive() const {
         const auto& admin = config_.admin;
+        if (!config_.backup.archives()) out_ << "warning: zoo.cfg has no archive, so this member makes no backups\n";
         if (!config_.backup.archives() || !admin.enabled || admin.tls) return {};
         const auto token = read_first_line(Path(kConfigDirectory) / kTokenFile);
         auto archived =

@@ -6,8 +6,10 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
+#include <algorithm>
+#include <iterator>
 #include <map>
-#include <set>
+#include <utility>
 
 namespace zabd::setup {
 namespace {
@@ -48,8 +50,13 @@ std::string PropertiesText::get(std::string_view key) const {
     return last;
 }
 
-bool PropertiesText::has_settings_of(const PropertiesText& other) const {
-    return settings_in(properties_) == settings_in(other.properties_);
+std::set<std::string> PropertiesText::keys_differing_from(const PropertiesText& other) const {
+    std::vector<std::pair<std::string, std::string>> differing;
+    std::ranges::set_symmetric_difference(settings_in(properties_), settings_in(other.properties_),
+                                          std::back_inserter(differing));
+    std::set<std::string> keys;
+    for (const auto& [key, value] : differing) keys.insert(key);
+    return keys;
 }
 
 std::string PropertiesText::with(const char* keys, std::string_view lines) const {

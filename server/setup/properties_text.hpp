@@ -6,6 +6,7 @@
 #include "wire/server_lines.hpp"
 
 #include <filesystem>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,7 +25,8 @@ public:
     /// Empty if it is not set.
     [[nodiscard]] std::string get(std::string_view key) const;
     /// Ignores order, comments and members.
-    [[nodiscard]] bool has_settings_of(const PropertiesText& other) const;
+    [[nodiscard]] std::set<std::string> keys_differing_from(const PropertiesText& other) const;
+    [[nodiscard]] bool has_settings_of(const PropertiesText& other) const { return keys_differing_from(other).empty(); }
 
     /// The text with `lines` in place of all keys that match the regular expression. Without such keys, they go last.
     [[nodiscard]] std::string with(const char* keys, std::string_view lines) const;

@@ -165,6 +165,8 @@ def test_joins_at_once_again_and_with_changes(copied):
     member.type(f"echo maxClientCnxns=200 >>{CONFIGURATION}")
     assert f"kept {CONFIGURATION}" in join_with("maxClientCnxns=300")
     assert member.file(CONFIGURATION).read_text().endswith("=200\n")
+    printed = member.type(f"sed -i /^zabd.archive.directory/d {CONFIGURATION}; {join}")     # as for a rollback
+    assert "the bundle's in maxClientCnxns, zabd.archive.directory." in printed and "makes no backups" in printed
 
     member.type(re.findall("zabctl create.*", site.type("zabd init --client billing"))[0])
     site.type("zabctl --config zabd-ensemble/billing/zabctl.conf create /billing/a\n"
