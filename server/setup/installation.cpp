@@ -20,9 +20,10 @@ namespace {
 Path installed(const char* name) { return Path(kConfigDirectory) / name; }
 
 std::unexpected<Error> occupied(const std::string& finding) {
-    return failure(
-        ErrorKind::kBadConfig,
-        finding + ". Nothing was changed. To give that server up, stop it, and move /etc/zabd and its data aside");
+    return failure(ErrorKind::kBadConfig,
+                   fmt::format("{}. Nothing was changed. To give that server up, stop it, and move {} and its dataDir "
+                               "(usually {}) aside",
+                               finding, kConfigDirectory, kDataDirectory));
 }
 
 void report_kept(std::ostream& out, const Path& file, const std::set<std::string>& keys = {}) {

@@ -76,7 +76,8 @@ Error refusal_without_data(const Result<bool>& archive_is_empty, const Error& si
                     "- If the ensemble serves or will come back, join again when this machine reaches it.\n"
                     "- If most members have lost their data, follow docs/recovery.md, whose systemctl start starts "
                     "this server.\n"
-                    "- If all have, run this, and join again: zabd restore --config /etc/zabd/zoo.cfg{}",
+                    "- If all have, run this on one member, and the command that it prints on the others. Then join "
+                    "again: zabd restore --config /etc/zabd/zoo.cfg{}",
                     *archive_is_empty ? "" : "the archive has an earlier history, ", silence.where,
                     *archive_is_empty ? "" : "\n- A new ensemble needs an empty archive: zabd init --archive PLACE")};
 }
@@ -104,7 +105,7 @@ public:
                 if (members) ZABD_TRY(installation_.list_members(*members));
                 ZABD_TRY(start());
                 break;
-            case JoinStep::kAdd: ZABD_TRY(add_to(*members)); break;
+            case JoinStep::kAdd: ZABD_TRY(add_to(*members, facts.has_history)); break;
             case JoinStep::kRefuseOutsider:
                 return failure(ErrorKind::kBadConfig, name() +
                                                           " is not a member any more, or its id belongs to another "
@@ -147,19 +148,23 @@ private:
         return start_service();
     }
 
-    Result<void> add_to(wire::EnsembleLines members) {
+    /// `resumes`: an earlier run was interrupted, perhaps after its last reconfiguration.
+    Result<void> add_to(wire::EnsembleLines members, bool resumes) {
         const auto replaced = bundle_.roster.predecessor_among(members, bundle_.id);
         const auto [own, is_new] = members.servers.emplace(bundle_.id, bundle_.server());
         if (is_new) own->second.observer = true;
         ZABD_TRY(installation_.list_members(members));
         ZABD_TRY(start());
-        if (!is_new && !replaced && own->second.observer == bundle_.server().observer) return {};
-        out_ << "adding " << name() << " once it has synchronised. If this is interrupted, join again\n";
-        ZABD_TRY(add_member(wire::server_line(bundle_.id, bundle_.server()), replaced, out_));
+        if (is_new || replaced || own->second.observer != bundle_.server().observer) {
+            out_ << "adding " << name() << " once it has synchronised. If this is interrupted, join again\n";
+            ZABD_TRY(add_member(wire::server_line(bundle_.id, bundle_.server()), replaced, out_));
+        } else if (!resumes) {
+            return {};
+        }
         advice_ = "Run `zabd join` on each other member, and give the applications their new connection string.\n";
-        if (replaced)
-            advice_ +=
-                "If " + members.servers.at(*replaced).host + " still runs, stop it: systemctl disable --now zabd\n";
+        if (replaced || !bundle_.roster.removed().empty())
+            advice_ += fmt::format("If {} still runs, stop it: systemctl disable --now zabd\n",
+                                   replaced ? members.servers.at(*replaced).host : "a former member");
         for (const auto& [id, server] : bundle_.roster.members().servers)
             if (!members.servers.contains(id))
                 advice_ += fmt::format(

@@ -58,6 +58,9 @@ def replace_a_dead_member(site):
     site[2].type("systemctl stop zabd")
     site.type(block("production.md#change-the-members"))
     site.join(site[4])
+    unfinished = "rm /etc/zabd/bundle/joined"       # as after a kill that follows the reconfiguration
+    assert "If a former member still runs" in site[4].type(f"{unfinished}; zabd join")
+    assert "still runs" not in site[4].type("zabd join")
     site.members = [site[1], site[3], site[4]]
     site.each("zabd join")
     site[1].type_until_it_works("zabctl status >status; cat status; ! grep -i warning status")
