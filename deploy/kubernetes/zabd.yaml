@@ -262,7 +262,7 @@ spec:
               read_size() {
                   read_published_size && size=${published:-$(earlier_sizes size voters)} && [[ $size =~ ^[1-9][0-9]?$ ]]
               }
-              fixed_size() { read_published_size && [[ -z $published ]] && earlier_sizes voters | tail -n 1; }
+              fixed_size() { read_published_size && [[ -z $published || $1 == 1 ]] && earlier_sizes voters | tail -n 1; }
               readonly wanted_file=/data/wanted-members record=/data/zabd/members inherited=/data/inherited-members
               readonly undeleted_port=2890
               is_observer() { ((FIRST_ID > 1)); }
@@ -402,7 +402,7 @@ spec:
               voter_may_leave() {
                   local voters fixed
                   mapfile -t voters < <(recorded_voters)
-                  fixed=$(fixed_size)
+                  fixed=$(fixed_size $(($1 < dns_cache_seconds_max)))
                   if is_surplus; then
                       awaited=" its removal from the ensemble"
                   elif [[ -n $fixed && ${voters[*]} != "$(seq -s ' ' 0 $((fixed - 1)))" ]]; then

@@ -127,6 +127,10 @@ class Names:
         self._thread.join()
         self._socket.close()
 
+    def keep_answer(self, name: str, seconds: float) -> None:
+        """As a cache that has just fetched it."""
+        self._cache[name] = time.monotonic() + seconds, self.records.get(name, [])
+
     def _serve(self) -> None:
         question, client = self._socket.recvfrom(512)
         while question:
@@ -169,6 +173,7 @@ class Network:
         self._numbers = itertools.count(2)
         self._names = Names(cache_seconds)
         self.names = self._names.records
+        self.keep_answer = self._names.keep_answer
         self.directory = directory
         self.names["kubernetes.default.svc.cluster.local"] = [CLUSTER_IP]
         self.pods: list["Pod"] = []

@@ -7,7 +7,7 @@ import pytest
 
 import harness
 import releases
-from chart_release import NEW, REPLICAS_MAX, WAITS, Release, earlier_chart, new_release
+from chart_release import NEW, REPLICAS_MAX, STANDS_SECONDS, WAITS, Release, earlier_chart, new_release
 from control_plane import Kubernetes, control_plane, render
 from waiting import throughout
 
@@ -284,6 +284,20 @@ def test_a_rollback_to_0_4_0(release: Release, old_chart: pathlib.Path, before: 
         release.await_size(before)
     assert all("zabd-0.4.0" in harness.four_letter_word(2181, "srvr", pod.address) for pod in release.running())
     release.scale(after)
+
+
+def test_a_rollback_to_fewer_members_of_0_4_0_while_dns_has_the_later_size(release: Release,
+                                                                           old_chart: pathlib.Path) -> None:
+    """All pods are deleted at once, and none knows that it is surplus. The first could not start again."""
+    release.start("replicas=1", old_chart)
+    with release.nothing_lost():
+        release.scale(3)
+        members = release.running()
+        release.cluster.network.keep_answer(f"{release.name}-size.default.svc.cluster.local", seconds=30)
+        release.cluster.run("helm", "rollback", release.name)
+        release.await_that(lambda: all(pod.deleted for pod in members))
+        throughout(STANDS_SECONDS, lambda: all(pod.runs() for pod in members), release.cluster.logs)
+        release.await_size(1)
 
 
 def test_a_rollback_to_more_members_of_0_4_0_leaves_the_ensemble_serving(release: Release,

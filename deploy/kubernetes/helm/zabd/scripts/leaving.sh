@@ -60,7 +60,7 @@ take_turn() {
 voter_may_leave() {
     local voters fixed
     mapfile -t voters < <(recorded_voters)
-    fixed=$(fixed_size)
+    fixed=$(fixed_size $(($1 < dns_cache_seconds_max)))
     if is_surplus; then
         awaited=" its removal from the ensemble"
     elif [[ -n $fixed && ${voters[*]} != "$(seq -s ' ' 0 $((fixed - 1)))" ]]; then

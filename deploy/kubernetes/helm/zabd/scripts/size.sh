@@ -53,5 +53,6 @@ read_size() {
     read_published_size && size=${published:-$(earlier_sizes size voters)} && [[ $size =~ ^[1-9][0-9]?$ ]]
 }
 
-# Prints the size of a chart up to 0.4.0, if the release is rolled back to one.
-fixed_size() { read_published_size && [[ -z $published ]] && earlier_sizes voters | tail -n 1; }
+# fixed_size MAY_BE_CACHED: prints the size of a chart up to 0.4.0, if the release may be rolled back to one. Its
+# Service is then new, but DNS can still have ours. If ours outlasts the caches, the other is only left over.
+fixed_size() { read_published_size && [[ -z $published || $1 == 1 ]] && earlier_sizes voters | tail -n 1; }
