@@ -117,23 +117,18 @@ Result<bool> install_local_unit() {
     return changed;
 }
 
-Result<void> remove_file(const Path& file) {
-    if (::unlink(file.c_str()) != 0) return std::unexpected(storage::system_error(errno, file, "remove"));
-    return {};
-}
-
 /// The unit goes first, because it needs the links.
 Result<bool> remove_local_unit() {
     bool changed = ZABD_TRY(is_present(kLocalUnit));
     if (changed) {
         const bool is_enabled = run_checked({"systemctl", "is-enabled", kServiceName}).has_value();
-        ZABD_TRY(remove_file(kLocalUnit));
+        ZABD_TRY(storage::real_file_system().remove(kLocalUnit));
         if (is_enabled) ZABD_TRY(run_checked({"systemctl", "reenable", kServiceName}));  // links the package's unit
     }
     for (const auto* name : {"zabd", "zabctl"}) {
         const auto link = Path(kLocalPrograms) / name;
         if (std::error_code ignored; !is_symlink(link, ignored)) continue;
-        ZABD_TRY(remove_file(link));
+        ZABD_TRY(storage::real_file_system().remove(link));
         changed = true;
     }
     return changed;
