@@ -9,9 +9,11 @@ import harness
 import releases
 from chart_release import NEW, REPLICAS_MAX, STANDS_SECONDS, WAITS, Release, earlier_chart, new_release
 from control_plane import Kubernetes, control_plane, render
-from waiting import throughout
+from waiting import SECONDS, eventually, throughout
 
 pytestmark = [pytest.mark.full, pytest.mark.usefixtures("only_zabd")]
+
+DNS_CACHE_SECONDS_MAX = 60      # as in the chart
 
 
 @pytest.fixture(scope="module")
@@ -298,6 +300,18 @@ def test_a_rollback_to_fewer_members_of_0_4_0_while_dns_has_the_later_size(relea
         release.await_that(lambda: all(pod.deleted for pod in members))
         throughout(STANDS_SECONDS, lambda: all(pod.runs() for pod in members), release.cluster.logs)
         release.await_size(1)
+
+
+def test_a_left_over_service_of_0_4_0_holds_a_deleted_pod_only_until_dns_caches_expire(release: Release) -> None:
+    leaving = release.start()[2]
+    left_over = f"{release.name}-voters-1"
+    release.cluster.run("kubectl", "create", "service", "clusterip", left_over, "--tcp=2181")
+    release.await_that(lambda: f"{left_over}.default.svc.cluster.local" in release.cluster.network.names)
+    with release.nothing_lost():
+        release.cluster.run("kubectl", "delete", "pod", leaving.name, "--wait=false")
+        leaving.await_log("waiting for the 1 voters of the earlier chart")
+        eventually(lambda: leaving.gone, release.cluster.logs, timeout=DNS_CACHE_SECONDS_MAX + SECONDS)
+        release.await_size(3)
 
 
 def test_a_rollback_to_more_members_of_0_4_0_leaves_the_ensemble_serving(release: Release,
