@@ -48,6 +48,12 @@ server::Config metrics_access(server::Config config) {
     return config;
 }
 
+std::string url_of(const server::AdminConfig& admin, std::uint16_t port) {
+    const bool all = admin.address.empty() || admin.address == "0.0.0.0" || admin.address == "::";
+    return fmt::format("{}://{}/", admin.tls ? "https" : "http",
+                       host_port_text(all ? "127.0.0.1" : admin.address, port));
+}
+
 }  // namespace
 
 struct Admin::Impl final : public server::RuntimeObserver {
@@ -105,6 +111,14 @@ struct Admin::Impl final : public server::RuntimeObserver {
         if (endpoint && endpoint->tls() != nullptr) services.https["admin"] = endpoint->tls();
         if (const auto* secure = ports.find(Ports::Kind::kSecureMetrics)) services.https["metrics"] = secure->tls();
         return {};
+    }
+
+    [[nodiscard]] Addresses addresses() const {
+        const auto* provider = ports.find(Ports::Kind::kMetrics);
+        return {.port = endpoint ? endpoint->port() : std::uint16_t{0},
+                .metrics_port = provider ? provider->port() : std::uint16_t{0},
+                .url = endpoint ? url_of(config.admin, endpoint->port()) : "",
+                .token_file = local_token_file(config).string()};
     }
 
     asio::awaitable<http::Response> answer_metrics(http::Request request) {
@@ -256,7 +270,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
     std::thread thread;
 };
 
-Admin::Admin(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+Admin::Admin(std::unique_ptr<Impl> impl) : impl_(std::move(impl)), addresses_(impl_->addresses()) {}
 
 Admin::~Admin() { stop(); }
 
@@ -272,22 +286,5 @@ server::RuntimeObserver& Admin::observer() { return *impl_; }
 void Admin::start(std::uint16_t client_port) { impl_->start(client_port); }
 void Admin::stop() { impl_->stop(); }
 std::vector<net::HandedPort> Admin::release_ports() { return std::move(impl_->released); }
-std::uint16_t Admin::port() const { return impl_->endpoint ? impl_->endpoint->port() : 0; }
-std::uint16_t Admin::metrics_port() const {
-    const auto* provider = impl_->ports.find(Ports::Kind::kMetrics);
-    return provider ? provider->port() : 0;
-}
-
-std::string Admin::token_file() const { return local_token_file(impl_->config).string(); }
-
-std::string Admin::url() const {
-    if (!impl_->endpoint) return {};
-    const auto& admin = impl_->config.admin;
-    const bool all = admin.address.empty() || admin.address == "0.0.0.0" || admin.address == "::";
-    const auto host = all ? "127.0.0.1" : admin.address;
-    const bool brackets = host.find(':') != std::string::npos;
-    return fmt::format("{}://{}{}{}:{}/", admin.tls ? "https" : "http", brackets ? "[" : "", host, brackets ? "]" : "",
-                       port());
-}
 
 }  // namespace zabd::admin

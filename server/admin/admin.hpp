@@ -27,6 +27,13 @@ namespace zabd::admin {
 
 class Admin {
 public:
+    struct Addresses {
+        std::uint16_t port = 0;          // of the endpoint; 0: it does not listen
+        std::uint16_t metrics_port = 0;  // of the metrics provider; 0: it does not listen
+        std::string url{};               // "http://127.0.0.1:8080/"; empty: the endpoint does not listen
+        std::string token_file{};        // has the operator token that this server has generated; empty: there is none
+    };
+
     /// ErrorKind::kIo: a configured port is in use, or the audit log cannot be opened. If the default port is in use,
     /// that is only a warning. ErrorKind::kBadConfig: a TLS file is not usable. `inherited`: from a hot restart.
     static Result<std::unique_ptr<Admin>> open(const server::Config& config, server::Runtime& runtime,
@@ -43,19 +50,13 @@ public:
     /// After stop(): the ports that a hot restart has paused.
     [[nodiscard]] std::vector<net::HandedPort> release_ports();
 
-    /// The endpoint's port; 0: it does not listen.
-    [[nodiscard]] std::uint16_t port() const;
-    /// The metrics provider's port; 0: it does not listen.
-    [[nodiscard]] std::uint16_t metrics_port() const;
-    /// "http://127.0.0.1:8080/", to open in a browser. Empty: the endpoint does not listen.
-    [[nodiscard]] std::string url() const;
-    /// The file with the operator token that this server has generated. Empty: there is none.
-    [[nodiscard]] std::string token_file() const;
+    [[nodiscard]] const Addresses& addresses() const { return addresses_; }
 
 private:
     struct Impl;
     explicit Admin(std::unique_ptr<Impl> impl);
     std::unique_ptr<Impl> impl_;
+    const Addresses addresses_;  // a copy, because the ports and the configuration belong to the admin thread
 };
 
 }  // namespace zabd::admin

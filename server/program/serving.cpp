@@ -88,7 +88,7 @@ private:
     End serve_once();
     End run(server::Runtime& runtime, admin::Admin& admin, server::DiskFullRetry& retry);
     Result<void> save_only_copy(server::Runtime& runtime, server::DiskFullRetry& retry);
-    void print_greeting(std::uint16_t port, const admin::Admin& admin);
+    void print_greeting(std::uint16_t port, const admin::Admin::Addresses& admin);
     End hand_over(server::hot_restart::OutgoingHandover outgoing);
 
     const server::Config& config_;
@@ -189,11 +189,11 @@ ServerProcess::End ServerProcess::run(server::Runtime& runtime, admin::Admin& ad
     runtime.set_observer(admin.observer());
     runtime.set_process_context(
         {.service_manager = service_manager,
-         .admin_port = admin.port(),
+         .admin_port = admin.addresses().port,
          .problems = problems_,
          .on_ready =
              [&] {
-                 print_greeting(runtime.port(), admin);
+                 print_greeting(runtime.port(), admin.addresses());
                  service_manager.ready();
              },
          .check_reopening = [this] { return check_reopening(); },
@@ -223,13 +223,13 @@ Result<void> ServerProcess::save_only_copy(server::Runtime& runtime, server::Dis
     }
 }
 
-void ServerProcess::print_greeting(std::uint16_t port, const admin::Admin& admin) {
-    for (const auto& note : loopback_notes(config_, admin.port(), admin.metrics_port())) server::log_info("{}", note);
+void ServerProcess::print_greeting(std::uint16_t port, const admin::Admin::Addresses& admin) {
+    for (const auto& note : loopback_notes(config_, admin.port, admin.metrics_port)) server::log_info("{}", note);
     // Testcontainers and health checks wait for this line of ZooKeeper's, some of them with the address.
     if (const auto listener = main_client_listener(current_); listener && port != 0)
         server::log_info("binding to port {}:{}",
                          listener->address.empty() ? "0.0.0.0/0.0.0.0" : "/" + listener->address, port);
-    const auto text = greeting(current_, port, {.url = admin.url(), .token_file = admin.token_file()});
+    const auto text = greeting(current_, port, {.url = admin.url, .token_file = admin.token_file});
     if (!config_.log_as_json)  // nobody may be reading
         return cleanup_.add([text] { (void)!TEMP_FAILURE_RETRY(::write(STDOUT_FILENO, text.data(), text.size())); });
     std::istringstream lines(text);
