@@ -274,13 +274,13 @@ private:
 
     void count_batch() {
         const auto took = std::chrono::duration_cast<Millis>(worked_ + (steady_clock::now() - slice_began_));
-        const auto reader_lag = store_->oldest_reader_lag();
-        if (!reader_lag) stop_after_disk_error("checkpoint", reader_lag.error());
+        // Only a figure. If the files were overwritten, the next batch finds that too.
+        const auto reader_lag = store_->oldest_reader_lag().value_or(std::nullopt);
         std::error_code unknown;
         const auto space = std::filesystem::space(directory_, unknown);
         const std::lock_guard lock(mutex_);
         stats_.write_ms.add(static_cast<std::uint64_t>(took.count()));
-        stats_.reader_lag = reader_lag->value_or(0);
+        stats_.reader_lag = reader_lag.value_or(0);
         stats_.low_on_space = !unknown && space.available < store_->growth_bytes();
     }
 

@@ -74,12 +74,6 @@ int descriptor_of(MDB_env* env) {
     return descriptor;
 }
 
-MDB_envinfo info_of(MDB_env* env) {
-    MDB_envinfo info{};
-    (void)mdb_env_info(env, &info);
-    return info;
-}
-
 std::uint64_t page_bytes_of(MDB_env* env) {
     MDB_stat stat{};
     (void)mdb_env_stat(env, &stat);
@@ -164,7 +158,7 @@ Result<std::unique_ptr<LmdbEnvironment>> LmdbEnvironment::open(const fs::path& d
     const bool there = ZABD_TRY(real_file_system().exists(environment->file()));
     if (!there) ZABD_TRY(environment->make_file());
     ZABD_TRY(environment->restore());
-    const auto mapped = info_of(environment->env_).me_mapsize;
+    const auto mapped = ZABD_TRY(environment->read_info()).me_mapsize;
     const auto extended = environment->extend(std::max<std::uint64_t>(bytes_min, mapped));
     // Some file systems need free space even if all blocks exist. If blocks are really missing, the first batch reports
     // it.
@@ -180,7 +174,8 @@ Result<void> LmdbEnvironment::restore() {
 }
 
 Result<std::unique_ptr<LmdbEnvironment>> LmdbEnvironment::open_view(const LmdbEnvironment& environment) {
-    return open_to_read(environment.directory_, info_of(environment.env_).me_mapsize);
+    const auto map_bytes = ZABD_TRY(environment.read_info()).me_mapsize;
+    return open_to_read(environment.directory_, map_bytes);
 }
 
 Result<std::unique_ptr<LmdbEnvironment>> LmdbEnvironment::open_to_read(const fs::path& directory,
@@ -196,6 +191,7 @@ Result<std::unique_ptr<LmdbEnvironment>> LmdbEnvironment::open_to_read(const fs:
     const int code = guarded([&] { return mdb_env_open(view->env_, directory.c_str(), kFlags, kMode); });
     ZABD_TRY(view->checked(code, "open"));
     (void)::fcntl(descriptor_of(view->env_), F_SETFD, FD_CLOEXEC);
+    ZABD_TRY(view->find_page_size());
     ZABD_TRY(view->find_map());
     ZABD_TRY(view->open_handles());
     return view;
@@ -260,7 +256,8 @@ Result<void> LmdbEnvironment::open_file() {
     ZABD_TRY(checked(mdb_env_set_mapsize(env_, bytes), "set the map's size"));
     ZABD_TRY(checked(mdb_env_open(env_, directory_.c_str(), MDB_NOTLS | MDB_NOSYNC, kMode), "open"));
     (void)::fcntl(descriptor_of(env_), F_SETFD, FD_CLOEXEC);  // LMDB does not do this for all of its descriptors
-    const auto bytes_used = (info_of(env_).me_last_pgno + 1) * page_bytes_of(env_);
+    ZABD_TRY(find_page_size());
+    const auto bytes_used = (ZABD_TRY(read_info()).me_last_pgno + 1) * page_bytes_;
     if (size < bytes_used) {
         return std::unexpected(checkpoint_corruption(
             directory_, "it ends at byte " + std::to_string(size) + ", not at byte " + std::to_string(bytes_used)));
@@ -280,6 +277,12 @@ Result<void> LmdbEnvironment::open_handles() {
     return checked(commit(std::move(transaction)), "open the databases");
 }
 
+Result<MDB_envinfo> LmdbEnvironment::read_info() const {
+    MDB_envinfo found{};
+    ZABD_TRY(checked(guarded([&] { return mdb_env_info(env_, &found); }), "read"));
+    return found;
+}
+
 Result<void> LmdbEnvironment::reopen() {
     close();
     return restore();
@@ -289,11 +292,20 @@ Result<void> LmdbEnvironment::reopen() {
 
 Result<LmdbTransaction> LmdbEnvironment::begin(Access access) {
     if (owner_ != ::getpid()) fatal("checkpoint " + directory_.string() + ": used after a fork");
-    MDB_txn* transaction = nullptr;
+    MDB_txn* begun = nullptr;
     const unsigned flags = access == Access::kRead ? MDB_RDONLY : 0;
-    const int code = guarded([&] { return mdb_txn_begin(env_, nullptr, flags, &transaction); });
+    const int code = guarded([&] { return mdb_txn_begin(env_, nullptr, flags, &begun); });
+    LmdbTransaction transaction(begun);
+    // LMDB takes the newest state's id from lock.mdb. Only the object that has claimed the directory commits, so for it
+    // both files must agree.
+    bool overwritten = claimed_ && (code == EINVAL || code == MDB_MAP_RESIZED);  // EINVAL: a mutex is destroyed
+    if (claimed_ && code == MDB_SUCCESS) {
+        const auto newest = ZABD_TRY(read_info()).me_last_txnid;
+        overwritten = mdb_txn_id(begun) != newest + (access == Access::kWrite ? 1 : 0);
+    }
+    if (overwritten) return std::unexpected(checkpoint_corruption(directory_, "it or lock.mdb was overwritten"));
     ZABD_TRY(checked(code, "begin"));
-    return LmdbTransaction(transaction);
+    return transaction;
 }
 
 int LmdbEnvironment::commit(LmdbTransaction transaction) {
@@ -311,7 +323,7 @@ Result<void> LmdbEnvironment::write_back() {
     return {};
 }
 
-Result<void> LmdbEnvironment::publish() { return save_head(file(), page_bytes_of(env_)); }
+Result<void> LmdbEnvironment::publish() { return save_head(file(), page_bytes_); }
 
 Result<LmdbCursor> LmdbEnvironment::cursor(MDB_txn* transaction, Database database) const {
     MDB_cursor* cursor = nullptr;
@@ -324,8 +336,9 @@ Result<LmdbCursor> LmdbEnvironment::cursor(MDB_txn* transaction, Database databa
 
 Result<void> LmdbEnvironment::extend(std::uint64_t bytes) {
     ZABD_TRY(allocate(bytes));
-    if (info_of(env_).me_mapsize >= bytes) return {};
-    ZABD_TRY(checked(mdb_env_set_mapsize(env_, bytes), "extend the map"));
+    const auto mapped = ZABD_TRY(read_info()).me_mapsize;
+    if (mapped >= bytes) return {};
+    ZABD_TRY(checked(guarded([&] { return mdb_env_set_mapsize(env_, bytes); }), "extend the map"));
     return find_map();
 }
 
@@ -350,8 +363,8 @@ std::uint64_t LmdbEnvironment::file_bytes() const {
 }
 
 Result<LmdbSpace> LmdbEnvironment::space(MDB_txn* transaction) const {
-    const auto info = info_of(env_);
-    LmdbSpace space{.page_bytes = page_bytes_of(env_)};
+    const auto info = ZABD_TRY(read_info());
+    LmdbSpace space{.page_bytes = page_bytes_};
     space.pages_mapped = info.me_mapsize / space.page_bytes;
     space.pages_unused = space.pages_mapped - std::min<std::uint64_t>(space.pages_mapped, info.me_last_pgno + 1);
 
@@ -390,6 +403,14 @@ Result<std::uint64_t> LmdbEnvironment::pages(MDB_txn* transaction, Database data
     const int code = guarded([&] { return mdb_stat(transaction, handle(database), &stat); });
     ZABD_TRY(checked(code, "read"));
     return stat.ms_branch_pages + stat.ms_leaf_pages + stat.ms_overflow_pages;
+}
+
+Result<void> LmdbEnvironment::find_page_size() {
+    const auto read = [this] {
+        page_bytes_ = page_bytes_of(env_);
+        return MDB_SUCCESS;
+    };
+    return checked(guarded(read), "read");
 }
 
 /// An address inside the map. nullptr: the file cannot be read.
@@ -431,7 +452,7 @@ void LmdbEnvironment::release_pages() const {
 
 Result<std::optional<std::uint64_t>> LmdbEnvironment::oldest_reader_lag() {
     int dead = 0;
-    ZABD_TRY(checked(mdb_reader_check(env_, &dead), "look at the readers"));
+    ZABD_TRY(checked(guarded([&] { return mdb_reader_check(env_, &dead); }), "look at the readers"));
     std::optional<std::size_t> oldest;
     const auto on_line = [](const char* line, void* into) {
         // Lines are "pid thread transaction" after a header, with "-" for a reader that holds no state.
@@ -442,9 +463,9 @@ Result<std::optional<std::uint64_t>> LmdbEnvironment::oldest_reader_lag() {
             lowest = std::min(lowest.value_or(transaction), transaction);
         return 0;
     };
-    (void)mdb_reader_list(env_, on_line, &oldest);
+    ZABD_TRY(checked(guarded([&] { return mdb_reader_list(env_, on_line, &oldest); }), "look at the readers"));
     if (!oldest) return std::nullopt;
-    const auto newest = info_of(env_).me_last_txnid;
+    const auto newest = ZABD_TRY(read_info()).me_last_txnid;
     return newest - std::min<std::size_t>(newest, *oldest);
 }
 

@@ -28,6 +28,7 @@
 #include <utility>
 
 struct MDB_env;
+struct MDB_envinfo;
 struct MDB_txn;
 struct MDB_cursor;
 
@@ -67,6 +68,7 @@ public:
     LmdbEnvironment& operator=(const LmdbEnvironment&) = delete;
 
     enum class Access { kRead, kWrite };
+    /// ErrorKind::kCorrupt also if lock.mdb no longer belongs to data.mdb, because one of them was overwritten.
     Result<LmdbTransaction> begin(Access access);
     /// Returns LMDB's code. The transaction has ended in any case.
     static int commit(LmdbTransaction transaction);
@@ -111,8 +113,10 @@ private:
     Result<void> make_file() const;
     Result<void> open_file();
     Result<void> open_handles();
+    [[nodiscard]] Result<MDB_envinfo> read_info() const;
     Result<void> allocate(std::uint64_t bytes) const;
     [[nodiscard]] Error sync_error() const;
+    Result<void> find_page_size();
     Result<void> find_map();
     [[nodiscard]] const void* any_byte() const;
     void close();
@@ -124,6 +128,7 @@ private:
     MDB_env* env_ = nullptr;
     std::array<unsigned, kDatabaseNames.size()> handles_{};
     std::string_view map_;
+    std::uint64_t page_bytes_ = 0;  // a copy, because LMDB reads the map to tell it
 };
 
 Error checkpoint_corruption(const std::filesystem::path& directory, std::string_view what);

@@ -12,6 +12,7 @@ import timings
 from backups import create
 from ensemble import Ensemble
 from starts import put_back, start_once
+from waiting import eventually
 from writers import Writer, lost
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
@@ -38,6 +39,26 @@ def test_a_standalone_server_saves_its_state_anew(tmp_path: pathlib.Path, job: s
         writer.stop()
         server.kill()
         assert lost([writer], server.start()) == [] and len(writer.sessions) == 1
+
+
+def test_a_copy_that_begins_with_the_lock_file_does_not_end_the_server(tmp_path: pathlib.Path) -> None:
+    with harness.zabd(tmp_path / "server", BUSY, dataDir=tmp_path / "live") as server:
+        server.stop()
+        put_back(tmp_path / "live", tmp_path / "old")
+        writer = Writer("orders", [server.start()])
+        writer.wait_for_progress(150)
+
+        def copy_is_noticed() -> bool:  # one before the first batch, or in the middle of one, may do no harm
+            harness.run("cp", *(tmp_path / name / "zabd/checkpoint/lock.mdb" for name in ("old", "live")))
+            return "The checkpoint is not written any more" in server.log_text()
+
+        eventually(copy_is_noticed, server.log_text)
+        subprocess.run("cp -a old/. live", shell=True, cwd=tmp_path, check=True)
+        server.await_in_log(SAVED)
+        writer.wait_for_progress()
+        writer.stop()
+        server.kill()
+        assert lost([writer], server.start()) == []
 
 
 @pytest.mark.parametrize("paths", [[], ["/kept"]])

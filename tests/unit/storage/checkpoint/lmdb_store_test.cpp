@@ -389,6 +389,57 @@ TEST_CASE("S-20: a reader that outlives the server does not lead the next one as
     CHECK(state_in(directory.path()) == next.expected);
 }
 
+TEST_CASE("a copy over lock.mdb is corruption, which leaves the published state alone", "[storage][lmdb]") {
+    const bool destroyed = GENERATE(false, true);  // later versions of LMDB destroy its mutexes when they close it
+    const int batches_since = GENERATE(1, 2);      // LMDB's two first pages take turns
+    CAPTURE(destroyed, batches_since);
+    const TemporaryDirectory directory;
+    const auto lock = directory.path() / "lock.mdb";
+    Tried tried(directory.path(), 1 << 20);
+    REQUIRE(tried.set(1, 10, 100));
+    std::string copy(std::filesystem::file_size(lock), '\xff');
+    if (!destroyed) REQUIRE(std::ifstream(lock).read(copy.data(), std::ssize(copy)));
+    for (int n = 0; n < batches_since; ++n) REQUIRE(tried.set(1, 20, 100));
+    std::ofstream(lock) << copy;
+
+    const auto committed = tried.set(21, 30, 100);
+    REQUIRE_FALSE(committed);
+    CHECK(committed.error().code == ErrorKind::kCorrupt);
+    CHECK_THAT(committed.error().where, ContainsSubstring("lock.mdb"));
+    tried.store.reset();
+    CHECK(state_in(directory.path()) == tried.expected);
+}
+
+TEST_CASE("a larger copy over data.mdb is corruption", "[storage][lmdb]") {
+    const TemporaryDirectory small;
+    const TemporaryDirectory large;
+    Tried tried(small.path());
+    REQUIRE(Tried(large.path()).set(1, 100, 1000));
+    for (const auto* name : {"data.mdb", "lock.mdb"})
+        std::ofstream(small.path() / name) << std::ifstream(large.path() / name).rdbuf();
+    const auto committed = tried.set(1, 10, 100);
+    REQUIRE_FALSE(committed);
+    CHECK(committed.error().code == ErrorKind::kCorrupt);
+}
+
+TEST_CASE("no call crashes on a mapped file that a copy has just cut", "[storage][lmdb]") {
+    const std::string name = GENERATE("data.mdb", "lock.mdb");
+    CAPTURE(name);
+    const TemporaryDirectory directory;
+    Tried tried(directory.path());
+    REQUIRE(tried.set(1, 10, 100));
+    const Reader reader(directory.path());
+    auto& environment = tried.store->environment();
+    const auto transaction = environment.begin(LmdbEnvironment::Access::kRead).value();
+    std::filesystem::resize_file(directory.path() / name, 0);
+
+    const auto is_corrupt = [](const auto& result) { return !result && result.error().code == ErrorKind::kCorrupt; };
+    CHECK(is_corrupt(environment.begin(LmdbEnvironment::Access::kRead)));
+    CHECK(is_corrupt(environment.space(transaction.get())));
+    CHECK(is_corrupt(environment.oldest_reader_lag()));
+    CHECK(is_corrupt(LmdbEnvironment::open_view(environment)));
+}
+
 TEST_CASE("S-20: pages are used again, so that the file stops growing", "[storage][lmdb]") {
     const TemporaryDirectory directory;
     Tried tried(directory.path());
