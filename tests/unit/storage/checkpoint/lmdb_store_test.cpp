@@ -17,6 +17,7 @@
 
 #include <cerrno>
 #include <csignal>
+#include <cstdio>
 #include <fstream>
 #include <memory>
 #include <optional>
@@ -426,18 +427,23 @@ TEST_CASE("no call crashes on a mapped file that a copy has just cut", "[storage
     const std::string name = GENERATE("data.mdb", "lock.mdb");
     CAPTURE(name);
     const TemporaryDirectory directory;
-    Tried tried(directory.path());
-    REQUIRE(tried.set(1, 10, 100));
-    const Reader reader(directory.path());
-    auto& environment = tried.store->environment();
-    const auto transaction = environment.begin(LmdbEnvironment::Access::kRead).value();
-    std::filesystem::resize_file(directory.path() / name, 0);
+    const auto ending = run_forked([&] {  // LMDB leaks the transactions in which it crashes
+        Tried tried(directory.path());
+        tried.set(1, 10, 100).value();
+        auto& environment = tried.store->environment();
+        const auto transaction = environment.begin(LmdbEnvironment::Access::kRead).value();
+        std::filesystem::resize_file(directory.path() / name, 0);
 
-    const auto is_corrupt = [](const auto& result) { return !result && result.error().code == ErrorKind::kCorrupt; };
-    CHECK(is_corrupt(environment.begin(LmdbEnvironment::Access::kRead)));
-    CHECK(is_corrupt(environment.space(transaction.get())));
-    CHECK(is_corrupt(environment.oldest_reader_lag()));
-    CHECK(is_corrupt(LmdbEnvironment::open_view(environment)));
+        const auto say = [](const auto& result) {
+            std::fputs(!result && result.error().code == ErrorKind::kCorrupt ? "corrupt " : "other ", stderr);
+        };
+        say(environment.begin(LmdbEnvironment::Access::kRead));
+        say(environment.space(transaction.get()));
+        say(environment.oldest_reader_lag());
+        say(LmdbEnvironment::open_view(environment));
+    });
+    CHECK(ending.said == "corrupt corrupt corrupt corrupt ");
+    CHECK(ending.exit_code == 0);
 }
 
 TEST_CASE("S-20: pages are used again, so that the file stops growing", "[storage][lmdb]") {
