@@ -369,8 +369,8 @@ void StorageShell::warn_of_checkpoint() {
 }
 
 void StorageShell::warn_of_checkpoint_corruption() {
-    if (checkpoint_corruption().empty() || !checkpoint_stats_last_.corruption.empty()) return;
-    checkpoint_stats_last_.corruption = checkpoint_corruption();
+    const bool corrupt = !checkpoint_corruption().empty();  // the leader's snapshot may end that
+    if (std::exchange(corruption_logged_, corrupt) || !corrupt) return;
     log_error("{}. The checkpoint is not written any more, so the log grows. {}", checkpoint_corruption(),
               advice_while_running(config_));
 }
