@@ -60,11 +60,11 @@ public:
         : query_(query), target_(target), server_(server) {}
 
     Result<void> read_archive(const backup::HistoryChain& archive) {
-        const auto end = archive.names().back().zxid;
-        const auto zxid = server_ != nullptr ? std::min(target_, end) : target_;
+        const auto zxid = ZABD_TRY(server_ != nullptr ? archived_state(archive) : target_);
         ZABD_TRY(replay_.read_to(archive, zxid));
         past_.history = archive.history_of(zxid)->id();
-        if (target_ <= end) capture_target_state();
+        if (zxid != target_) return {};
+        capture_target_state();
         return done() ? Result<void>() : replay_.read_to_end(archive);
     }
 
@@ -97,6 +97,18 @@ public:
     }
 
 private:
+    /// The target, or the state from which the server's log leads there. That is needed after the archive's end, and
+    /// before a member's first base, which may be stored before the other members' logs reach it.
+    Result<Zxid> archived_state(const backup::HistoryChain& archive) {
+        const auto& names = archive.names();
+        const auto next = std::ranges::upper_bound(names, target_, {}, &backup::Name::zxid);
+        if (next == names.begin()) return target_;
+        const auto before = std::prev(next)->zxid;
+        if (next == names.end()) return before;
+        const auto present = ZABD_TRY(server_->present());
+        return next->kind == backup::Kind::kBase && present.has_log(before, next->zxid) ? before : target_;
+    }
+
     [[nodiscard]] bool done() const { return passed_ && !query_.with_changes; }
 
     [[nodiscard]] bool is_asked(std::string_view path) const {

@@ -89,14 +89,10 @@ private:
     Result<Candidates> read_from(const std::optional<Name>& first) {
         crossings_ = TimeCrossings(time_ms_);
         add_state(first.value_or(Name{}));
-        if (chain_ != nullptr) read_archive();
+        if (chain_ != nullptr) ZABD_TRY(read_archive());
         if (done()) return crossings_.candidates();
         if (present_ && at_ >= present_->log_begin) {
-            const auto visit = [this](const Transaction& transaction) {
-                add(transaction.header);
-                return true;
-            };
-            ZABD_TRY(read_server_log(*server_, at_, present_->point.zxid, visit));
+            ZABD_TRY(read_server(present_->point.zxid));
             crossings_.add_upper_bound(present_->point.time_ms);
             crossings_.add_idle_until(present_->point.time_ms);
         } else {
@@ -106,7 +102,7 @@ private:
         return crossings_.candidates();
     }
 
-    void read_archive() {
+    Result<void> read_archive() {
         const auto& names = chain_->names();
         const HistoryChain::Reader reader{.zxid = [this] { return at_; },
                                           .done = [this] { return done(); },
@@ -115,10 +111,19 @@ private:
         for (;;) {
             (void)chain_->follow(reader);  // corruption is a gap here, and an error for whoever needs the file
             const auto next = std::ranges::upper_bound(names, at_, {}, &Name::zxid);
-            if (done() || next == names.end()) return;
+            if (done() || next == names.end()) return {};
+            if (present_ && present_->has_log(at_, next->zxid)) ZABD_TRY(read_server(next->zxid));
+            if (at_ == next->zxid) continue;
             crossings_.add_idle_until(chain_->last_time_at(at_));
             add_state(*next);
         }
+    }
+
+    Result<void> read_server(Zxid end) {
+        return read_server_log(*server_, at_, end, [this](const Transaction& transaction) {
+            add(transaction.header);
+            return true;
+        });
     }
 
     Result<void> read_log(const Name& log, Zxid up_to) {

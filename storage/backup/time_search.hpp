@@ -12,7 +12,7 @@
 
 namespace zabd::backup {
 
-/// Searches the archive's chain, and then the server's log. One of them may be nullptr.
+/// Searches the archive's chain, and the server's log in its gaps and after its end. One of them may be nullptr.
 Result<Zxid> zxid_at(std::int64_t time_ms, const HistoryChain* chain, Source* server);
 
 /// Visits the transactions of the server's log after `after`, up to `end`, until `visit` returns false.

@@ -5,6 +5,7 @@ import os
 import pathlib
 import pty
 import subprocess
+import time
 from collections.abc import Iterator
 from typing import Any
 
@@ -12,10 +13,12 @@ import pytest
 from kazoo.client import KazooClient
 from kazoo.security import OPEN_ACL_UNSAFE, make_acl
 
+import harness
 import wire
-from admin import READER, WithAdmin, admin_server
+from admin import READER, WithAdmin, admin_config, admin_server
 from backups import archiving, await_archived, create, run, session, zabctl, zxid_of
 from bulk import create_ephemerals
+from ensemble import Ensemble
 from every_kind import tree_of
 from mixed import SETTINGS
 from waiting import SECONDS, eventually
@@ -237,3 +240,32 @@ def test_without_an_archive_the_log_serves_while_it_is_whole(tmp_path: pathlib.P
         assert server.http("POST", "/api/v1/undo/", body={"to": "0x2"}).json()["steps"] == 1
         create(server, "/b", "/c", "/d", data=bytes(900_000))
         eventually(lambda: "set zabd.archive.directory" in server.http("GET", "/api/v1/past/a?at=0x2").text)
+
+
+def test_the_log_fills_the_gap_before_another_members_first_base(tmp_path: pathlib.Path) -> None:
+    """The member that begins to archive late has discarded that log, so it must refuse."""
+    archive = tmp_path / "archive"
+    keys = archiving(archive, logIntervalMs=3_600_000)
+    ensemble = Ensemble(tmp_path, snapCount=1, config={"preAllocSize": 1024, "zabd.log.retainMiB": 0})
+    first, late = (WithAdmin(ensemble[number], harness.free_port()) for number in (1, 3))
+    first.write_config(**admin_config(first.admin_port), **keys)
+    with ensemble:
+        create(first, "/app")
+        zabctl(first, "archive", "now")
+        with session(first) as link:
+            link.result(Op.CREATE, wire.create("/app/kept", b""))
+            zxid, time_ms = hex(zxid_of(first)), time.time_ns() // 1_000_000
+            eventually(lambda: time.time_ns() // 1_000_000 > time_ms)
+            link.result(Op.DELETE, wire.delete("/app/kept"))
+        create(first, "/b", "/c", "/d", data=bytes(900_000))
+        ensemble.stop(3)
+        late.write_config(**admin_config(late.admin_port), **keys)
+        ensemble.launch(3)
+        eventually(lambda: list(archive.glob("*-3.base")))
+        ensemble.await_converged(node_by_node=False)
+
+        for moment in (time_ms, zxid):
+            eventually(lambda: "does not have the state" in late.http("GET", f"/api/v1/past/app?at={moment}").text)
+            assert zabctl(first, "at", moment, "ls", "/app").stdout == "[kept]\n"
+            diff = json.loads(zabctl(first, "--json", "at", moment, "diff", "/app").stdout)
+            assert [(one["operation"], one["path"]) for one in diff["changes"]] == [("delete", "/app/kept")]
