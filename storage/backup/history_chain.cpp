@@ -193,6 +193,10 @@ Error HistoryChain::not_covered(const RecoveryTarget& target) const {
                             history_text(histories_.front()->id()));
     if (earlier) text += ". The last one before it is " + name_text(*earlier);
     if (later) text += ". The first one after it is " + name_text(*later);
+    if (earlier && later && earlier->server != 0 &&
+        std::ranges::find(names_ | std::views::reverse, earlier->server, &Name::server)->zxid == earlier->zxid)
+        text += fmt::format(". Member {} has archived nothing since: if it runs, use zabctl archive now there",
+                            earlier->server);
     return {ErrorKind::kBadConfig, text};
 }
 

@@ -53,7 +53,7 @@ public:
 
     /// Why no logs lead from `from` to `target`.
     [[nodiscard]] Error gap_error(Zxid from, Zxid target) const;
-    /// Names the states nearest to the target.
+    /// Names the states nearest to the target, and a member that may still close the gap between them.
     [[nodiscard]] Error not_covered(const RecoveryTarget& target) const;
 
 private:

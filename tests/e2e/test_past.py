@@ -243,7 +243,7 @@ def test_without_an_archive_the_log_serves_while_it_is_whole(tmp_path: pathlib.P
 
 
 def test_the_log_fills_the_gap_before_another_members_first_base(tmp_path: pathlib.Path) -> None:
-    """The member that begins to archive late has discarded that log, so it must refuse."""
+    """The member that begins to archive late has discarded that log, so it refuses, and names the remedy."""
     archive = tmp_path / "archive"
     keys = archiving(archive, logIntervalMs=3_600_000)
     ensemble = Ensemble(tmp_path, snapCount=1, config={"preAllocSize": 1024, "zabd.log.retainMiB": 0})
@@ -265,7 +265,9 @@ def test_the_log_fills_the_gap_before_another_members_first_base(tmp_path: pathl
         ensemble.await_converged(node_by_node=False)
 
         for moment in (time_ms, zxid):
-            eventually(lambda: "does not have the state" in late.http("GET", f"/api/v1/past/app?at={moment}").text)
+            eventually(lambda: "Member 1 has archived nothing" in late.http("GET", f"/api/v1/past/?at={moment}").text)
             assert zabctl(first, "at", moment, "ls", "/app").stdout == "[kept]\n"
             diff = json.loads(zabctl(first, "--json", "at", moment, "diff", "/app").stdout)
             assert [(one["operation"], one["path"]) for one in diff["changes"]] == [("delete", "/app/kept")]
+        zabctl(first, "archive", "now")
+        assert zabctl(late, "at", time_ms, "ls", "/app").stdout == "[kept]\n"
