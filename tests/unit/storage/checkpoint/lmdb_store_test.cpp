@@ -90,6 +90,15 @@ public:
     Failing& operator=(const Failing&) = delete;
 };
 
+/// The thread sanitizer blocks all signals in a handler, despite SA_NODEFER, and the guard's jump leaves them blocked.
+void undo_sanitizer_mask() {
+#ifdef __SANITIZE_THREAD__
+    sigset_t none;
+    ::sigemptyset(&none);
+    ::pthread_sigmask(SIG_SETMASK, &none, nullptr);
+#endif
+}
+
 struct FileSize {
     std::uint64_t bytes = 0;
     std::uint64_t allocated = 0;
@@ -431,16 +440,19 @@ TEST_CASE("no call crashes on a mapped file that a copy has just cut", "[storage
         Tried tried(directory.path());
         tried.set(1, 10, 100).value();
         auto& environment = tried.store->environment();
-        const auto transaction = environment.begin(LmdbEnvironment::Access::kRead).value();
+        auto transaction = environment.begin(LmdbEnvironment::Access::kRead).value();
         std::filesystem::resize_file(directory.path() / name, 0);
 
         const auto say = [](const auto& result) {
             std::fputs(!result && result.error().code == ErrorKind::kCorrupt ? "corrupt " : "other ", stderr);
+            undo_sanitizer_mask();
         };
         say(environment.begin(LmdbEnvironment::Access::kRead));
         say(environment.space(transaction.get()));
         say(environment.oldest_reader_lag());
         say(LmdbEnvironment::open_view(environment));
+        transaction.reset();
+        undo_sanitizer_mask();  // the store is closed next
     });
     CHECK(ending.said == "corrupt corrupt corrupt corrupt ");
     CHECK(ending.exit_code == 0);
