@@ -259,9 +259,15 @@ def test_status_finds_a_zookeeper_member_that_lacks_nodes(tmp_path, others):
             link.result(wire.Op.CLOSE_SESSION)
         for number in numbers:
             zabd("export", "--from", source.data_dir, "--to", site[number].data_dir)
-    with site, contextlib.ExitStack() as stack:
+    with contextlib.ExitStack() as stack:
+        stack.callback(site.kill_all)
+        site.launch(1, 2)       # if 1 came after the new epoch has begun, a snapshot would repair it
+        site.await_leader()
+        site.launch(3)
+        site.await_all_in()
         servers = list(site.members.values())
-        found = eventually(lambda: (shown := status_judge.status(servers)).returncode == 1 and shown.stdout)
+        found = eventually(lambda: (shown := status_judge.status(servers)).returncode == 1 and shown.stdout,
+                           lambda: status_judge.status(servers).stdout)
         assert re.search(rf"{site[1].address} has fewer nodes than .*difference: 2", found), found
 
         site.become(1, ZOOKEEPER)
