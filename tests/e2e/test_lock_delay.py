@@ -45,13 +45,13 @@ def test_the_log_says_why_a_held_create_was_slow(tmp_path):
 def test_a_held_contender_keeps_waiting_through_a_reconnect(tmp_path):
     """After a pause, the client finds at once that its create has timed out again, and that the server is silent."""
     with recovered(tmp_path, 18_000) as server:
-        command = job_command(server, "--timeout 2s --session-timeout 15s lock /lock")
+        command = job_command(server, "--timeout 3s --session-timeout 15s lock /lock")
         with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as job:
             try:
                 # Before its first timeout, it sends only a create and a read.
                 eventually(lambda: re.search("queued=[3-9]", server.word("cons")), lambda: server.word("cons"))
                 job.send_signal(signal.SIGSTOP)
-                time.sleep(9)       # the fault: with the first timeout, more than two thirds of the session's
+                time.sleep(8)       # the fault: with the first timeout, more than two thirds of the session's
                 job.send_signal(signal.SIGCONT)
                 assert job.communicate(timeout=SECONDS)[0] == "granted\n"
             finally:

@@ -40,6 +40,7 @@ ENSEMBLE_OF_ONE = {"standaloneEnabled": "false"}
 RECONFIG = {"reconfigEnabled": "true", **ENSEMBLE_OF_ONE}
 ARCHIVE = {"zabd.archive.directory": "/mnt/archive/zk"}
 NAMES_THE_MEMBER = r"no leader yet: not heard: server=2.*Start the voters"
+SHORT_SESSION_MS = 6000     # a new history grants no lock for so long. Half of it must be longer than a stall
 
 
 # --- Where a procedure begins -----------------------------------------------------------------------------------------
@@ -492,9 +493,9 @@ def words(text):
 
 @contextlib.contextmanager
 def begun(one: Procedure, fault: Fault, directory: pathlib.Path):
-    keys = dict(one.keys, maxSessionTimeout=4000) if one.ends_sessions else one.keys
+    keys = dict(one.keys, maxSessionTimeout=SHORT_SESSION_MS) if one.ends_sessions else one.keys
     kind = CarelessSite if fault.omits else Site
-    site = kind(directory, keys, 4000 if one.ends_sessions else 1000 * SECONDS, one.refusal)
+    site = kind(directory, keys, SHORT_SESSION_MS if one.ends_sessions else 1000 * SECONDS, one.refusal)
     try:
         if one.before:
             one.before(site)

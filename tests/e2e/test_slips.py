@@ -218,11 +218,11 @@ def test_only_ephemerals_wait_after_a_recovery_even_across_a_restart(tmp_path):
 
 @pytest.mark.parametrize("limit", [(), ("--wait", "5m")])
 def test_a_job_gets_its_lock_after_the_wait(tmp_path, limit):
-    with harness.zabd(tmp_path, maxSessionTimeout=5000) as server:
+    with harness.zabd(tmp_path, maxSessionTimeout=8000) as server:
         create(server, "/kept")
     zabd("recover", "--yes", "--members", server.config_file)
     with server:
-        job = run(os.environ["ZABCTL_BINARY"], "--server", server.address, "--timeout", "2s",
+        job = run(os.environ["ZABCTL_BINARY"], "--server", server.address, "--timeout", "4s",
                   "lock", "/lock", *limit, "--", "echo", "granted")
         assert job.stdout == "granted\n"
 

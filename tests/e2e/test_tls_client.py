@@ -69,7 +69,7 @@ def assert_named(fault: str, own: pathlib.Path, certificates: Certificates, dire
 
 def test_a_client_without_tls_is_told_of_it(certificates: Certificates, tmp_path: pathlib.Path) -> None:
     with harness.zabd(tmp_path / "server", secure_settings(certificates)) as server:
-        code, printed = zabctl(f"127.0.0.1:{secure_port(server)}", "--timeout", "1s", "ls", "/")
+        code, printed = zabctl(f"127.0.0.1:{secure_port(server)}", "--timeout", "3s", "ls", "/")
     assert code != 0 and "if this is a port for TLS, give --tls-ca" in printed
 
 

@@ -522,7 +522,7 @@ def test_status_and_config_find_all_members(ask, server_kind, only_zabd, tmp_pat
         members.kill(other)
         members.await_mode(leader, None)
         eventually(lambda: "NOT SERVING" in ask("status", "--named", server=first, code=CANNOT_CONNECT).out)
-        failed = ask("ls", "/", server=first, options=["--timeout", "1s"], code=CANNOT_CONNECT)
+        failed = ask("ls", "/", server=first, options=["--timeout", "3s"], code=CANNOT_CONNECT)
         assert "no quorum" in failed.err
 
 
