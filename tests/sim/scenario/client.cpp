@@ -46,6 +46,7 @@ void Client::leave() {
     }
     connection_ = ConnectionId::kNone;
     asked_.clear();
+    pings_.clear();
 }
 
 void Client::greeted(std::string_view frame) {
@@ -82,12 +83,13 @@ void Client::hear_close() {
     notify_checkers([&](Checker& checker) { checker.on_client_disconnected(id_); });
     connection_ = ConnectionId::kNone;
     asked_.clear();
+    pings_.clear();
 }
 
 void Client::keep_alive() {
     around_.stage.queue.after(timeout_ / 3, [this, attempt = attempt_] {
         if (attempt != attempt_ || !connected() || silent_) return;
-        if (greeted_) send(framed(wire::encoded(wire::RequestHeader{wire::kXidPing, OpCode::kPing})));
+        if (greeted_) send_ping({});
         keep_alive();
     });
 }
@@ -103,7 +105,13 @@ void Client::send(std::string frame) {
 
 void Client::ask(ClientRequest request, std::string words) {
     if (!connected() || !greeted_) return tell(words + " -> not asked: there is no connection");
+    if (request.op == OpCode::kPing) return send_ping(std::move(words));
     send_request(++xid_last_, std::move(request), std::move(words));
+}
+
+void Client::send_ping(std::string words) {
+    send(framed(wire::encoded(wire::RequestHeader{wire::kXidPing, OpCode::kPing})));
+    pings_.push_back(std::move(words));
 }
 
 void Client::send_request(Xid xid, ClientRequest request, std::string words) {
@@ -117,6 +125,8 @@ void Client::send_request(Xid xid, ClientRequest request, std::string words) {
 std::vector<std::string> Client::unanswered() const {
     std::vector<std::string> words;
     for (const auto& one : asked_) words.push_back(one.words);
+    for (const auto& ping : pings_)
+        if (!ping.empty()) words.push_back(ping);
     return words;
 }
 
@@ -142,7 +152,11 @@ void Client::take_event(const wire::WatcherEvent& event, bool catching_up) {
 }
 
 void Client::take_reply(const wire::ReplyHeader& header, std::string_view body) {
-    if (header.xid == wire::kXidPing) return;
+    if (header.xid == wire::kXidPing) {
+        ZABD_ASSERT(!pings_.empty());
+        if (!pings_.front().empty()) tell(pings_.front() + " -> ok");
+        return pings_.pop_front();
+    }
     ZABD_ASSERT(!asked_.empty());
     const auto [xid, request, words] = asked_.front();
     asked_.pop_front();

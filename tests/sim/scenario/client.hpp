@@ -36,7 +36,9 @@ public:
     /// Nothing is sent nor heard any more, and nobody is told, until it connects again.
     void fall_silent() { silent_ = true; }
     /// Is there nothing to wait for?
-    [[nodiscard]] bool idle() const { return !connected() || silent_ || (greeted_ && asked_.empty()); }
+    [[nodiscard]] bool idle() const {
+        return !connected() || silent_ || (greeted_ && asked_.empty() && unanswered().empty());
+    }
     [[nodiscard]] std::vector<std::string> unanswered() const;
 
     // --- the network's ---
@@ -57,6 +59,7 @@ private:
     [[nodiscard]] bool connected() const { return connection_ != ConnectionId::kNone; }
     void send(std::string frame);
     void send_request(Xid xid, ClientRequest request, std::string words);
+    void send_ping(std::string words);
     void greeted(std::string_view frame);
     void take(std::string_view frame);
     void take_event(const wire::WatcherEvent& event, bool catching_up);
@@ -82,6 +85,7 @@ private:
     bool silent_ = false;
     wire::FrameSplitter splitter_{1 << 20};
     std::deque<Waiting> asked_;
+    std::deque<std::string> pings_;  // their words. Pings overtake other requests
     Xid xid_last_ = 0;
 
     SessionId session_ = SessionId::kNone;

@@ -26,7 +26,7 @@ const std::string_view kGrammar =
   client NAME at N [timeout TIME]
   NAME: REQUEST [; REQUEST...]   create PATH [DATA] [ephemeral] [sequential], set PATH DATA [version N], delete PATH,
                                  get|exists|children PATH [watch], watch PATH [recursive], sync PATH,
-                                 multi (REQUEST, ...), close
+                                 multi (REQUEST, ...), ping, close
   NAME: moves to N; NAME: falls silent; NAME: sets PATH N times
   NAME: sends [N times] REQUEST [; REQUEST...]   does not wait, and tells only failures. DATA may be a size: 100kB
   NAME: takes [N times] REQUEST [; REQUEST...]   the same, but tells how long the answers took

@@ -145,6 +145,7 @@ ClientRequest request_in(Words& words) {
     }
     if (words.take("multi")) return multi(words);
     if (words.take("close")) return {.op = OpCode::kCloseSession, .path = {}, .body = {}};
+    if (words.take("ping")) return {.op = OpCode::kPing, .path = {}, .body = {}};
     if (words.take("set")) {
         const auto path = words.next();
         const auto data = data_in(words);
