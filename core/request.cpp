@@ -62,6 +62,11 @@ std::optional<Request> parse_request(std::string_view frame, Instant since) {
     return request;
 }
 
+bool is_ping(std::string_view frame) {
+    const auto request = parse_request(frame, {});
+    return request && request->header.op == OpCode::kPing;
+}
+
 std::string_view body_of(std::string_view frame) {
     const auto request = parse_request(frame, {});
     return request ? request->body : std::string_view();

@@ -23,6 +23,7 @@ struct Request {
 
 /// nullopt: the frame is too short for a header.
 [[nodiscard]] std::optional<Request> parse_request(std::string_view frame, Instant since);
+[[nodiscard]] bool is_ping(std::string_view frame);
 /// Empty for a request that no client wrote, such as the one that opens a session.
 [[nodiscard]] std::string_view body_of(std::string_view frame);
 

@@ -26,7 +26,8 @@ bool Admission::admit(Client& client, std::string_view frame, Outputs& out) {
 
 void Admission::hold(Client& client, std::string_view frame) {
     auto& held = client.held;
-    held.queue_.push_back({core_.now.monotonic, std::string(frame)});
+    held.queue_.push_back({core_.now.monotonic, std::string(frame), is_ping(frame)});
+    if (held.queue_.back().ping) ++held.pings_;
     set_held_bytes(held, held.bytes_ + frame.size());
     ++frames_held_;
     core_.meter.held(frames_held_);
@@ -36,6 +37,19 @@ void Admission::hold(Client& client, std::string_view frame) {
 std::optional<HeldFrame> Admission::admit_held(Client& client, Outputs& out) {
     auto& held = client.held;
     if (held.empty() || !may_execute(client, held.front().frame, out)) return std::nullopt;
+    return take_front(held);
+}
+
+HeldFrame Admission::take_ping(Client& client) {
+    ZABD_ASSERT(client.held.has_ping());
+    auto& queue = client.held.queue_;
+    const auto ping = std::ranges::find_if(queue, &HeldFrame::ping);
+    std::ranges::rotate(queue.begin(), ping, ping + 1);
+    return take_front(client.held);
+}
+
+HeldFrame Admission::take_front(HeldFrames& held) {
+    if (held.front().ping) --held.pings_;
     set_held_bytes(held, held.bytes_ - held.front().frame.size());
     --frames_held_;
     return held.queue_.pop_front();

@@ -1,6 +1,7 @@
 // The first stage: decides when a client's frame may be executed, and holds it until then.
 //
-// Order     A client's frames are admitted in the order of their arrival, each after the client's events.
+// Order     A client's frames are admitted in the order of their arrival, each after the client's events. Only a ping
+//           may overtake (dispatcher.hpp), when it arrives or later.
 // Rules     - A frame needs a lease (availability.hpp), and must pass its tenants' rate limits (tenants.hpp).
 //           - A client's requests wait while its send buffer is full (replies.hpp), so they are executed as fast as it
 //             reads. Replies above Options::large_answer_bytes also wait for space in SendBuffers.
@@ -53,6 +54,8 @@ public:
     void hold(Client& client, std::string_view frame);
     /// In the client's turn: a frame that the caller executes. nullopt: the client is woken when there may be one.
     [[nodiscard]] std::optional<HeldFrame> admit_held(Client& client, Outputs& out);
+    /// The oldest held ping, ahead of the frames before it. O(those frames).
+    [[nodiscard]] HeldFrame take_ping(Client& client);
     /// Pauses or resumes the client. Call it after each of its frames and turns.
     void update_pause(Client& client, Outputs& out);
     /// The connection has ended.
@@ -86,6 +89,7 @@ private:
     [[nodiscard]] bool writes_suspended() const;
     [[nodiscard]] bool queue_is_full(const Client& client) const;
 
+    [[nodiscard]] HeldFrame take_front(HeldFrames& held);
     void await_credit(Client& client, std::uint64_t cost);
     void set_held_bytes(HeldFrames& held, std::size_t bytes);
 

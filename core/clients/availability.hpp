@@ -11,8 +11,8 @@
 // Time      A client waits until half of its timeout is over, which leaves it the other half to find another member. A
 //           client that is still connecting loses nothing by leaving, and a client of a lagging member gains. Both wait
 //           only for Options::hold_max, except that an election among ZooKeeper servers may take seconds.
-// Use       wait() registers a blocked client. take_woken() returns the client once, after a change that may unblock
-//           it. The caller registers it again if it is still blocked.
+// Use       wait() and poll_lease() register a blocked client. take_woken() returns the client once, after a change
+//           that may unblock it. The caller registers it again if it is still blocked.
 #pragma once
 
 #include "base/assert.hpp"
@@ -91,25 +91,42 @@ public:
 
     void wait(const Client& client) {
         ZABD_ASSERT(client.phase != Client::Phase::kClosing);
-        waiting_.insert(client.id);
+        requests_.clients.insert(client.id);
     }
-    void forget(ConnectionId connection) { waiting_.erase(connection); }
-    [[nodiscard]] bool any_waits() const { return !waiting_.empty(); }
-    /// Returns all clients that wait, or none.
+    /// has_lease_for(), on behalf of a ping. False: the client waits, but for nothing else than the lease.
+    [[nodiscard]] bool poll_lease(const Client& client) {
+        if (has_lease_for(client)) return true;
+        pings_.clients.insert(client.id);
+        return false;
+    }
+    void forget(ConnectionId connection) {
+        requests_.clients.erase(connection);
+        pings_.clients.erase(connection);
+    }
+    [[nodiscard]] bool any_waits() const { return !requests_.clients.empty(); }
     [[nodiscard]] std::set<ConnectionId> take_woken() {
-        const auto confirmed_anew = [&] {
-            return std::exchange(woken_for_, core_.zab().confirmed_at()) != core_.zab().confirmed_at();
-        };
-        const bool wakes =
-            !waiting_.empty() && !backlogged_ && core_.pipeline.is_consistent() &&
-            (read_only_.active() || (role_.accepts_writes() && (lease_covers_all() || confirmed_anew())));
-        if (!wakes) return {};
-        return std::exchange(waiting_, {});
+        std::set<ConnectionId> woken;
+        if (any_waits() && !backlogged_ && core_.pipeline.is_consistent() &&
+            (read_only_.active() || (role_.accepts_writes() && may_have_lease(requests_))))
+            woken.swap(requests_.clients);
+        if (!pings_.clients.empty() && (read_only_.active() || (role_.available() && may_have_lease(pings_))))
+            woken.merge(std::exchange(pings_.clients, {}));
+        return woken;
     }
 
     [[nodiscard]] static Millis lease_length(Millis timeout) { return std::max(kLeaseMin, timeout / 4); }
 
 private:
+    struct Waiters {
+        std::set<ConnectionId> clients;
+        Instant woken_for{};  // zab::QuorumPeer::confirmed_at(), when that last woke them
+    };
+
+    /// All of them have a lease, or there is a confirmation that they have not tried yet.
+    [[nodiscard]] bool may_have_lease(Waiters& waiters) const {
+        const auto confirmed = core_.zab().confirmed_at();
+        return lease_covers_all() || std::exchange(waiters.woken_for, confirmed) != confirmed;
+    }
     /// A client with this timeout may be answered now, if the member serves.
     [[nodiscard]] bool lease_covers(Millis timeout) const {
         return core_.now.monotonic - core_.zab().confirmed_at() <= lease_length(timeout);
@@ -123,8 +140,8 @@ private:
     const MemberRole& role_;
     session::ReadOnlyMode read_only_;
     bool backlogged_ = false;
-    std::set<ConnectionId> waiting_;
-    Instant woken_for_{};  // zab::QuorumPeer::confirmed_at(), when that last woke the clients
+    Waiters requests_;
+    Waiters pings_;
 };
 
 }  // namespace zabd::core

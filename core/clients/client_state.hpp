@@ -33,6 +33,7 @@ namespace zabd::core {
 struct HeldFrame {
     Instant since{};
     std::string frame;
+    bool ping = false;
 };
 
 /// A client's frames that wait for Admission, oldest first.
@@ -41,6 +42,7 @@ public:
     [[nodiscard]] bool empty() const { return queue_.empty(); }
     [[nodiscard]] std::size_t size() const { return queue_.size(); }
     [[nodiscard]] const HeldFrame& front() const { return queue_.front(); }
+    [[nodiscard]] bool has_ping() const { return pings_ != 0; }
     /// The shell does not read from the client.
     [[nodiscard]] bool paused() const { return paused_; }
 
@@ -49,6 +51,7 @@ private:
     Ring<HeldFrame, 0> queue_;
     std::size_t bytes_ = 0;
     std::size_t excess_bytes_ = 0;  // its part of Admission::excess_bytes()
+    std::uint32_t pings_ = 0;
     bool paused_ = false;
     bool awaits_credit_ = false;
     std::uint64_t credit_finish_ = 0;  // see FairQueue

@@ -54,7 +54,7 @@ Clients::FollowUpWork Clients::on(const ClientFrame& input, Outputs& out) {
     const bool was_open = client.phase == kOpen;
     const bool in_time = was_open || !availability_.wait_expired(client);
     const bool admitted = in_time && admission_.admit(client, frame, out);
-    const bool at_once = admitted || (in_time && dispatcher_.may_overtake(client, frame, out));
+    const bool at_once = admitted || (in_time && is_ping(frame) && dispatcher_.ping_may_overtake(client, out));
     if (at_once) {
         sharing_.note_bypass(client);
         dispatcher_.execute(client, frame, core_.now.monotonic, out);
@@ -109,7 +109,9 @@ bool Clients::serve_client(Client& client, Outputs& out) {
             replies_.send_some_events(client, out);
             continue;
         }
-        const auto held = admission_.admit_held(client, out);
+        auto held = admission_.admit_held(client, out);
+        if (!held && client.held.has_ping() && dispatcher_.ping_may_overtake(client, out))
+            held = admission_.take_ping(client);
         if (!held) return false;
         dispatcher_.execute(client, held->frame, held->since, out);
     } while (sharing_.turn_continues());
@@ -335,6 +337,8 @@ void Clients::check_invariants() const {
         client.pending.check_invariants();
         ZABD_ASSERT(client.phase != Client::Phase::kClosing || client.queued() == 0);
         ZABD_ASSERT(!client.unsent.has_events() || client.turn.scheduled() || client.unsent.awaits_socket());
+        const bool owes_ping = client.held.has_ping() && dispatcher_.takes_pings(client) && !availability_.in_doubt();
+        ZABD_ASSERT(!owes_ping || !role_.available() || client.turn.scheduled() || client.unsent.awaits_socket());
         ZABD_ASSERT(client.phase != Client::Phase::kOpening || client.pending.size() == 1);
     }
     ZABD_ASSERT(pending_bytes == order_.pending_bytes());

@@ -16,12 +16,13 @@ bool lacks_ephemerals(const Options& options, SessionId session) {
 }  // namespace
 
 /// A ping reads nothing, and its client drops the connection if the answer is late.
-bool Dispatcher::may_overtake(Client& client, std::string_view frame, Outputs& out) const {
-    const auto request = parse_request(frame, {});
-    return request && request->header.op == OpCode::kPing && client.phase == Client::Phase::kOpen &&
-           !client.pending.has_lost() && client.login != Client::Login::kChecking &&
-           authentication_.has_enforced_identity(client) && availability_.has_lease_for(client) &&
-           replies_.poll_buffer_space(client, out);
+bool Dispatcher::ping_may_overtake(Client& client, Outputs& out) {
+    return takes_pings(client) && availability_.poll_lease(client) && replies_.poll_buffer_space(client, out);
+}
+
+bool Dispatcher::takes_pings(const Client& client) const {
+    return client.phase == Client::Phase::kOpen && !client.pending.has_lost() &&
+           client.login != Client::Login::kChecking && authentication_.has_enforced_identity(client);
 }
 
 void Dispatcher::execute(Client& client, std::string_view frame, Instant since, Outputs& out) {

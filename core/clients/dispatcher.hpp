@@ -32,9 +32,11 @@ public:
 
     /// The frame also keeps its session alive. `since`: when it arrived.
     void execute(Client& client, std::string_view frame, Instant since, Outputs& out);
-    /// The frame is a ping that needs no admission. Its reply names a zxid from before the client's queued events.
-    /// If only a full send buffer prevents the reply, the client is woken once the buffer has space.
-    [[nodiscard]] bool may_overtake(Client& client, std::string_view frame, Outputs& out) const;
+    /// A ping needs no admission now. Its reply names a zxid from before the client's queued events.
+    /// If only the lease or a full send buffer prevents the reply, the client is woken when that changes.
+    [[nodiscard]] bool ping_may_overtake(Client& client, Outputs& out);
+    /// The client is in a state in which its pings wait only for the lease and for its send buffer.
+    [[nodiscard]] bool takes_pings(const Client& client) const;
 
 private:
     void handle_login(Client& client, const Request& request, Outputs& out);
