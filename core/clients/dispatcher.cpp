@@ -22,7 +22,8 @@ bool Dispatcher::ping_may_overtake(Client& client, Outputs& out) {
 
 bool Dispatcher::takes_pings(const Client& client) const {
     return client.phase == Client::Phase::kOpen && !client.pending.has_lost() &&
-           client.login != Client::Login::kChecking && authentication_.has_enforced_identity(client);
+           client.login != Client::Login::kChecking && authentication_.has_enforced_identity(client) &&
+           !handshakes_.needs_confirmation(client);
 }
 
 void Dispatcher::execute(Client& client, std::string_view frame, Instant since, Outputs& out) {

@@ -72,6 +72,11 @@ public:
     /// The client's createSession was applied at `zxid`.
     void session_created(Client& client, Zxid zxid, Outputs& out);
 
+    /// The leader may be about to expire a session that was silent for so long, before our next report reaches it.
+    [[nodiscard]] bool needs_confirmation(const Client& client) const {
+        return core_.now.monotonic - client.heard > client.timeout / 2 && role_.serving() && !role_.leads() &&
+               role_.records_attachments();
+    }
     /// The client has given a sign of life.
     void note_heard(Client& client, Outputs& out) {
         if (client.phase == Client::Phase::kOpen && needs_confirmation(client)) revalidate(client, out);
@@ -100,11 +105,6 @@ public:
     void resume_waiting(Outputs& out);
 
 private:
-    /// The leader may be about to expire a session that was silent for so long, before our next report reaches it.
-    [[nodiscard]] bool needs_confirmation(const Client& client) const {
-        return core_.now.monotonic - client.heard > client.timeout / 2 && role_.serving() && !role_.leads() &&
-               role_.records_attachments();
-    }
     /// The session was attached at another member after this client had connected here.
     [[nodiscard]] bool has_moved(SessionId session, const Client& client) const {
         return core_.sessions.attachments().elsewhere(session, core_.options.zab.self, client.attached_at);

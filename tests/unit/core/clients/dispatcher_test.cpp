@@ -69,4 +69,25 @@ TEST_CASE("a ping that has waited for its send buffer still overtakes held frame
     for (const Xid xid : {1, wire::kXidPing, 2}) CHECK(server.next(session).header.xid == xid);
 }
 
+TEST_CASE("a held ping of a client that has fallen silent waits for the leader's word", "[core][order][lease]") {
+    auto options = default_options();
+    options.large_answer_bytes = 1000;
+    options.send_buffer_bytes = 1500;
+    Ensemble ensemble(3, options);
+    REQUIRE(ensemble.elect());
+    auto& follower = ensemble[ensemble.follower()];
+    const auto session = follower.connect(4000);
+    REQUIRE(follower.create(session, "/large", {}, std::string(2000, 'x')) == wire::ErrorCode::kOk);
+    follower.set_reads(session, false);
+    for (const Xid xid : {1, 2}) follower.ask(session, xid, wire::OpCode::kGetData, wire::ReadRequest{"/large", false});
+    follower.ask(session, wire::kXidPing, wire::OpCode::kPing);
+    ensemble.pass(Millis(2100));
+    follower.step(SendBuffersFull{true});
+    follower.set_reads(session, true);
+    CHECK(follower.pending(session) == 1);
+
+    follower.ask(session, wire::kXidPing, wire::OpCode::kPing);
+    CHECK(ensemble.await([&] { return follower.pending(session) == 3; }, Millis(1000)));
+}
+
 }  // namespace zabd::core::test
