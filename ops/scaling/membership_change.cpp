@@ -29,8 +29,8 @@ using Clock = std::chrono::steady_clock;
 
 constexpr const char* kConcurrentChange = "another client has changed the membership concurrently";
 constexpr const char* kConfigPath = "/zookeeper/config";
-constexpr int kAttemptsMax = 3;  // of one step, if the connection is lost
-constexpr Millis kAnswerMax{2000};
+constexpr int kAttemptsMax = 3;     // of one step, if the connection is lost
+constexpr Millis kAnswerMax{3000};  // as long as `zabctl status` waits
 constexpr Millis kPoll{100};
 constexpr Millis kReportEvery{5000};
 constexpr Millis kRejoinMax{10'000};
