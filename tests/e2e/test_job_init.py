@@ -130,7 +130,7 @@ def test_a_job_is_stopped_whatever_proc_shows(server, zk, mount, script, termina
 @pytest.mark.parametrize("wrapper, form, kill_after", [
     ("lock", "({}) &", 600), ("lock.sh", "({}) &", 600), ("lock", "echo > >({})", 0.2)])
 def test_processes_that_outlive_the_command_finish_under_the_lock(server, zk, wrapper, form, kill_after):
-    script = "exec 3<&0; " + form.format("sleep 1.5; echo works; read <&3; echo done")
+    script = "exec 3<&0; " + form.format("sleep 1.5; echo works; read -u 3; echo done")
     with Holder(server, wrapper, f"exec bash -c '{script}'", '"$@"; echo "code $?"', kill_after=kill_after) as holder:
         holder.until("works\n")
         assert not zk.Lock(holder.path).acquire(blocking=False)
