@@ -21,6 +21,7 @@ pytestmark = pytest.mark.usefixtures("only_zabd")
 
 SLOW = 4
 TIMEOUT_MS = 10_000
+JOB_TIMEOUT_MS = 16_000     # zabctl leaves a member that pauses for a quarter of it, and cannot return to this one
 
 
 class Backlog(SplitEnsemble, AdminEnsemble):
@@ -37,8 +38,8 @@ class Backlog(SplitEnsemble, AdminEnsemble):
     def is_backlogged(self):
         return "Serving: false" in self[SLOW].word("admn")
 
-    def outlast_a_session(self, leader, meanwhile=lambda: None):
-        witness = Owner(self.admin(leader), TIMEOUT_MS * 3 // 2)
+    def outlast_a_session(self, leader, timeout_ms, meanwhile=lambda: None):
+        witness = Owner(self.admin(leader), timeout_ms * 3 // 2)
 
         def expired():
             meanwhile()
@@ -54,7 +55,7 @@ def ensemble(tmp_path):
 
 @contextlib.contextmanager
 def holding(ensemble, port=None):
-    with Holder(ensemble.admin(SLOW), "lock", WAITING, options=("--session-timeout", f"{TIMEOUT_MS}ms"),
+    with Holder(ensemble.admin(SLOW), "lock", WAITING, options=("--session-timeout", f"{JOB_TIMEOUT_MS}ms"),
                 port=port) as holder:
         holder.await_job()
         yield holder
@@ -66,7 +67,7 @@ def test_a_job_keeps_its_lock_unless_its_node_is_deleted(ensemble):
         eventually(ensemble.is_backlogged)
         with ensemble.client_at(leader) as operator:
             operator.delete(robbed.path, recursive=True)
-        ensemble.outlast_a_session(leader)
+        ensemble.outlast_a_session(leader, JOB_TIMEOUT_MS)
         assert robbed.code() == LOCK_LOST
         assert ensemble.is_backlogged() and kept.alive()
 
@@ -109,7 +110,7 @@ def test_refused_renewals_keep_an_http_session_across_an_election(ensemble):
     ensemble.kill(falling.result())
     leader = ensemble.await_leader()
     ensemble.await_mode(SLOW, None)
-    ensemble.outlast_a_session(leader, renew)
+    ensemble.outlast_a_session(leader, TIMEOUT_MS, renew)
     assert not is_open(ensemble.admin(leader), mistaken.id)
     ensemble.heal()
     eventually(lambda: owner.ask(member, "POST", "sessions/renew").status != 503)
