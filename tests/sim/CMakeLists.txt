@@ -56,6 +56,7 @@ add_dependencies(sim-tests zabd-scenarios)
 # Always the same seeds, of which three in four are ensembles.
 zabd_sim_test(seeds sim zabd-sim --seeds 40 --report)
 zabd_sim_test(seeds-session-id-after-repair sim zabd-sim --seed 1799034263739539)
+zabd_sim_test(seeds-expiry-in-a-new-epoch sim zabd-sim --seed 1799164274885037)
 zabd_sim_test(seeds-full sim-full zabd-sim --from 41 --seeds 100 --report)
 zabd_sim_test(reconfig sim zabd-sim --reconfigure --seeds 30 --report)
 zabd_sim_test(reconfig-unheard-leader sim zabd-sim --reconfigure --seed 848)

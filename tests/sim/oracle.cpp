@@ -65,6 +65,11 @@ void Oracle::frame_in(ConnectionId id, std::string_view frame) {
     tell([&](Checker& checker) { checker.on_request(server_, id, connection.session, asked); });
 }
 
+void Oracle::expired(SessionId session) {
+    if (history_.may_fork) return;
+    tell([&](Checker& checker) { checker.on_expired(server_, session); });
+}
+
 void Oracle::appended(Zxid zxid, const Bytes& txn) {
     if (history_.may_fork) return;
     if (!follows(log_last_, zxid))

@@ -32,6 +32,8 @@ public:
     void opened(ConnectionId connection) { connections_.try_emplace(connection); }
     /// A frame that the core will get next.
     void frame_in(ConnectionId connection, std::string_view frame);
+    /// The core has decided to expire the session.
+    void expired(SessionId session);
     /// The transaction enters the server's log.
     void appended(Zxid zxid, const Bytes& txn);
     /// All transactions after `zxid` are removed from the log.

@@ -225,6 +225,9 @@ private:
     void observe(const core::AppendToLog& output) { oracle_.appended(output.zxid, output.txn); }
     void observe(const core::TruncateLog& output) { oracle_.truncated(output.up_to); }
     void observe(const core::FinishInstall& output) { oracle_.replaced(output.zxid); }
+    void observe(const core::Event& output) {
+        if (output.kind == core::Event::Kind::kSessionExpired) oracle_.expired(output.session);
+    }
     void observe(const core::ReadBarrierEnded& output);
     void observe(const core::LookupAnswered& output);
     void observe(const auto&) {}

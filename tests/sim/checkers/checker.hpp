@@ -121,6 +121,8 @@ public:
 
     // --- at the core ---
     virtual void on_request(ServerId, ConnectionId, SessionId, const Asked&) {}
+    /// The leader has expired the session. Its closeSession reaches the log later if a new epoch has to be saved first.
+    virtual void on_expired(ServerId, SessionId) {}
     /// The transaction has entered the first log.
     virtual void on_proposed(const History::Record&) {}
     virtual void on_committed(const Committed&, const Model&) {}

@@ -21,8 +21,15 @@ bool leads(const core::Status& status) {
 }  // namespace
 
 void SessionsChecker::on_request(ServerId server, ConnectionId, SessionId id, const Asked&) {
+    if (const auto leader = leaders_.find(server); leader != leaders_.end() && leader->second.expired.contains(id))
+        return;
     const auto session = sessions_.find(id);
     if (session != sessions_.end() && session->second.closing == Zxid{}) session->second.heard[server] = queue_.now();
+}
+
+void SessionsChecker::on_expired(ServerId server, SessionId id) {
+    judge_expiry(server, id, sessions_[id]);
+    if (const auto leader = leaders_.find(server); leader != leaders_.end()) leader->second.expired.insert(id);
 }
 
 void SessionsChecker::on_proposed(const History::Record& record) {
@@ -32,29 +39,27 @@ void SessionsChecker::on_proposed(const History::Record& record) {
     if (session.closing != Zxid{} && session.closing.epoch() == header.zxid.epoch())
         violated("I-SESS", fmt::format("session {:#x} is closed twice", number(header.session)));
     session.closing = header.zxid;
-    if (header.xid == 0) judge_expiry(record, session);
+    if (header.xid == 0) judge_expiry(record.proposer, header.session, session);
 }
 
 /// Less than a timeout after an election, no server may have heard the session within that timeout.
 void SessionsChecker::count_contact(Session& session, Time heard) const {
-    for (const auto& [leader, since] : leads_since_) {
-        auto& from = session.timeout_owed_from[leader];
-        from = std::max(from, std::min(heard, since));
+    for (const auto& [server, leader] : leaders_) {
+        auto& from = session.timeout_owed_from[server];
+        from = std::max(from, std::min(heard, leader.since));
     }
 }
 
-void SessionsChecker::judge_expiry(const History::Record& record, const Session& session) const {
+void SessionsChecker::judge_expiry(ServerId leader, SessionId id, const Session& session) const {
     const auto judge = [&](Time heard, Duration slack) {
         const auto silent = queue_.now() - heard;
         if (silent + slack >= session.timeout) return;
-        violated("I-SESS",
-                 fmt::format("session {:#x} expires after {} ms of silence, its timeout is {} ms",
-                             number(record.header.session), silent.count() / 1000, session.timeout.count() / 1000));
+        violated("I-SESS", fmt::format("session {:#x} expires after {} ms of silence, its timeout is {} ms", number(id),
+                                       silent.count() / 1000, session.timeout.count() / 1000));
     };
-    if (const auto owed = session.timeout_owed_from.find(record.proposer); owed != session.timeout_owed_from.end())
+    if (const auto owed = session.timeout_owed_from.find(leader); owed != session.timeout_owed_from.end())
         judge(owed->second, milliseconds(1));
-    if (const auto here = session.heard.find(record.proposer); here != session.heard.end())
-        judge(here->second, milliseconds(1));
+    if (const auto here = session.heard.find(leader); here != session.heard.end()) judge(here->second, milliseconds(1));
     if (!settled_) return;
     for (const auto& [server, heard] : session.heard)
         if (heard > *settled_) judge(heard, tick_ + kOnItsWay);
@@ -124,8 +129,8 @@ void SessionsChecker::on_batch_end(const BatchEnd& end, const Model& model) {
     if (end.status.sessions != model.sessions().size())
         violated("I-SESS", fmt::format("{} sessions are open, not {}", end.status.sessions, model.sessions().size()));
     if (!leads(end.status)) {
-        leads_since_.erase(end.server);
-    } else if (leads_since_.try_emplace(end.server, queue_.now()).second) {
+        leaders_.erase(end.server);
+    } else if (leaders_.try_emplace(end.server, Leader{queue_.now()}).second) {
         for (auto& [id, session] : sessions_) {
             // What was not committed never will be.
             if (session.closing.epoch() < end.status.epoch || end.status.state == core::ServerState::kStandalone)
@@ -138,7 +143,7 @@ void SessionsChecker::on_batch_end(const BatchEnd& end, const Model& model) {
 
 void SessionsChecker::on_down(ServerId server) {
     closed_now_.clear();
-    leads_since_.erase(server);
+    leaders_.erase(server);
 }
 
 }  // namespace zabd::sim

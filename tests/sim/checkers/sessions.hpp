@@ -24,6 +24,7 @@ public:
     SessionsChecker(const EventQueue& queue, Duration tick) : queue_(queue), tick_(tick) {}
 
     void on_request(ServerId server, ConnectionId connection, SessionId session, const Asked& asked) override;
+    void on_expired(ServerId server, SessionId session) override;
     void on_proposed(const History::Record& record) override;
     void on_committed(const Committed& committed, const Model& model) override;
     void on_greeting(const Greeting& greeting, const Model& model) override;
@@ -43,12 +44,16 @@ private:
         Duration timeout{0};
         Zxid closing{};  // the last proposal that closes it
     };
+    struct Leader {
+        Time since;
+        std::set<SessionId> expired{};  // their requests come too late
+    };
     struct Served {
         ServerId server;
         SessionId session;
     };
     void count_contact(Session& session, Time heard) const;
-    void judge_expiry(const History::Record& record, const Session& session) const;
+    void judge_expiry(ServerId leader, SessionId id, const Session& session) const;
     [[nodiscard]] bool serves(ServerId server, SessionId session) const;
 
     const EventQueue& queue_;
@@ -56,7 +61,7 @@ private:
     std::optional<Time> settled_;
     std::map<SessionId, Session> sessions_;
     std::map<ConnectionId, Served> served_;
-    std::map<ServerId, Time> leads_since_;
+    std::map<ServerId, Leader> leaders_;
     std::set<SessionId> closed_now_;  // in this batch
 };
 
