@@ -52,6 +52,26 @@ def test_a_backup_has_all_that_was_acknowledged(server: WithAdmin, tmp_path: pat
     assert "/leased" in nodes and "/leased" not in restored
 
 
+@pytest.mark.parametrize("sole_voter", [False, True])
+def test_a_single_server_moves_its_log_by_a_restore(tmp_path: pathlib.Path, sole_voter: bool) -> None:
+    """As in operations.md#move-the-transaction-log-to-a-dedicated-disk."""
+    member = {"standaloneEnabled": "false", "server.1": f"{harness.HOST}:{harness.free_port()}:{harness.free_port()}"}
+    server = admin_server(tmp_path / "server", member if sole_voter else {})
+    server.data_dir.mkdir()
+    (server.data_dir / "myid").write_text("1")
+    with server:
+        create(server, "/kept")
+        zabctl(server, "backup", tmp_path / "backups")
+    (tmp_path / "log").mkdir()
+    (server.data_dir / "zabd").rename(server.data_dir / "zabd.old")
+    server.write_config(dataLogDir=tmp_path / "log")
+
+    zabd("restore", "--config", server.config_file, "--from", tmp_path / "backups")
+    with server:
+        assert "/kept" in tree_of(server.server)
+    assert list(tmp_path.glob("log/zabd/log*")) and not list(server.data_dir.glob("zabd/log*"))
+
+
 def test_only_an_operator_gets_the_data(server: WithAdmin, tmp_path: pathlib.Path) -> None:
     assert "operator" in zabctl(server, "backup", tmp_path / "none", token=READER, code=9).stderr
     assert list((tmp_path / "none").iterdir()) == []
