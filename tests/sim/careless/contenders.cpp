@@ -5,11 +5,21 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace zabd::sim::careless {
 
 using wire::OpCode;
+
+namespace {
+
+std::string create_request(std::string_view path, wire::CreateMode mode) {
+    const wire::AclList open{{wire::kAllPermissions, {"world", "anyone"}}};
+    return wire::encoded(wire::CreateRequest{path, "", open, mode});
+}
+
+}  // namespace
 
 void Contenders::act(Server& server) {
     if (!server.accepts() || !server.status().serving) return;
@@ -20,15 +30,28 @@ void Contenders::act(Server& server) {
         return server.receive(session.connection, connect_frame(SessionId::kNone, {}, Zxid{}, kSessionTimeout.count()));
     }
     if (session.asked) return;
-    if (session.token == Zxid{}) {
-        const wire::AclList open{{wire::kAllPermissions, {"world", "anyone"}}};
-        return ask(server, session, OpCode::kCreate,
-                   wire::encoded(wire::CreateRequest{Locker::kPath, "", open, wire::CreateMode::kEphemeral}));
-    }
+    if (!session.has_checked || stage_.random.per_mille(200)) return create_node(server, session);
+    if (session.token == Zxid{})
+        return ask(server, session, OpCode::kCreate, create_request(Locker::kPath, wire::CreateMode::kEphemeral));
     if (stage_.random.per_mille(800))
         return ask(server, session, OpCode::kExists, wire::encoded(wire::ReadRequest{Locker::kPath, false}));
     if (std::exchange(session.token, {}) == last_token_) believed_until_ = Time{0};
     ask(server, session, OpCode::kDelete, wire::encoded(wire::VersionedRequest{Locker::kPath, -1}));
+}
+
+void Contenders::create_node(Server& server, Session& session) {
+    const bool checks = !std::exchange(session.has_checked, true) && last_node_ != 0;
+    session.node = checks ? last_node_ : last_node_ + 1;
+    session.must_exist = checks && !losses_excused_;
+    ask(server, session, OpCode::kCreate,
+        create_request(fmt::format("/{}", session.node), wire::CreateMode::kPersistent));
+}
+
+void Contenders::on_node_created(ServerId server, Session& session, wire::ErrorCode error) {
+    const auto node = std::exchange(session.node, 0);
+    if (error == wire::ErrorCode::kOk && session.must_exist)
+        violated("I-ACK", fmt::format("server {} serves without /{}, which was acknowledged", number(server), node));
+    if (error == wire::ErrorCode::kOk || error == wire::ErrorCode::kNodeExists) last_node_ = std::max(last_node_, node);
 }
 
 void Contenders::ask(Server& server, Session& session, OpCode op, const std::string& body) {
@@ -54,6 +77,7 @@ void Contenders::on_reply(ServerId server, Session& session, std::string_view fr
     const auto op = std::exchange(session.asked, {});
     if (op != OpCode::kCreate && op != OpCode::kExists) return;
     const auto header = decode_heard(frame).header;
+    if (session.node != 0) return on_node_created(server, session, header.error);
     if (header.error != wire::ErrorCode::kOk) return;
     if (op == OpCode::kCreate) {
         const auto grant = fmt::format("server {} grants token {:#x} after {:#x}", number(server), header.zxid.value,

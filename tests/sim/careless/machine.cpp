@@ -20,8 +20,10 @@ HardState Machine::stored() const {
     return state;
 }
 
+bool Machine::holds_copy() const { return copied_in_ == stored().current_epoch; }
+
 bool Machine::runs_with(const wire::EnsembleLines& lines) const {
-    return server_->up() && file_ == lines && server_->options().zab.config_text == config_text_of(lines);
+    return server_->up() && file_ == lines && (!server_->member() || server_->options().zab.config_text == config_text_of(lines));
 }
 
 void Machine::edit(const wire::EnsembleLines& lines) {
@@ -38,11 +40,12 @@ bool Machine::conflicts_with_stored_members(const zab::Options& options) const {
     });
 }
 
-void Machine::start(const zab::BootstrapOptions& bootstrap) {
+void Machine::start(zab::BootstrapOptions bootstrap) {
     if (server_->up()) return;
     auto options = server_->options();
     options.zab.membership = zab::Membership(file_.voters(), file_.observers());
-    options.zab.config_text = config_text_of(file_);
+    options.zab.config_text = server_->member() ? config_text_of(file_) : "";
+    bootstrap.set_aside = has_data_aside_;
     options.zab.bootstrap = bootstrap;
     refused_ = conflicts_with_stored_members(options.zab);
     stage_.trace.event("operator: starts server {}{}", number(id()), refused_ ? ", which refuses" : "");
@@ -66,6 +69,21 @@ void Machine::empty() {
     for (auto& byte : secret) byte = static_cast<unsigned char>(stage_.random.next());
     server_->store().become({});
     server_->store().set_secret_of_new_disk(secret);
+    server_->disk_was_lost(false);
+}
+
+void Machine::set_data_aside() {
+    if (server_->up()) return;
+    has_data_aside_ = has_data_aside_ || stored().has_history;
+    empty();
+}
+
+void Machine::put_copy(const Store::Image& copy) {
+    if (server_->up()) return;
+    stage_.trace.event("operator: puts a file copy on server {}", number(id()));
+    stage_.faults.add(Fault::kOldImage);
+    server_->store().become(copy);
+    copied_in_ = stored().current_epoch;
     server_->disk_was_lost(false);
 }
 

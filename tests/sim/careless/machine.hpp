@@ -30,15 +30,20 @@ public:
     [[nodiscard]] std::string refusal() const;
     /// The hard state on its disk.
     [[nodiscard]] HardState stored() const;
+    [[nodiscard]] bool holds_copy() const;
     [[nodiscard]] bool runs_with(const wire::EnsembleLines& lines) const;
 
     /// Does nothing if the lines omit this machine.
     void edit(const wire::EnsembleLines& lines);
-    void start(const zab::BootstrapOptions& bootstrap);
+    void start(zab::BootstrapOptions bootstrap);
     void stop();
 
     // These need a stopped server.
     void empty();
+    /// Empties it, but leaves the former data beside the directory.
+    void set_data_aside();
+    /// Replaces the data by a file copy, which may be of a running server.
+    void put_copy(const Store::Image& copy);
     /// nullopt also without a history.
     [[nodiscard]] std::optional<Backup> read_data();
     void recover();
@@ -52,6 +57,8 @@ private:
     std::unique_ptr<Server> server_;
     wire::EnsembleLines file_;
     bool refused_ = false;  // its last start
+    bool has_data_aside_ = false;
+    std::optional<Epoch> copied_in_;
 };
 
 }  // namespace zabd::sim::careless

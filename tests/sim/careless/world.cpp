@@ -16,46 +16,65 @@ constexpr Duration kBetweenRequests = milliseconds(250);
 constexpr Duration kPatience = seconds(8);  // before the operator reads the status
 constexpr int kRemediesMax = 8;
 
-wire::EnsembleLines lines_for(const std::vector<Machine*>& voters, const std::vector<Machine*>& observers = {}) {
+}  // namespace
+
+wire::EnsembleLines lines_for(const std::vector<Machine*>& voters, const std::vector<Machine*>& observers) {
     wire::EnsembleLines lines;
     for (const auto* machine : voters) lines.servers[machine->id()] = line_of(machine->id(), false);
     for (const auto* machine : observers) lines.servers[machine->id()] = line_of(machine->id(), true);
     return lines;
 }
 
-}  // namespace
-
 World::World(std::uint64_t seed, Planted planted, bool trace) : stage_(seed, planted, trace) {
     auto& random = stage_.random;
     history_.may_fork = true;
-    const std::size_t observers = random.per_mille(400) ? 3 : 0;
-    const std::size_t voters = observers != 0 || random.per_mille(400) ? 3 : 5;
+    const std::size_t observers = !mishandles_disks_ && random.per_mille(400) ? 3 : 0;
+    std::size_t voters = observers != 0 || random.per_mille(400) ? 3 : 5;
+    if (mishandles_disks_ && random.per_mille(250)) voters = 1;
     ServerOptions options;
     options.core.zab.tick = Millis(500);
     options.core.zab.reconfig_enabled = random.per_mille(300);
     options.core.sessions.timeout_max = Contenders::kSessionTimeout;
-    options.store.member = true;
+    options.store.member = voters > 1 || options.core.zab.reconfig_enabled;
     options.store.checkpoint.age = Millis(2000);
     options.sync_max = milliseconds(random.coin() ? 2 : 50);
     for (std::size_t n = 1; n <= voters + observers; ++n) {
-        options.core.zab.self = static_cast<ServerId>(n);
-        auto& machine = machines_.emplace_back(
-            stage_, std::make_unique<Server>(stage_, options, contenders_, mesh_, history_, no_checkers_));
-        machine.server().on_death = [&machine](bool) { violated("I-STOP", machine.server().reason().where); };
-        (n <= voters ? first_site_ : standby_).push_back(&machine);
-        members_.push_back(&machine);
+        members_.push_back(&add_machine(n, options));
+        (n <= voters ? first_site_ : standby_).push_back(members_.back());
     }
     lines_ = lines_for(first_site_, standby_);
+    if (!mishandles_disks_) return;
+    for (std::size_t n = 1; n <= voters; ++n) replacements_.push_back(&add_machine(voters + n, options));
+    options.store.member = true;
+    unlisted_ = &add_machine(2 * voters + 1, options);
+}
+
+Machine& World::add_machine(std::size_t id, ServerOptions options) {
+    options.core.zab.self = static_cast<ServerId>(id);
+    auto& machine = machines_.emplace_back(
+        stage_, std::make_unique<Server>(stage_, options, contenders_, mesh_, history_, no_checkers_));
+    machine.server().on_death = [this, &machine](bool) {
+        // The other members may show that a copy is old. It then goes into quarantine.
+        if (copies_.empty()) violated("I-STOP", machine.server().reason().where);
+        start(machine);
+    };
+    machine.empty();
+    return machine;
 }
 
 void World::run() {
-    auto& random = stage_.random;
-    for (auto& machine : machines_) {
-        machine.empty();
-        machine.edit(lines_);
-        start(machine);
+    for (auto* machine : members_) {
+        machine->edit(lines_);
+        start(*machine);
     }
     settle();
+    mishandles_disks_ ? mishandle_disks() : follow_procedures();
+}
+
+// --- the procedures --------------------------------------------------------------------------------------------------
+
+void World::follow_procedures() {
+    auto& random = stage_.random;
     // Empty servers that found an ensemble of their own are no split brain only if they are a quorum of the former one.
     autocreate_ = standby_.empty() && random.per_mille(400);
     for (auto& machine : machines_) machine.stop();
@@ -74,8 +93,6 @@ void World::run() {
     }
     if (!lines_.observers().empty()) random.per_mille(300) ? rehearse() : promote();
 }
-
-// --- the procedures --------------------------------------------------------------------------------------------------
 
 void World::follow_carelessly(Steps steps) {
     auto& random = stage_.random;
@@ -230,6 +247,7 @@ void World::settle() {
     if (!run_until(minutes(1), [&] { return contenders_.last_token() > token; }))
         violated("I-LIVE", "all members serve, but nobody gets the lock");
     if (leaders().size() > 1) violated("I-SPLIT", "two leaders serve");
+    contenders_.excuse_losses(!mishandles_disks_);
 }
 
 /// The mildest one that any member names.
@@ -241,6 +259,7 @@ void World::follow_remedy() {
         {"move zabd/ out", &World::empty_other_histories},
         {"make it a voter", &World::give_survivor_a_vote},
         {"zabd recover", &World::recover_best_survivor},
+        {"zabd restore", &World::restore_backup},
         {"the file initialize", &World::initialize}};
     std::string said;
     for (int look = 0; look < 3; ++look) {  // a refusal may alternate with attempts to elect
@@ -315,8 +334,21 @@ bool World::give_survivor_a_vote() {
 bool World::recover_best_survivor() {
     auto& survivor = best_member();
     if (!survivor.stored().has_history) return false;
+    contenders_.excuse_losses(true);
     for (const auto& step : recovery(members_, survivor, lines_)) step();
     return true;
+}
+
+bool World::restore_backup() {
+    contenders_.excuse_losses(true);
+    auto from = backup_.value();
+    for (auto* machine : members_) {
+        machine->stop();
+        machine->empty();
+        machine->edit(lines_);
+        machine->restore(from);
+    }
+    return start_members();
 }
 
 bool World::initialize() {
@@ -329,7 +361,9 @@ bool World::initialize() {
 
 // --- running ---------------------------------------------------------------------------------------------------------
 
-void World::start(Machine& machine) { machine.start({.allowed = autocreate_, .archived = contenders_.last_token()}); }
+void World::start(Machine& machine) {
+    machine.start({.allowed = autocreate_, .archived = has_archive_ ? contenders_.last_token() : Zxid{}});
+}
 
 void World::restart(Machine& machine) {
     machine.stop();

@@ -1,13 +1,16 @@
 // A simulated world whose operator follows the manual's procedures carelessly: he skips, repeats and swaps steps.
 //
 // - There are three or five voters, and perhaps a standby site of three observers. contenders.hpp has the checks of
-//   locks and fencing tokens.
+//   locks, fencing tokens and writes.
+// - In every second world he mishandles disks and machines instead, all with default settings (disk_slips.cpp). There
+//   may also be a single server then. Writes may be lost only to a recovery, a restore, or copies on all members.
 // - I-LIVE: after each procedure he does what the servers' refusals say, and nothing else. Then all members must serve,
 //   and grant the lock.
 // - I-SPLIT: no other leader serves by then.
 // - I-UNDO: one stale file does not change the voters.
 // - I-DRILL: a recovery at the standby site never stops a first site that runs.
 // - I-FENCE: a first site that has met its successor never serves again, and keeps its data.
+// - I-LEAK: a server that no member lists gets no data.
 // - He avoids only the slips that no server can know of (docs/guarantees.md). The trace's lines with "operator:" show
 //   what he does.
 //
@@ -20,11 +23,15 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string_view>
 #include <vector>
 
 namespace zabd::sim::careless {
+
+[[nodiscard]] wire::EnsembleLines lines_for(const std::vector<Machine*>& voters,
+                                            const std::vector<Machine*>& observers = {});
 
 class World {
 public:
@@ -40,6 +47,7 @@ private:
     using Machines = std::vector<Machine*>;
     using Steps = std::vector<std::function<void()>>;
 
+    void follow_procedures();
     void edit_lines();
     void leave_stale_file();
     void replace_disks();
@@ -48,6 +56,15 @@ private:
     void promote();
     [[nodiscard]] Steps recovery(const Machines& site, Machine& survivor, const wire::EnsembleLines& lines);
     void follow_carelessly(Steps steps);
+
+    // disk_slips.cpp
+    void mishandle_disks();
+    void take_copies();
+    void damage_disks();
+    void put_copy(Machine& machine, std::size_t age);
+    void lose_disk(Machine& machine, bool sets_aside);
+    void replace_machines();
+    void start_unlisted();
 
     /// Follows remedies until the members serve.
     void settle();
@@ -59,9 +76,11 @@ private:
     bool empty_other_histories();
     bool give_survivor_a_vote();
     bool recover_best_survivor();
+    bool restore_backup();
     bool initialize();
     [[nodiscard]] Machine& best_member() const;
 
+    Machine& add_machine(std::size_t id, ServerOptions options);
     void start(Machine& machine);
     void restart(Machine& machine);
     void partition();
@@ -82,6 +101,11 @@ private:
     Machines standby_;
     Machines members_;           // that shall serve
     wire::EnsembleLines lines_;  // that they shall have
+    bool mishandles_disks_ = stage_.random.coin();
+    bool has_archive_ = !mishandles_disks_ || stage_.random.per_mille(600);
+    Machines replacements_;  // of the first site
+    Machine* unlisted_ = nullptr;
+    std::vector<std::map<ServerId, Store::Image>> copies_;  // of all members, at one moment each
     bool autocreate_ = true;
     std::optional<Backup> backup_;
 };
