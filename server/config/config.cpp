@@ -12,9 +12,9 @@
 #include "server/config/listeners.hpp"
 #include "server/config/mistakes.hpp"
 #include "server/config/monitoring_checks.hpp"
+#include "server/config/restrictions.hpp"
 #include "server/config/sasl_checks.hpp"
 #include "server/config/tls_checks.hpp"
-#include "znode/limit_rules.hpp"
 
 #include <fmt/format.h>
 
@@ -32,46 +32,18 @@ constexpr milliseconds kTickDefault{3000};  // ZooKeeper's default. Without a fi
 constexpr int kTicksPerSessionMin = 2;
 constexpr int kTicksPerSessionMax = 20;
 
-bool begins_with_yes(std::string_view value) {
-    const auto text = lowered(trimmed(value, "\"'"));
-    const auto word = text.substr(0, text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789"));
-    return word == "true" || word == "yes" || word == "on" || word == "1";
-}
-
-/// Reads the lines of zoo.cfg that restrict access as they were meant.
-///
-/// In a properties file, a trailing comment is part of the value. ZooKeeper reads "true # for all" as false, and so it
-/// does "yes". For most keys zabd does the same, and warns. For these keys, that would leave something open.
-/// The value to apply in place of the written one. nullopt: the key restricts nothing, or the value is as meant.
-std::optional<std::string> intended_restriction(std::string_view key, std::string_view value) {
-    if (config_keys().has(key, &KeyTraits::restricts) && begins_with_yes(value) && !equal_but_for_case(value, "true"))
-        return "true";
-    const auto bare = without_trailing_comment(value);
-    if (bare == value) return std::nullopt;
-    const bool is_rule = key.starts_with("zabd.limit.") && znode::parse_limit_rule(bare).has_value();
-    if (is_rule || config_keys().has(key, &KeyTraits::allow_list)) return std::string(bare);
-    return std::nullopt;
-}
-
 // --- single lines ----------------------------------------------------------------------------------------------------
 
 std::string_view key_suffix(const ConfigKey& key, std::string_view name) {
     return name.substr(key.name.substr(0, key.name.find('*')).size());
 }
 
-/// ZooKeeper adds its prefix again (zookeeper.zookeeper.x) and never reads the result. This is an error if the line
-/// would have changed access control, otherwise a warning.
-Result<void> check_prefixed_key(const ConfigLine& line, std::vector<std::string>& warnings) {
-    const auto bare = line.key.substr(kPropertyPrefix.size());
-    auto text = fmt::format(
+/// ZooKeeper adds its prefix again (zookeeper.zookeeper.x) and never reads the result.
+std::string prefixed_key(const ConfigLine& line) {
+    return fmt::format(
         "{}: {} has no effect, as in ZooKeeper: the prefix zookeeper. is only for JVM flags. Write {} or remove the "
         "line",
-        line.place, line.key_shown(), printable(bare));
-    const bool enables = !line.value.empty() && boolean(line.value) != false;
-    if (enables && config_keys().has(bare, &KeyTraits::controls_access))
-        return failure(ErrorKind::kBadConfig, std::move(text));
-    warnings.push_back(std::move(text));
-    return {};
+        line.place, line.key_shown(), printable(line.key.substr(kPropertyPrefix.size())));
 }
 
 std::string unknown_key(const ConfigLine& line) {
@@ -80,26 +52,27 @@ std::string unknown_key(const ConfigLine& line) {
                        similar.empty() ? "" : fmt::format(". Did you mean {}?", similar));
 }
 
-Result<void> apply(const ConfigLine& line, const KeyTable& keys, ConfigDraft& draft) {
+/// `line` is one of `lines`.
+Result<void> apply(const ConfigLine& line, std::span<const ConfigLine> lines, const KeyTable& keys,
+                   ConfigDraft& draft) {
     auto& warnings = draft.config.warnings;
-    if (line.before.empty() && line.key.starts_with(kPropertyPrefix)) return check_prefixed_key(line, warnings);
+    const auto ignore = [&](std::string warning) {
+        auto harmless = check_no_restriction_is_lost(line, Addressee::kThisServer, lines);
+        if (harmless) warnings.push_back(std::move(warning));
+        return harmless;
+    };
+    if (line.before.empty() && line.key.starts_with(kPropertyPrefix)) return ignore(prefixed_key(line));
     const auto* key = keys.find(line.key);
     const auto is_misspelt = [&] { return key->name.ends_with('*') && !keys.similar_to(line.key).empty(); };
-    if (key == nullptr || (!key->has_effect() && is_misspelt())) {
-        warnings.push_back(unknown_key(line));
-        return {};
-    }
-    if (!key->has_effect()) {
-        warnings.push_back(fmt::format("{}: {} has no effect: {}", line.place, line.key_shown(), key->reason));
-        return {};
-    }
-    const auto intended = intended_restriction(line.key, line.value);
+    if (key == nullptr || (!key->has_effect() && is_misspelt())) return ignore(unknown_key(line));
+    if (!key->has_effect())
+        return ignore(fmt::format("{}: {} has no effect: {}", line.place, line.key_shown(), key->reason));
+    const auto intended = intended_restriction(line);
     const auto outcome =
         key->value.parse({.value = intended ? *intended : line.value, .suffix = key_suffix(*key, line.key)});
-    if (outcome.unknown_key && is_misspelt()) {
-        warnings.push_back(unknown_key(line));
-        return {};
-    }
+    if (outcome.unknown_key && is_misspelt()) return ignore(unknown_key(line));
+    if (outcome.unknown_key) ZABD_TRY(check_no_restriction_is_lost(line, Addressee::kThisServer, lines));
+    ZABD_TRY(check_restricting_value(line, outcome.secret));
     const auto value = outcome.secret ? "***" : line.value;
     const auto shown = fmt::format("{}: {}={} ", line.place, line.key_shown(), printable(value));
     const bool comment = line.value.contains(" #") || line.value.contains("\t#");
@@ -205,10 +178,13 @@ Result<void> read_into(ConfigDraft& draft, std::string_view text, const std::str
     warn_of_repeated_servers(properties, name, draft.config.warnings);
     const auto keys = keys_of(draft);
     Result<void> outcome;
-    for (const auto& line : effective_lines(properties, name, flags, draft.config.warnings)) {
-        auto applied = apply(line, keys, draft);
+    const auto [lines, strays] = merge_settings(properties, name, flags, draft.config.warnings);
+    for (const auto& line : lines) {
+        auto applied = apply(line, lines, keys, draft);
         if (!applied && outcome) outcome = std::move(applied);  // later lines may give warnings that explain it
     }
+    for (const auto& stray : strays)
+        if (outcome) outcome = check_no_restriction_is_lost(stray, Addressee::kAnybody, lines);
     return outcome ? finish(name, draft, overrides) : outcome;
 }
 

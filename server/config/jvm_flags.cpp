@@ -10,7 +10,9 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <span>
+#include <sstream>
 #include <string_view>
 #include <utility>
 
@@ -114,6 +116,19 @@ Result<void> check_plain(const JvmFlag& flag) {
     return {};
 }
 
+/// The image's zkServer.sh lists what the container's environment says in vain, as pairs of words: VARIABLE NAME=VALUE.
+/// They are returned without a dash, so that they set nothing.
+Flags unread_settings(const GetEnvironment& environment) {
+    const char* listed = environment("ZABD_UNREAD_SETTINGS");
+    std::istringstream words(listed != nullptr ? listed : "");
+    Flags settings;
+    for (std::string variable, text; words >> variable >> text;) {
+        text.erase(0, text.starts_with("-D") ? 2 : text.find_first_not_of('-'));
+        settings.push_back({.text = text, .place = printable(variable)});
+    }
+    return settings;
+}
+
 }  // namespace
 
 std::vector<std::filesystem::path> scripts_to_run(const std::filesystem::path& configuration, Scripts scripts) {
@@ -135,7 +150,9 @@ Result<Flags> read_jvm_flags(const std::filesystem::path& configuration, const G
     auto flags =
         ZABD_TRY(runs && !found.empty() ? flags_by_running(found, file) : flags_by_reading(found, file, environment));
     for (const auto& flag : flags) ZABD_TRY(check_plain(flag));
-    std::erase_if(flags, [](const JvmFlag& flag) { return !flag.text.starts_with('-'); });
+    std::ranges::move(unread_settings(environment), std::back_inserter(flags));
+    // A word without a dash sets nothing. It stays only to be refused if it was meant to control access.
+    std::erase_if(flags, [](const JvmFlag& flag) { return !flag.text.starts_with('-') && !affects_zabd(flag.text); });
     return flags;
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/text.hpp"
 #include "server/config/keys.hpp"
+#include "server/config/near_misses.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -23,11 +24,19 @@ std::pair<std::string, std::string> name_and_value(std::string_view flag) {
     return {std::string(flag.substr(2, equals - 2)), std::string(flag.substr(std::min(equals + 1, flag.size())))};
 }
 
+/// Splits any word at its first =.
+ConfigLine stray_line(std::string_view word, const std::string& place) {
+    const std::string before = word.starts_with("-D") ? "-D" : "";
+    auto [name, value] = name_and_value("-D" + std::string(word.substr(before.size())));
+    return {std::move(name), std::move(value), place, before};
+}
+
 /// Separates the flags that set keys of zoo.cfg from those for the JVM itself.
 class SortedFlags {
 public:
     std::vector<ConfigLine> below_file;  // the file wins over these
     std::vector<ConfigLine> above_file;  // these win over the file
+    std::vector<ConfigLine> strays;
 
     SortedFlags(std::span<const JvmFlag> flags, bool has_jaas, std::vector<std::string>& warnings)
         : warnings_(warnings) {
@@ -44,13 +53,17 @@ private:
         const auto [name, value] = name_and_value(flag.text);
         const bool prefixed = name.starts_with(kPropertyPrefix);
         const auto key = prefixed ? name.substr(kPropertyPrefix.size()) : name;
-        if (!prefixed && !is_unprefixed_property(name)) return for_the_jvm_[flag.place].push_back(shown);
-        if (prefixed && is_ignored_as_flag(key)) {
-            return warnings_.push_back(fmt::format("{}: {} has no effect, as in ZooKeeper. Set {} in zoo.cfg instead",
-                                                   flag.place, shown, printable(key)));
+        if (prefixed ? !is_ignored_as_flag(key) : is_unprefixed_property(name)) {
+            auto& lines = prefixed ? below_file : above_file;
+            return lines.push_back({key, value, flag.place, prefixed ? "-Dzookeeper." : "-D"});
         }
-        auto& lines = prefixed ? below_file : above_file;
-        lines.push_back({key, value, flag.place, prefixed ? "-Dzookeeper." : "-D"});
+        strays.push_back(stray_line(flag.text, flag.place));
+        if (prefixed) {
+            warnings_.push_back(fmt::format("{}: {} has no effect, as in ZooKeeper. Set {} in zoo.cfg instead",
+                                            flag.place, shown, printable(key)));
+        } else if (flag.text.starts_with('-')) {
+            for_the_jvm_[flag.place].push_back(shown);
+        }
     }
 
     std::vector<std::string>& warnings_;
@@ -70,8 +83,8 @@ std::vector<ConfigLine> last_of_each(const std::vector<ConfigLine>& lines) {
 
 std::string ConfigLine::key_shown() const { return before + printable(key); }
 
-std::vector<ConfigLine> effective_lines(const std::vector<Property>& properties, const std::string& name,
-                                        std::span<const JvmFlag> flags, std::vector<std::string>& warnings) {
+MergedSettings merge_settings(const std::vector<Property>& properties, const std::string& name,
+                              std::span<const JvmFlag> flags, std::vector<std::string>& warnings) {
     const bool has_jaas = std::ranges::count(properties, kJaasKey, &Property::key) != 0 ||
                           java_properties({}, flags).contains(std::string(kJaasKey));
     SortedFlags sorted(flags, has_jaas, warnings);
@@ -80,7 +93,7 @@ std::vector<ConfigLine> effective_lines(const std::vector<Property>& properties,
         lines.push_back({property.key, property.value, fmt::format("{}:{}", name, property.line), {}});
     }
     lines.insert(lines.end(), sorted.above_file.begin(), sorted.above_file.end());
-    return last_of_each(lines);
+    return {.lines = last_of_each(lines), .strays = std::move(sorted.strays)};
 }
 
 std::map<std::string, std::string> java_properties(const std::vector<Property>& properties,
@@ -98,6 +111,7 @@ std::map<std::string, std::string> java_properties(const std::vector<Property>& 
 }
 
 bool affects_zabd(std::string_view flag) {
+    if (!access_keys_like(config_keys(), stray_line(flag, "").key, Addressee::kAnybody).empty()) return true;
     const auto name = name_and_value(flag).first;
     if (!name.starts_with(kPropertyPrefix)) return is_unprefixed_property(name) || names_file_of_flags(flag);
     const auto bare = std::string_view(name).substr(kPropertyPrefix.size());

@@ -31,6 +31,14 @@ void KeyTable::ignore(const char* meaning, const char* reason, std::string_view 
 
 void KeyTable::mark(std::string pattern, const KeyTraits& traits) { marks_.emplace_back(std::move(pattern), traits); }
 
+std::vector<std::string_view> KeyTable::names() const {
+    std::vector<std::string_view> all;
+    for (const auto& key : rows_) all.push_back(key.name);
+    for (const auto& [pattern, traits] : marks_)
+        if (!pattern.ends_with('*')) all.emplace_back(pattern);
+    return all;
+}
+
 const ConfigKey* KeyTable::find(std::string_view name) const {
     const ConfigKey* longest = nullptr;
     for (const auto& key : rows_) {
@@ -51,12 +59,10 @@ bool KeyTable::has(std::string_view name, bool KeyTraits::* trait) const {
 std::string KeyTable::similar_to(std::string_view name) const {
     constexpr std::size_t kNameMin = 5;  // shorter names are similar to too many keys
     if (name.size() < kNameMin) return {};
-    std::vector<std::string> names;
-    for (const auto& key : rows_)
-        if (!matches(key.name, name)) names.emplace_back(key.name);
-    for (const auto& [pattern, traits] : marks_)
-        if (!pattern.ends_with('*') && pattern != name) names.push_back(pattern);
-    auto closest = closest_name(name, names);
+    std::vector<std::string> others;
+    for (const auto other : names())
+        if (!matches(other, name)) others.emplace_back(other);
+    auto closest = closest_name(name, others);
     const auto number = name.substr(name.find_last_not_of("0123456789") + 1);
     if (closest.ends_with('*') && !number.empty()) closest.replace(closest.size() - 1, 1, number);
     return closest;

@@ -19,9 +19,10 @@ struct KeyTraits {
     bool no_prefixed_flag = false;  // -Dzookeeper.KEY has no effect, as in ZooKeeper
     bool bare_flag = false;         // -DKEY sets the key and wins over the file, where ZooKeeper does not read it
 
-    // Mistakes that would leave something open.
-    bool controls_access = false;  // authentication or ACLs: the line zookeeper.KEY is an error
-    bool restricts = false;        // a flag that restricts access: "yes" and "true # for all" count as true
+    // Mistakes that would leave something open (restrictions.hpp).
+    bool controls_access = false;  // a similar name, a placeholder and an empty value are errors
+    bool may_be_empty = false;     // but its empty value is a valid one, and opens nothing
+    bool restricts = false;        // such a flag restricts when on: "yes" and "true # for all" count as true
     bool allow_list = false;       // a trailing comment such as "# never cons, dump" is dropped
 
     // Display. Only the key's own row counts.
@@ -54,6 +55,8 @@ public:
     void mark(std::string pattern, const KeyTraits& traits);
 
     [[nodiscard]] std::span<const ConfigKey> rows() const { return rows_; }
+    /// Those of the rows, and those of the marks without a *.
+    [[nodiscard]] std::vector<std::string_view> names() const;
     /// nullptr: the key is unknown.
     [[nodiscard]] const ConfigKey* find(std::string_view name) const;
     [[nodiscard]] bool has(std::string_view name, bool KeyTraits::* trait) const;

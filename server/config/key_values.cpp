@@ -179,7 +179,7 @@ KeyValue as_list(std::vector<std::string>& field, KeyValue::Check check) {
 
 KeyValue as_item_of(std::vector<std::string>& field) {
     const auto parse = [&field](KeyInput input) {
-        if (!input.value.empty()) field.emplace_back(input.value);
+        field.emplace_back(input.value);
         return accepted();
     };
     return {parse};
@@ -233,6 +233,7 @@ bool is_token_byte(char c) { return c > ' ' && c < 0x7f; }
 
 KeyOutcome set_token(std::string& token, std::string_view value) {
     if (!token.empty()) return error("sets the token a second time. Set either the token or its file, not both");
+    if (has_placeholder(value, true)) return error(kPlaceholderAdvice);
     if (value.size() < kTokenBytesMin || value.size() > kTokenBytesMax) {
         return error(fmt::format("is not a token of {} to {} characters", kTokenBytesMin, kTokenBytesMax));
     }
@@ -270,7 +271,6 @@ KeyOutcome set_token_file(Tokens& tokens, std::string_view value) {
 
 KeyOutcome check_digest(std::string_view value) {
     constexpr std::size_t kHashBytesMin = 16;  // of any digestAlg
-    if (value.empty()) return accepted();
     if (!value.contains(':')) return error("is not of the form user:base64(SHA-1(user:password))");
     const auto hash = from_base64(value.substr(value.find(':') + 1)).value_or("");
     if (hash.size() >= kHashBytesMin && hash.size() % 4 == 0) return accepted();
@@ -290,14 +290,7 @@ KeyOutcome check_listed_digest(std::string_view item) {
 
 KeyValue as_digest(std::string& field) { return as_text(field).checked_by(check_digest).secret(); }
 
-KeyValue as_digests(std::vector<std::string>& field) {
-    const auto check_filled = [](std::string_view value) {
-        if (!comma_list(value).empty()) return accepted();
-        return warning(
-            "is empty, so it restricts nobody and counts as a missing line. List the users, or remove the line");
-    };
-    return as_list(field, check_listed_digest).checked_by(check_filled).secret();
-}
+KeyValue as_digests(std::vector<std::string>& field) { return as_list(field, check_listed_digest).secret(); }
 
 KeyValue as_token(std::string& field) {
     return KeyValue{[&field](KeyInput input) { return set_token(field, input.value); }, as_text(field).show}.secret();

@@ -145,7 +145,7 @@ struct Flag {
 [[nodiscard]] KeyValue as_data_directory(std::filesystem::path& field, const char* remedy);
 /// Each item must pass `check`, if there is one.
 [[nodiscard]] KeyValue as_list(std::vector<std::string>& field, KeyValue::Check check = nullptr);
-/// For a key with a *: each value that is not empty adds an item.
+/// For a key with a *: each value adds an item.
 [[nodiscard]] KeyValue as_item_of(std::vector<std::string>& field);
 
 /// Splits at commas, trims the items and drops empty ones.
@@ -164,7 +164,7 @@ struct Flag {
 
 // --- credentials -----------------------------------------------------------------------------------------------------
 
-/// user:hash, or empty. Secret.
+/// user:hash. Secret.
 [[nodiscard]] KeyValue as_digest(std::string& field);
 /// A list of user:base64(SHA-1(user:password)). Secret.
 [[nodiscard]] KeyValue as_digests(std::vector<std::string>& field);

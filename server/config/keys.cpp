@@ -20,9 +20,10 @@ void add_client_keys(KeyTable& keys, ConfigDraft& draft) {
              "port for clients; 0 takes a free one. Not needed with `secureClientPort`, or if the member's `server.N` "
              "line has one",
              {.no_prefixed_flag = true, .default_text = "required"});
-    keys.add("clientPortAddress", as_client_address(config.client_address),
-             "address to bind the client port to. The key with an empty value means 127.0.0.1",
-             {.no_prefixed_flag = true, .default_text = "all addresses"});
+    keys.add(
+        "clientPortAddress", as_client_address(config.client_address),
+        "address to bind the client port to. The key with an empty value means 127.0.0.1",
+        {.no_prefixed_flag = true, .controls_access = true, .may_be_empty = true, .default_text = "all addresses"});
     keys.add("clientPortListenBacklog", as_number(config.net.backlog, {.min = kIntMin}),
              "connections that wait to be accepted; negative: the system's maximum", {.no_prefixed_flag = true});
     keys.add("maxClientCnxns", as_number(config.net.connections_per_address_max, {.min = kIntMin, .raised_to = 0}),
@@ -54,7 +55,7 @@ void add_client_keys(KeyTable& keys, ConfigDraft& draft) {
     keys.add("4lw.commands.whitelist", as_four_letter_words(config.words),
              "allowed [four-letter words](monitoring.md#four-letter-words-4lw-ruok-stat-mntr), besides `srvr`, `admn` "
              "and `hlth`; `*`: all",
-             {.allow_list = true});
+             {.controls_access = true, .may_be_empty = true, .allow_list = true});
     keys.add("readonlymode.enabled", as_flag(config.core.zab.serves_read_only),
              "read-only mode: serve reads without a quorum; also allows `isro`",
              {.no_prefixed_flag = true, .bare_flag = true});
@@ -72,7 +73,7 @@ void add_tls_keys(KeyTable& keys, ConfigDraft& draft) {
              {.no_prefixed_flag = true, .controls_access = true, .as_given = true});
     keys.add("secureClientPortAddress", as_listening_address(config.secure_address, "secureClientPort"),
              "address to bind the TLS port to",
-             {.no_prefixed_flag = true, .as_given = true, .default_text = "all addresses"});
+             {.no_prefixed_flag = true, .controls_access = true, .as_given = true, .default_text = "all addresses"});
     keys.add("client.portUnification", as_flag(config.net.tls_on_plain_port), "accept TLS on `clientPort` too",
              {.controls_access = true});
     keys.add(
@@ -82,7 +83,7 @@ void add_tls_keys(KeyTable& keys, ConfigDraft& draft) {
         "`TLSv1.3`; older ones stay off); `ssl.ciphersuites`; [`ssl.crl`, "
         "`ssl.ocsp`](security.md#certificate-revocation-crl-and-ocsp). With `ssl.clientHostnameVerification=true`, a "
         "client's certificate must name its IP address. `ssl.context.supplier.class` is an error",
-        {.controls_access = true, .default_text = ""});
+        {.default_text = ""});
     keys.add("ssl.quorum.*", as_tls(config.quorum_tls),
              "the same for members. `ssl.quorum.hostnameVerification=false` accepts certificates for any host; "
              "`ssl.quorum.clientHostnameVerification=false` does so only for incoming connections",
@@ -94,22 +95,29 @@ void add_tls_keys(KeyTable& keys, ConfigDraft& draft) {
              "lifetime of the tickets for [session resumption](security.md#session-resumption), at most 604800. `0` "
              "turns it off. Give all members the same value");
     keys.add("client.certReload", as_flag(config.client_tls.reloads), "reload rotated certificates without a restart",
-             {.restricts = true});
-    keys.add("sslQuorumReloadCertFiles", as_flag(config.quorum_tls.reloads), kAsAbove, {.restricts = true});
+             {.controls_access = true, .restricts = true});
+    keys.add("sslQuorumReloadCertFiles", as_flag(config.quorum_tls.reloads), kAsAbove,
+             {.controls_access = true, .restricts = true});
     keys.add("java.security.properties", as_text(draft.java_security_file),
              "with TLS, a file that disables algorithms is an error. It has no other effect",
-             {.bare_flag = true, .as_given = true});
+             {.bare_flag = true, .controls_access = true, .as_given = true});
     keys.add("com.sun.net.ssl.checkRevocation", as_flag(draft.java_checks_revocation),
-             "with TLS, `true` needs `ssl.crl` or `ssl.quorum.crl` to be set", {.bare_flag = true, .checked = true});
+             "with TLS, `true` needs `ssl.crl` or `ssl.quorum.crl` to be set",
+             {.bare_flag = true, .controls_access = true, .restricts = true, .checked = true});
     for (const std::string prefix : {"ssl.", "ssl.quorum.", "metricsProvider.ssl."}) {
-        for (const auto& store : {prefix + "keyStore.", prefix + "trustStore."})
-            for (const auto* part : {"location", "password", "passwordPath", "type"}) keys.mark(store + part, {});
-        for (const auto* name : {"clientAuth", "enabledProtocols", "protocol"}) keys.mark(prefix + name, {});
-        keys.mark(prefix + "ciphersuites", {.allow_list = true});
-        for (const auto* flag :
-             {"hostnameVerification", "clientHostnameVerification", "crl", "ocsp", "need.client.auth"})
-            keys.mark(prefix + flag, {.restricts = true});
+        for (const auto& store : {prefix + "keyStore.", prefix + "trustStore."}) {
+            keys.mark(store + "location", {.controls_access = true});
+            for (const auto* part : {"password", "passwordPath", "type"})
+                keys.mark(store + part, {.controls_access = true, .may_be_empty = true});
+        }
+        keys.mark(prefix + "clientAuth", {.controls_access = true, .may_be_empty = true});
+        for (const auto* name : {"enabledProtocols", "protocol", "authProvider", "context.supplier.class"})
+            keys.mark(prefix + name, {.controls_access = true});
+        keys.mark(prefix + "ciphersuites", {.controls_access = true, .allow_list = true});
+        for (const auto* flag : {"hostnameVerification", "clientHostnameVerification", "crl", "ocsp"})
+            keys.mark(prefix + flag, {.controls_access = true, .restricts = true});
     }
+    keys.mark("metricsProvider.ssl.need.client.auth", {.controls_access = true, .restricts = true});
 }
 
 void add_data_keys(KeyTable& keys, Config& config) {
@@ -170,13 +178,14 @@ void add_session_keys(KeyTable& keys, Config& config) {
     keys.add("zabd.memoryMaxMiB", as_number(config.memory_bytes_max, {.min = 64, .unit = "MiB", .or_zero = true}),
              "the [memory limit](limits.md#memory-and-heap-size), at least 64; 0: the system's");
     keys.add("zabd.limit.*", as_limit_rule(core.limit_rules),
-             "a named [rate limit or other limit for a tenant](limits.md#rate-limits-for-tenants)");
+             "a named [rate limit or other limit for a tenant](limits.md#rate-limits-for-tenants)",
+             {.controls_access = true});
     keys.add("extendedTypesEnabled", as_flag(core.prepare.extended_types), "allow TTL nodes");
     keys.add("reconfigEnabled", as_bool(core.zab.reconfig_enabled),
              "allow [dynamic reconfiguration](operations.md#add-remove-or-replace-a-server), which rewrites `zoo.cfg`",
              {.no_prefixed_flag = true});
     keys.add("enforceQuota", as_flag(core.prepare.enforce_quota), "refuse writes over a hard quota",
-             {.restricts = true});
+             {.controls_access = true, .restricts = true});
     keys.mark("znode.container.*", {.no_prefixed_flag = true, .bare_flag = true});
     keys.mark("znode.container.", {.bare_flag = true});
     keys.add(
@@ -197,7 +206,7 @@ void add_access_keys(KeyTable& keys, ConfigDraft& draft) {
     const auto enforced = [&authentication] { return boolean_text(!authentication.enforced_schemes.empty()); };
     keys.begin_section("[Access](security.md)");
     keys.add("skipACL", as_skip_acl(config.core.prepare.check_acls), "`yes`: do not check ACLs",
-             {.controls_access = true});
+             {.controls_access = true, .may_be_empty = true});
     keys.mark("DigestAuthenticationProvider.*", {.controls_access = true});
     keys.add("DigestAuthenticationProvider.enabled", as_flag(authentication.digest_enabled),
              "accept the scheme `digest`");
@@ -213,50 +222,58 @@ void add_access_keys(KeyTable& keys, ConfigDraft& draft) {
     keys.add(
         "authProvider.*", as_auth_provider(config.auth_providers),
         "ZooKeeper's SASL and X.509 classes allow ACLs of their schemes, even if nobody can authenticate that way. Its "
-        "ensemble class enables the next key. Its other classes give a warning, and custom classes an error");
+        "ensemble class enables the next key. Its other classes give a warning, and custom classes an error",
+        {.controls_access = true});
     keys.add("ensembleAuthName", as_list(config.ensemble_names),
              "names of this ensemble. A client that sends another with the scheme `ensemble` is disconnected",
-             {.as_given = true, .default_text = "any"});
+             {.controls_access = true, .as_given = true, .default_text = "any"});
     keys.add("zabd.failedLoginsMax", as_number(authentication.failed_logins_max, {.min = kIntMin, .raised_to = 0}),
-             "[failed authentication attempts](security.md#failed-logins) per address and minute; 0: no limit");
+             "[failed authentication attempts](security.md#failed-logins) per address and minute; 0: no limit",
+             {.controls_access = true});
 }
 
 void add_sasl_keys(KeyTable& keys, ConfigDraft& draft) {
     auto& config = draft.config;
     keys.begin_section("[SASL](security.md#sasl)");
     keys.add("java.security.auth.login.config", as_text(draft.sasl.jaas_file), "the JAAS file",
-             {.bare_flag = true, .as_given = true});
+             {.bare_flag = true, .controls_access = true, .as_given = true});
     keys.add("java.security.krb5.conf", as_text(config.sasl.kerberos_file), "configuration of Kerberos",
              {.bare_flag = true, .as_given = true, .default_text = "the machine's"});
-    keys.add("sasl.serverconfig", as_text(draft.sasl.client_section), "JAAS section for clients", {.as_given = true});
-    keys.add("zabd.sasl.usersFile", as_users_file(draft.sasl.passwords),
-             "file of `user:password` lines for DIGEST-MD5");
+    keys.add("sasl.serverconfig", as_text(draft.sasl.client_section), "JAAS section for clients",
+             {.controls_access = true, .as_given = true});
+    keys.add("zabd.sasl.usersFile", as_users_file(draft.sasl.passwords), "file of `user:password` lines for DIGEST-MD5",
+             {.controls_access = true});
     keys.add("sessionRequireClientSASLAuth", as_flag(draft.sasl.required),
              "refuse clients that have not authenticated with SASL",
              {.controls_access = true, .restricts = true, .as_given = true});
     keys.add("allowSaslFailedClients", as_flag(config.core.authentication.sasl_may_fail),
-             "keep clients connected after SASL authentication fails, unless it is required", {.as_given = true});
-    keys.add("superUser", as_item_of(config.core.authentication.super_users), "SASL ids of super users");
-    keys.add("superUser.*", as_item_of(config.core.authentication.super_users), kAsAbove);
+             "keep clients connected after SASL authentication fails, unless it is required",
+             {.controls_access = true, .as_given = true});
+    keys.add("superUser", as_item_of(config.core.authentication.super_users), "SASL ids of super users",
+             {.controls_access = true});
+    keys.add("superUser.*", as_item_of(config.core.authentication.super_users), kAsAbove, {.controls_access = true});
     keys.add("SASLAuthenticationProvider.superPassword", as_text(draft.sasl.super_password).secret(),
-             "password of the DIGEST-MD5 user `super`, who matches every `sasl` ACL", {.as_given = true});
+             "password of the DIGEST-MD5 user `super`, who matches every `sasl` ACL",
+             {.controls_access = true, .as_given = true});
     keys.add("kerberos.removeHostFromPrincipal", as_flag(config.sasl.ids.removes_host),
              "shorten the [ids of principals](security.md#kerberos-principals-and-auth_to_local)", {.as_given = true});
     keys.add("kerberos.removeRealmFromPrincipal", as_flag(config.sasl.ids.removes_realm), kAsAbove, {.as_given = true});
     keys.add("security.auth_to_local", as_text(draft.sasl.name_rules), "rules that map principals to short names",
              {.as_given = true, .default_text = "the default realm alone"});
-    keys.mark("quorum.auth.*", {.no_prefixed_flag = true, .controls_access = true});
+    keys.mark("quorum.auth.*", {.no_prefixed_flag = true});
     keys.add("quorum.auth.enableSasl", as_bool(draft.sasl.between_members),
-             "enable SASL authentication between members", {.as_given = true});
+             "enable SASL authentication between members", {.controls_access = true, .as_given = true});
     keys.add("quorum.auth.learnerRequireSasl", as_bool(draft.sasl.logs_in), "authenticate to other members",
-             {.as_given = true});
+             {.controls_access = true, .as_given = true});
     keys.add("quorum.auth.serverRequireSasl", as_bool(config.sasl.members_must_authenticate),
-             "refuse members that do not authenticate", {.as_given = true});
+             "refuse members that do not authenticate", {.controls_access = true, .as_given = true});
     keys.add("quorum.auth.learner.saslLoginContext", as_text(draft.sasl.learner_section), "JAAS sections for members",
-             {.as_given = true});
-    keys.add("quorum.auth.server.saslLoginContext", as_text(draft.sasl.server_section), kAsAbove, {.as_given = true});
+             {.controls_access = true, .as_given = true});
+    keys.add("quorum.auth.server.saslLoginContext", as_text(draft.sasl.server_section), kAsAbove,
+             {.controls_access = true, .as_given = true});
     keys.add("quorum.auth.kerberos.servicePrincipal", as_text(draft.sasl.member_principal),
-             "the other members' principal; `_HOST` is the server line's host", {.as_given = true});
+             "the other members' principal; `_HOST` is the server line's host",
+             {.controls_access = true, .as_given = true});
 }
 
 void add_ensemble_keys(KeyTable& keys, ConfigDraft& draft) {
@@ -341,18 +358,20 @@ void add_admin_keys(KeyTable& keys, ConfigDraft& draft) {
     const auto only_https = [&admin] { return boolean_text(admin.tls && !admin.plain_too); };
     keys.begin_section("[HTTP endpoint](admin.md)");
     keys.add("admin.enableServer", as_flag(admin.enabled),
-             "serve the admin UI, the JSON API and ZooKeeper's AdminServer commands");
+             "serve the admin UI, the JSON API and ZooKeeper's AdminServer commands", {.controls_access = true});
     keys.add("admin.serverAddress", as_host(admin.address, "admin.serverPort"),
-             "address to bind the endpoint to. The key with an empty value means all addresses. Beyond loopback, "
-             "callers need [credentials](security.md#roles-on-the-http-endpoint)");
+             "address to bind the endpoint to. Beyond loopback, callers need "
+             "[credentials](security.md#roles-on-the-http-endpoint)",
+             {.controls_access = true});
     keys.add("admin.serverPort", as_port(admin.port).noted_in(admin.port_given),
              "0 takes a free port. A port in use is an error only if the key is set");
     keys.add("admin.commandURL", as_text(admin.command_url).checked_by(check_command_url),
              "path of ZooKeeper's commands");
     keys.add("admin.forceHttps", as_flag(draft.admin_tls_wanted).shown_by(only_https),
-             "speak only [HTTPS](security.md#https)", {.restricts = true, .derived = true});
+             "speak only [HTTPS](security.md#https)", {.controls_access = true, .restricts = true, .derived = true});
     keys.add("admin.idleTimeout", as_millis(admin.idle_timeout, {.min = kIntMin, .raised_to = 0, .property = true}),
              "ms after which a connection without a request is closed; 0: never");
+    keys.mark("zabd.admin.*", {.controls_access = true});
     keys.add("zabd.admin.operatorToken", as_token(admin.operators.tokens[0]),
              "each role's token, 16 to 512 characters. Once readers have credentials, reading needs them");
     keys.add("zabd.admin.readerToken", as_token(admin.readers.tokens[0]), kAsAbove);
@@ -366,8 +385,9 @@ void add_admin_keys(KeyTable& keys, ConfigDraft& draft) {
     keys.add("zabd.admin.readers", as_digests(admin.readers.users), kAsAbove);
     keys.add("zabd.admin.applications", as_digests(admin.applications.users), kAsAbove);
     keys.add("zabd.admin.monitors", as_list(admin.monitors, check_network),
-             "IP addresses or networks that may read metrics without credentials");
-    keys.add("zabd.admin.hosts", as_host_names(admin.hosts), "further names for the `Host` header");
+             "IP addresses or networks that may read metrics without credentials", {.may_be_empty = true});
+    keys.add("zabd.admin.hosts", as_host_names(admin.hosts), "further names for the `Host` header",
+             {.may_be_empty = true});
     keys.add("zabd.admin.trustedProxies", as_list(admin.trusted_proxies, check_network),
              "IP addresses or networks of [reverse proxies](admin.md#behind-a-reverse-proxy) whose `X-Forwarded-For` "
              "counts");
@@ -378,7 +398,7 @@ void add_admin_keys(KeyTable& keys, ConfigDraft& draft) {
              "speak both HTTPS and HTTP. Not with `zabd.admin.tlsCertificate`", {.as_given = true});
     keys.add("admin.needClientAuth", as_flag(draft.admin_needs_certificate),
              "require mTLS. A trusted client certificate grants the reader role",
-             {.restricts = true, .as_given = true});
+             {.controls_access = true, .restricts = true, .as_given = true});
     keys.add("zabd.admin.operatorCertificate.*", as_item_of(admin.operators.certificates).checked_by(check_subject),
              "subject of a certificate that grants this role");
     keys.add("zabd.admin.applicationCertificate.*",
@@ -395,13 +415,13 @@ void add_monitoring_keys(KeyTable& keys, Config& config) {
              "`org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider` opens a port for metrics, without "
              "credentials");
     keys.add("metricsProvider.httpHost", as_host(config.metrics.address, "metricsProvider.httpPort"),
-             "address to bind the metrics port to", {.default_text = "all addresses"});
+             "address to bind the metrics port to", {.controls_access = true, .default_text = "all addresses"});
     keys.add("metricsProvider.httpPort", as_metrics_port(config.metrics.port, config.metrics.plain),
              "port for Prometheus; -1: none");
     keys.add("metricsProvider.httpsPort", as_metrics_port(config.metrics.https_port),
              "a port for HTTPS. Without its stores it stays closed, with a warning. With this key or a "
              "`metricsProvider.ssl.keyStore.location`, the plain port opens only if set too",
-             {.as_given = true});
+             {.controls_access = true, .as_given = true});
     keys.add("metricsProvider.ssl.*", as_metrics_tls(config.metrics.tls),
              "key store and trust store of that port. Scrapers need a client certificate unless "
              "`metricsProvider.ssl.need.client.auth=false`",
@@ -419,8 +439,9 @@ void add_backup_keys(KeyTable& keys, Config& config) {
     auto& backup = config.backup;
     keys.begin_section("[Backup](backup.md)");
     keys.add("admin.snapshot.enabled", as_flag(backup.snapshot_enabled),
-             "operators may fetch all data, whatever the ACLs");
-    keys.add("admin.restore.enabled", as_flag(backup.restore_enabled), "operators may call `restore`");
+             "operators may fetch all data, whatever the ACLs", {.controls_access = true});
+    keys.add("admin.restore.enabled", as_flag(backup.restore_enabled), "operators may call `restore`",
+             {.controls_access = true});
     keys.add("admin.rateLimiterIntervalInMS", as_number(backup.command_interval),
              "minimum time between calls of `snapshot`, or of `restore`");
     keys.add("zabd.backup.MiBPerSecond", as_number(backup.mebibytes_per_second),

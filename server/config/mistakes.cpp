@@ -3,6 +3,8 @@
 #include "base/properties.hpp"
 #include "storage/layout.hpp"
 
+#include <re2/re2.h>
+
 #include <cctype>
 #include <cstdlib>
 #include <utility>
@@ -37,6 +39,22 @@ std::string likely_mistake(std::string_view value, bool secret) {
     for (const auto* invisible : {"\u00a0", "\u200b", "\ufeff"})
         if (value.contains(invisible)) return "It has an invisible character, such as a no-break space: type it again";
     return {};
+}
+
+bool has_placeholder(std::string_view value, bool secret) {
+    // Never destroyed, because a thread may still read a token file while the process exits.
+    const auto pattern = [](const char* text) { return new RE2(text, RE2::Latin1); };
+    static const auto* const kWhole = pattern(R"((?:^|:)(?:[$#%]\{.*\}|\$\(.*\)|\{\{.*|<%.*|<[A-Za-z][\w -]+>)"
+                                              R"(|%[A-Z_]{3,}%|@[A-Z_]{3,}@|__[A-Z_]{3,}__)"
+                                              R"(|\$[A-Z]+(?:_[A-Z0-9]+)*[0-9]?|\$[a-z]+(?:_[a-z0-9]+)+)"
+                                              R"(|\$(?:token|pass|password|secret))$)");
+    static const auto* const kPart = pattern(R"(\$\{[A-Za-z_][\w.]{2,}(?::[^}]*)?\}|\$\([A-Z_]{3,}\))"
+                                             R"(|\{\{ *[\w.]{3,}[^}]*\}\})");
+    static const auto* const kInPlainText = pattern(R"(\$[{(]|\{\{|(?:^|\W)\$[A-Za-z_])");
+    const std::string text(without_quotes(value));
+    if (RE2::PartialMatch(text, *kWhole) || RE2::PartialMatch(text, *kPart)) return true;
+    std::error_code ignored;
+    return !secret && RE2::PartialMatch(text, *kInPlainText) && !std::filesystem::exists(text, ignored);
 }
 
 std::optional<std::filesystem::path> data_directory_meant(std::string_view written) {

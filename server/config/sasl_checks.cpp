@@ -3,6 +3,7 @@
 #include "base/text.hpp"
 #include "net/sasl/jaas.hpp"
 #include "server/config/key_sources.hpp"
+#include "server/config/mistakes.hpp"
 #include "server/config/name_rules.hpp"
 
 #include <fmt/format.h>
@@ -74,6 +75,11 @@ private:
     Result<sasl::ServerOptions> server_in(const std::string& name) {
         const auto section = ZABD_TRY(jaas_[name].expanded(draft_.java_properties));
         auto server = section.for_server();
+        for (const auto& [user, password] : server.passwords) {
+            if (!password.empty() && !has_placeholder(password, true)) continue;
+            return refuse(kJaasKey, fmt::format("names a file in which the password of {} {}", printable(user),
+                                                password.empty() ? "is empty. Write one" : kPlaceholderAdvice));
+        }
         server.replay_cache = draft_.config.data_dir / "kerberos-replays";  // /var/tmp may be read-only
         return server;
     }

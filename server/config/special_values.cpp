@@ -3,6 +3,7 @@
 #include "base/config_number.hpp"
 #include "base/system/text_file.hpp"
 #include "server/config/config.hpp"
+#include "server/config/mistakes.hpp"
 #include "storage/backup/store/remote_address.hpp"
 #include "wire/keeper.hpp"
 #include "znode/acl_rules.hpp"
@@ -118,7 +119,6 @@ KeyValue as_skip_acl(bool& check_acls) {
 
 KeyValue as_digest_algorithm(std::string& field) {
     const auto parse = [&field](KeyInput input) {
-        if (input.value.empty()) return accepted();
         field = input.value;
         return znode::is_digest_algorithm(field) ? accepted()
                                                  : error("is not a known hash, such as SHA1, SHA-256 or SHA3-256");
@@ -129,7 +129,6 @@ KeyValue as_digest_algorithm(std::string& field) {
 KeyValue as_auth_provider(std::set<std::string>& field) {
     const auto parse = [&field](KeyInput input) {
         static constexpr std::string_view kPackage = "org.apache.zookeeper.server.auth.";
-        if (input.value.empty()) return warning("is empty and has no effect");
         if (!input.value.starts_with(kPackage))
             return error(
                 "is a Java class, which zabd cannot load. Remove the line to serve without this authentication");
@@ -158,6 +157,8 @@ KeyValue as_users_file(std::map<std::string, std::string>& passwords) {
             const auto colon = line.find(':');
             if (colon == 0 || colon >= line.size() - 1)
                 return error(fmt::format("has no user:password in line {}", count));
+            if (has_placeholder(line.substr(colon + 1), true))
+                return error(fmt::format("has a password in line {} that {}", count, kPlaceholderAdvice));
             passwords[std::string(line.substr(0, colon))] = line.substr(colon + 1);
         }
         return accepted();

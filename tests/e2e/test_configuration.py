@@ -41,6 +41,8 @@ REFUSED = (
     "maxCnxns=many", "electionAlg=1", "peerType=leader", "client.portUnification=true",
     "server.1=127.0.0.1", "server.one=127.0.0.1:2888:3888", "zookeeper.skipACL=yes", "dataLogDir=",
     "authProvider.1=com.example.Provider", "clientPort=2181 # a comment",
+    "enforce.auth.enable=true", "enforce.auth.enabled=", "admin.serverAddress=",
+    "zabd.admin.operatorToken=${ZABD_OPERATOR_TOKEN}",
 )
 
 

@@ -242,11 +242,12 @@ TEST_CASE("what would be dangerous to ignore is an error", "[server][config]") {
          "zoo.cfg:3: peerType=observer needs an ensemble. Add the server lines, or remove this line"},
         {"server.1=a:1:2:observer", "zoo.cfg: all servers are observers. At least one must be a participant"},
         {"zookeeper.skipACL=yes",
-         "zoo.cfg:3: zookeeper.skipACL has no effect, as in ZooKeeper: the prefix zookeeper. is only for JVM flags. "
-         "Write skipACL or remove the line"},
+         "zoo.cfg:3: zookeeper.skipACL has no effect, but looks like a setting that controls access. Did you mean "
+         "skipACL? Set that key in zoo.cfg, or remove this setting"},
         {"zookeeper.DigestAuthenticationProvider.superDigest=super:x",
-         "zoo.cfg:3: zookeeper.DigestAuthenticationProvider.superDigest has no effect, as in ZooKeeper: the prefix "
-         "zookeeper. is only for JVM flags. Write DigestAuthenticationProvider.superDigest or remove the line"},
+         "zoo.cfg:3: zookeeper.DigestAuthenticationProvider.superDigest has no effect, but looks like a setting that "
+         "controls access. Did you mean DigestAuthenticationProvider.superDigest? Set that key in zoo.cfg, or remove "
+         "this setting"},
     }));
     CAPTURE(c.line);
     const auto config = parse_config(kLeast + c.line, "zoo.cfg");
