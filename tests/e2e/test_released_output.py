@@ -32,6 +32,7 @@ CALLS = """create -p /app/db one; create -s /app/n- two; ls /app; ls -s /app; ls
     <addWatch /app; <watches; <printwatches; <connect; <close; <history; <redo 0; <removewatches /app/db; <quit
     <exit; step-down {http}"""
 UNRECORDED = {"help"}       # for people
+OCCASIONAL = {"warnings", "round_trips_ms"}     # members of JSON objects that depend on the moment
 HEAD_ONLY = ("top",)        # the further lines depend on the load
 
 
@@ -44,7 +45,7 @@ def plain(text):
 
 def shape(value):
     if isinstance(value, dict):
-        return {name: shape(member) for name, member in value.items() if name != "warnings"}
+        return {name: shape(member) for name, member in value.items() if name not in OCCASIONAL}
     if isinstance(value, list):
         return [shape(element) for element in value]
     return plain(value) if isinstance(value, str) else 0 if type(value) in (int, float) else value
