@@ -17,7 +17,6 @@ COPY --from=tree /tree /
 ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 ENV ZOO_CONF_DIR=/conf
 ENV ZOO_DATA_DIR=/data
-ENV ZOO_DATA_LOG_DIR=/datalog
 ENV ZOO_LOG_DIR=/logs
 EXPOSE 2181 2888 3888 7000 8080
 VOLUME ["/data", "/datalog", "/logs"]

@@ -2,7 +2,8 @@
 #
 #   docker compose --file deploy/container/compose.yaml up
 #
-# Clients connect to localhost:2181,localhost:2182,localhost:2183.
+# Clients connect to localhost:2181,localhost:2182,localhost:2183. Only data of ZooKeeper, or of zabd up to
+# 0.6.0, use the volumes on /datalog.
 
 x-zabd: &zabd
   image: zabd:0.6.0

@@ -3,11 +3,22 @@
 # Variables, defaults and files are those of ZooKeeper's official image; docs/containers.md lists them.
 set -euo pipefail
 
-readonly conf=${ZOO_CONF_DIR:-/conf} data=${ZOO_DATA_DIR:-/data} data_log=${ZOO_DATA_LOG_DIR:-/datalog}
-readonly logs=${ZOO_LOG_DIR:-/logs}
+readonly conf=${ZOO_CONF_DIR:-/conf} data=${ZOO_DATA_DIR:-/data} logs=${ZOO_LOG_DIR:-/logs}
 
 # Tools need no configuration, and `zabd import` needs an empty directory.
 if [[ ${1:-} == @(zabd|zabctl|zkCli.sh) ]]; then exec "$@"; fi
+
+# A new container loses an anonymous /datalog, so the log stays with the data. The exception is data that exist
+# already, and keep their log apart, as ZooKeeper's do.
+has_separate_log() {
+    if [[ -e $data/zabd/format ]]; then
+        [[ $(<"$data/zabd/format") != *'holds state+log'* ]]
+    else
+        [[ -e /datalog/zabd || -e /datalog/version-2 || -e $data/version-2 ]]
+    fi
+}
+if has_separate_log; then data_log=/datalog; else data_log=$data; fi
+readonly data_log=${ZOO_DATA_LOG_DIR:-$data_log}
 
 mkdir -p "$data" "$data_log" "$logs"
 if [[ ${1:-} == zkServer.sh && $EUID == 0 ]]; then
@@ -37,7 +48,7 @@ lines() {
 
 # Loopback is unreachable from outside the container, and any other address requires credentials.
 admin_lines() {
-    if [[ ${ZOO_ADMINSERVER_ENABLED:-true} != true ]] || given 'admin\.serverAddress'; then return; fi
+    if [[ ${ZOO_ADMINSERVER_ENABLED-true} != true ]] || given 'admin\.serverAddress'; then return; fi
     echo "admin.serverAddress=0.0.0.0"
     if given 'zabd\.admin\.operatorToken(File)?'; then return; fi
     [[ -s $data/admin-token ]] || (umask 077 && od -An -N24 -tx1 /dev/urandom | tr -d ' \n' >"$data/admin-token")
@@ -53,7 +64,7 @@ initLimit=${ZOO_INIT_LIMIT:-5}
 syncLimit=${ZOO_SYNC_LIMIT:-2}
 maxClientCnxns=${ZOO_MAX_CLIENT_CNXNS:-60}
 standaloneEnabled=${ZOO_STANDALONE_ENABLED:-true}
-admin.enableServer=${ZOO_ADMINSERVER_ENABLED:-true}
+admin.enableServer=${ZOO_ADMINSERVER_ENABLED-true}
 zabd.audit.file=$logs/audit.log
 END
     admin_lines

@@ -28,6 +28,7 @@ source_script() {
 }
 
 # As ZooKeeper's script does. These scripts apply wherever zoo.cfg is.
+java_opts_of_container=${JAVA_OPTS:-}
 unset JAVA_OPTS
 source_script "$ZOOCFGDIR/zookeeper-env.sh"
 [[ ${ZOOCFG:=zoo.cfg} == */* ]] || ZOOCFG=$ZOOCFGDIR/$ZOOCFG
@@ -42,6 +43,35 @@ file=${given_file:-${ZOOCFG:-zoo.cfg}}
 [[ $file == */* ]] || file=$directory/$file
 # The entrypoint writes it there if it cannot write to the configuration directory.
 [[ -f $file || -n $given_file ]] || file=${ZOO_DATA_DIR:-/data}/zoo.cfg
+
+# settings_in VARIABLE TEXT: prints each NAME=VALUE of the text that zoo.cfg lacks, after the variable's name. A
+# reconfiguration moves lines out of the file, and keeps the original as .bak.
+settings_in() {
+    local word words
+    read -rd '' -a words <<<"$2" || true
+    for word in "${words[@]}"; do
+        if [[ $word == *=* ]] && ! grep -qsxFe "$word" "$file" "$file.bak"; then printf '%s %s ' "$1" "$word"; fi
+    done
+}
+
+# What the environment says in vain: variables that nothing reads, and those that an existing zoo.cfg overrules. The
+# server knows which of these settings control access, and does not start without them.
+unread_settings() {
+    local name
+    [[ -f $file ]] || return 0
+    settings_in JAVA_OPTS "$java_opts_of_container"
+    for name in $(compgen -e); do
+        if [[ " ${flags[*]}" == *" $name="* ]]; then continue; fi
+        case ${name^^} in
+        JAVA_OPTS | CLIENT_JVMFLAGS | ZABD_UNREAD_SETTINGS) ;;
+        ZOO_ADMINSERVER_ENABLED) [[ ${!name} == true ]] || settings_in "$name" "admin.enableServer=${!name}" ;;
+        ZOO_4LW_COMMANDS_WHITELIST) ;;      # it only allows
+        *CFG* | *CONF* | *EXTRA* | *FLAG* | *OPT*) settings_in "$name" "${!name}" ;;&
+        # Kubernetes describes each Service in variables such as ZK_SECURE_PORT=tcp://...
+        ZOO* | ZK_* | ZABD_*) [[ ${!name} == tcp://* ]] || settings_in "$name" "$name=${!name}" ;;
+        esac
+    done
+}
 
 # Prints the level of the root logger in ZooKeeper's logging configuration, or nothing.
 configured_level() {
@@ -60,6 +90,8 @@ ERROR | FATAL) level=error ;;
 OFF) level=off ;;
 *) level=info ;;
 esac
+ZABD_UNREAD_SETTINGS=$(unread_settings)
+export ZABD_UNREAD_SETTINGS     # no argument, because it may hold secrets
 command=(env "${flags[@]}" zabd --log-level "$level" "$file")
 
 case $action in
@@ -70,7 +102,7 @@ status)
         exit 1
     fi
     ;;
-print-cmd) echo "${command[*]@Q}" ;;
+print-cmd) echo "ZABD_UNREAD_SETTINGS=${ZABD_UNREAD_SETTINGS@Q} ${command[*]@Q}" ;;
 version) exec zabd --version ;;
 start | stop | restart)
     echo "$0: the server is the container's process: start and stop the container" >&2

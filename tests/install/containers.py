@@ -179,4 +179,6 @@ class Container:
             with contextlib.suppress(ProcessLookupError):
                 os.kill(self.pid or self._process.pid, signal.SIGKILL)
             self._process.wait(SECONDS)
+        # The kernel removes the link only a little later, when the next container may have asked for its name.
+        subprocess.run(["ip", "link", "delete", f"port{self._number}"], capture_output=True, check=False)
         shutil.rmtree(self._folder, ignore_errors=True)

@@ -3,6 +3,7 @@
 import contextlib
 import json
 import pathlib
+import shutil
 import socket
 import subprocess
 import urllib.error
@@ -110,7 +111,7 @@ def test_without_settings_it_is_a_standalone_server(bundle: pathlib.Path) -> Non
         assert container.run("echo ruok | nc localhost 2181") == "imok"
         assert container.run("exec 3<>/dev/tcp/localhost/2181; printf ruok >&3; cat <&3") == "imok"
         assert container.run("zkServer.sh status") == "Mode: standalone\n"
-        assert container.run("cat /proc/1/comm; stat --format %u /proc/1 /data/zabd /datalog/zabd").split() == \
+        assert container.run("cat /proc/1/comm; stat --format %u /proc/1 /data/zabd /data/zabd/log").split() == \
             ["zabd", "1000", "1000", "1000"]
         with timings.measure("a container stops", at_most=5):
             assert container.stop() == 0
@@ -249,9 +250,67 @@ def test_data_of_a_zookeeper_server_are_converted(bundle: pathlib.Path, tmp_path
     with Container(bundle, files=files, command=("zabd", "import", "--from", "/old", "--to", "/data")) as conversion:
         assert conversion.wait() == 0, conversion.log()
         assert "imported zxid=" in conversion.log()
-    with Container(bundle, files=files, environment={"ZOO_DATA_LOG_DIR": "/data"}) as container:
+    with Container(bundle, files=files) as container:
         with client_of(container) as client:
             assert set(client.get_children("/")) > {"zookeeper"}
+
+
+def test_the_data_volume_alone_has_every_write(bundle: pathlib.Path, tmp_path: pathlib.Path) -> None:
+    with Container(bundle, files={"/data": tmp_path}) as killed, client_of(killed) as client:
+        client.create("/last", b"write")
+    with Container(bundle, files={"/data": tmp_path}) as new, client_of(new) as client:
+        assert client.get("/last")[0] == b"write"
+
+
+@pytest.mark.parametrize("origin", ("zabd", "zookeeper"))
+def test_a_log_that_is_in_datalog_stays_there(bundle: pathlib.Path, tmp_path: pathlib.Path, origin: str) -> None:
+    volumes = {f"/{name}": tmp_path / name for name in ("data", "datalog")}
+    for folder in volumes.values():
+        folder.mkdir()
+    if origin == "zookeeper":
+        for folder, others in ((volumes["/data"], "log.*"), (volumes["/datalog"], "snapshot.*")):
+            shutil.copytree(ZOOKEEPER_DATA / "version-2", folder / "version-2", ignore=shutil.ignore_patterns(others))
+    first = {"ZOO_DATA_LOG_DIR": "/datalog"} if origin == "zabd" else {}
+    with Container(bundle, files=volumes, environment=first) as old, client_of(old) as client:
+        client.create("/last", b"write")
+    with Container(bundle, files=volumes) as new, client_of(new) as client:
+        assert client.get("/last")[0] == b"write"
+        assert configuration_of(new)["dataLogDir"] == "/datalog"
+
+
+@pytest.mark.parametrize("name, value, said", (
+    ("ZOO_CFG_EXTRA", "enforce.auth.enable=true", "Did you mean enforce.auth.enabled?"),
+    ("ZOO_CFG_EXTRA", "enforce.auth.enabled = true", "is empty"),
+    ("ZOO_CFG_EXTRA", "zabd.admin.operatorToken={{ token }}", "has a placeholder"),
+    ("ZOO_ADMINSERVER_ENABLED", "", "is empty"),
+    ("ZOO_ADMINSERVER_ENABLE", "false", "Did you mean admin.enableServer?"),
+    ("ZOO_CONFIG_EXTRA", "tickTime=9 enforce.auth.enabled=true", "ZOO_CONFIG_EXTRA: enforce.auth.enabled has no"),
+    ("ZOO_ENFORCE_AUTH_ENABLED", "true", "Did you mean enforce.auth.enabled?"),
+    ("JVM_FLAGS", "-Dzookeeper.enforce.auth.enabled=true", "JVM_FLAGS: zookeeper.enforce.auth.enabled has no"),
+    ("JAVA_OPTS", "-Dzookeeper.enforce.auth.enabled=true", "JAVA_OPTS: zookeeper.enforce.auth.enabled has no"),
+))
+def test_a_restriction_that_would_be_lost_stops_the_start(bundle: pathlib.Path, name: str, value: str,
+                                                          said: str) -> None:
+    checks = ("bash", "-c", 'eval "$(zkServer.sh print-cmd) --check"')      # as the Helm chart does
+    with Container(bundle, environment={name: value}) as server:
+        assert server.wait() == 2 and said in server.log()
+    with Container(bundle, environment={name: value}, command=checks) as check:
+        assert check.wait() == 2 and said in check.log()
+
+
+def test_a_mounted_file_must_have_the_restrictions_of_the_environment(bundle: pathlib.Path,
+                                                                      tmp_path: pathlib.Path) -> None:
+    files = {"/conf/zoo.cfg": tmp_path / "zoo.cfg"}
+    settings = {"ZOO_CFG_EXTRA": "tickTime=9 enforceQuota=true", "ZOO_ADMINSERVER_ENABLED": "false",
+                "ZK_SECURE_PORT": "tcp://10.98.0.9:2281", "ZABD_TOKEN": "token", "JAVA_OPTS": "-Xmx1g -Da=b"}
+    lines = ["dataDir=/data", "clientPort=2181", "enforceQuota = true", "admin.enableServer=false"]
+    for lacking in (2, 3):
+        (tmp_path / "zoo.cfg").write_text("\n".join(lines[:lacking] + lines[lacking + 1:]))
+        with Container(bundle, files=files, environment=settings) as container:
+            assert container.wait() == 2 and "controls access" in container.log()
+    (tmp_path / "zoo.cfg").write_text("\n".join(lines))
+    with Container(bundle, files=files, environment=settings) as container:
+        container.await_in_log("listens on *:2181")
 
 
 def modes(containers: list[Container]) -> list[str]:
@@ -264,16 +323,13 @@ def test_three_members_wait_for_their_names(bundle: pathlib.Path) -> None:
         for container in ensemble:
             container.await_in_log("This member joins once that is resolved")
             assert four_letter_word(2181, "ruok", container.address) == "imok"
-        # Names appear one after the other: first those of two members, who need the third neither alive nor known.
-        for name, address in (("zoo1", first.address), ("zoo2", second.address)):
+        for number, named in enumerate(ensemble, 1):
             for container in ensemble:
-                container.resolve(name, address)
+                container.resolve(f"zoo{number}", named.address)
         with client_of(first, second) as client:
             client.create("/before", b"")
-        assert third.running()
-        for container in ensemble:
-            container.resolve("zoo3", third.address)
         with client_of(third) as client:
+            client.sync("/before")
             assert client.exists("/before")
         eventually(lambda: modes(ensemble) == ["Mode: follower"] * 2 + ["Mode: leader"], lambda: modes(ensemble))
         assert third.log().count("cannot listen on") == 1
