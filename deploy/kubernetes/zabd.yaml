@@ -202,6 +202,10 @@ spec:
                       echo "$(date +%FT%T.%3N) $1 $2"
                   fi
               }
+              pause() {
+                  sleep 1 &
+                  wait $!
+              }
               voter() { echo "$RELEASE-$1.$RELEASE-members.$POD_NAMESPACE.svc"; }
               observer() { echo "$RELEASE-observer-$1.$RELEASE-observers.$POD_NAMESPACE.svc"; }
               resolves() { { : >"/dev/udp/$1$cluster_domain/9"; } 2>/dev/null; }
@@ -265,6 +269,7 @@ spec:
               fixed_size() { read_published_size && [[ -z $published || $1 == 1 ]] && earlier_sizes voters | tail -n 1; }
               readonly wanted_file=/data/wanted-members record=/data/zabd/members inherited=/data/inherited-members
               readonly undeleted_port=2890
+              readonly new_file=/data/.new-member new_port=2891
               is_observer() { ((FIRST_ID > 1)); }
               has_lines() { grep -qs '^server\.' "$@"; }
               server_lines() {
@@ -280,6 +285,21 @@ spec:
               announce_undeleted() {
                   nc -dlk "$POD_NAME" $undeleted_port &>/dev/null &
                   undeleted_announcer=$!
+              }
+              is_new() { announces "$1" $new_port; }
+              mark_as_new() { touch $new_file; }
+              unmark_as_new() {
+                  if [[ -e $new_file ]]; then rm $new_file; fi
+                  stop_announcing_new
+              }
+              announce_if_new() {
+                  [[ -e $new_file ]] || return 0
+                  nc -dlk "$POD_NAME" $new_port &>/dev/null &
+                  new_announcer=$!
+              }
+              stop_announcing_new() {
+                  if [[ -n ${new_announcer:-} ]]; then kill "$new_announcer" 2>/dev/null; fi
+                  new_announcer=
               }
               with_undeleted() {
                   local other
@@ -442,10 +462,6 @@ spec:
               }
               must_return() { ! must_stop && is_surplus && sleep 2 && is_irreplaceable; }
               runs() { kill -0 "$server" 2>/dev/null; }
-              pause() {
-                  sleep 1 &
-                  wait $!
-              }
               start_server() {
                   ZOO_MY_ID=$((FIRST_ID + ORDINAL)) ZOO_SERVERS=$lines ZOO_CFG_EXTRA="$ZOO_CFG_EXTRA $(wanted_members_key)" \
                       /docker-entrypoint.sh zkServer.sh start-foreground &
@@ -485,6 +501,8 @@ spec:
               await "another pod to release the volume" volume_is_free
               rm -f /data/stop-now
               prepare_members
+              if has_joined; then unmark_as_new; fi
+              announce_if_new
               await "the Service $RELEASE-size to appear in DNS" read_lines
               if [[ -z ${RETIRES:-} ]]; then announce_undeleted; fi
               write_wanted_members &
@@ -493,10 +511,12 @@ spec:
                   if [[ -n $deleted ]] || { [[ -n ${RETIRES:-} ]] && ! votes; }; then break; fi
                   runs || { wait "$server"; exit; }
                   forget_inherited_members
+                  if has_joined; then unmark_as_new; fi
                   if ((round % 5 == 0)); then restart_if_lines_are_outdated; fi
                   pause
               done
               kill "$undeleted_announcer" 2>/dev/null
+              stop_announcing_new
               while await_turn "$server"; stop_server; must_return; do start_server; done
               [[ -n $deleted ]] || exit 0
               exit "$exit_code"
@@ -573,6 +593,10 @@ spec:
                       else
                           echo "$(date +%FT%T.%3N) $1 $2"
                       fi
+                  }
+                  pause() {
+                      sleep 1 &
+                      wait $!
                   }
                   voter() { echo "$RELEASE-$1.$RELEASE-members.$POD_NAMESPACE.svc"; }
                   observer() { echo "$RELEASE-observer-$1.$RELEASE-observers.$POD_NAMESPACE.svc"; }

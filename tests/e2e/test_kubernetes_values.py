@@ -159,6 +159,27 @@ def test_a_restore_from_a_volume_fills_empty_members_once(production: Production
     restored.check_no_container_ended()
 
 
+def test_a_new_volume_restores_nothing_while_another_voter_may_have_data(production: Production,
+                                                                         moment: Moment) -> None:
+    stopped = {"persistentVolumeClaim": {"claimName": "stopped"}}
+    restored = restoring(production, "outage", {"restore": {"volume": stopped, "zxid": moment.zxid}})
+    restored.create(*restored.numbers)
+    await_service(restored)
+    zabctl(restored.pods[0], "create", "/since")
+    for pod in restored.pods.values():
+        pod.kill()
+    shutil.rmtree(restored.volume(2))
+    restored.create(2)
+    restored.pods[2].await_log("waiting for zabd-0, zabd-1")
+    restored.create(0)
+    restored.pods[0].await_log("listens on")
+    assert not (restored.volume(2) / "zabd").exists()
+    restored.create(1)
+    await_service(restored)
+    assert "nothing is restored: this member gets its data from the leader" in restored.pods[2].log_text()
+    assert "since" in zabctl(restored.pods[2], "ls", "/")
+
+
 def test_a_restore_by_a_command_starts_no_server_until_it_succeeds(production: Production, moment: Moment) -> None:
     """The store is in lost+found, the only place on the volume where a restore allows files."""
     restored = restoring(production, "by-command", {"replicas": 1, "restore": {

@@ -85,7 +85,7 @@ restore:
   zxid: ""
   # The cluster ID to restore, if the archive has several.
   history: ""
-  # Set to true once the members serve, so that none restores again.
+  # Set to true once the members serve. Scaling up and pausing need it.
   done: false
 
 # The Service for clients. Inside the cluster, the members' DNS names work too.

@@ -20,6 +20,12 @@ log() {
     fi
 }
 
+# Unlike a command in the foreground, `wait` ends at a signal.
+pause() {
+    sleep 1 &
+    wait $!
+}
+
 # The name of the member with this ordinal.
 voter() { echo "$RELEASE-$1.$RELEASE-members.$POD_NAMESPACE.svc"; }
 observer() { echo "$RELEASE-observer-$1.$RELEASE-observers.$POD_NAMESPACE.svc"; }

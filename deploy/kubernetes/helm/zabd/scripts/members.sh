@@ -12,6 +12,8 @@
 
 readonly wanted_file=/data/wanted-members record=/data/zabd/members inherited=/data/inherited-members
 readonly undeleted_port=2890
+# A member of a release that restores is new until it has joined an ensemble. Meanwhile it listens on this port.
+readonly new_file=/data/.new-member new_port=2891
 
 is_observer() { ((FIRST_ID > 1)); }
 
@@ -38,6 +40,26 @@ announce_undeleted() {
     nc -dlk "$POD_NAME" $undeleted_port &>/dev/null &
     # shellcheck disable=SC2034  # for serve.sh
     undeleted_announcer=$!
+}
+
+is_new() { announces "$1" $new_port; }
+
+mark_as_new() { touch $new_file; }
+
+unmark_as_new() {
+    if [[ -e $new_file ]]; then rm $new_file; fi
+    stop_announcing_new
+}
+
+announce_if_new() {
+    [[ -e $new_file ]] || return 0
+    nc -dlk "$POD_NAME" $new_port &>/dev/null &
+    new_announcer=$!
+}
+
+stop_announcing_new() {
+    if [[ -n ${new_announcer:-} ]]; then kill "$new_announcer" 2>/dev/null; fi
+    new_announcer=
 }
 
 # with_undeleted SIZE: prints the size, raised to include each voter whose pod runs and is not deleted. An upgrade may

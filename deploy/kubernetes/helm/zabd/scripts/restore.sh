@@ -1,5 +1,5 @@
 #!/bin/bash
-# Runs before a voter starts, and fills its empty volume from an archive, unless the ensemble has formed already.
+# Runs before a voter starts, and fills its empty volume from an archive if the installation is new.
 #
 # Variables, which may be empty: FETCH, a command that puts the archive's files into the current directory. BUCKET, AT,
 #            ZXID and HISTORY for `zabd restore`.
@@ -22,15 +22,55 @@ ensemble_has_formed() {
     return 1
 }
 
+# Sets `missing` to the other voters that have not yet shown that they are new too. Fails if there is one.
+all_voters_are_new() {
+    local other size
+    missing="the Service $RELEASE-size"
+    read_size || return
+    missing=
+    for ((other = 0; other < size; other++)); do
+        if ((other == ORDINAL)) || [[ -n ${seen_new[other]} ]]; then continue; fi
+        if is_new "$(voter $other)"; then
+            seen_new[other]=true
+        else
+            missing+="${missing:+, }$RELEASE-$other"
+        fi
+    done
+    [[ -z $missing ]]
+}
+
+# A voter that is away, or has no quorum, may have later writes than the archive. So this waits until all voters are
+# new, or fails once the ensemble has formed.
+await_new_installation() {
+    local missing told='' seen_new=()
+    until all_voters_are_new; do
+        if ensemble_has_formed; then return 1; fi
+        if [[ $missing != "$told" ]]; then
+            log info "waiting for $missing: a restore needs all voters to be new. If the release has served before, \
+and its members cannot form a quorum, upgrade with restore.done=true and run zabd recover"
+        fi
+        told=$missing
+        pause
+    done
+    pause       # a restore that fails at once would end this pod's announcement before the others have seen it
+    ! ensemble_has_formed
+}
+
 # The entrypoint writes myid at the first start. Without it, all files are those of an earlier attempt of this script.
 if [[ -e /data/myid || (-e /data/zabd && ! -e /data/unfinished) ]]; then
     log info "nothing is restored: this member has data"
-elif ensemble_has_formed; then
-    rm -rf {"$ZOO_DATA_LOG_DIR",/data}/{zabd,unfinished}
-    log info "nothing is restored: this member gets its data from the leader"
-else
+    exit 0
+fi
+mark_as_new
+announce_if_new
+trap stop_announcing_new EXIT
+if await_new_installation; then
     cd /restore || exit
     if [[ -n $FETCH ]]; then logged /bin/sh -ec "$FETCH"; fi
     TMPDIR=/restore logged zabd restore --from "${BUCKET:-/restore}" --to /data --log-to "$ZOO_DATA_LOG_DIR" \
         ${AT:+--at "$AT"} ${ZXID:+--zxid "$ZXID"} ${HISTORY:+--history "$HISTORY"}
+else
+    rm -rf {"$ZOO_DATA_LOG_DIR",/data}/{zabd,unfinished}
+    unmark_as_new
+    log info "nothing is restored: this member gets its data from the leader"
 fi

@@ -5,12 +5,6 @@
 
 runs() { kill -0 "$server" 2>/dev/null; }
 
-# Unlike a command in the foreground, `wait` ends at a signal.
-pause() {
-    sleep 1 &
-    wait $!
-}
-
 start_server() {
     ZOO_MY_ID=$((FIRST_ID + ORDINAL)) ZOO_SERVERS=$lines ZOO_CFG_EXTRA="$ZOO_CFG_EXTRA $(wanted_members_key)" \
         /docker-entrypoint.sh zkServer.sh start-foreground &
@@ -61,6 +55,8 @@ trap deleted=true TERM
 await "another pod to release the volume" volume_is_free
 rm -f /data/stop-now
 prepare_members
+if has_joined; then unmark_as_new; fi
+announce_if_new
 await "the Service $RELEASE-size to appear in DNS" read_lines
 if [[ -z ${RETIRES:-} ]]; then announce_undeleted; fi
 write_wanted_members &
@@ -70,11 +66,13 @@ for ((round = 1; ; round++)); do
     if [[ -n $deleted ]] || { [[ -n ${RETIRES:-} ]] && ! votes; }; then break; fi
     runs || { wait "$server"; exit; }
     forget_inherited_members
+    if has_joined; then unmark_as_new; fi
     if ((round % 5 == 0)); then restart_if_lines_are_outdated; fi
     pause
 done
 
 kill "$undeleted_announcer" 2>/dev/null
+stop_announcing_new
 while await_turn "$server"; stop_server; must_return; do start_server; done
 [[ -n $deleted ]] || exit 0
 exit "$exit_code"

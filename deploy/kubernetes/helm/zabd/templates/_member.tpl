@@ -57,7 +57,7 @@ spec:
   {{- if $restores }}
     - name: restore
       {{- include "zabd.image" . | nindent 6 }}
-      {{- include "zabd.command" (list . "restore") | nindent 6 }}
+      {{- include "zabd.command" (list . "size" "members" "restore") | nindent 6 }}
       {{- with .Values.restore.secretName }}
       envFrom:
         - secretRef:
