@@ -11,7 +11,7 @@ foreach(program zabd zabctl)
     install(FILES ${folder}/bash_completion DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions
         RENAME ${program})
 endforeach()
-install(FILES README.md CONTRIBUTING.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
+install(FILES README.md CHANGELOG.md CONTRIBUTING.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR})       # where README links to them
 
 set(libraries base wire asio sasl client contenders recipes testing dns tls)      # cold code last: see zabd_link_first()

@@ -1,4 +1,4 @@
-"""The form of README, CONTRIBUTING and docs/: links lead somewhere, tables are whole, and explained messages exist.
+"""The form of the manual's pages: links lead somewhere, tables are whole, and explained messages exist.
 
 What README and docs/ show as commands is run by test_documentation.py.
 """
@@ -10,7 +10,7 @@ import pytest
 
 from sources import ROOT, grep
 
-PAGES = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", ROOT / "tests/hazards.md",
+PAGES = [ROOT / "README.md", ROOT / "CHANGELOG.md", ROOT / "CONTRIBUTING.md", ROOT / "tests/hazards.md",
          *sorted((ROOT / "docs").rglob("*.md"))]
 PROGRAM_FOLDERS = ("base", "core", "net", "server", "session", "storage", "wire", "zab", "znode")
 FRAGMENT_MIN = 6

@@ -25,7 +25,7 @@ CALLS = """create /b x world:anyone:cdrwa; create /b -t 9000; create /b -f data;
     import /b -f - --existing skip -b 9 <{"path":""}; import /b <{"path":"","data":"x","note":"y","date":1}
     import /b <{"path":"","data":"x","data_base64":"eA=="}; import /b <{"path":"","ttl_ms":9}"""
 
-# Calls whose old result was wrong, by the words of their step in docs/upgrading-older.md.
+# Calls whose old result was wrong, by the words of their step in CHANGELOG.md.
 CORRECTED = {
     "`-v ''`": {"set /a x -v ''", "delete /a -v ''", "setAcl /a world:anyone:r -v ''"},
     "`-f ''`": {"create /b -f ''", "set /a -f ''"},
@@ -61,5 +61,5 @@ def test_what_a_release_accepted_is_accepted(server, zk, tmp_path):
 
 
 def test_each_corrected_call_has_an_upgrade_step():
-    steps = (ROOT / "docs/upgrading-older.md").read_text()
+    steps = (ROOT / "CHANGELOG.md").read_text()
     assert [words for words in CORRECTED if words not in steps] == []

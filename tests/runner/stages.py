@@ -20,7 +20,7 @@ FOLDERS = {
     "deploy/tarball/ scripts/tarball base/system/bundled_modules net/sasl/ net/tls/": "install",
     "deploy/container/ scripts/image": "image kubernetes",
     "deploy/kubernetes/ docs/monitoring/": "kubernetes",
-    "docs/ README.md CONTRIBUTING.md tests/hazards.md": "usual manual",
+    "docs/ README.md CHANGELOG.md CONTRIBUTING.md tests/hazards.md": "usual manual",
     "scripts/migrate tests/clickhouse/": "zookeeper",
     "tests/unit/": "usual sweeps asan",
     "tests/sim/": "usual sweeps",
