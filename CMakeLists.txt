@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(zabd VERSION 0.6.0 LANGUAGES CXX DESCRIPTION "Coordination service that speaks ZooKeeper's protocol")
+project(zabd VERSION 0.7.0 LANGUAGES CXX DESCRIPTION "Coordination service that speaks ZooKeeper's protocol")
 
 if(POLICY CMP0167)
     cmake_policy(SET CMP0167 NEW)           # Boost is found by its own CMake files

@@ -6,7 +6,7 @@
 # 0.6.0, use the volumes on /datalog.
 
 x-zabd: &zabd
-  image: zabd:0.6.0
+  image: zabd:0.7.0
   restart: unless-stopped
   read_only: true
   stop_grace_period: 30s

@@ -179,7 +179,7 @@ spec:
               app.kubernetes.io/instance: "zabd"
       containers:
         - name: zabd
-          image: "zabd:0.6.0"
+          image: "zabd:0.7.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false

@@ -31,7 +31,7 @@
 #include <vector>
 
 /// The library's release, for `#if ZABD_VERSION_NUMBER >= 600`: major * 10000 + minor * 100 + patch. Before 0.6.0 it is not defined.
-#define ZABD_VERSION_NUMBER 600
+#define ZABD_VERSION_NUMBER 700
 
 #pragma GCC visibility push(default)
 

@@ -66,7 +66,7 @@ def test_the_dockerfile_gives_the_same_image(folder: pathlib.Path, buildah: Buil
             f"--file={context}/deploy/container/Dockerfile", context)
     buildah("push", "--quiet", "zabd", f"oci:{folder}/built:zabd")
     trees = {}
-    for name, image in (("ours", f"{folder}/ours/zabd:0.6.0"), ("built", f"{folder}/built:zabd")):
+    for name, image in (("ours", f"{folder}/ours/zabd:0.7.0"), ("built", f"{folder}/built:zabd")):
         subprocess.run(["umoci", "unpack", "--image", image, folder / f"{name}-files"], check=True, capture_output=True)
         trees[name] = files_of(folder / f"{name}-files/rootfs"), settings_of(f"oci:{image}")
     assert trees["built"] == trees["ours"]
