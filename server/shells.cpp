@@ -204,11 +204,9 @@ void Shells::flush() {
     const auto plan = plan_flush({.outstanding = inspect.outstanding(),
                                   .unflushed = storage_.unflushed(),
                                   .delayed = !learns && storage_.delay_flush(),
-                                  .committed = zxid_applied_ != inspect.zxid_applied(),
-                                  .member = config_.ensemble.has_value()});
+                                  .committed = zxid_applied_ != inspect.zxid_applied()});
     zxid_applied_ = inspect.zxid_applied();
-    // An inline fsync re-enters finish_batch() with LogDurable, and the nested call sends the reply.
-    if (plan.log) storage_.flush(plan.inline_fsync);
+    if (plan.log) storage_.flush();
     if (plan.clients_first) clients_.server().flush();
     if (plan.peers && peers_) peers_->flush();
     if (!plan.clients_first) clients_.server().flush();

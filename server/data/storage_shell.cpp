@@ -197,10 +197,10 @@ bool StorageShell::delay_flush() {
     return true;
 }
 
-void StorageShell::flush(bool may_fsync_inline) {
+void StorageShell::flush() {
     unflushed_ = {};
     if (sequencer_.log_stopped()) return;  // it has flushed itself
-    if (const auto progress = storage_.log->flush(may_fsync_inline)) on_log_progress(*progress);
+    storage_.log->flush();
 }
 
 void StorageShell::request_log_segment() {
@@ -242,7 +242,7 @@ void StorageShell::on_installed(storage::Installed installed) {
     rewrites_logged_ = {};
     start_log_and_checkpoint();
     for (auto& output : deferred) std::visit([this](auto& one) { execute(one); }, output);
-    flush(false);
+    flush();
     feed_.submit(core::SnapshotInstalled{zxid});
     feed_.finish_batch();
 }

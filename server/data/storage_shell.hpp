@@ -74,9 +74,8 @@ public:
     [[nodiscard]] std::size_t unflushed() const { return unflushed_.records; }
     /// True: they should wait for more (storage::CommitDelay). Another batch is then finished when the time is over.
     [[nodiscard]] bool delay_flush();
-    /// Hands them to the log as one group commit. `may_fsync_inline`: if the last fsync was fast, this thread may write
-    /// and fsync them itself (see Log::flush).
-    void flush(bool may_fsync_inline);
+    /// Hands them to the log as one group commit.
+    void flush();
     /// See core::Inspector::wants_log_segment().
     void request_log_segment();
 

@@ -14,12 +14,10 @@ struct BatchFacts {
     std::size_t unflushed = 0;    // records that the log has not been told to write
     bool delayed = false;         // they wait for more (storage::CommitDelay); never on a learner
     bool committed = false;       // a transaction was applied since the last plan
-    bool member = false;          // of an ensemble
 };
 
 struct FlushPlan {
     bool log = false;
-    bool inline_fsync = false;  // the core thread may write the log itself
     bool peers = false;
     bool clients_first = false;  // else after the peers
 
@@ -27,10 +25,7 @@ struct FlushPlan {
 };
 
 [[nodiscard]] constexpr FlushPlan plan_flush(const BatchFacts& batch) {
-    const bool log = batch.unflushed != 0 && !batch.delayed;
-    return {.log = log,
-            // A member never waits for its disk, because its peers expect messages meanwhile (hazard S-29).
-            .inline_fsync = log && !batch.member && batch.outstanding <= batch.unflushed,
+    return {.log = batch.unflushed != 0 && !batch.delayed,
             .peers = batch.committed || !batch.delayed,
             // Sending to a peer may wake a process that takes this thread's CPU, so a lone client comes first.
             .clients_first = batch.outstanding <= 1};

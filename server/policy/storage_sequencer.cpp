@@ -54,7 +54,7 @@ void StorageSequencer::update(const storage::LogProgress& log) {
         ++truncations_reported_;
         submit_(core::LogTruncated{up_to});
     }
-    if (log.zxid_begin <= log_begin_) return;  // an inline fsync may overtake a report of the log's thread
+    if (log.zxid_begin <= log_begin_) return;
     log_begin_ = log.zxid_begin;
     submit_(core::LogBegins{log_begin_});
 }

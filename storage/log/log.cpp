@@ -42,10 +42,6 @@ T or_fatal(Result<T> result) {
     if constexpr (!std::is_void_v<T>) return std::move(*result);
 }
 
-/// If the last fsync took at most this long, the core's thread may write and sync a record itself. A slower disk, or
-/// one that hangs, must not keep it from its other work.
-constexpr std::uint64_t kDirectSyncUsMax = 1000;
-
 std::uint64_t microseconds_since(steady_clock::time_point start) {
     const auto took = std::chrono::duration_cast<microseconds>(steady_clock::now() - start);
     return static_cast<std::uint64_t>(std::max(took, microseconds{1}).count());
@@ -196,7 +192,7 @@ public:
         zxid_appended_ = up_to;
         ++truncations_requested_;
         collected_.emplace_back(Truncation{up_to});
-        (void)flush(false);
+        flush();
     }
 
     void read(Zxid after, std::size_t bytes_max, std::function<void(Records)> done) override {
@@ -207,20 +203,15 @@ public:
                         .done = std::move(done)});
     }
 
-    std::optional<LogProgress> flush(bool may_fsync_inline) override {
-        if (collected_.empty()) return std::nullopt;
-        const bool few = may_fsync_inline && collected_.size() <= 2;
-        std::optional<LogProgress> progress;
+    void flush() override {
+        if (collected_.empty()) return;
         signal_writer([&] {
             ZABD_ASSERT(!stopping_);
             queue_.insert(queue_.end(), std::make_move_iterator(collected_.begin()),
                           std::make_move_iterator(collected_.end()));
-            if (few && thread_waits_ && writer_.empty() && last_sync_us_ <= kDirectSyncUsMax)
-                progress = write_directly();
-            return !progress || !writer_.empty() || writer_.segments().wants_next();
+            return true;
         });
         collected_.clear();
-        return progress;
     }
 
     void discard_through(Zxid zxid) override {
@@ -237,7 +228,7 @@ public:
     void stop() override {
         if (!thread_.joinable()) return;
         reader_.stop();
-        (void)flush(false);
+        flush();
         signal_writer([&] { return stopping_ = true; });
         thread_.join();
     }
@@ -262,16 +253,6 @@ private:
         if (!change() || !std::exchange(thread_waits_, false)) return;
         lock.unlock();  // else the thread would wake only to wait for it
         wake_.notify_one();
-    }
-
-    /// Writes on the core's thread. It may use writer_, because the writer thread waits and the caller holds the lock.
-    std::optional<LogProgress> write_directly() {
-        move_queue_to_writer();
-        if (!writer_.has_batch()) return std::nullopt;
-        count_start(writer_.next_batch(), steady_clock::now());
-        or_fatal(writer_.write_batch());
-        count_end();
-        return progress_reported_ = writer_.progress();
     }
 
     void run() {
@@ -350,13 +331,13 @@ private:
     }
 
     void count_end() {
-        last_sync_us_ = microseconds_since(*sync_began_);
-        writer_.note_batch_time(Millis(last_sync_us_ / 1000));
-        stats_.sync_us_min = stats_.syncs == 0 ? last_sync_us_ : std::min(stats_.sync_us_min, last_sync_us_);
+        const auto took_us = microseconds_since(*sync_began_);
+        writer_.note_batch_time(Millis(took_us / 1000));
+        stats_.sync_us_min = stats_.syncs == 0 ? took_us : std::min(stats_.sync_us_min, took_us);
         ++stats_.syncs;
-        stats_.sync_us_max = std::max(stats_.sync_us_max, last_sync_us_);
-        sync_us_max_recent_.add(steady_clock::now(), last_sync_us_);
-        stats_.sync_us_sum += last_sync_us_;
+        stats_.sync_us_max = std::max(stats_.sync_us_max, took_us);
+        sync_us_max_recent_.add(steady_clock::now(), took_us);
+        stats_.sync_us_sum += took_us;
         stats_.size_bytes = writer_.segments().size_bytes();
         sync_began_.reset();
     }
@@ -397,7 +378,7 @@ private:
         report_progress();
     }
 
-    // Used by the writer thread; by the core's thread before start() and in write_directly().
+    // Used by the writer thread; by the core's thread before start().
     LogWriter writer_;
     FileSystem& files_;
     const bool pacing_;
@@ -423,7 +404,6 @@ private:
     Stats stats_;
     std::optional<steady_clock::time_point> sync_began_;
     RecentMax<steady_clock::time_point> sync_us_max_recent_;
-    std::uint64_t last_sync_us_ = kDirectSyncUsMax + 1;  // no direct write before the first fsync was measured
 
     std::thread thread_;
 };

@@ -12,10 +12,8 @@
 // Invariant zxid_begin <= zxid_durable. Appended zxids have no gaps, and only a truncation lowers the end of the log.
 // Bounds    The queue is bounded by the core's limit of outstanding requests.
 //
-// - Waking the thread and being woken by it costs about as much as an fsync on a fast disk. So flush() writes one or
-//   two records itself if the caller has no other work and the last fsync was fast.
-// - Written records can be read back on a separate thread, for lagging learners. A read sees nothing that was
-//   truncated, and the segments that it reads are not released meanwhile.
+// Written records can be read back on a separate thread, for lagging learners. A read sees nothing that was
+// truncated, and the segments that it reads are not released meanwhile.
 #pragma once
 
 #include "base/bytes.hpp"
@@ -77,9 +75,8 @@ public:
     /// Needs no flush(). Durable when LogProgress::truncations counts it; after a crash before that, the log ends at
     /// the old end or at the new one.
     virtual void truncate(Zxid up_to) = 0;
-    /// `may_fsync_inline`: the caller has no other work. Then one or two records may be durable on return: the new
-    /// progress is returned and on_progress is not called. nullopt: on_progress will report it.
-    virtual std::optional<LogProgress> flush(bool may_fsync_inline) = 0;
+    /// Never waits for the disk, which may hang.
+    virtual void flush() = 0;
     using Records = std::vector<LogRecord>;
     /// Passes the records after `after` to `done`: about `bytes_max` bytes in all, but at least one record. Reads are
     /// answered in order. A read sees everything that is written when its turn comes (not what is queued), durable or

@@ -24,7 +24,7 @@ TOOK = r"slow disk: a sync of the log took_ms=(\d+) average_ms=\d+ syncs=\d+"
 @pytest.fixture
 def server(only_zabd, tmp_path):
     delay = tmp_path / "delay"
-    delay.write_text("20")  # a disk that is fast is waited for when there is nothing else to do; this one never is
+    delay.write_text("0")
     shim = {"LD_PRELOAD": os.environ["ZABD_SLOW_DISK_SHIM"], "ZABD_SYNC_DELAY_FILE": str(delay)}
     settings = {"tickTime": 200, "maxSessionTimeout": SECONDS * 1000, "globalOutstandingLimit": 10,
                 "fsync.warningthresholdms": WARNING_MS}

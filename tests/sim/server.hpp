@@ -280,7 +280,7 @@ private:
 
     void flush_log();
     void fill_batch(std::uint64_t bytes_max = UINT64_MAX);
-    void begin_jobs(bool may_fsync_inline = false);
+    void begin_jobs();
     void begin(Job job);
     void finish(Job job, std::uint64_t storage);
     Result<void> execute(Job job);
@@ -306,7 +306,6 @@ private:
     void hear_of_leader();
     void submit_report(const core::Input& report);
     void discard_log();
-    void write_in_place();
 
     void end_process(bool power);
     void drop_clients(bool power);

@@ -111,13 +111,12 @@ void Server::flush() {
     const auto plan = server::plan_flush({.outstanding = inspect.outstanding(),
                                           .unflushed = unflushed_.size(),
                                           .delayed = throttle_.leader_link() == LinkId::kNone && delay_flush(),
-                                          .committed = zxid_flushed_ != inspect.zxid_applied(),
-                                          .member = member()});
+                                          .committed = zxid_flushed_ != inspect.zxid_applied()});
     zxid_flushed_ = inspect.zxid_applied();
     if (plan.log) flush_log();
     if (plan.peers)
         for (auto& [link, peer] : peers_) flush_link(link, peer);
-    begin_jobs(plan.inline_fsync);
+    begin_jobs();
 }
 
 bool Server::delay_flush() {

@@ -8,7 +8,6 @@ namespace zabd::sim {
 
 namespace {
 
-constexpr std::uint64_t kWrittenInPlace = 100;  // of a thousand batches
 constexpr Duration kReadMin{100};
 constexpr Duration kReadMax = milliseconds(20);
 
@@ -107,7 +106,7 @@ void Server::fill_batch(std::uint64_t bytes_max) {
     }
 }
 
-void Server::begin_jobs(bool may_fsync_inline) {
+void Server::begin_jobs() {
     if (!busy(Job::kHardState) && !busy(Job::kInstall) && !holds(Job::kHardState)) {
         if (!hard_states_.empty()) {
             begin(Job::kHardState);
@@ -129,15 +128,7 @@ void Server::begin_jobs(bool may_fsync_inline) {
             after(Duration(0), [this] { input([this] { hear_of_log(); }); });
     }
     if (busy(Job::kBatch) || !store_.log().has_batch()) return;
-    if (may_fsync_inline && !sequencer_.log_stopped() && stage_.random.per_mille(kWrittenInPlace))
-        return write_in_place();
     begin(Job::kBatch);
-}
-
-/// As the core's thread does when the disk is fast and nothing else waits.
-void Server::write_in_place() {
-    if (auto written = store_.log().write_batch(); !written) return die(written.error());
-    after(Duration(0), [this] { input([this] { hear_of_log(); }); });
 }
 
 void Server::begin(Job job) {

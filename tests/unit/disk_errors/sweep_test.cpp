@@ -44,7 +44,7 @@ public:
         write("/in-the-log");
         for (const auto& [zxid, txn] : memory_.log()) {
             stored.storage.log->append(zxid, txn);
-            (void)stored.storage.log->flush(false);
+            stored.storage.log->flush();
             stored.await_durable(zxid);
         }
         stored.save([&](storage::StoredHardState& state) {

@@ -68,7 +68,7 @@ struct StoredServer {
     void append(Zxid first, Counter count) {
         for (Counter n = 0; n < count; ++n)
             storage.log->append(Zxid{first.value + n}, Bytes::copy_of(std::string(900, 't')));
-        (void)storage.log->flush(false);
+        storage.log->flush();
     }
 
     void await_durable(Zxid zxid) {

@@ -59,7 +59,7 @@ void append_creates(const fs::path& directory, Zxid after, const std::vector<std
                                 Bytes::copy_of(wire::encoded(header) +
                                                wire::encoded(wire::CreateTxn{path, "x", open, false, ++creations})));
         }
-        storage.log->flush(false);
+        storage.log->flush();
         storage.log->stop();
     });
 }

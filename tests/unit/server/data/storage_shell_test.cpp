@@ -70,7 +70,7 @@ public:
     }
     template <class Condition>
     void run_until(const Condition& holds) {
-        if (shell.unflushed() > 0) shell.flush(false);
+        if (shell.unflushed() > 0) shell.flush();
         const auto busy = boost::asio::make_work_guard(io_);  // so that the loop sleeps while the disk works
         REQUIRE(waiting::run_until(io_, holds));
     }

@@ -11,11 +11,8 @@ TEST_CASE("what is flushed at the end of a batch", "[server][policy]") {
         FlushPlan plan;
     };
     const auto c = GENERATE(values<Case>({
-        {"a lone write of a standalone server",
-         {.outstanding = 1, .unflushed = 1},
-         {.log = true, .inline_fsync = true, .peers = true, .clients_first = true}},
+        {"a lone write", {.outstanding = 1, .unflushed = 1}, {.log = true, .peers = true, .clients_first = true}},
         {"other requests wait", {.outstanding = 3, .unflushed = 1}, {.log = true, .peers = true}},
-        {"a member", {.outstanding = 2, .unflushed = 2, .member = true}, {.log = true, .peers = true}},
         {"the commit delay holds proposals", {.outstanding = 2, .unflushed = 1, .delayed = true}, {}},
         {"but no commit", {.outstanding = 2, .unflushed = 1, .delayed = true, .committed = true}, {.peers = true}},
         {"reads", {}, {.peers = true, .clients_first = true}},

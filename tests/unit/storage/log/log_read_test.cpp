@@ -142,7 +142,7 @@ TEST_CASE("S-15: corruption that a read meets is told with file and offset", "[s
     const auto log = open_log(options);
     log->start(heard.callback());
     for (auto& record : records_of(entries(0, 1, 20))) log->append(record.zxid, record.txn);
-    (void)log->flush(false);
+    log->flush();
     REQUIRE(heard.durable(Zxid::of(0, 20)));
     CHECK(read(*log, {}) == entries(0, 1, 20));
     CHECK(log->stats().reads_failed == 0);
@@ -165,7 +165,7 @@ TEST_CASE("Z-22: one who lags reads all of a log that goes on, while what was re
     for (Counter next = 1; at < Zxid::of(0, kRecords);) {
         for (int n = 0; n < 100 && next <= kRecords; ++n, ++next)
             log->append(Zxid::of(0, next), Bytes::copy_of(std::to_string(next) + std::string(200, 'x')));
-        (void)log->flush(false);
+        log->flush();
         // More would go in one batch, and its segment could not go before all of it has been read.
         REQUIRE(heard.durable(Zxid::of(0, next > kRecords ? kRecords : next - 101)));
         log->discard_through(at);
